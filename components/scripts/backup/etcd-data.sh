@@ -12,29 +12,34 @@ DATABASE_COPY=$STATE/inspected.db
 # newest intact snapshot if that is newer. FROM is the value of restore.from for these data. STATE is intact, damaged, empty or unchecked.
 # An unknown REVISION is 0.
 inspect_etcd_data() {
-  local databases database from result state revision=0 origin
+  local databases database from result state revision=0 source_revision
   databases=$(member_databases)
   [[ -n $databases ]] || echo "$HOST_NAME member empty 0"
-  # The first database counts as the member's. The loop only goes on to older databases while it meets restored data that are unchanged.
+  # The first database counts as the member's.
   for database in $databases; do
     from=$database
     [[ $database != "${databases%%$'\n'*}" ]] || from=member
     result=$(inspect_database "$database" "$1")
     read -r state revision <<<"$result"
-    # A restore leaves the file RESTORED_FROM with the line `FIRST-REVISION SOURCE-REVISION`. `origin` gets the source's revision if the
-    # data still have their first revision.
-    origin=$(sed -n "s/^$revision //p" "${database%/snap/db}/$RESTORED_FROM" 2>/dev/null || true)
-    # Restored data without any later write are only as new as their source. The data that they have replaced may be newer.
-    revision=${origin:-$revision}
+    # Restored data without any later write are only as new as their source.
+    source_revision=$(revision_before_restore "$database" "$revision")
+    revision=${source_revision:-$revision}
     echo "$HOST_NAME $from $state $revision"
-    [[ -n $origin ]] || break
+    # The data that such a restore has replaced may be newer, so only then is the next database inspected too.
+    [[ -n $source_revision ]] || break
   done
   inspect_snapshots "$revision"
 }
 
+# revision_before_restore DATABASE REVISION: prints the revision of the restore's source if the database is restored and unchanged, and
+# otherwise nothing. A restore leaves the file RESTORED_FROM beside the data, with the line `FIRST-REVISION SOURCE-REVISION`.
+revision_before_restore() {
+  sed -n "s/^$2 //p" "${1%/snap/db}/$RESTORED_FROM" 2>/dev/null || true
+}
+
 # member_databases: prints the member's database, and then the databases that restores have put aside, the latest first. It prints nothing
-# for a member that is set up (an external one has ETCD_MEMBER, a stacked one its manifest) and has lost its data, because what was put
-# aside before its last start may be months old.
+# for a member that is set up and has lost its data, because what was put aside before its last start may be months old. An external
+# member is set up if it has the file ETCD_MEMBER, and a stacked member if it has its manifest.
 member_databases() {
   if has_data; then
     echo "$MEMBER_DATABASE"
@@ -47,7 +52,7 @@ member_databases() {
 # inspect_database FILE ADDRESS: prints the database's state and revision. ADDRESS belongs to the member that may have the file open. The
 # body is a subshell, so that the trap and the lock end with it.
 inspect_database() (
-  local file=$1 revision
+  local file=$1 revision is_open=no
   trap 'rm -f "$DATABASE_COPY"{,.part}' EXIT
   if [[ ! -f $file ]] || ! has_whole_pages "$file"; then
     echo damaged 0
@@ -55,9 +60,12 @@ inspect_database() (
   fi
   exec 8<"$file"
   # The shared lock keeps an etcd that restarts again and again from writing to the file during the check. If etcd has the lock, a copy is
-  # checked. Without etcdutl (can_restore), or without that copy, the state stays unchecked.
-  flock -ns 8 || file=$DATABASE_COPY
-  if ! can_restore || { [[ $file != "$1" ]] && ! copy_open_database "$1" "$2"; }; then
+  # checked instead.
+  flock -ns 8 || is_open=yes file=$DATABASE_COPY
+  if ! can_restore; then
+    # This host has no etcdutl.
+    echo unchecked 0
+  elif [[ $is_open == yes ]] && ! copy_open_database "$1" "$2"; then
     echo unchecked 0
   elif ! revision=$(snapshot_revision "$file"); then
     echo damaged 0

@@ -13,31 +13,37 @@ has_repository() {
 
 # open_repository [create]: ends the step if the repository cannot be used. With `create`, a missing repository is created.
 open_repository() {
-  local said code=0
+  local may_create=${1:-} said code=0
   install -d -m 0700 /run/kubeadm-ha
-  # If a local repository's file system is not mounted, the backups would fill etcd's disk. stat prints the mount point, or an error.
-  if [[ ${1:-} == create && $RESTIC_REPOSITORY == /* && $(timeout 10 stat -c %m "$RESTIC_REPOSITORY" 2>&1) == @(/|/var|/var/lib|stat:*) ]]; then
+  if [[ $may_create == create ]] && lacks_repository_mount; then
     die "the backup repository $RESTIC_REPOSITORY is not on a mounted file system" \
       "mount it on all etcd members, and create the directory there"
   fi
   use_sftp_key
   # This takes no lock, because another member may hold it while it deletes old copies.
   said=$(restic_within 60 cat config --no-lock 2>&1) || code=$?
-  if ((code == 0)) || { [[ $said == *'wrong password'* ]] && use_former_password; }; then return; fi
+  if ((code == 0)); then return 0; fi
+  if [[ $said == *'wrong password'* ]] && use_former_password; then return 0; fi
   [[ $said != *'unsupported repository version'* ]] ||
     die "this host's restic is too old for the backup repository $RESTIC_REPOSITORY, which a newer restic has created" \
       "install a current release of restic (https://restic.net) as /usr/local/bin/restic on this host; the repository's format 2 needs 0.14 or later"
-  # The status is 124 if `timeout` has ended restic, and 125 for the same on Ubuntu 26.04. It is 137 if restic had to be killed, as on a
-  # file system that does not answer. If restic was still retrying, the store has answered, and its error is reported at the end.
+  # `timeout` exits with 124, on Ubuntu 26.04 with 125, and with 137 if it had to kill restic, as on a file system that does not answer.
+  # If restic was still retrying, the store has answered, and its error is reported at the end.
   if [[ $code == @(124|125|137) && $said != *'bucket does not exist'* ]]; then
     [[ $said == *'retrying after'* ]] || die "the backup repository $RESTIC_REPOSITORY does not answer" "$REPOSITORY_HELP"
   # Any other error may mean that there is no repository yet. Trying `init` is safe, because it fails if there is one.
-  elif [[ ${1:-} == create && $said != *'wrong password'* ]] && said+=$'\n'$(restic_within 60 init 2>&1); then
+  elif [[ $may_create == create && $said != *'wrong password'* ]] && said+=$'\n'$(restic_within 60 init 2>&1); then
     note "created the backup repository"
     return
   fi
   die "the backup repository $RESTIC_REPOSITORY cannot be used:
 $(restic_words <<<"$said" | sed 's/^/    /')" "$REPOSITORY_HELP"
+}
+
+# lacks_repository_mount: succeeds for a local repository that is on the system's disk, or cannot be read. Backups would fill etcd's disk.
+lacks_repository_mount() {
+  # stat prints the mount point, or an error.
+  [[ $RESTIC_REPOSITORY == /* && $(timeout 10 stat -c %m "$RESTIC_REPOSITORY" 2>&1) == @(/|/var|/var/lib|stat:*) ]]
 }
 
 # restic_words < OUTPUT: prints restic's last errors, each once and without stack traces. Newer versions repeat a request that the store
@@ -112,7 +118,7 @@ run_restic() {
     sleep 5
   done
   # Some versions succeed although the store has deleted nothing.
-  [[ $1 != forget ]] || ! grep 'unable to remove' "$errors" >&2
+  if [[ $1 == forget ]] && grep 'unable to remove' "$errors" >&2; then return 1; fi
 }
 
 # send_to_repository KIND DIRECTORY NAME...: sends these files of the directory, each under the path /NAME. KIND is `etcd` or `stack`.
@@ -133,14 +139,14 @@ forget_old_copies() {
       "if the store is append-only, delete them from another machine; otherwise $REPOSITORY_HELP"
 }
 
-# days_to_keep: prints the days for --keep-within that keep the copies of the last REPOSITORY_DAYS days that have any. A fixed number would
-# not do: if this host's clock has jumped ahead, restic counts back from the new copy, and would delete all good copies.
+# days_to_keep: prints the number of days for restic's --keep-within. The period covers the last REPOSITORY_DAYS days that have a copy.
+# A fixed number would not do: if this host's clock has jumped ahead, restic counts back from the new copy, and deletes all good copies.
 days_to_keep() {
   local dates days=0
   # `dates` gets the days on which this cluster has copies, the newest first and without future days. A name begins with YYYYMMDD.
   mapfile -t dates < <(pick copy name owner=own <<<"$COPIES" | grep -oE '^[0-9]{8}' |
     awk -v today="$(date -u +%Y%m%d)" '$0 <= today' | sort -ru)
-  # With more such days than are wanted, the period reaches back to the first day that must go. Otherwise it covers the oldest day.
+  # If there are too many dates, the period ends at the newest date that must go. Otherwise it includes the oldest date.
   if ((${#dates[@]} > REPOSITORY_DAYS)); then
     days=$(days_since "${dates[REPOSITORY_DAYS]}")
   elif ((${#dates[@]} > 0)); then

@@ -35,40 +35,40 @@ require_etcdutl() {
 # get_snapshot FROM FILE: puts a verified snapshot into the file, and sets SNAPSHOT_NAME and SNAPSHOT_REVISION. FROM is a name, a path on
 # this host, or `latest` for the newest one on this host and in the repository. A path may also lead to a member's database.
 get_snapshot() {
-  local name=$1 new=$2
-  # For a name or `latest`, the first block looks on this host, and reads the repository's list if that finds nothing. `name` becomes a
-  # path if this host has the snapshot. A name that is still no path is then downloaded.
+  local from=$1 new=$2 name=$1
+  # This advice ends the errors of repository.sh.
   REPOSITORY_HELP+="; to do without it, set restore.from to a snapshot on this host (\`kubeadm-ha backup list\`)"
   rm -f "$new"
-  if [[ $name != /* ]]; then
-    if ! snapshot_file "$name" >/dev/null && load_backup_settings && has_repository; then
+  if [[ $from != /* ]]; then
+    if ! snapshot_file "$from" >/dev/null && load_backup_settings && has_repository; then
       open_repository
       read_copies etcd
     fi
-    [[ $name != latest ]] || name=$(newest_snapshot)
+    [[ $from != latest ]] || name=$(newest_snapshot)
     [[ -n $name ]] || die "there is no snapshot of etcd on this host${RESTIC_REPOSITORY:+, and none of this cluster in the repository}; nothing was changed" \
       "\`kubeadm-ha backup list\` shows which host has one: set restore.host"
+    # The name becomes a path if this host has the snapshot.
     name=$(snapshot_file "$name" || echo "$name")
   fi
-  if [[ $name != /* ]]; then
-    fetch_snapshot "$name" "$new" "$1"
-  elif [[ ! -f $name ]]; then
-    die "there is no file $name on this host; nothing was changed" "copy the snapshot to this host"
-  elif [[ $name -ef $MEMBER_DATABASE ]]; then
-    die "$name is the database of the etcd member on this host, which may still change; nothing was changed" \
-      "set restore.from: member, or name a copy of the file"
-  # The snapshot gets a hard link, because the next backup may delete the oldest snapshot.
-  elif ! ln -L "$name" "$new" 2>>"$LOG"; then
-    require_space "$STATE" "$(stat -Lc %s "$name")"
-    cp "$name" "$new"
-  fi
+  if [[ $name == /* ]]; then copy_local_snapshot "$name" "$new"; else fetch_snapshot "$name" "$new" "$from"; fi
   SNAPSHOT_NAME=${name##*/}
-  [[ $1 != /* ]] || SNAPSHOT_NAME=$1
-  if ! passes_checksum "$1" "$new" || ! SNAPSHOT_REVISION=$(snapshot_revision "$new" | as_number); then
+  [[ $from != /* ]] || SNAPSHOT_NAME=$from
+  if ! passes_checksum "$from" "$new" || ! SNAPSHOT_REVISION=$(snapshot_revision "$new" | as_number); then
     die "the snapshot $SNAPSHOT_NAME is damaged; nothing was changed" "$ANOTHER_SOURCE"
   fi
   ((SNAPSHOT_REVISION > 0)) || die "the snapshot $SNAPSHOT_NAME is empty; nothing was changed" "$ANOTHER_SOURCE"
   note "the snapshot is $SNAPSHOT_NAME, with revision $SNAPSHOT_REVISION"
+}
+
+# copy_local_snapshot PATH FILE: links or copies a snapshot on this host to the file, because the next backup may delete the original.
+copy_local_snapshot() {
+  [[ -f $1 ]] || die "there is no file $1 on this host; nothing was changed" "copy the snapshot to this host"
+  [[ ! $1 -ef $MEMBER_DATABASE ]] || die "$1 is the database of the etcd member on this host, which may still change; nothing was changed" \
+    "set restore.from: member, or name a copy of the file"
+  if ! ln -L "$1" "$2" 2>>"$LOG"; then
+    require_space "$STATE" "$(stat -Lc %s "$1")"
+    cp "$1" "$2"
+  fi
 }
 
 # passes_checksum FROM FILE: succeeds if the snapshot's checksum is right. A member's database has none, and only passes if FROM is a path.
@@ -100,7 +100,7 @@ fetch_snapshot() {
   fi
 }
 
-# has_space DIRECTORY BYTES: succeeds if that and 256 MiB more are free, and sets NEEDED_MIB and FREE_MIB. etcd also allocates 128 MiB
+# has_space DIRECTORY BYTES: succeeds if the bytes and 256 MiB more are free, and sets NEEDED_MIB and FREE_MIB. etcd also allocates 128 MiB
 # for its log, and must not stop because its disk is full.
 has_space() {
   NEEDED_MIB=$(($(as_number "$2") / 1024 / 1024 + 256))
@@ -175,14 +175,13 @@ copy_data() {
 # unpack_snapshot FILE DIRECTORY NAME PEER-ADDRESS: writes the data of a new etcd cluster with one member, and sets NEW_REVISION.
 # Kubernetes' clients ignore everything older than the last revision they saw, so the new revision must be higher than any that the cluster
 # ever had, even in lost data. We use the time in microseconds, which grows faster than etcd writes, and is exact in JSON until 2255.
-# If a known revision is higher, a clock is or was wrong, and the new revision is a billion above the known one. The billion is not always
-# added, because the revision would then be ahead of the clock at the next restore.
 unpack_snapshot() {
   local old known options=()
   old=${SNAPSHOT_REVISION:-$(snapshot_revision "$1" | as_number)} || die "the data to restore are damaged: $(tail -n 1 "$LOG" | cut -c 1-300)" "$ANOTHER_SOURCE"
   known=$(highest_revision "$old" | as_number)
   # These are microseconds. The `date` of older uutils knows no %6N.
   NEW_REVISION=$(date +%s.%N | sed 's/\.//; s/...$//' | as_number)
+  # If a known revision is higher, a clock is or was wrong. The billion is only added then, because it puts the revision ahead of the clock.
   ((NEW_REVISION > known)) || NEW_REVISION=$((known + 1000000000))
   if has_whole_pages "$1"; then options=(--skip-hash-check); fi
   run_or_die "the snapshot cannot be restored" "$ANOTHER_SOURCE" \
@@ -205,8 +204,8 @@ restore_data() {
 }
 
 # replace_data: gives a stopped etcd the restored data. It reads the step's parameters RESTORE, the restore's id, and FROM. If FROM is
-# `member` or its database, the data are made from the data that were put aside last.
-# A second run keeps them: if the restored etcd is full, the user makes room in it, and the next run continues.
+# `member` or the path of the member's database, the source is the data that were put aside last.
+# A second run keeps the restored data: if the restored etcd is full, the user makes room in it, and the next run continues.
 replace_data() {
   local source
   # The inode and the time tell whether the fetched snapshot is still the same file.

@@ -103,7 +103,7 @@ create_snapshot() {
 
 # snapshot_before WHAT: takes a snapshot before a change of etcd, unless this step has already taken one, or backups are disabled.
 snapshot_before() {
-  [[ -z ${SNAPSHOT:-} ]] && load_backup_settings || return 0
+  if [[ -n ${SNAPSHOT:-} ]] || ! load_backup_settings; then return 0; fi
   note "a snapshot before $1"
   create_snapshot "$HEALTHY_MEMBER"
 }
@@ -153,17 +153,27 @@ member_revision() {
 }
 
 # delete_old_snapshots: keeps at most SNAPSHOTS_KEPT snapshots, and at most SNAPSHOTS_MIB; both come from the backups' settings file.
-# `names` has the snapshots in the order of their deletion, without the new SNAPSHOT, which always stays. Snapshots with a higher revision
-# than the new one date from before a rollback of etcd by hand. awk lists them first, because they would otherwise stay forever.
 delete_old_snapshots() {
   local names
-  mapfile -t names < <(snapshot_names | awk -v new="$SNAPSHOT" '
-    $0 == new { is_past = 1; next }
-    is_past { print; next }
-    { older = older $0 "\n" }
-    END { printf "%s", older }')
-  while ((${#names[@]} > 0 && (${#names[@]} >= SNAPSHOTS_KEPT || $(du -sm --exclude='before-*' "$SNAPSHOTS" | cut -f 1 | as_number) > SNAPSHOTS_MIB))); do
+  mapfile -t names < <(deletion_order)
+  while ((${#names[@]} > 0)); do
+    # The new snapshot is not among the names, and counts too.
+    ((${#names[@]} >= SNAPSHOTS_KEPT || $(mib_of_snapshots | as_number) > SNAPSHOTS_MIB)) || break
     rm -f "$SNAPSHOTS/${names[0]}"
     names=("${names[@]:1}")
   done
+}
+
+# deletion_order: prints all snapshots except the new SNAPSHOT, the oldest first. Snapshots with a higher revision than the new one date
+# from before a rollback of etcd by hand. They come before all others, because they would otherwise stay forever.
+deletion_order() {
+  snapshot_names | awk -v new="$SNAPSHOT" '
+    $0 == new { is_after_new = 1; next }
+    is_after_new { print; next }
+    { older = older $0 "\n" }
+    END { printf "%s", older }'
+}
+
+mib_of_snapshots() {
+  du -sm --exclude='before-*' "$SNAPSHOTS" | cut -f 1
 }

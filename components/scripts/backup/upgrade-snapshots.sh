@@ -8,9 +8,9 @@ snapshot_before_version() {
   # shellcheck disable=SC2153 # SNAPSHOTS is the directory, and SNAPSHOT the newest file
   local folder=$SNAPSHOTS/before-${KUBERNETES_VERSION%.*}
   snapshot_before "the change to Kubernetes $KUBERNETES_VERSION"
-  # The snapshot is only kept if the running version is known, backups are enabled (so that SNAPSHOT is set), this attempt has kept none
-  # yet, and the minor version rises.
-  [[ -n $1 && -n ${SNAPSHOT:-} && ! -e $folder/taken ]] && later_minor "$KUBERNETES_VERSION" "$1" || return 0
+  # RUNNING is empty if it is not known, and SNAPSHOT if backups are disabled.
+  if [[ -z $1 || -z ${SNAPSHOT:-} || -e $folder/taken ]]; then return 0; fi
+  later_minor "$KUBERNETES_VERSION" "$1" || return 0
   install -d -m 0700 "$folder"
   run_logged ln -f "$SNAPSHOTS/$SNAPSHOT" "$folder/"
   mark_done "$folder/taken" "$SNAPSHOT"

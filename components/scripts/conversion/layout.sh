@@ -7,8 +7,12 @@
 parts_to_convert() {
   [[ -z $(loose_programs containerd) ]] || echo containerd
   [[ -z $(loose_programs kubelet kubeadm kubectl) ]] || echo kubernetes
-  # The keys need it if /etc/kubernetes/pki is only a link, or if a file still names their old directory.
-  [[ -z $KEYS_FOLDER || (! -L /etc/kubernetes/pki && -z $(files_with_keys_folder)) ]] || echo keys
+  if needs_keys_conversion; then echo keys; fi
+}
+
+# needs_keys_conversion: succeeds if /etc/kubernetes/pki is only a link to KEYS_FOLDER, or if a file still names that directory.
+needs_keys_conversion() {
+  [[ -n $KEYS_FOLDER && (-L /etc/kubernetes/pki || -n $(files_with_keys_folder)) ]]
 }
 
 # missing_programs: prints the programs that the conversion needs and that the node lacks. Each is in the package of the same name.

@@ -82,7 +82,7 @@ refuse_alarms() {
 # member_id: prints the id of the member whose data this host holds, or nothing if it has no data of this cluster.
 member_id() {
   local cluster id
-  [[ -f $ETCD_MEMBER ]] && has_data || return 0
+  if [[ ! -f $ETCD_MEMBER ]] || ! has_data; then return 0; fi
   read -r cluster id <"$ETCD_MEMBER"
   [[ $cluster != "$CLUSTER_ID" ]] || printf '%s' "$id"
 }
@@ -91,8 +91,9 @@ member_id() {
 # member are worthless once etcd has removed it.
 refuse_unknown_data() {
   refuse_former_etcd
+  has_data || return 0
   # The data are ours if they belong to our member, or to an initialization of this cluster that was interrupted.
-  ! has_data || [[ -n $(member_id) || $(cat "$ETCD_INITIALIZING" 2>/dev/null) == "$CLUSTER_ID" ]] ||
+  [[ -n $(member_id) || $(cat "$ETCD_INITIALIZING" 2>/dev/null) == "$CLUSTER_ID" ]] ||
     die "$ETCD_DATA already holds etcd data that this stack did not write; nothing was changed" \
       "move them away if nobody needs them, then $RUN_AGAIN"
 }

@@ -7,18 +7,17 @@ ETCD_IMAGE=$STATE/etcd-image
 
 # install_etcd_programs: copies the programs out of kubeadm's etcd image. Steps need them to manage etcd's members, and for snapshots.
 install_etcd_programs() {
-  local image name folder=$ETCD_IMAGE
+  local image name etcdutl folder=$ETCD_IMAGE
   image=$(kubeadm_images | grep '/etcd:')
   unpack_etcd "$image"
   for name in etcd etcdctl; do run_logged install -C -m 0755 "$folder/usr/local/bin/$name" "$LIBRARY/$name"; done
-  # Older images have no etcdutl. Before etcd 3.6, etcdctl has the same commands and takes its place. Otherwise an etcdutl that the user has
-  # put here stays.
-  name=$folder/usr/local/bin/etcdutl
-  if [[ ! -e $name ]] && can_restore etcdctl; then name=$LIBRARY/etcdctl; fi
-  if [[ -e $name ]]; then
-    run_logged install -C -m 0755 "$name" "$LIBRARY/etcdutl"
+  # Older images have no etcdutl. Before etcd 3.6, etcdctl has the same commands and takes its place.
+  etcdutl=$folder/usr/local/bin/etcdutl
+  if [[ ! -e $etcdutl ]] && can_restore etcdctl; then etcdutl=$LIBRARY/etcdctl; fi
+  if [[ -e $etcdutl ]]; then
+    run_logged install -C -m 0755 "$etcdutl" "$LIBRARY/etcdutl"
   elif ! can_restore; then
-    # What is there cannot restore, so it is of no use.
+    # An etcdutl that the user has put here only stays if it can restore.
     rm -f "$LIBRARY/etcdutl"
   fi
   rm -rf "$folder"

@@ -21,11 +21,12 @@ answering_members() {
   done
 }
 
-# release_before_upgrade RUNNING: prints the release from which etcd will be upgraded. That is INTERMEDIATE_ETCD if this run installs it.
-# The checks on the hosts compare the running releases, and accept an older one only if the step for the intermediate release follows.
+# release_before_upgrade RUNNING: prints the release from which etcd will be upgraded. That is INTERMEDIATE_ETCD, a later patch release of
+# the running minor version, if this run installs it first. Otherwise it is the running release.
 release_before_upgrade() {
-  if [[ ${1%.*} == "${INTERMEDIATE_ETCD%.*}" ]] && older "$1" "$INTERMEDIATE_ETCD"; then set -- "$INTERMEDIATE_ETCD"; fi
-  printf '%s' "$1"
+  local release=$1
+  if [[ ${release%.*} == "${INTERMEDIATE_ETCD%.*}" ]] && older "$release" "$INTERMEDIATE_ETCD"; then release=$INTERMEDIATE_ETCD; fi
+  printf '%s' "$release"
 }
 
 # make_etcd_ready_for RELEASE: makes etcd save a checkpoint after the log entries that this release must not replay. etcd has no command for
@@ -58,8 +59,8 @@ reach_first_checkpoint() {
 # reach_new_checkpoints RELEASE: makes each member save a new checkpoint, because etcd 3.7 exits at a log entry that 3.5 has written.
 # Nothing is written if every member has saved three checkpoints since its start.
 reach_new_checkpoints() {
-  # `before` gets each member's number of checkpoints. `is_recent` says that some member has saved fewer than three.
-  local address count is_recent=no begin=$SECONDS
+  # `before` gets each member's number of checkpoints.
+  local address count may_have_old_entries=no begin=$SECONDS
   local -A before=()
   for address in $(answering_members); do
     # A member that answers a read has applied all entries so far.
@@ -72,9 +73,9 @@ reach_new_checkpoints() {
     fi
     before[$address]=$count
     # A member may save its first two checkpoints while it reads its old log.
-    ((count >= 3)) || is_recent=yes
+    ((count >= 3)) || may_have_old_entries=yes
   done
-  [[ $is_recent == yes ]] || return 0
+  [[ $may_have_old_entries == yes ]] || return 0
   note "writing empty entries until etcd's log has none of etcd 3.5"
   local advice="$RUN_AGAIN when etcd has written three times its snapshot-count of entries (usually 30,000) since its last member\
  started; no etcd member was upgraded"

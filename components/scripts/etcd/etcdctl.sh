@@ -118,8 +118,8 @@ majority_without() {
   ((LEFT >= NEEDED))
 }
 
-# refuse_majority_loss ID...: ends the step if etcd would have no quorum without these voters. If all members serve, and the caller has set
-# IN_TURN because no machine is replaced, any number can leave one after the other. That lets a user undo a failed growth from one member.
+# refuse_majority_loss ID...: ends the step if etcd would have no quorum without these voters. The caller sets IN_TURN if no machine is
+# replaced. Then, if all members serve, any number can leave one after the other. That lets a user undo a failed growth from one member.
 refuse_majority_loss() {
   local names advice
   if (($# == 0)) || majority_without "$@"; then return; fi
@@ -127,8 +127,8 @@ refuse_majority_loss() {
   # With IN_TURN it is enough that at least one voter stays, and that all serve now.
   if [[ -n ${IN_TURN:-} ]] && ((VOTERS > $#)) && all_serve; then return; fi
   names=$(etcd_members | among etcd id "$*" | pick etcd name | paste -sd,)
-  # Enough members would stay, but some are down; or fewer could leave at a time; or etcd is too small to lose any.
   if ((VOTERS - $# >= NEEDED)); then
+    # Enough members would stay, but some of them are down.
     advice="bring the other members back, then $RUN_AGAIN"
   elif ((VOTERS > NEEDED)); then
     advice="put the entries back as they were, and replace or remove at most $((VOTERS - NEEDED)) of these hosts in each run"
@@ -187,17 +187,18 @@ remove_members_at() {
   done
 }
 
-# release_member [CONDITION [despite-lost-voters]]: makes it safe to stop the member on this host; every planned stop begins here. It waits
-# until the others have quorum, sees that the member will start with the right voters (voters.sh), and lets another member lead. An update
-# accepts less than quorum, and passes its own CONDITION, a function that gets the member's id.
+# release_member [CONDITION [despite-lost-voters]]: makes it safe to stop the member on this host; every planned stop begins here.
+# 1. It waits until the others have quorum. An update accepts less, and passes its own CONDITION, a function that gets the member's id.
+# 2. It sees that the member will start with the right voters (voters.sh).
+# 3. It lets another member lead.
 release_member() {
-  local id peer peers condition=${1:-majority_without}
+  local id peer peers condition=${1:-majority_without} despite_lost_voters=${2:-}
   id=$(member_ids "$ADDRESS")
   wait_until 120 "etcd's other members" "$condition" "$id" ||
     die "etcd has $VOTERS voting members and needs $NEEDED; while $HOST_NAME restarts only $LEFT would be healthy" \
       "bring the others back, as \`kubeadm-ha status\` says, then $RUN_AGAIN; nothing was restarted"
   secure_checkpoint
-  [[ -n ${2:-} ]] || refuse_lost_voters
+  [[ -n $despite_lost_voters ]] || refuse_lost_voters
   leads "$ADDRESS" || return 0
   peers=$(etcd_members | pick etcd peer id!="$id")
   hand_over_leadership "$id" "$ADDRESS"
@@ -211,8 +212,8 @@ release_member() {
     "run the repair that \`kubeadm-ha status\` names, then $RUN_AGAIN"
 }
 
-# can_restart ID: succeeds if a quorum serves without this member. It also accepts a single member, or two with the other one healthy, as
-# etcd has them while others join or are replaced. Such a cluster cannot restart a member without a short outage.
+# can_restart ID: succeeds if a quorum serves without this member. It also accepts an etcd of one member, or of two if the other is healthy.
+# etcd is that small while members join or are replaced, and cannot restart a member without a short outage then.
 can_restart() {
   majority_without "$1" || ((VOTERS == 1 || (VOTERS == 2 && LEFT == 1)))
 }

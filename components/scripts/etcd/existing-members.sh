@@ -24,23 +24,27 @@ existing_voters() {
 # is_among ADDRESSES HOST...: succeeds if one of these names or addresses leads to a host with one of the ADDRESSES. If this host is among
 # them, its other addresses count, too: etcd may have a network of its own.
 is_among() {
-  local host address own=no
+  local host address includes_this_host=no
   for address in $1; do
-    if has_address "$address"; then own=yes; fi
+    if has_address "$address"; then includes_this_host=yes; fi
   done
   for host in "${@:2}"; do
     for address in "$host" $(getent ahostsv4 "$host" | cut -d ' ' -f 1 || true); do
-      [[ " $1 " != *" $address "* ]] || return 0
-      if [[ $own == yes ]] && { [[ $address == 127.* ]] || has_address "$address" 2>/dev/null; }; then return 0; fi
+      if [[ " $1 " == *" $address "* ]]; then return 0; fi
+      if [[ $includes_this_host == yes ]] && is_address_of_this_host "$address"; then return 0; fi
     done
   done
   return 1
 }
 
+is_address_of_this_host() {
+  [[ $1 == 127.* ]] || has_address "$1" 2>/dev/null
+}
+
 # count_existing_voters ADDRESSES: sets VOTERS, NEEDED (the quorum), and THERE to the client URLs of the voters on these hosts. If there are
 # any, LEFT is how many other voters serve, and SILENT names the rest. If etcd does not answer, it fails, and VOTERS is 0.
 count_existing_voters() {
-  local voters name client peer others=()
+  local voters name client peer other others=()
   VOTERS=0 NEEDED=1 LEFT=0 THERE='' SILENT=''
   voters=$(existing_voters) || return 1
   while read -r name client peer; do
@@ -49,19 +53,20 @@ count_existing_voters() {
   done <<<"$voters"
   NEEDED=$((VOTERS / 2 + 1))
   [[ -n $THERE ]] || return 0
-  for name in "${others[@]}"; do
-    if first_key_at "${name#* }" >/dev/null; then LEFT=$((LEFT + 1)); else SILENT+="${SILENT:+, }${name% *} (${name#* })"; fi
+  for other in "${others[@]}"; do
+    name=${other% *} client=${other#* }
+    if first_key_at "$client" >/dev/null; then LEFT=$((LEFT + 1)); else SILENT+="${SILENT:+, }$name ($client)"; fi
   done
 }
 
-# existing_etcd_spares ADDRESSES PAUSE: succeeds if a quorum serves without these hosts. With PAUSE=yes, one or two members pass if all
-# others serve: they cannot restart without a pause of etcd.
+# existing_etcd_spares ADDRESSES MAY-PAUSE: succeeds if a quorum serves without these hosts. An etcd of one or two members cannot restart
+# a member without a pause. With MAY-PAUSE=yes it passes if its other member, if any, serves.
 existing_etcd_spares() {
   count_existing_voters "$1" || return 1
   [[ -z $THERE ]] || ((LEFT >= NEEDED)) || [[ $2 == yes && $VOTERS -le 2 && -z $SILENT ]]
 }
 
-# require_existing_majority NAMES ADDRESSES PAUSE: ends the step unless existing_etcd_spares succeeds in time.
+# require_existing_majority NAMES ADDRESSES MAY-PAUSE: ends the step unless existing_etcd_spares succeeds in time.
 require_existing_majority() {
   local advice="first move your etcd's members to other hosts, or add members there"
   wait_until 120 "the members of your etcd" existing_etcd_spares "$2" "$3" && return

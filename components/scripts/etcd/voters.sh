@@ -37,7 +37,7 @@ refuse_lost_voters() {
 lost_voters() {
   local checkpoint differences members kind id peer
   checkpoint=$(newest_checkpoint)
-  [[ -n $checkpoint ]] && can_lose_voters || return 0
+  if [[ -z $checkpoint ]] || ! can_lose_voters; then return 0; fi
   # od prints the file's bytes as numbers. checkpoint.jq turns them into lines `lost ID`, for a voter that the checkpoint lacks, and
   # `removed ID`, for a voter that it should no longer have.
   differences=$(od -An -v -tu1 "$checkpoint" | jq -rs "$JQ_CHECKPOINT differences" 2>>"$LOG") || return 1

@@ -14,25 +14,32 @@ RUNTIME_DOWNLOADS=$STATE/containerd-packages
 present_containerd() {
   local name
   for name in "$CONTAINERD_PACKAGE" containerd containerd.io; do
-    [[ -n $(missing_packages "$name") ]] || break
-    name=$CONTAINERD_PACKAGE
+    if [[ -z $(missing_packages "$name") ]]; then
+      printf '%s' "$name"
+      return
+    fi
   done
-  printf '%s' "$name"
+  printf '%s' "$CONTAINERD_PACKAGE"
 }
 
 # prepare_containerd_change PRESENT-PACKAGE: downloads the wanted package if it differs. A node that has not joined yet runs no pods, so
 # the package is installed there at once.
 prepare_containerd_change() {
-  # Old downloads are deleted, unless an interrupted update has installed the wanted package, and may still need the way back.
-  # FORMER_NODE_FILES has the copies for a rollback, and exists until an update has succeeded.
-  [[ $1 == "$CONTAINERD_PACKAGE" && -d $FORMER_NODE_FILES && -e $RUNTIME_DOWNLOADS/for-$1 ]] || rm -rf "$RUNTIME_DOWNLOADS"
-  [[ $1 != "$CONTAINERD_PACKAGE" ]] || return 0
-  drop_from_baseline package "$1"
+  local present=$1
+  may_roll_containerd_back "$present" || rm -rf "$RUNTIME_DOWNLOADS"
+  if [[ $present == "$CONTAINERD_PACKAGE" ]]; then return 0; fi
+  drop_from_baseline package "$present"
   to_baseline package "$CONTAINERD_PACKAGE"
   download_containerd
   if joined_before; then return; fi
   use_containerd new || die "$FAULT"
   end_containerd_change
+}
+
+# may_roll_containerd_back PRESENT-PACKAGE: succeeds if an interrupted update has installed the wanted package, and may still need the
+# downloads of the previous one. The directory FORMER_NODE_FILES exists until the node's update has succeeded.
+may_roll_containerd_back() {
+  [[ $1 == "$CONTAINERD_PACKAGE" && -d $FORMER_NODE_FILES && -e $RUNTIME_DOWNLOADS/for-$1 ]]
 }
 
 # download_containerd: gets everything that the change needs, so that a drained node does not depend on a package source.
@@ -57,9 +64,10 @@ changes_containerd() {
 # use_containerd new|former: installs the downloads, or sets FAULT and fails. Containers keep running, and the caller restarts containerd.
 use_containerd() {
   local text
-  # `fault` sets FAULT and always fails, so the function returns there.
-  replace_with_downloads "$RUNTIME_DOWNLOADS/$1" >>"$LOG" 2>&1 ||
+  if ! replace_with_downloads "$RUNTIME_DOWNLOADS/$1" >>"$LOG" 2>&1; then
+    # `fault` sets FAULT, and always fails.
     fault "the package cannot be installed: $(tail -n 40 "$LOG" | error_lines | tail -n 3 | cut -c 1-300 | paste -sd ' ')" || return 1
+  fi
   # The replaced package is purged now, and the configuration and the service are restored after that. If somebody purged the package
   # later, that would disable the service, and might delete the configuration. DRAFT='' keeps the file out of this step's baseline.
   text=$(cat "$CONTAINERD_TOML" 2>>"$LOG") || true
@@ -71,7 +79,8 @@ use_containerd() {
 
 # resume_containerd_change: finishes a change that was interrupted between the two packages, which has left the node without containerd.
 resume_containerd_change() {
-  changes_containerd && [[ -n $(missing_packages "$(present_containerd)") ]] || return 0
+  changes_containerd || return 0
+  [[ -n $(missing_packages "$(present_containerd)") ]] || return 0
   use_containerd new || die "$FAULT"
   restart_containerd
 }
@@ -89,7 +98,8 @@ end_containerd_change() {
 refuse_old_containerd() {
   local version
   version=$(containerd_version)
-  [[ -n $LOWEST_CONTAINERD ]] && ! changes_containerd && older "$version" "$LOWEST_CONTAINERD" || return 0
+  if [[ -z $LOWEST_CONTAINERD ]] || changes_containerd; then return 0; fi
+  older "$version" "$LOWEST_CONTAINERD" || return 0
   die "Kubernetes $KUBERNETES_VERSION needs containerd $LOWEST_CONTAINERD or later, and the package $CONTAINERD_PACKAGE has $version" \
     "use a package source with a newer one, such as that of containerd.package: containerd.io, or set an older kubernetes.version"
 }

@@ -26,8 +26,8 @@ write_registry_mirror() {
 # configure_containerd: writes config.toml and the unit's drop-ins, and restarts containerd if they have changed. If containerd rejects the
 # new configuration, the previous one is put back, and the step ends.
 configure_containerd() {
-  local config=$CONTAINERD_TOML restart=$STATE/containerd-restart versions text said changed=no
-  # The marker `restart` exists until containerd is known to run with its files. `changed` says whether containerd must restart now.
+  # The marker file exists until containerd is known to run with its files.
+  local config=$CONTAINERD_TOML restart_marker=$STATE/containerd-restart versions text said must_restart=no
   versions=$(keep_config_versions)
   text=$(<"$versions/$(config_version).toml")
   said=$(drop_in_problem "$text")
@@ -38,47 +38,52 @@ configure_containerd() {
   to_baseline containerd_keys "$config"
   to_baseline drop_ins "$DROP_INS"
   rm -f "$WANTED_CONTAINERD_TOML"
-  # A member with a working containerd keeps its present settings for now. All nodes are prepared at once, and the new settings wait for
-  # this node's turn.
+  # All nodes are prepared at once. So a member with a working containerd keeps its present settings until this node's update.
   if joined_before && ! has_settings "$versions"/?.toml && [[ -f $config ]] && has_cri; then
     write_if_changed "$WANTED_CONTAINERD_TOML" 0600 "$text"
     text=$(<"$config")
   fi
   # An interrupted run may have changed the configuration without restarting containerd.
-  if [[ -f $restart ]]; then changed=yes; fi
-  run_logged touch "$restart"
+  if [[ -f $restart_marker ]]; then must_restart=yes; fi
+  run_logged touch "$restart_marker"
   # Other settings need a restart, unless they wait for the update.
-  [[ -f $WANTED_CONTAINERD_TOML ]] || has_settings "$versions"/?.toml || changed=yes
+  if [[ ! -f $WANTED_CONTAINERD_TOML ]] && ! has_settings "$versions"/?.toml; then must_restart=yes; fi
   # The new keys are recorded before the file has them, so that the run after an interruption does not take them for the user's.
-  if [[ $changed == yes ]]; then keys_in_all_versions >>"$OUR_KEYS"; fi
+  if [[ $must_restart == yes ]]; then keys_in_all_versions >>"$OUR_KEYS"; fi
   # write_file calls keep_former_config just before it replaces the file, and fails if the text is the same.
   write_file "$config" 0644 keep_former_config "$config" <<<"$text" || true
   configure_containerd_start
-  # A member gets a new limit of open files in its update. DRAFT='' keeps that file out of this step's baseline.
-  if ! joined_before && DRAFT='' limit_open_files; then changed=yes; fi
-  # All hosts are prepared at once, so an adopted node only restarts containerd in its update, together with the new configuration.
-  if configure_containerd_service && [[ -z ${ADOPT:-} || ! -f $WANTED_CONTAINERD_TOML ]]; then changed=yes; fi
+  # These two functions succeed if they have changed a drop-in. A member only gets a new limit of open files in its update, and so DRAFT=''
+  # keeps that drop-in out of this step's baseline. An adopted node only restarts containerd in its update, with the new configuration.
+  if ! joined_before && DRAFT='' limit_open_files; then must_restart=yes; fi
+  if configure_containerd_service && [[ -z ${ADOPT:-} || ! -f $WANTED_CONTAINERD_TOML ]]; then must_restart=yes; fi
   unmask containerd.service
   # This also reloads systemd, even if the unit is enabled already.
   run_logged systemctl enable containerd
   service_to_baseline containerd
-  if [[ $changed == yes ]] || ! systemctl is-active -q containerd; then restart_containerd; fi
+  if [[ $must_restart == yes ]] || ! systemctl is-active -q containerd; then restart_containerd; fi
   if wait_until 30 containerd ctr --connect-timeout 2s version && has_cri; then
     write_if_changed "$OUR_KEYS" 0600 "$(toml_keys <<<"$text" && keys_in_all_versions)"
-    end_work "$FORMER_CONFIG" "$restart"
+    end_work "$FORMER_CONFIG" "$restart_marker"
     return
   fi
+  roll_containerd_config_back "$restart_marker"
+}
+
+# roll_containerd_config_back MARKER: gives containerd its previous configuration, if there is one, and ends the step with its error.
+roll_containerd_config_back() {
+  local said
   said=$(containerd_error)
   [[ -f $FORMER_CONFIG ]] || die "containerd does not serve the kubelet: $said" "journalctl -u containerd"
-  mv -f "$FORMER_CONFIG" "$config"
+  mv -f "$FORMER_CONFIG" "$CONTAINERD_TOML"
   restart_containerd
-  end_work "$restart"
+  end_work "$1"
   die "containerd rejects its new configuration: $said" \
     "correct containerd.settings in the stack file, then $RUN_AGAIN; this host has its previous configuration back"
 }
 
-# keep_config_versions: writes the wanted configuration in all versions for follow_containerd_version, and prints their directory. The
-# versions of the configuration in use stay, because the node may have to return to it.
+# keep_config_versions: writes the wanted configuration in the format versions 2, 3 and 4 (containerd-version.sh), and prints their
+# directory. The directory of the configuration in use stays, because the node may have to return to that configuration.
 keep_config_versions() {
   local sandbox root folder used version text
   # The sandbox image is the pause image, which kubeadm names unless the parameter SANDBOX_IMAGE does.
@@ -115,7 +120,8 @@ has_settings() {
 # refuse_lost_settings: ends the step if somebody has added settings to our file. The preflight warns of a new host's own file.
 refuse_lost_settings() {
   local lost
-  [[ -f $CONTAINERD_TOML ]] && { is_ours "$CONTAINERD_TOML" || joined_before; } || return 0
+  [[ -f $CONTAINERD_TOML ]] || return 0
+  is_ours "$CONTAINERD_TOML" || joined_before || return 0
   lost=$(lost_settings)
   [[ -n $lost ]] || return 0
   die "$CONTAINERD_TOML has settings that are not in the stack file and would be lost: ${lost//$'\n'/, }" \

@@ -26,7 +26,7 @@ drop_in_problem() {
 
 # undone_settings OUR-KEYS DEFAULTS WITH-DROP-INS WITHOUT-DROP-INS: prints the keys of our settings that the drop-ins change. The first
 # file has keys, and the others have `key=value` lines.
-# awk reads the first three files into `ours`, `usual` and `kept`. Then it takes each setting of the fourth file through three lines:
+# awk reads the first three files into `ours`, `defaults` and `merged`. Then it takes each setting of the fourth file through three lines:
 # 1. It skips a setting that the drop-ins leave alone, `imports`, and the sandbox image. That image may differ, because NVIDIA's drop-in
 #    keeps its copy through upgrades, and an older pause image works as well.
 # 2. It skips a list to which a drop-in has only appended entries.
@@ -34,8 +34,8 @@ drop_in_problem() {
 #    is needed because containerd 2 renames the settings of version 2. \047 is the single quote.
 undone_settings() {
   awk '{ key = $0; sub(/=.*/, "", key); value = substr($0, length(key) + 2) }
-    part == 1 { ours[key] } part == 2 { usual[$0] } part == 3 { kept[key] = value }
-    part < 4 || kept[key] == value || key ~ /^imports$|\.sandbox(_image)?$/ { next }
-    value ~ /^\[/ && index(kept[key], substr(value, 1, length(value) - 1)) == 1 { next }
-    key in ours || !($0 in usual) && value !~ /^(""|\047\047)$/ { printf " %s", key }' part=1 "$1" part=2 "$2" part=3 "$3" part=4 "$4"
+    part == 1 { ours[key] } part == 2 { defaults[$0] } part == 3 { merged[key] = value } part < 4 { next }
+    merged[key] == value || key ~ /^imports$|\.sandbox(_image)?$/ { next }
+    value ~ /^\[/ && index(merged[key], substr(value, 1, length(value) - 1)) == 1 { next }
+    key in ours || (!($0 in defaults) && value !~ /^(""|\047\047)$/) { printf " %s", key }' part=1 "$1" part=2 "$2" part=3 "$3" part=4 "$4"
 }

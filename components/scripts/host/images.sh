@@ -13,12 +13,11 @@ pull_images() {
 
 # fetch_image IMAGE: pulls the image and flushes it to the disk, or ends the step.
 fetch_image() {
-  local from="its registry" more=''
-  # The message names the mirror if there is one, and SEE_GAPS adds how to list all that the mirror lacks. The baseline of the step
-  # configure-registries only lists a file if the setting `registries` is used.
-  [[ -z ${REGISTRY_MIRROR:-} ]] || from="the mirror (mirror.images)" more=$SEE_GAPS
-  if grep -qs file "$BASELINES/registries/list"; then from="its registry or its mirror (registries)" more=$SEE_GAPS; fi
-  run_or_die "the image $1 cannot be pulled" "check that $from answers and has the whole image, then $RUN_AGAIN$more" pull_image "$1"
+  local from="its registry" mirror_advice=''
+  if [[ -n ${REGISTRY_MIRROR:-} ]]; then from="the mirror (mirror.images)" mirror_advice=$SEE_GAPS; fi
+  # The baseline of the step configure-registries only lists a file if the setting `registries` is used.
+  if grep -qs file "$BASELINES/registries/list"; then from="its registry or its mirror (registries)" mirror_advice=$SEE_GAPS; fi
+  run_or_die "the image $1 cannot be pulled" "check that $from answers and has the whole image, then $RUN_AGAIN$mirror_advice" pull_image "$1"
   # containerd has flushed its record of the image, but not the unpacked files. After a power failure no run would pull the image again.
   flush_to_disk "$(containerd_root)"
 }

@@ -11,12 +11,12 @@ IPV6_ORIGINALS=$STATE/ipv6-originals
 # An adopted node forwards already, and keeps its own settings.
 forward_ipv6() {
   local key settings=()
-  [[ -n $IPV6_ADDRESS ]] && ! was_adopted || return 0
+  if [[ -z $IPV6_ADDRESS ]] || was_adopted; then return 0; fi
   # DRAFT='' keeps the file out of the step's baseline.
   [[ -f $IPV6_ORIGINALS ]] || DRAFT='' write_if_changed "$IPV6_ORIGINALS" 0600 "$(ipv6_originals)"
   for key in $(grep -o '^.*\.accept_ra' "$IPV6_ORIGINALS" || true); do
     # An interface is skipped if it is gone, or if a program has taken its advertisements over since, and has set accept_ra to 0.
-    [[ $(sysctl -n "$key" 2>>"$LOG" || true) != [12] ]] || settings+=("$key=2")
+    if [[ $(sysctl -n "$key" 2>>"$LOG" || true) == [12] ]]; then settings+=("$key=2"); fi
   done
   settings+=(net.ipv6.conf.{all,default}.forwarding=1)
   write_if_changed "$IPV6_SYSCTLS" 0644 "$(printf '%s\n' "# Written by kubeadm-ha." "${settings[@]}")"
@@ -36,7 +36,7 @@ ipv6_originals() {
     # In a key, a slash stands for the dot in a name such as eth0.100.
     key=net.ipv6.conf.${name//.//}
     # The kernel accepts advertisements on an interface with forwarding=0 and accept_ra=1.
-    [[ $(sysctl -n "$key".{forwarding,accept_ra} | xargs) != "0 1" ]] || printf '%s\n' "$key".{forwarding=0,accept_ra=1}
+    if [[ $(sysctl -n "$key".{forwarding,accept_ra} | xargs) == "0 1" ]]; then printf '%s\n' "$key".{forwarding=0,accept_ra=1}; fi
   done
 }
 
@@ -56,7 +56,7 @@ restore_ipv6() {
   [[ -f $IPV6_ORIGINALS ]] || return 0
   while read -r setting; do
     # An accept_ra that no longer has our value, 2, was changed by somebody else, and stays.
-    [[ $setting != *.accept_ra=* || $(sysctl -n "${setting%=*}" 2>>"$LOG" || true) == 2 ]] || continue
+    if [[ $setting == *.accept_ra=* && $(sysctl -n "${setting%=*}" 2>>"$LOG" || true) != 2 ]]; then continue; fi
     attempt sysctl -w "$setting"
   done <"$IPV6_ORIGINALS"
 }

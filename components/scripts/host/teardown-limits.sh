@@ -12,16 +12,13 @@ REPORTED_LEFTOVERS=/run/kubeadm-ha/leftovers
 # leftover, TIMED_OUT is `yes`, and the step continues. WHAT is empty if a later part does the same work, or looks at the result.
 # A limit on a whole part, and not on single programs, also covers the shell's own tests of files, which hang at a dead mount too.
 #
-# `timeout` would wait for a process in uninterruptible sleep. Here the part runs in a subshell that nobody waits for, and that holds
-# neither the host's lock (descriptor 9) nor the SSH connection's output. So of its variables only two come back: LEFTOVERS, and FOLDERS,
-# the directories to remove at the end (teardown-folders.sh). Parts cannot be nested.
+# `timeout` would wait for a process in uninterruptible sleep. So the part runs in a subshell that nobody waits for, and that holds neither
+# the host's lock (descriptor 9) nor the SSH connection's output. Only two of its variables come back: LEFTOVERS, and FOLDERS, the
+# directories to remove at the end (teardown-folders.sh). Parts cannot be nested.
 # Do not call this function in a condition or before `||`, which would switch `set -e` off in the part.
 within() {
   local limit pipe part output status=0
-  limit=$(as_number "$1")
-  # One fault blocks several parts, so the parts with a limit of up to 60 s share one minute of waiting, but each gets at least 10 s. For
-  # example, after 45 lost seconds a limit of 60 becomes 15. A longer limit is for work that may be slow, and is never shortened.
-  if ((limit <= 60 && limit > 10 && limit > 60 - LOST_SECONDS)); then limit=$((LOST_SECONDS < 50 ? 60 - LOST_SECONDS : 10)); fi
+  limit=$(shortened_limit "$1" | as_number)
   # The part prints its output, a NUL, its two arrays as assignments, and another NUL. So `read` succeeds if the part has succeeded, ends
   # with 1 if the part has failed, and with more than 128 after the time limit.
   exec {pipe}< <(
@@ -54,6 +51,16 @@ within() {
       ;;
   esac
   exec {pipe}<&-
+}
+
+# shortened_limit SECONDS: prints a part's time limit. One fault blocks several parts, so the parts with a limit of up to 60 s share one
+# minute of waiting, but each gets at least 10 s. After 45 lost seconds, 60 becomes 15. A longer limit is for slow work, and stays.
+shortened_limit() {
+  local limit left=$((60 - LOST_SECONDS))
+  limit=$(as_number "$1")
+  ((left >= 10)) || left=10
+  if ((limit <= 60 && limit > left)); then limit=$left; fi
+  echo "$limit"
 }
 
 # kill_tree PID: kills a process and its descendants. It is stopped first, so that it starts no further command.

@@ -32,12 +32,17 @@ examine_disks() {
   local directory mount
   while read -r directory; do
     while read -r mount; do
-      [[ $directory/ != "$mount"/* ]] || mountpoint -q "$mount" ||
-        report_cause disk disk-missing "$mount is in /etc/fstab, and is not mounted" "$(service_log "$(systemd-escape --path --suffix=mount "$mount")" | grep '^mount: ' | tail -n 1)" ||
-        return
+      if [[ $directory/ == "$mount"/* ]] && ! mountpoint -q "$mount"; then
+        report_cause disk disk-missing "$mount is in /etc/fstab, and is not mounted" "$(mount_error "$mount")" || return
+      fi
     done < <(findmnt --fstab --noheadings --raw --output TARGET,OPTIONS | awk '$2 !~ /noauto/ { print $1 }')
     [[ ! -d $directory ]] || examine_file_system "$directory" || return
   done < <(used_directories)
+}
+
+# mount_error MOUNT-POINT: prints the last error with which systemd has failed to mount it.
+mount_error() {
+  service_log "$(systemd-escape --path --suffix=mount "$1")" | grep '^mount: ' | tail -n 1
 }
 
 # examine_file_system DIRECTORY: reports a file system that hangs, is read-only, or is full. A data directory needs 128 MiB, because etcd

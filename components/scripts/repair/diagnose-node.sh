@@ -112,23 +112,15 @@ damaged_checkpoints() {
 
 # examine_node: reports if the kubelet's credential cannot read the Node, or if the Node is not Ready or under pressure.
 examine_node() {
-  local answer ready pressure tries=0 status=0
+  local answer ready pressure tries=0
   # An API server that is starting rejects every credential, so a rejection is tried five times.
   until answer=$(own_node 2>&1); do
     if [[ ! $answer =~ Unauthorized|"must be logged in"|Forbidden ]] || ((++tries == 5)); then
-      status=1
-      break
+      report_unreadable_node "$answer"
+      return
     fi
     sleep 2
   done
-  if ((status != 0)); then
-    case $answer in
-      *NotFound*) report_cause node node-missing "the cluster has no Node $HOST_NAME" ;;
-      *Unauthorized* | *"must be logged in"* | *"unknown authority"*) report_cause kubelet credential "the API rejects the kubelet's credential" "${answer##*$'\n'}" ;;
-      *) report_cause network cut-off "the kubelet does not reach the API at $(sed -n 's/^ *server: //p' "$KUBELET_CONF")" "${answer##*$'\n'}" ;;
-    esac
-    return
-  fi
   ready=$(sed -n 's/^Ready //p' <<<"$answer")
   pressure=$(sed -n 's/Pressure True /Pressure: /p' <<<"$answer")
   if [[ $ready == *NetworkPluginNotReady* ]]; then
@@ -138,6 +130,16 @@ examine_node() {
   elif [[ -n $pressure ]]; then
     report_cause node pressure "the kubelet evicts pods" "$pressure"
   fi
+}
+
+# report_unreadable_node OUTPUT: reports why the kubelet's credential cannot read the Node. The last line of kubectl's output has the error.
+report_unreadable_node() {
+  local error=${1##*$'\n'}
+  case $1 in
+    *NotFound*) report_cause node node-missing "the cluster has no Node $HOST_NAME" ;;
+    *Unauthorized* | *"must be logged in"* | *"unknown authority"*) report_cause kubelet credential "the API rejects the kubelet's credential" "$error" ;;
+    *) report_cause network cut-off "the kubelet does not reach the API at $(sed -n 's/^ *server: //p' "$KUBELET_CONF")" "$error" ;;
+  esac
 }
 
 # own_node: prints the conditions of this host's Node, as its kubelet's credential gets them.

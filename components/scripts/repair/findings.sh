@@ -2,8 +2,8 @@
 # part's error also explains the causes that no check knows.
 # Uses lib/lib.sh (as_number, print_text).
 
-# report_cause PART CODE TEXT [ERROR]: prints a line with tabs between these columns, and fails, so that the parts above this one are not
-# examined. cli/commands/status/diagnosis.ts explains the codes.
+# report_cause PART CODE TEXT [ERROR]: prints a line with tabs between these columns, and fails, so that the parts that depend on this part
+# are not examined. cli/commands/status/diagnosis.ts explains the codes.
 report_cause() {
   local error=${4:-}
   error=${error//[$'\t\n']/ }
@@ -14,19 +14,19 @@ report_cause() {
 # service_state SERVICE: prints `runs`, `stopped` for a service that somebody has stopped, or `fails`. A service that systemd has started
 # again within the last 15 seconds fails, because a crash loop is active for a part of the time. systemd's timestamp is in microseconds.
 service_state() {
-  local ActiveState Result NRestarts ActiveEnterTimestampMonotonic=0 name value uptime
+  local state result restarts active_since=0 name value uptime
   while IFS='=' read -r name value; do
     case $name in
-      ActiveState) ActiveState=$value ;;
-      Result) Result=$value ;;
-      NRestarts) NRestarts=$(as_number "$value") ;;
-      ActiveEnterTimestampMonotonic) ActiveEnterTimestampMonotonic=$(as_number "$value") ;;
+      ActiveState) state=$value ;;
+      Result) result=$value ;;
+      NRestarts) restarts=$(as_number "$value") ;;
+      ActiveEnterTimestampMonotonic) active_since=$(as_number "$value") ;;
     esac
   done < <(systemctl show --property=ActiveState,Result,NRestarts,ActiveEnterTimestampMonotonic "$1")
   read -r uptime _ </proc/uptime
-  if [[ $ActiveState == inactive && $Result == success ]]; then
+  if [[ $state == inactive && $result == success ]]; then
     echo stopped
-  elif [[ $ActiveState == @(active|reloading) ]] && ((NRestarts == 0 || $(as_number "${uptime%.*}") - ActiveEnterTimestampMonotonic / 1000000 > 15)); then
+  elif [[ $state == @(active|reloading) ]] && ((restarts == 0 || $(as_number "${uptime%.*}") - active_since / 1000000 > 15)); then
     echo runs
   else
     echo fails
@@ -39,7 +39,12 @@ service_log() {
   # `last` collects the lines since the last start, and `before` has those of the start before. A start begins at "Starting", or at a
   # "Started" that no "Starting" has announced. systemd logs "Scheduled restart job" after a crash.
   journalctl --boot -u "$1" -n 5000 -o cat --no-pager 2>>"$LOG" | awk '
-    /^(Starting|Started) / && !(/^Started / && is_starting) { before = has_crashed ? last : ""; last = ""; has_crashed = 0; is_starting = /^Starting / }
+    /^Starting / || (/^Started / && !is_starting) {
+      before = has_crashed ? last : ""
+      last = ""
+      has_crashed = 0
+      is_starting = /^Starting /
+    }
     /^Started / { is_starting = 0 }
     /: Scheduled restart job/ { has_crashed = 1 }
     { last = last $0 "\n" }

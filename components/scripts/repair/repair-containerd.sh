@@ -14,7 +14,7 @@ guard_containerd() {
   # ONLY_CHECK is set in the call before the command's question, when a warning can still change the user's mind.
   [[ -z $ONLY_CHECK ]] || warn_of_space "$root"
   # MEMBERS is empty on a host without an etcd member. A member that does not serve is no part of the quorum.
-  [[ -n $MEMBERS ]] && serves "$ADDRESS" || return 0
+  if [[ -z $MEMBERS ]] || ! serves "$ADDRESS"; then return 0; fi
   HEALTHY_MEMBER=$ADDRESS
   # can_restart asks HEALTHY_MEMBER, and sets the counts for the message.
   can_restart "$(member_ids "$ADDRESS")" ||

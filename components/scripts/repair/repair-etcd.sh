@@ -46,7 +46,7 @@ repair_etcd() {
   local was_corrupt=no
   if is_reported_corrupt; then was_corrupt=yes; fi
   # A learner that runs only needs time to get the data.
-  if [[ $(own_entry "$(member_ids "$ADDRESS")") != learner ]] || ! tcp_open "$ADDRESS" 2379; then
+  if ! is_running_learner; then
     if serves "$ADDRESS"; then hand_over_leadership "$(member_ids "$ADDRESS")" "$ADDRESS"; fi
     if [[ $ROLE == etcd ]]; then stop_external_etcd; else stop_stacked_etcd; fi
     put_aside "$ETCD_DATA" "$ETCD_DATA/member"
@@ -61,8 +61,12 @@ repair_etcd() {
   : >"$COMPLETE_DATA"
 }
 
-# repair_leadership: moves the leadership away from this member, a lost voter (etcd/voters.sh). While it leads, the members that do not
-# count it answer no read, so every voter is tried. etcdctl may report a failure after a success, as such a successor sends nothing here.
+is_running_learner() {
+  [[ $(own_entry "$(member_ids "$ADDRESS")") == learner ]] && tcp_open "$ADDRESS" 2379
+}
+
+# repair_leadership: moves the leadership away from this member, which other members no longer count as a voter (etcd/voters.sh). While
+# it leads, those members answer no read, so every voter is tried. They send nothing here, so etcdctl may report a failure after a success.
 repair_leadership() {
   local id
   HEALTHY_MEMBER=$ADDRESS

@@ -30,10 +30,13 @@ def move_blocker($pods): ($pods | refusing_budgets) as $budgets
 # Gives the effect of the move on each application of these pods, in the form that the step preview-turns prints. An application that
 # `judge` or move_blocker refuses `blocks` the move, or `waits` if that may clear. Of the others, one with an outage `pauses`, and the rest
 # `moves`.
-def judge_move($node; $users): judge({kind: "volumes", nodes: [$node], evicts: [$users[].uid]}) | map(.id as $id
-  | if .effect == "blocks" then . else . + ((move_blocker($users | map(select(.application == $id))) | values | . + {effect: "blocks"}) // {}) end
-  | {application, kind, why, fix, pods, budgets: [], effect: (if .effect == "blocks" then (if .mayClear then "waits" else .effect end)
-    elif .effect == "pauses" then .effect else "moves" end)} | del(.why, .fix | nulls));
+def judge_move($node; $users):
+  def with_move_blocker: .id as $id | move_blocker($users | map(select(.application == $id))) as $blocker
+    | if $blocker then . + $blocker + {effect: "blocks"} else . end;
+  def move_effect: if .effect == "blocks" and .mayClear then "waits" elif .effect | IN("blocks", "pauses") then .effect else "moves" end;
+  judge({kind: "volumes", nodes: [$node], evicts: [$users[].uid]})
+  | map(if .effect == "blocks" then . else with_move_blocker end
+    | {application, kind, why, fix, pods, budgets: [], effect: move_effect} | del(.why, .fix | nulls));
 
 # The next two functions take a term of an affinity, anti-affinity or topology spread of the pod $owner. They say whether the term selects
 # $pod, and whether $pod and $node are in one topology domain. A namespaceSelector counts as selecting every namespace.
@@ -41,23 +44,30 @@ def term_selects($owner; $pod): (.namespaces // [$owner.namespace]) as $namespac
   | (.namespaceSelector != null or ($pod.namespace | IN($namespaces[]))) and (.labelSelector | selects($pod.labels // {}));
 def shares_domain($pod; $node): $node.labels[.topologyKey] as $domain | $domain != null and $cluster.nodes[$pod.node].labels[.topologyKey] == $domain;
 
-# Takes a pod, and gives a sentence for each reason why it could not run on this node beside the pods that stay where they are:
-# - `avoids`: an anti-affinity of this pod or of another pod forbids their sharing a domain.
-# - `joins`: an affinity selects some pods, and none of them is in the node's domain.
-# - `spreads`: with this pod, the node's domain would have more than maxSkew selected pods above the emptiest domain that suits the pod.
-# - `ports`: a pod on the node has the same host port.
-def neighbor_conflicts($node; $staying): . as $pod
-  | ($staying[] as $other | select(any($pod.neighbors.avoids[]?; term_selects($pod; $other) and shares_domain($other; $node))
-      or any($other.neighbors.avoids[]?; term_selects($other; $pod) and shares_domain($other; $node)))
-    | "an anti-affinity keeps \($pod.name) away from \($other.namespace)/\($other.name)"),
-  (.neighbors.joins[]? | . as $term | [$staying[] | select(. as $other | $term | term_selects($pod; $other))]
-    | select(. != [] and all(.[]; . as $other | $term | shares_domain($other; $node) | not))
-    | "an affinity keeps \($pod.name) with \(.[0].namespace)/\(.[0].name)"),
-  (.neighbors.spreads[]? | . as $term | [$staying[] | select(. as $other | $term | term_selects($pod; $other))] as $alike
-    | def alike_near($place): [$alike[] | select(. as $other | $term | shares_domain($other; $place))] | length;
-    ([$cluster.nodes[] | select(. as $place | .labels[$term.topologyKey] and [$pod | missing_labels($place)] == []) | alike_near(.)] | min) as $least
-    | select(alike_near($node) + (if term_selects($pod; $pod) then 1 else 0 end) - ($least // 0) > .maxSkew)
-    | "a topology spread constraint keeps \($pod.name) away"),
+# The next functions take a pod, and give a sentence for each reason why it could not run on $node beside the pods in $staying.
+# An anti-affinity of either pod may forbid that two pods share a domain.
+def anti_affinity_conflicts($node; $staying): . as $pod | $staying[] as $other
+  | select(any($pod.neighbors.avoids[]?; term_selects($pod; $other) and shares_domain($other; $node))
+    or any($other.neighbors.avoids[]?; term_selects($other; $pod) and shares_domain($other; $node)))
+  | "an anti-affinity keeps \($pod.name) away from \($other.namespace)/\($other.name)";
+
+# An affinity conflicts if it selects some pods, and none of them is in the node's domain.
+def affinity_conflicts($node; $staying): . as $pod | .neighbors.joins[]?
+  | [$staying[] as $other | select(term_selects($pod; $other)) | $other] as $selected
+  | select($selected != [] and (any($selected[] as $other | shares_domain($other; $node); .) | not))
+  | "an affinity keeps \($pod.name) with \($selected[0].namespace)/\($selected[0].name)";
+
+# A spread conflicts if the node's domain would have more than maxSkew selected pods above the emptiest domain that suits the pod.
+def spread_conflicts($node; $staying): . as $pod | .neighbors.spreads[]? | . as $term
+  | [$staying[] as $other | select(term_selects($pod; $other)) | $other] as $selected
+  | def count_near($place): [$selected[] as $other | $term | select(shares_domain($other; $place))] | length;
+  def suits_pod: . as $place | .labels[$term.topologyKey] and [$pod | missing_labels($place)] == [];
+  ([$cluster.nodes[] | select(suits_pod) | count_near(.)] | min // 0) as $fewest
+  | select(count_near($node) + (if term_selects($pod; $pod) then 1 else 0 end) - $fewest > .maxSkew)
+  | "a topology spread constraint keeps \($pod.name) away";
+
+def neighbor_conflicts($node; $staying):
+  anti_affinity_conflicts($node; $staying), affinity_conflicts($node; $staying), spread_conflicts($node; $staying),
   (.neighbors.ports[]? | select(IN($staying[] | select(.node == $node.name).neighbors.ports[]?)) | "another pod has the host port \(.)");
 
 # Takes pods, and gives the names of the resources of which this node has too little for them. The resources are the number of pods, and

@@ -18,7 +18,7 @@ NEW_SNAPSHOT=$FETCHED_SNAPSHOT.new
 
 main() {
   ETCD_HOSTS=$MEMBERS
-  # is_restored asks the members in ETCD_HOSTS, and sets HEALTHY_MEMBER if etcd has quorum. The checks below read that.
+  # is_restored asks the members in ETCD_HOSTS, and sets HEALTHY_MEMBER if etcd has quorum.
   if took_part "$RESTORE" || is_restored "$RESTORE"; then
     refuse_another_source
     return
@@ -34,7 +34,7 @@ main() {
   local source
   source=$(member_databases | sed -n 1p)
   # `source` becomes the file that is restored: the member's own database, or the new snapshot.
-  if [[ $FROM == member ]] || [[ $FROM == "$MEMBER_DATABASE" && $FROM == "$source" ]]; then
+  if is_from_member "$source"; then
     check_member "$source"
   else
     source=$NEW_SNAPSHOT
@@ -48,11 +48,16 @@ main() {
   # shellcheck disable=SC2046 # numbers
   write_if_changed "$HIGHEST_REVISION" 0600 "$(highest_revision $(pick etcd-data revision <<<"$FOUND"))"
   # After a failed restore of the same snapshot, both paths are links to one file, which `mv` refuses.
-  [[ $source != "$NEW_SNAPSHOT" || $source -ef $FETCHED_SNAPSHOT ]] || mv -f "$source" "$FETCHED_SNAPSHOT"
+  if [[ $source == "$NEW_SNAPSHOT" && ! $source -ef $FETCHED_SNAPSHOT ]]; then mv -f "$source" "$FETCHED_SNAPSHOT"; fi
 }
 
-# refuse_another_source: ends the step if only restore.from has changed. Each restore.reason restores once, so that change would silently do
-# nothing.
+# is_from_member DATABASE: succeeds if FROM means the member's data, which are in this database: by the word `member`, or by their path.
+is_from_member() {
+  [[ $FROM == member || ($FROM == "$MEMBER_DATABASE" && $FROM == "$1") ]]
+}
+
+# refuse_another_source: ends the step if restore.from has changed, and restore.reason has not. Each reason restores once, so that change
+# would silently do nothing.
 refuse_another_source() {
   local id from
   [[ -f $RESTORED_DATA ]] || return 0
@@ -120,8 +125,8 @@ refuse_source() {
   die "$1; nothing was changed$list" "${2:-}$(propose_source)"
 }
 
-# propose_source: prints a fix that ends with the section for the newest data. The section is one line, so that it can be pasted however
-# Pulumi indents it. Its reason is new, because the present one may belong to a restore that has begun.
+# propose_source: prints a fix that ends with a section `restore` for the newest data. The section is one line, so that it can be pasted
+# however Pulumi indents it. Its reason is new, because the present reason may belong to a restore that has begun.
 propose_source() {
   local name from state confirmation='' first=''
   read -r name from state _ <<<"$(newest_etcd_data <<<"$FOUND")"

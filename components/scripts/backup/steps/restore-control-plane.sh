@@ -54,20 +54,7 @@ restore_control_plane() {
     reset_former_member
   fi
   if [[ $ETCD_TOPOLOGY == stacked ]]; then
-    note "restoring etcd"
-    stop_stacked_etcd
-    replace_data
-    if [[ -n $CURRENT_CAS$HAS_REVOKED ]]; then
-      # The snapshot may have objects with the old keys or credentials. They are deleted before an API server reads them, with an etcd of
-      # the member's own version (OWN_ETCD), which may have to be unpacked into ETCD_IMAGE.
-      find_own_etcd
-      delete_outdated_objects "$OWN_ETCD" "$CURRENT_CAS" "$HAS_REVOKED" "$CURRENT_PROXY_CAS"
-      rm -rf "$ETCD_IMAGE"
-    fi
-    start_control_plane
-    wait_until 180 "etcd" serves "$ADDRESS" || die "etcd does not start with the restored data" "see /var/log/pods/kube-system_etcd-*"
-    disarm_former_alarm etcdctl_at "$ADDRESS"
-    run_logged etcdctl_at "$ADDRESS" put kubeadm-ha/restored "$RESTORE"
+    restore_stacked_etcd
   elif ! wait_until 30 "the API" api_answers "$ENDPOINT" /readyz; then
     start_control_plane
   fi
@@ -81,6 +68,24 @@ restore_control_plane() {
   record_running_settings
   update_kubeadm_rbac
   accept_replaced_machines
+}
+
+# restore_stacked_etcd: replaces the member's data, starts the control plane, and records the restore in etcd.
+restore_stacked_etcd() {
+  note "restoring etcd"
+  stop_stacked_etcd
+  replace_data
+  if [[ -n $CURRENT_CAS || -n $HAS_REVOKED ]]; then
+    # The snapshot may have objects with the old keys or credentials, which are deleted before an API server reads them. That takes an
+    # etcd of the member's version: find_own_etcd sets OWN_ETCD to it, and may unpack it into the directory ETCD_IMAGE.
+    find_own_etcd
+    delete_outdated_objects "$OWN_ETCD" "$CURRENT_CAS" "$HAS_REVOKED" "$CURRENT_PROXY_CAS"
+    rm -rf "$ETCD_IMAGE"
+  fi
+  start_control_plane
+  wait_until 180 "etcd" serves "$ADDRESS" || die "etcd does not start with the restored data" "see /var/log/pods/kube-system_etcd-*"
+  disarm_former_alarm etcdctl_at "$ADDRESS"
+  run_logged etcdctl_at "$ADDRESS" put kubeadm-ha/restored "$RESTORE"
 }
 
 # reset_former_member: resets a node without kubelet.conf, so that it is set up like a new machine, with manifests and certificates for
@@ -123,13 +128,14 @@ record_running_settings() {
   record_settings "${version#v}"
 }
 
-# accept_replaced_machines: deletes the Nodes of machines that were replaced since the snapshot, so that they join again. The
-# members whose machines this step does not know are left to check-members.
+# accept_replaced_machines: deletes the Nodes of machines that were replaced since the snapshot, so that they join again. It then updates
+# the cluster's record of members, and records the restore.
 accept_replaced_machines() {
-  local recorded name
+  local recorded name identified
   recorded=$(cluster_record members)
-  # `unconfirmed` gets the recorded members for which MEMBERS has no identity of the machine (`-`), or no line at all.
-  write_cluster_record unconfirmed "$(except member name "$(pick member name identity!=- <<<"$MEMBERS")" <<<"$recorded" | pick member name)"
+  # MEMBERS has `-` for a machine whose identity this step does not know. Such members are `unconfirmed`, and left to check-members.
+  identified=$(pick member name identity!=- <<<"$MEMBERS")
+  write_cluster_record unconfirmed "$(except member name "$identified" <<<"$recorded" | pick member name)"
   MEMBERS=$(wanted_members "$recorded")
   for name in $(replaced_members "$recorded"); do
     [[ $name == "$HOST_NAME" ]] || delete_node "$name"

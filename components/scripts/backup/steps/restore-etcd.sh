@@ -48,12 +48,12 @@ $(last_errors)" "journalctl -u etcd"
   write_etcd_record restored "$RESTORE"
 }
 
-# record_older_snapshot: writes our record into a snapshot from before the cluster's adoption. That has no record, or one with the id that
-# the cluster had under the first format of kubeadm-ha (host/adoptee.sh).
+# record_older_snapshot: writes our keys into a restored etcd whose snapshot is older than the cluster's adoption. Such a snapshot has no
+# cluster id, or the id that the cluster had under the first format of kubeadm-ha (host/adoptee.sh).
 record_older_snapshot() {
   local id
   id=$(etcd_record cluster)
-  [[ -z $id ]] || is_former_id "$id" || return 0
+  if [[ -n $id ]] && ! is_former_id "$id"; then return 0; fi
   write_etcd_record members ""
   write_etcd_record cluster "$CLUSTER_ID"
 }

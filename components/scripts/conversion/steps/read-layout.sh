@@ -21,12 +21,19 @@ main() {
   check_host
   for name in containerd kubelet; do
     # The other checks read the running services.
-    systemctl is-active -q "$name" || { obstacle "the service $name does not run" "start it, then $RUN_AGAIN" && return; }
+    if ! systemctl is-active -q "$name"; then
+      obstacle "the service $name does not run" "start it, then $RUN_AGAIN"
+      return
+    fi
   done
   for name in $(parts_to_convert); do
-    [[ $name != containerd ]] || { check_containerd_arguments && compare_containerd; }
-    [[ $name != kubernetes ]] || check_kubelet_arguments
-    if [[ $name == kubernetes ]] && has_renewal_timer; then echo "timer $RENEWAL_TIMER"; fi
+    case $name in
+      containerd) check_containerd_arguments && compare_containerd ;;
+      kubernetes)
+        check_kubelet_arguments
+        if has_renewal_timer; then echo "timer $RENEWAL_TIMER"; fi
+        ;;
+    esac
     echo "part $name"
   done
   missing_programs | sed 's/^/missing /'
@@ -46,7 +53,7 @@ compare_containerd() {
   present=$(running_containerd_version)
   offered=$(newest_offered containerd)
   offered=${offered:-$(distributions_containerd "$(this_system)")}
-  [[ -z $offered ]] || ! older "$offered" "${present%.*}" || echo "outdated $(containerd_too_old containerd "$offered" "$present")"
+  if [[ -n $offered ]] && older "$offered" "${present%.*}"; then echo "outdated $(containerd_too_old containerd "$offered" "$present")"; fi
 }
 
 this_system() {
@@ -80,6 +87,7 @@ check_kubelet_arguments() {
   [[ -f $(kubelet_argument config) && $(kubelet_argument kubeconfig) == /etc/kubernetes/kubelet.conf ]] ||
     obstacle "the kubelet does not run with a --config file and --kubeconfig=/etc/kubernetes/kubelet.conf" \
       "give it both in the files that \`systemctl cat kubelet\` names, and restart it; then $RUN_AGAIN"
+  # sed keeps the names of the arguments that have a space, a quote or a backslash.
   names=$(arguments_of kubelet | sed -nE "/[[:space:]\"'\\\\]/s/=.*//p" | paste -sd ' ')
   [[ -z $names ]] || obstacle "kubeadm's file for the kubelet's arguments cannot have the spaces, quotes or backslashes of $names" \
     "move these settings into $(kubelet_argument config), and restart the kubelet; then $RUN_AGAIN"

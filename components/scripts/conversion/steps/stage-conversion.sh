@@ -44,7 +44,8 @@ install_missing_programs() {
 stage_removal() {
   local file
   for file; do
-    [[ ! -e $file ]] || { mkdir -p "$STAGED/former${file%/*}" && cp -a "$file" "$STAGED/former$file"; } || die "cannot copy $file"
+    [[ -e $file ]] || continue
+    if ! { mkdir -p "$STAGED/former${file%/*}" && cp -a "$file" "$STAGED/former$file"; }; then die "cannot copy $file"; fi
   done
 }
 
@@ -68,7 +69,10 @@ stage_service() {
   # that give the kubelet its arguments.
   settings=$(sed -E '/^\s*[#;]/d' "${units[@]}" | sed -z 's/\\\n/ /g' | awk '
     /^\[/ { section = $1 }
-    NF && section != "[Install]" && !/^[ \t]*(ExecStart|(Condition|Assert)[A-Za-z]+)[ \t]*=|^Environment="?KUBELET_|\/kubernetes\/kubelet\.env/')
+    !NF || section == "[Install]" { next }
+    /^[ \t]*(ExecStart|(Condition|Assert)[A-Za-z]+)[ \t]*=/ { next }
+    /^Environment="?KUBELET_|\/kubernetes\/kubelet\.env/ { next }
+    { print }')
   stage_file "/etc/systemd/system/$1.service.d/00-former-unit.conf" "# The settings of ${units[*]}, which kubeadm-ha convert has replaced.
 $settings"
 }
@@ -92,24 +96,25 @@ stage_containerd() {
 }
 
 stage_kubernetes() {
-  local argument arguments=() own settings
+  local argument arguments=() of_default_file settings
   [[ -n $REPOSITORIES ]] || is_mirrored kubelet || add_repositories
   download_packages "$STAGED/packages" "${KUBERNETES_PACKAGES[@]/%/=$KUBERNETES_VERSION}" "$CNI_PACKAGE"
   stage_service kubelet kubeadm kubectl
   if has_renewal_timer; then touch "$HAD_RENEWAL_TIMER"; fi
   # kubespray keeps the kubelet's arguments in this file.
   stage_removal /etc/kubernetes/kubelet.env
-  # `own` has the arguments in /etc/default/kubelet, one a line. The package's unit passes those itself, and also --config and the
-  # kubeconfigs. All other arguments of the running kubelet go into kubeadm's file.
-  own=$(grep -sv '^\s*#' "$KUBELET_ARGUMENTS_FILE" | sed -E "s/^\w+=//; s/[\"' ]/\n/g") || true
+  # The package's unit passes --config, the kubeconfigs, and the arguments in /etc/default/kubelet itself. All other arguments of the
+  # running kubelet go into kubeadm's file.
+  of_default_file=$(grep -sv '^\s*#' "$KUBELET_ARGUMENTS_FILE" | sed -E "s/^\w+=//; s/[\"' ]/\n/g") || true
   while read -r argument; do
-    [[ $argument =~ ^--(config|(bootstrap-)?kubeconfig)= ]] || grep -qxF -- "$argument" <<<"$own" || arguments+=("$argument")
+    if [[ $argument =~ ^--(config|(bootstrap-)?kubeconfig)= ]] || grep -qxF -- "$argument" <<<"$of_default_file"; then continue; fi
+    arguments+=("$argument")
   done < <(arguments_of kubelet)
   stage_file /var/lib/kubelet/kubeadm-flags.env "KUBELET_KUBEADM_ARGS=\"${arguments[*]}\""
   settings=$(<"$(kubelet_argument config)")
   stage_file /var/lib/kubelet/config.yaml "$settings"
-  # The packages stay if the node is rolled back, and their drop-in would then replace the old unit's command. So a rollback installs a
-  # drop-in of the same name without settings, which hides it.
+  # The packages stay if the node is rolled back, and their drop-in would then replace the old unit's command. So former/ gets an empty
+  # drop-in of the same name, which hides the package's.
   [[ $(property kubelet DropInPaths) == */10-kubeadm.conf* ]] ||
     write_if_changed "$STAGED/former/etc/systemd/system/kubelet.service.d/10-kubeadm.conf" 0644 "# Hides the drop-in of the package kubeadm."
 }

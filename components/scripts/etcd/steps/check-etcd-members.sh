@@ -15,7 +15,7 @@ main() {
   require_majority
   refuse_another_release
   keep_snapshot_of_version
-  # `recorded` is our record, and `members` is etcd's own list. `replaced` names the members whose machine is another than the recorded one,
+  # `recorded` is our record, and `members` is etcd's own list. `replaced` names the members whose machine differs from the recorded one,
   # and `removed` the members that the stack file has dropped. `leaving` is etcd's list without the members that stay.
   local recorded members leaving replaced removed
   recorded=$(etcd_record members)
@@ -58,17 +58,19 @@ refuse_another_release() {
   [[ -n $running ]] || cannot_check "whether etcd can change to $ETCD_VERSION, because no member reports its version" \
     "see that enough of its members are healthy for quorum"
   lowest=$(head -n 1 <<<"$running") highest=$(tail -n 1 <<<"$running")
-  ! older "$ETCD_VERSION" "$highest" ||
+  if older "$ETCD_VERSION" "$highest"; then
     die "etcd runs $highest and the stack file wants $ETCD_VERSION: etcd cannot be downgraded" \
       "set etcd.version to $highest or newer; nothing was changed"
-  local minor was
-  minor=$(minor_of "$ETCD_VERSION") was=$(minor_of "$lowest")
-  ((minor <= was + 1)) ||
+  fi
+  local wanted_minor running_minor
+  wanted_minor=$(minor_of "$ETCD_VERSION") running_minor=$(minor_of "$lowest")
+  ((wanted_minor <= running_minor + 1)) ||
     die "etcd runs $lowest and the stack file wants $ETCD_VERSION: etcd upgrades one minor version at a time" \
-      "set etcd.version to a 3.$((was + 1)) first; nothing was changed"
-  ((minor == was)) || ! older "$(release_before_upgrade "$lowest")" "$(lowest_etcd_before "$minor")" ||
-    die "etcd runs $lowest: upgrades to 3.$minor are safe from $(lowest_etcd_before "$minor") on (etcd's upgrade guide)" \
-      "set etcd.version to the newest 3.$was first; nothing was changed"
+      "set etcd.version to a 3.$((running_minor + 1)) first; nothing was changed"
+  if ((wanted_minor != running_minor)) && older "$(release_before_upgrade "$lowest")" "$(lowest_etcd_before "$wanted_minor")"; then
+    die "etcd runs $lowest: upgrades to 3.$wanted_minor are safe from $(lowest_etcd_before "$wanted_minor") on (etcd's upgrade guide)" \
+      "set etcd.version to the newest 3.$running_minor first; nothing was changed"
+  fi
 }
 
 # keep_snapshot_of_version: takes a snapshot before Kubernetes changes its version. The control plane nodes cannot, as etcd is elsewhere.

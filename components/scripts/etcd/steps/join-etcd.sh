@@ -40,8 +40,10 @@ main() {
   if [[ $entry == voter ]]; then
     note "already a member"
     update_member
-  elif [[ $entry != learner ]] || ! is_running || ! finish_learner "$id"; then
-    # A learner that runs is promoted if it catches up. In every other case the host joins from the beginning.
+  elif [[ $entry == learner ]] && is_running && finish_learner "$id"; then
+    # The learner of an interrupted join has caught up, and is promoted.
+    :
+  else
     join_as_learner
   fi
   wait_for_etcd "this member" serves "$ADDRESS" || die "this host's etcd does not serve:
@@ -63,7 +65,7 @@ install_intermediate_release() {
   release=$(sed -nE "s|^ExecStart=$RELEASES/v([0-9.]+)/etcd.*|\1|p" "$ETCD_SERVICE")
   [[ -n $release ]] || cannot_check "whether this member needs etcd $ETCD_VERSION, because its unit starts another program" \
     "set etcd.version to $ETCD_VERSION for one run"
-  ! older "$ETCD_VERSION" "$release" || return 0
+  if older "$ETCD_VERSION" "$release"; then return 0; fi
   # This is a background job, so that only the download uses the proxy. In a subshell before `||`, bash would ignore errors.
   {
     use_proxy

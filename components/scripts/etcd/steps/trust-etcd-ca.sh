@@ -17,8 +17,10 @@ main() {
   if [[ $ROLE == etcd ]]; then
     file=$ETCD_PKI/ca.crt
     # Data without our client key belong to an etcd that somebody else has set up.
-    [[ -f $PKI/etcd/client.key ]] || ! has_data || die "kubeadm-ha has not set this etcd up, and cannot rotate its CA; etcd was not changed" \
-      "give this stack up with \`pulumi stack rm --force\`, and run \`kubeadm-ha adopt ADDRESS\` with the key of etcd's CA"
+    if [[ ! -f $PKI/etcd/client.key ]] && has_data; then
+      die "kubeadm-ha has not set this etcd up, and cannot rotate its CA; etcd was not changed" \
+        "give this stack up with \`pulumi stack rm --force\`, and run \`kubeadm-ha adopt ADDRESS\` with the key of etcd's CA"
+    fi
   fi
   # A new host gets the right CA when it joins.
   [[ -f $file ]] || return 0
@@ -38,7 +40,7 @@ main() {
 # trust FILE CERTIFICATES: installs these CAs, and records that a restart is needed. FILE is written last, because it says what is done.
 # Dropping a CA is not worth a restart of an API server: it only checks servers with the CAs, and no member uses the dropped CA any more.
 trust() {
-  [[ $ROLE != etcd && $FORMER == drop ]] || write_if_changed "$RESTART_NEEDED" 0600 "$FORMER"
+  if [[ $ROLE == etcd || $FORMER != drop ]]; then write_if_changed "$RESTART_NEEDED" 0600 "$FORMER"; fi
   write_if_changed "$PKI/etcd/ca.crt" 0600 "$2"
   if [[ $ROLE == etcd ]]; then install_file ca.crt etcd; else write_if_changed "$1" 0600 "$2"; fi
 }

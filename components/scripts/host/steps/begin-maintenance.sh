@@ -24,7 +24,7 @@ main() {
   # run_step would flush the disks at the end, which could last until the reboot cuts the connection. So this step flushes earlier.
   FLUSH_AT_END=no
   # The step of an interrupted call may have begun the reboot while this one waited for the lock.
-  ! going_down || return 0
+  if going_down; then return 0; fi
   release_host
   write_if_changed "$IN_MAINTENANCE" 0600 "reboot=$REBOOT"
   if [[ $ROLE == control-plane || $ROLE == worker ]]; then

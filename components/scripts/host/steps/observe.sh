@@ -40,12 +40,20 @@ main() {
     read_largest_volumes "$VOLUMES_DIRECTORY"
     return
   fi
-  cat <(own_readings) <(changes) <(for_part load-balancer load_balancer) <(for_part etcd etcd_member) <(for_part etcd backups) \
+  cat <(own_readings) <(changes) \
+    <(for_part load-balancer load_balancer) \
+    <(for_part etcd etcd_member) <(for_part etcd backups) \
     <(for_part control-plane api_server) <(for_part control-plane read_nodes) <(for_part control-plane kubernetes) \
-    <(for_part control-plane duplicate_manifests) <(for_part control-plane stale_certificates) <(for_part existing-etcd apart_from_etcd) \
-    <(for_part key-replacement read_key_replacement) <(for_part waiting waiting 0) <(for_part waiting wrong_drop_ins) \
-    <(for_part forwarded-ports read_ports) <(for_part etcd etcd_voters) <(for_part existing-etcd existing_members) <(guard_readings) \
-    <(for_part etcd etcd_disk) <([[ -z $INGRESS_RULES ]] || for_part control-plane ingresses)
+    <(for_part control-plane duplicate_manifests) <(for_part control-plane stale_certificates) \
+    <(for_part existing-etcd apart_from_etcd) \
+    <(for_part key-replacement read_key_replacement) \
+    <(for_part waiting waiting 0) <(for_part waiting wrong_drop_ins) \
+    <(for_part forwarded-ports read_ports) \
+    <(for_part etcd etcd_voters) \
+    <(for_part existing-etcd existing_members) \
+    <(guard_readings) \
+    <(for_part etcd etcd_disk) \
+    <([[ -z $INGRESS_RULES ]] || for_part control-plane ingresses)
 }
 
 own_readings() {
@@ -221,19 +229,20 @@ member_status() {
 # etcd_disk: reports a disk on which five small writes in a row, like those of etcd's log, each take more than 25 ms to flush. etcd wants
 # 10 ms, and a busy disk has single outliers. The test file is deleted as soon as it is open, so nothing is left of it.
 etcd_disk() {
-  local file=$ETCD_DATA/.kubeadm-ha-probe-$BASHPID probe said took least=$((READ_SECONDS * 1000)) _
-  [[ -d $ETCD_DATA/member ]] && { exec {probe}>"$file"; } 2>/dev/null || return 0
+  local file=$ETCD_DATA/.kubeadm-ha-probe-$BASHPID descriptor said took_ms fastest_ms=$((READ_SECONDS * 1000)) _
+  [[ -d $ETCD_DATA/member ]] || return 0
+  { exec {descriptor}>"$file"; } 2>/dev/null || return 0
   rm -f "$file"
-  # `least` is the fastest write so far, in milliseconds, and begins as the time limit. awk takes the seconds from dd's summary. A write
-  # that has timed out (124) has no summary, and counts as `least`. One fast write, or an error, ends the test without a report.
   for _ in 1 2 3 4 5; do
-    said=$(timeout "$READ_SECONDS" dd if=/dev/zero "of=/dev/fd/$probe" bs=2300 count=1 conv=notrunc oflag=dsync 2>&1) || (($? == 124)) || return 0
-    took=$(awk -v all="$least" '/^2300 bytes/ { all = $(NF - 3) * 1000 } END { printf "%d", all }' <<<"$said" | as_number)
-    ((took > 25)) || return 0
-    ((took >= least)) || least=$took
+    # An error other than a timeout (124) ends the test without a report.
+    said=$(timeout "$READ_SECONDS" dd if=/dev/zero "of=/dev/fd/$descriptor" bs=2300 count=1 conv=notrunc oflag=dsync 2>&1) || (($? == 124)) || return 0
+    # awk takes the seconds from dd's summary. A write that has timed out has no summary, and counts like the fastest write so far.
+    took_ms=$(awk -v ms="$fastest_ms" '/^2300 bytes/ { ms = $(NF - 3) * 1000 } END { printf "%d", ms }' <<<"$said" | as_number)
+    if ((took_ms <= 25)); then return 0; fi
+    if ((took_ms < fastest_ms)); then fastest_ms=$took_ms; fi
     ((SECONDS < READ_SECONDS)) || break
   done
-  printf '{"slowEtcdDisk":%d}\n' "$least"
+  printf '{"slowEtcdDisk":%d}\n' "$fastest_ms"
 }
 
 # etcd_voters: reports the members that this host's etcd would not count as voters after its next start (voters.sh).

@@ -31,12 +31,17 @@ main() {
   fi
   find_outdated_services
   [[ ! -e $IN_MAINTENANCE ]] || begun=true
-  # A request for a reboot that is older than a week is not continued: the next call is for other updates.
-  if [[ -n $(find "$REBOOT_ASKED" -mtime -7 2>/dev/null || true) ]] || grep -qsx reboot=yes "$IN_MAINTENANCE"; then asked=true; fi
-  [[ -z $ROUND || ! -s $REBOOT_ASKED || $(<"$REBOOT_ASKED") == "$ROUND" ]] || asked=false
+  if is_reboot_asked; then asked=true; fi
   if reboot_needed || [[ $REBOOT != needed && -e $REBOOT_ASKED ]]; then reboot=true; fi
   printf '{"begun":%s,"asked":%s,"reboot":%s,"updates":%d,"restarts":%s}\n' \
     "$begun" "$asked" "$reboot" "$updates" "$(json_list "$OUTDATED_SERVICES")"
+}
+
+# is_reboot_asked: succeeds if a `--reboot always` for the same hosts has not finished with this host.
+is_reboot_asked() {
+  if [[ -n $ROUND && -s $REBOOT_ASKED && $(<"$REBOOT_ASKED") != "$ROUND" ]]; then return 1; fi
+  # A request that is older than a week is not continued: the next call is for other updates.
+  [[ -n $(find "$REBOOT_ASKED" -mtime -7 2>/dev/null || true) ]] || grep -qsx reboot=yes "$IN_MAINTENANCE"
 }
 
 # find_current_held_updates: sets HELD_UPDATES from fresh package lists, because the servers may no longer have the packages of older lists.

@@ -74,22 +74,23 @@ for_each_item() {
 
 # answer_of NUMBER URL CA AUTHORIZATION: asks for a manifest or a token, or for the first byte of a package or an archive.
 answer_of() {
-  local ca='' authorization='' header ANSWER="openssl is not installed"
+  # ask_registry, like the other ways of asking, leaves the response in ANSWER.
+  local number=$1 url=$2 ca='' authorization='' header ANSWER="openssl is not installed"
   [[ $3 == - ]] || ca=$(base64 -d <<<"$3")
   [[ $4 == - ]] || authorization=$(base64 -d <<<"$4")
   header="Accept: $(printf 'application/vnd.%s+json, ' oci.image.{index,manifest}.v1 docker.distribution.manifest{.list,}.v2)*/*"
-  [[ ${2%%\?*} != *.@(deb|tar.gz) ]] || header="Range: bytes=0-0"
-  if [[ $2 == http://* ]]; then
-    ANSWER=$(ask_without_tls "$2" "$header" 2>&1 | head -c 262144 | tr -d '\0\r' || true)
+  [[ ${url%%\?*} != *.@(deb|tar.gz) ]] || header="Range: bytes=0-0"
+  if [[ $url == http://* ]]; then
+    ANSWER=$(ask_without_tls "$url" "$header" 2>&1 | head -c 262144 | tr -d '\0\r' || true)
   elif command -v openssl >/dev/null; then
-    ask_registry "$2" "$ca" "$authorization" "$header"
+    ask_registry "$url" "$ca" "$authorization" "$header"
   fi
   # If there is a proxy and no HTTP response has come, the proxy may be of a kind that only curl can use. No login is sent without TLS.
   if [[ -n ${https_proxy:-}${http_proxy:-} && $'\n'$ANSWER != *$'\nHTTP/1.'* ]]; then
-    [[ $2 == https://* ]] || authorization=''
-    ANSWER=$(ask_with_curl "$2" "$ca" "$header" ${authorization:+"Authorization: $authorization"} 2>&1 | head -c 262144 | tr -d '\0\r' || true)
+    [[ $url == https://* ]] || authorization=''
+    ANSWER=$(ask_with_curl "$url" "$ca" "$header" ${authorization:+"Authorization: $authorization"} 2>&1 | head -c 262144 | tr -d '\0\r' || true)
   fi
-  printf '%s %s\n' "$1" "$(printf %s "$ANSWER" | base64 -w 0)"
+  printf '%s %s\n' "$number" "$(printf %s "$ANSWER" | base64 -w 0)"
 }
 
 # ask_with_curl URL CA HEADER...: prints the answer. Unlike openssl, curl can use a proxy with TLS or SOCKS.
@@ -110,8 +111,9 @@ ask_without_tls() {
   [[ $address == *:* ]] || address+=:80
   # This fills `options` for openssl: nothing without a proxy, else `-proxy ADDRESS`, and with a login also `-proxy_user USER …`.
   https_proxy=${http_proxy:-} add_proxy_options "${address%:*}" "${address##*:}"
-  ((${#options[@]} == 0)) || target=$1 address=${options[1]}
-  ((${#options[@]} < 3)) || headers+=("Proxy-Authorization: Basic $(printf %s "${options[3]}:$PROXY_PASSWORD" | base64 -w 0)")
+  local proxy=${options[1]:-} proxy_user=${options[3]:-}
+  if [[ -n $proxy ]]; then target=$1 address=$proxy; fi
+  if ((${#options[@]} > 2)); then headers+=("Proxy-Authorization: Basic $(printf %s "$proxy_user:$PROXY_PASSWORD" | base64 -w 0)"); fi
   # shellcheck disable=SC2016 # the inner shell expands it
   printf '%s\r\n' "GET $target HTTP/1.1" "Host: $server" "User-Agent: kubeadm-ha" "Connection: close" "${headers[@]}" "" |
     timeout 15 bash -c 'exec 3<>"/dev/tcp/$1" && cat >&3 && exec cat <&3' - "${address/://}"
@@ -119,9 +121,13 @@ ask_without_tls() {
 
 # found_by_containerd NUMBER IMAGE any|own: prints the image if containerd can resolve it.
 found_by_containerd() {
-  local registry=${2%%/*}
-  [[ $3 == any || -n $(grep -sL 'Written by kubeadm-ha' "$CERTS_D"/{"$registry","${registry/:/_}_"}/hosts.toml || true) ]] || return 0
+  [[ $3 == any ]] || has_users_hosts_file "${2%%/*}" || return 0
   if timeout 40 ctr -n k8s.io content fetch-object --hosts-dir "$CERTS_D" "$2" &>/dev/null; then printf '%s\n' "$2"; fi
+}
+
+# has_users_hosts_file REGISTRY: succeeds if containerd has a hosts.toml for the registry that kubeadm-ha has not written.
+has_users_hosts_file() {
+  [[ -n $(grep -sL 'Written by kubeadm-ha' "$CERTS_D"/{"$1","${1/:/_}_"}/hosts.toml || true) ]]
 }
 
 used_apis() {

@@ -7,7 +7,7 @@
 
 main() {
   local name
-  ! going_down || return 0
+  if going_down; then return 0; fi
   # begin-maintenance may have stopped these services, and without a reboot nothing has started them again.
   if [[ -n $VIRTUAL_IP ]]; then run_logged systemctl start keepalived; fi
   if [[ $ROLE == control-plane || $ROLE == worker ]]; then run_logged systemctl start kubelet; fi

@@ -20,9 +20,9 @@ declare -A CONFIGS=([haproxy]=/etc/haproxy/haproxy.cfg [nginx]=/etc/nginx/nginx.
 
 main() {
   read -r _ INTERFACE _ < <(ip -4 -oneline address show to "$ADDRESS")
-  # MOVES says that the virtual IP or the port changes. The host that holds the virtual IP may only get that change after this host.
-  MOVES=no
-  if is_ours "$KEEPALIVED" && ! { has_virtual_ip && tcp_open 127.0.0.1 "$PORT"; }; then MOVES=yes; fi
+  # The host that holds the virtual IP may only get a new address or port after this host, so nobody may answer there yet.
+  ENDPOINT_CHANGES=no
+  if is_ours "$KEEPALIVED" && ! { has_virtual_ip && tcp_open 127.0.0.1 "$PORT"; }; then ENDPOINT_CHANGES=yes; fi
   if [[ -f $STATE/joined ]]; then refuse_other_load_balancer; fi
   # On a control plane node, this file tells a later run that the load balancer is ours, and may be removed.
   [[ $(owner) != *" control-plane" ]] || write_if_changed "$OWN_LOAD_BALANCER" 0600 "$KIND"
@@ -56,7 +56,8 @@ refuse_taken_ports() {
   local name port program
   while read -r name port _; do
     program=$(ss -Hltnp "sport = :$port" | sed -nE '1s/.*users:\(\("([^"]+)".*/\1/p')
-    if [[ -z $program ]] || { [[ $program == @(haproxy|nginx) ]] && is_ours "${CONFIGS[$program]}"; }; then continue; fi
+    [[ -n $program ]] || continue
+    if [[ $program == @(haproxy|nginx) ]] && is_ours "${CONFIGS[$program]}"; then continue; fi
     die "$program already listens on port $port, which the load balancer needs for $name" \
       "stop that program, or choose another port; this host's load balancer was not changed"
   done <<<"$FORWARDED_PORTS"
@@ -175,9 +176,9 @@ refuse_taken_address() {
     cannot_check "whether loadBalancer.virtualIp $VIRTUAL_IP is free" "make \`ip neighbour\` work on this host"
   [[ -n $holder ]] || return 0
   while read -r peer; do
-    [[ $(link_address "$peer") != "$holder" ]] || return 0
+    if [[ $(link_address "$peer") == "$holder" ]]; then return 0; fi
     # A load balancer that this run removes is no peer, but keeps the address until the end. It is recognized by serving our API.
-    ! { ready "$peer" "$PORT" && ready "$VIRTUAL_IP" "$PORT"; } 2>>"$LOG" || return 0
+    if { ready "$peer" "$PORT" && ready "$VIRTUAL_IP" "$PORT"; } 2>>"$LOG"; then return 0; fi
   done < <(vrrp_peers)
   die "loadBalancer.virtualIp $VIRTUAL_IP is in use: a machine with the MAC address $holder answers" \
     "choose a free address; or, if that is a load balancer that this run removes, remove it in a separate run"
@@ -203,7 +204,7 @@ configure_virtual_ip() {
     start_keepalived || note "the one with the virtual IP does not know this load balancer yet"
   fi
   # While the address or the port changes, it may not answer yet. The later steps test the virtual IP in any case.
-  [[ $MOVES == no ]] || return 0
+  [[ $ENDPOINT_CHANGES == no ]] || return 0
   wait_until 20 "the virtual IP" tcp_open "$VIRTUAL_IP" "$PORT" ||
     die "nobody answers at the virtual IP $VIRTUAL_IP, port $PORT" \
       "journalctl -u keepalived on the load balancers; check that they reach one another by IP protocol 112 (VRRP)"

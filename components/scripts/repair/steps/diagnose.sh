@@ -25,14 +25,19 @@ main() {
   if [[ -n $found && $ROLE == @(control-plane|worker) ]]; then report_empty_dirs; fi
 }
 
-# has_settled: sets the caller's `found` to a new diagnosis, and succeeds if that is final. There are three cases:
-# - Nothing is found, or the CODE is one that waiting does not change.
-# - The first finding is a missing quorum, and the step has run for 45 s. A healthy etcd elects a leader in seconds.
-# - Otherwise it fails, after a pause of two seconds if the caller waits.
+# has_settled: sets the caller's `found` to a new diagnosis, and succeeds if that is final. Otherwise it pauses, if the caller waits.
 has_settled() {
   found=$(diagnose) || true
-  [[ -z $found || $found == *$'\t'@(stopped|damaged|binary|credential|certificate|second-manifest|disk-*|clock|pressure|maintenance|expired)$'\t'* ]] ||
-    { [[ $found == $'etcd\tno-quorum'* ]] && ((SECONDS > 45)); } || { [[ -z $WAIT_SECONDS ]] || sleep 2 && false; }
+  if [[ -z $found ]] || is_lasting "$found"; then return 0; fi
+  [[ -z $WAIT_SECONDS ]] || sleep 2
+  return 1
+}
+
+# is_lasting FINDINGS: succeeds if waiting would not change these findings.
+is_lasting() {
+  if [[ $1 == *$'\t'@(stopped|damaged|binary|credential|certificate|second-manifest|disk-*|clock|pressure|maintenance|expired)$'\t'* ]]; then return 0; fi
+  # A healthy etcd elects a leader in seconds.
+  [[ $1 == $'etcd\tno-quorum'* ]] && ((SECONDS > 45))
 }
 
 diagnose() {
@@ -43,8 +48,8 @@ diagnose() {
     examine_load_balancer
     examine_services
   )
-  # A maintenance stops services on purpose, so stopped services do not count then. But the host may also have come back damaged from its
-  # reboot. If it has not, the unfinished maintenance is the finding.
+  # A maintenance stops services on purpose, so stopped services do not count then. Other findings do, because the host may have come back
+  # damaged from its reboot. Without any, the unfinished maintenance is the finding.
   if [[ -e $IN_MAINTENANCE ]]; then
     found=$(grep -v $'\tstopped\t' <<<"$found") || true
     [[ -n $found ]] || report_cause host maintenance "its maintenance has not ended" || return

@@ -11,6 +11,7 @@
 : "${HOST_NAME:?}" "${ACTION:?}" "${REQUEST:?}" "${DRAIN_SECONDS:?}" "${RULES:=}"
 
 RUN_AGAIN="run the command again"
+RETAINED_FOR_MOVE=kubeadm-ha/retained-for-move
 # The actions that only read take no lock. The others take a lock of their own, and show the user what they wait for.
 case $ACTION in
   list | judge) export WITHOUT_LOCK=yes ;;
@@ -108,30 +109,36 @@ claims_bind() {
 }
 
 # replace_volume VOLUME-JSON: deletes the PersistentVolume and creates it again, because its node is immutable: `MutablePVNodeAffinity` is
-# alpha. The record of the move keeps the object meanwhile. With the policy `Retain`, the provisioner deletes no directory with the old
-# object. An annotation tells our `Retain` from a `Retain` that the user has set during the move, which stays.
+# alpha. The record of the move keeps the object meanwhile. The old object first gets the policy `Retain`, so that the provisioner keeps its
+# directory. The annotation RETAINED_FOR_MOVE tells our `Retain` from a `Retain` that the user has set during the move, which stays.
 replace_volume() {
-  local name found wanted=$1 ours=kubeadm-ha/retained-for-move place='.spec | [.nodeAffinity, .local]'
+  local name existing wanted=$1
   name=$(jq -r .metadata.name <<<"$wanted")
-  found=$(kube get pv "$name" --ignore-not-found -o json)
-  if [[ -n $found ]]; then
-    # The new object keeps a `Retain` that lacks our annotation.
-    wanted=$(jq -c --argjson found "$found" --arg ours "$ours" 'del(.metadata.annotations[$ours])
-      | if $found.spec.persistentVolumeReclaimPolicy == "Retain" and ($found.metadata.annotations[$ours] | not)
-        then .spec.persistentVolumeReclaimPolicy = "Retain" else . end' <<<"$wanted")
-    # A volume that is already at the wanted place, and is not being deleted, only gets its policy back.
-    if jq -e --argjson found "$found" "($place) == (\$found | $place) and \$found.metadata.deletionTimestamp == null" <<<"$wanted" >/dev/null; then
-      run_logged kube patch pv "$name" --type merge -p "$(jq -c --arg ours "$ours" \
-        '{metadata: {annotations: {($ours): null}}, spec: (.spec | {persistentVolumeReclaimPolicy})}' <<<"$wanted")"
+  existing=$(kube get pv "$name" --ignore-not-found -o json)
+  if [[ -n $existing ]]; then
+    wanted=$(jq -c --argjson existing "$existing" --arg key "$RETAINED_FOR_MOVE" '
+      def is_retained_by_user: .spec.persistentVolumeReclaimPolicy == "Retain" and (.metadata.annotations[$key] | not);
+      del(.metadata.annotations[$key])
+      | if $existing | is_retained_by_user then .spec.persistentVolumeReclaimPolicy = "Retain" else . end' <<<"$wanted")
+    if is_at_target "$existing" "$wanted"; then
+      # The volume only gets its policy back.
+      run_logged kube patch pv "$name" --type merge -p "$(jq -c --arg key "$RETAINED_FOR_MOVE" \
+        '{metadata: {annotations: {($key): null}}, spec: (.spec | {persistentVolumeReclaimPolicy})}' <<<"$wanted")"
       return
     fi
-    [[ $(jq -r .spec.persistentVolumeReclaimPolicy <<<"$found") == Retain ]] || run_logged kube patch pv "$name" --type merge \
-      -p '{"metadata":{"annotations":{"'$ours'":"yes"}},"spec":{"persistentVolumeReclaimPolicy":"Retain"}}'
+    [[ $(jq -r .spec.persistentVolumeReclaimPolicy <<<"$existing") == Retain ]] || run_logged kube patch pv "$name" --type merge \
+      -p '{"metadata":{"annotations":{"'$RETAINED_FOR_MOVE'":"yes"}},"spec":{"persistentVolumeReclaimPolicy":"Retain"}}'
     run_logged kube delete pv "$name" --wait=false
     # Without a finalizer, the object is gone already.
     attempt kube patch pv "$name" --type merge -p '{"metadata":{"finalizers":null}}'
   fi
   run_logged kube create -f - <<<"$wanted"
+}
+
+# is_at_target EXISTING-JSON WANTED-JSON: succeeds if the volume has the wanted node and path already, and is not being deleted.
+is_at_target() {
+  jq -e --argjson existing "$1" 'def place: .spec | [.nodeAffinity, .local];
+    place == ($existing | place) and $existing.metadata.deletionTimestamp == null' <<<"$2" >/dev/null
 }
 
 # await_claim VOLUME-JSON NODE: waits until the claim, which has been `Lost` for a moment, is bound again. Its new annotation makes the
