@@ -3,7 +3,7 @@
 # - An add-on's mark is the digest of what was applied last, or `stale` while a run may change its objects. An add-on whose mark differs is
 #   applied again. An add-on without a mark is not: it was renamed, or an earlier release has applied it.
 # - The manifests are kept for `kubeadm-ha drift`. They are PACKED by gzip and base64, and may have secrets.
-# Uses addons/manifests.sh (without_secrets), lib/commands.sh (run_logged), lib/lib.sh (die), node/node.sh (kube).
+# Uses addons/manifests.sh (censor_secret_errors), lib/commands.sh (run_logged), lib/lib.sh (die), node/node.sh (kube).
 
 # A run delivers its manifests to this file, from which apply-manifests reads them.
 DELIVERY_FILE=/run/kubeadm-ha/addons
@@ -57,7 +57,7 @@ unpacked() {
 write_secrets() {
   local said
   said=$(kube -n kube-system apply --server-side --force-conflicts --field-manager=kubeadm-ha -f - 2>&1) && return
-  { grep -o 'database space exceeded' <<<"$said" || without_secrets <<<"$said"; } >"$ANSWER"
+  { grep -o 'database space exceeded' <<<"$said" || censor_secret_errors <<<"$said"; } >"$ANSWER"
   return 1
 }
 
@@ -67,8 +67,8 @@ until_written() {
   until "$@"; do
     said=$(<"$ANSWER")
     [[ $said != *"database space exceeded"* ]] || die "the record of the add-ons cannot be written" "$ETCD_IS_FULL"
-    # NOT_YET matches the errors that may go away, and APPLY_SECONDS is how long to wait for that (both in manifests.sh).
-    [[ $said =~ $NOT_YET && $((SECONDS - begin)) -lt $APPLY_SECONDS ]] ||
+    # TRANSIENT_ERRORS matches the errors that may go away, and APPLY_SECONDS is how long to wait for that (both in manifests.sh).
+    [[ $said =~ $TRANSIENT_ERRORS && $((SECONDS - begin)) -lt $APPLY_SECONDS ]] ||
       die "the add-ons were applied, but their record cannot be written: ${said%%;*}" \
         "see that no webhook or policy refuses Secrets in kube-system, then $RUN_AGAIN"
     sleep 2

@@ -5,17 +5,17 @@
 # classes in the stack's own add-ons were checked with the stack file.
 refuse_other_classes() {
   if [[ " $* " == *" kubeadm-ha.local-storage "* ]]; then
-    refuse_foreign storageclasses '.metadata.name == "local-path" or .provisioner == "rancher.io/local-path"' \
+    refuse_rival_class storageclasses '.metadata.name == "local-path" or .provisioner == "rancher.io/local-path"' \
       "local-path-provisioner" "remove it in the way that it was installed, or remove localStorage"
-    refuse_foreign storageclasses 'any(.metadata.annotations // {} | to_entries[]; (.key | endswith("/is-default-class")) and .value == "true")' \
+    refuse_rival_class storageclasses 'any(.metadata.annotations // {} | to_entries[]; (.key | endswith("/is-default-class")) and .value == "true")' \
       "default StorageClass" "remove its annotation storageclass.kubernetes.io/is-default-class, or remove localStorage"
   fi
-  [[ " $* " != *" kubeadm-ha.ingress "* ]] || refuse_foreign ingressclasses '.spec.controller == "traefik.io/ingress-controller"' \
+  [[ " $* " != *" kubeadm-ha.ingress "* ]] || refuse_rival_class ingressclasses '.spec.controller == "traefik.io/ingress-controller"' \
     Traefik "remove it in the way that it was installed, or remove ingress and use loadBalancer.ports"
 }
 
-# refuse_foreign RESOURCE JQ-CONDITION WHAT FIX: ends the step if an object that is not ours meets the condition.
-refuse_foreign() {
+# refuse_rival_class RESOURCE JQ-CONDITION WHAT FIX: ends the step if an object that is not ours meets the condition.
+refuse_rival_class() {
   local found
   # `owner` (OBJECT_FUNCTIONS in manifests.sh) reads the annotation that kubeadm-ha puts on the objects that it creates.
   found=$(kube get "$1" -o json | jq -r "$OBJECT_FUNCTIONS"'

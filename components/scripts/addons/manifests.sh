@@ -10,12 +10,12 @@ OWNER_ANNOTATION=kubeadm-ha/owner
 # A manifest may wait this long for a CRD or a webhook, whose pod may have to pull its image first.
 APPLY_SECONDS=300
 # These errors may go away within that time.
-NOT_YET='no matches for kind|failed calling webhook|conversion webhook|could not find the requested resource|unable to handle the request'
-NOT_YET+='|being terminated|is terminating|deadline exceeded|Timeout exceeded|[(]Timeout[)]'
+TRANSIENT_ERRORS='no matches for kind|failed calling webhook|conversion webhook|could not find the requested resource|unable to handle the request'
+TRANSIENT_ERRORS+='|being terminated|is terminating|deadline exceeded|Timeout exceeded|[(]Timeout[)]'
 # kubectl prints such lines beside its errors, for example while an APIService is down.
 KUBECTL_NOISE='^([EWI][0-9]{4} |Warning: |ensure CRDs are installed|$)'
 # Whether the API server has warned that an add-on violates a Pod Security Standard (pod-security.sh).
-SAW_VIOLATION=no
+SAW_POD_SECURITY_WARNING=no
 # Whether the objects come from a chart with secret values, which may be in any field but their names (charts.sh).
 HAS_SECRETS=no
 
@@ -111,14 +111,14 @@ apply_manifest() {
       if [[ $HAS_SECRETS == yes ]]; then
         said=$(without_fields "$objects" "$said")
       elif [[ $part == secrets ]]; then
-        said=$(without_secrets <<<"$said")
+        said=$(censor_secret_errors <<<"$said")
       else
-        said=$(without_values <<<"$said")
+        said=$(cut_quoted_values <<<"$said")
       fi
       failed_parts+=" $part" errors+=$said$'\n'
     done
     [[ -n $failed_parts ]] || break
-    if [[ ! $errors =~ $NOT_YET ]] || ((SECONDS - begin >= APPLY_SECONDS)); then manifest_fails "$what" "$errors" "$objects"; fi
+    if [[ ! $errors =~ $TRANSIENT_ERRORS ]] || ((SECONDS - begin >= APPLY_SECONDS)); then manifest_fails "$what" "$errors" "$objects"; fi
     pending_parts=$failed_parts
     sleep 2
   done
@@ -127,11 +127,11 @@ apply_manifest() {
 }
 
 # pass_on_warnings WHAT OUTPUT: shows the API server's first five warnings. Warnings about a format in a CRD's schema do no harm, and are
-# left out. A warning of Pod Security only sets SAW_VIOLATION.
+# left out. A warning of Pod Security only sets SAW_POD_SECURITY_WARNING.
 pass_on_warnings() {
   local text
   printf %s "$2" >>"$LOG"
-  [[ $2 != *"would violate PodSecurity"* ]] || SAW_VIOLATION=yes
+  [[ $2 != *"would violate PodSecurity"* ]] || SAW_POD_SECURITY_WARNING=yes
   while read -r text; do
     warn "the API server warns about $1: $text" "its objects were applied; correct the manifest, or see whether it has a newer release"
   done < <(awk '/would violate PodSecurity|unrecognized format/ { next } sub(/^Warning: /, "") && !seen[$0]++ && ++count <= 5' <<<"$2" |
@@ -152,10 +152,10 @@ apply_part() {
   apply_fields "$(field_manager "$1")" <<<"$objects"
 }
 
-# without_secrets < ERRORS: prints only the known phrases of the errors, because the API and webhooks may quote a Secret that they refuse.
-without_secrets() {
+# censor_secret_errors < ERRORS: prints only the known phrases of the errors, because the API and webhooks may quote a Secret that they refuse.
+censor_secret_errors() {
   local known
-  known=$(grep -oE "$NOT_YET|(Secret|namespaces) \"[a-z0-9.-]+\" (is invalid|not found)|field is immutable|denied the request|Forbidden" |
+  known=$(grep -oE "$TRANSIENT_ERRORS|(Secret|namespaces) \"[a-z0-9.-]+\" (is invalid|not found)|field is immutable|denied the request|Forbidden" |
     awk '!seen[$0]++' | paste -sd ,) || true
   echo "a Secret is refused${known:+ (${known//,/, })}; \`kubectl apply --server-side --dry-run=server\` shows the whole answer"
 }
@@ -168,15 +168,15 @@ without_fields() {
   named=$(jq -r --rawfile errors <(printf %s "$2") '"\"\(.metadata.name)\"" as $name | select($errors | contains($name))
     | .kind as $kind | select($errors | test("\\b\($kind[:-1])"; "i"))
     | "\($kind) \($name)\(if $errors | contains("\($name) is invalid") then " is invalid" else "" end)"' <<<"$1" | head -n 5) || true
-  known=$(grep -oE "$NOT_YET|database space exceeded|field is immutable|cannot change roleRef|denied the request|violates PodSecurity|\
+  known=$(grep -oE "$TRANSIENT_ERRORS|database space exceeded|field is immutable|cannot change roleRef|denied the request|violates PodSecurity|\
 field not declared in schema|failed to create typed patch object|(Invalid|Required|Unsupported|Duplicate) value|[Ff]orbidden|not found" <<<"$2") || true
   printf '%s\n' "$named" "$known" | awk 'NF && !seen[$0]++' | paste -sd , | sed 's/,/, /g'
   echo "the API's answer may quote a secret value of the chart; \`helm template ... | kubectl apply --server-side --dry-run=server -f -\` shows it"
 }
 
-# without_values < ERRORS: cuts out the structure that the API quotes when it refuses one, such as a Job's whole pod. The words in it must
+# cut_quoted_values < ERRORS: cuts out the structure that the API quotes when it refuses one, such as a Job's whole pod. The words in it must
 # not be taken for the reason, which comes after it.
-without_values() {
+cut_quoted_values() {
   sed -E 's/(Invalid value: )[][A-Za-z0-9.&*]*\{.*\}\]?: /\1{...}: /'
 }
 

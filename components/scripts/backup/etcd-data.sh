@@ -1,7 +1,7 @@
 # shellcheck disable=SC2153 # lib.sh sets STATE
 # Finds out, before a restore, which copies of etcd's data this host has, whether they are intact, and how new they are. It changes no copy.
 # Uses backup/restore.sh (databases_aside, has_space, has_whole_pages).
-# Uses backup/snapshots.sh (can_restore, is_whole, snapshot_names, snapshot_revision), etcd/etcdctl.sh (etcdctl_at, has_data, serves).
+# Uses backup/snapshots.sh (can_restore, has_valid_checksum, snapshot_names, snapshot_revision), etcd/etcdctl.sh (etcdctl_at, has_data, serves).
 # Uses lib/lib.sh (as_number), lib/records.sh (pick), lib/wait.sh (wait_until).
 
 MEMBER_DATABASE=$ETCD_DATA/member/snap/db
@@ -93,7 +93,7 @@ inspect_snapshots() {
   local name revision
   for name in $(snapshot_names | tac); do
     [[ $name =~ -r([0-9]+)\.db$ && $(as_number "${BASH_REMATCH[1]}") -gt $(as_number "$1") ]] || continue
-    if is_whole "$SNAPSHOTS/$name" && revision=$(snapshot_revision "$SNAPSHOTS/$name"); then
+    if has_valid_checksum "$SNAPSHOTS/$name" && revision=$(snapshot_revision "$SNAPSHOTS/$name"); then
       echo "$HOST_NAME $name intact $revision"
       return
     fi

@@ -37,7 +37,7 @@ open_repository() {
     return
   fi
   die "the backup repository $RESTIC_REPOSITORY cannot be used:
-$(restic_words <<<"$said" | sed 's/^/    /')" "$REPOSITORY_HELP"
+$(restic_errors <<<"$said" | sed 's/^/    /')" "$REPOSITORY_HELP"
 }
 
 # lacks_repository_mount: succeeds for a local repository that is on the system's disk, or cannot be read. Backups would fill etcd's disk.
@@ -46,9 +46,9 @@ lacks_repository_mount() {
   [[ $RESTIC_REPOSITORY == /* && $(timeout 10 stat -c %m "$RESTIC_REPOSITORY" 2>&1) == @(/|/var|/var/lib|stat:*) ]]
 }
 
-# restic_words < OUTPUT: prints restic's last errors, each once and without stack traces. Newer versions repeat a request that the store
+# restic_errors < OUTPUT: prints restic's last errors, each once and without stack traces. Newer versions repeat a request that the store
 # refuses until they are ended.
-restic_words() {
+restic_errors() {
   sed -E 's/.* retrying after \S+ //; /^Is there a repository|context canceled|received, cleaning up|^\t|^\S*$/d' |
     awk '!seen[$0]++' | tail -n 3 | cut -c 1-300
 }
@@ -135,7 +135,7 @@ forget_old_copies() {
   local said
   said=$({ read_copies "$1" &&
     run_restic forget --tag "$1,cluster-$(cluster_id)" --group-by '' --keep-within "$(days_to_keep)d" --keep-last 20 "${@:2}"; } 2>&1) ||
-    backup_warning "old copies cannot be deleted from the backup repository: $(restic_words <<<"$said" | tr -s '\t\n' ' ')" \
+    backup_warning "old copies cannot be deleted from the backup repository: $(restic_errors <<<"$said" | tr -s '\t\n' ' ')" \
       "if the store is append-only, delete them from another machine; otherwise $REPOSITORY_HELP"
 }
 

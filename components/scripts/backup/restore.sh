@@ -2,7 +2,7 @@
 # A restore raises the revision, which would make a wrong source look newer than the right one. So restored data count with their source's
 # revision until etcd writes to them (RESTORED_FROM).
 # Uses backup/repository.sh (cluster_id, has_repository, open_repository, read_copies, restic_to).
-# Uses backup/snapshots.sh (can_restore, is_whole, load_backup_settings, oldest_first, snapshot_file, snapshot_names, snapshot_revision).
+# Uses backup/snapshots.sh (can_restore, has_valid_checksum, load_backup_settings, oldest_first, snapshot_file, snapshot_names, snapshot_revision).
 # Uses etcd/etcdctl.sh (etcd_record, find_healthy_member), lib/commands.sh (cannot_check, run_logged, run_or_die).
 # Uses lib/files.sh (contains, write_if_changed), lib/flush.sh (mark_done), lib/lib.sh (as_number, die, note), lib/records.sh (pick).
 # Uses lib/wait.sh (wait_until).
@@ -19,7 +19,7 @@ RESTORED_DATA=$STATE/restored-data
 HIGHEST_REVISION=$STATE/highest-revision
 # This file is beside restored data, and moves with them. It has their first revision, and the revision of their source.
 RESTORED_FROM='restored-from'
-ANOTHER_SOURCE="choose another one for restore.from: \`kubeadm-ha backup list\` shows them"
+OTHER_SNAPSHOT_ADVICE="choose another one for restore.from: \`kubeadm-ha backup list\` shows them"
 # read_copies sets this to the copies in the repository.
 COPIES=''
 
@@ -54,9 +54,9 @@ get_snapshot() {
   SNAPSHOT_NAME=${name##*/}
   [[ $from != /* ]] || SNAPSHOT_NAME=$from
   if ! passes_checksum "$from" "$new" || ! SNAPSHOT_REVISION=$(snapshot_revision "$new" | as_number); then
-    die "the snapshot $SNAPSHOT_NAME is damaged; nothing was changed" "$ANOTHER_SOURCE"
+    die "the snapshot $SNAPSHOT_NAME is damaged; nothing was changed" "$OTHER_SNAPSHOT_ADVICE"
   fi
-  ((SNAPSHOT_REVISION > 0)) || die "the snapshot $SNAPSHOT_NAME is empty; nothing was changed" "$ANOTHER_SOURCE"
+  ((SNAPSHOT_REVISION > 0)) || die "the snapshot $SNAPSHOT_NAME is empty; nothing was changed" "$OTHER_SNAPSHOT_ADVICE"
   note "the snapshot is $SNAPSHOT_NAME, with revision $SNAPSHOT_REVISION"
 }
 
@@ -74,7 +74,7 @@ copy_local_snapshot() {
 # passes_checksum FROM FILE: succeeds if the snapshot's checksum is right. A member's database has none, and only passes if FROM is a path.
 passes_checksum() {
   if [[ $1 == /* ]] && has_whole_pages "$2"; then return; fi
-  is_whole "$2"
+  has_valid_checksum "$2"
 }
 
 # has_whole_pages FILE: succeeds for a member's database, which consists of pages of 4096 bytes. A snapshot has 32 more bytes, its checksum.
@@ -177,14 +177,14 @@ copy_data() {
 # ever had, even in lost data. We use the time in microseconds, which grows faster than etcd writes, and is exact in JSON until 2255.
 unpack_snapshot() {
   local old known options=()
-  old=${SNAPSHOT_REVISION:-$(snapshot_revision "$1" | as_number)} || die "the data to restore are damaged: $(tail -n 1 "$LOG" | cut -c 1-300)" "$ANOTHER_SOURCE"
+  old=${SNAPSHOT_REVISION:-$(snapshot_revision "$1" | as_number)} || die "the data to restore are damaged: $(tail -n 1 "$LOG" | cut -c 1-300)" "$OTHER_SNAPSHOT_ADVICE"
   known=$(highest_revision "$old" | as_number)
   # These are microseconds. The `date` of older uutils knows no %6N.
   NEW_REVISION=$(date +%s.%N | sed 's/\.//; s/...$//' | as_number)
   # If a known revision is higher, a clock is or was wrong. The billion is only added then, because it puts the revision ahead of the clock.
   ((NEW_REVISION > known)) || NEW_REVISION=$((known + 1000000000))
   if has_whole_pages "$1"; then options=(--skip-hash-check); fi
-  run_or_die "the snapshot cannot be restored" "$ANOTHER_SOURCE" \
+  run_or_die "the snapshot cannot be restored" "$OTHER_SNAPSHOT_ADVICE" \
     "$LIBRARY/etcdutl" snapshot restore "$1" "${options[@]}" --data-dir "$2" --bump-revision $((NEW_REVISION - old)) --mark-compacted \
     --name "$3" --initial-cluster "$3=https://$4" --initial-advertise-peer-urls "https://$4" --initial-cluster-token "restored-$NEW_REVISION"
   write_if_changed "$2/member/$RESTORED_FROM" 0600 "$NEW_REVISION $old"

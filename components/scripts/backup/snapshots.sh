@@ -81,7 +81,7 @@ create_snapshot() {
   refuse_full_disk "$1"
   ETCDCTL_SECONDS=1800 run_or_die "etcd creates no snapshot" "see that the etcd member at $1 is healthy" \
     etcdctl_at "$1" --command-timeout=30m snapshot save "$new"
-  if ! is_whole "$new"; then
+  if ! has_valid_checksum "$new"; then
     rm -f "$new"
     die "the new snapshot of etcd is damaged; it was deleted, and the older ones were kept" "check the disk and etcd's log on $HOST_NAME"
   elif ! can_restore; then
@@ -126,8 +126,8 @@ refuse_full_disk() {
     "make room there, or delete old snapshots (to continue without a snapshot: backup.enabled: false)"
 }
 
-# is_whole FILE: checks the SHA-256 that etcd appends to a snapshot. `snapshot status` does not check it.
-is_whole() {
+# has_valid_checksum FILE: checks the SHA-256 that etcd appends to a snapshot. `snapshot status` does not check it.
+has_valid_checksum() {
   [[ $(head -c -32 "$1" | sha256sum) == "$(tail -c 32 "$1" | od -An -v -tx1 | tr -d ' \n')  -" ]]
 }
 

@@ -5,7 +5,7 @@
 
 # These four texts go into the advice of the shared functions' errors, which would otherwise name `pulumi up` and the stack file.
 RUN_AGAIN="run the same \`kubeadm-ha convert\` again"
-SEE_SOURCE="check that the host reaches its package sources, and that they have this version, then $RUN_AGAIN"
+SOURCE_ADVICE="check that the host reaches its package sources, and that they have this version, then $RUN_AGAIN"
 USE_MIRROR="add a mirror of the repository to the host's package sources, and update their lists"
 DRAIN_SETTING=--drain-seconds
 # The record of a node's turn names this command.

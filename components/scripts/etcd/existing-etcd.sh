@@ -1,6 +1,6 @@
 # Checks and uses the access to an etcd that the user runs (`etcd.topology: existing`). Steps only read from that etcd. They get
 # ETCD_ENDPOINTS, its URLs separated by spaces, and ETCD_PREFIX, below which the API servers keep their keys.
-# Uses backup/snapshots.sh (is_whole, refuse_full_disk), control-plane/static-pods.sh (end_containers, without_kubelet, works).
+# Uses backup/snapshots.sh (has_valid_checksum, refuse_full_disk), control-plane/static-pods.sh (end_containers, without_kubelet, works).
 # Uses etcd/etcdctl.sh (etcdctl_at), lib/files.sh (contains, write_file, write_if_changed), lib/flush.sh (end_work).
 # Uses lib/lib.sh (die, note, warn), lib/wait.sh (wait_until), node/node.sh (mode_of_copy).
 
@@ -14,8 +14,8 @@ first_key_at() {
   etcdctl_at "${1#https://}" get "${ETCD_PREFIX:?}" --prefix --keys-only --limit=1 "${@:2}" 2>>"$LOG"
 }
 
-# lets_in URL: succeeds if this member accepts the certificate in $PKI/etcd, and the CA there accepts the member. That needs no quorum.
-lets_in() {
+# accepts_our_client URL: succeeds if this member accepts the certificate in $PKI/etcd, and the CA there accepts the member. That needs no quorum.
+accepts_our_client() {
   first_key_at "$1" --consistency=s >/dev/null
 }
 
@@ -30,13 +30,13 @@ try_etcd_access() {
   DRAFT='' write_if_changed "$trial/etcd/client.crt" 0600 "$2"
   DRAFT='' write_if_changed "$trial/etcd/client.key" 0600 "$3"
   for url in ${ETCD_ENDPOINTS:?}; do
-    if PKI=$trial lets_in "$url"; then
+    if PKI=$trial accepts_our_client "$url"; then
       accepting+=("$url")
       continue
     fi
     failing+=("$url")
     error=$(last_etcd_error)
-    if [[ -f $PKI/etcd/client.key ]] && lets_in "$url"; then lost+=("$url"); fi
+    if [[ -f $PKI/etcd/client.key ]] && accepts_our_client "$url"; then lost+=("$url"); fi
   done
   rm -rf "$trial"
   ((${#lost[@]} == 0)) || die "etcd at ${lost[*]} works with the previous files of the secret pki, but not with the new ones: $error" \
@@ -108,7 +108,7 @@ save_existing_etcd() {
     # refuse_full_disk checks the directory SNAPSHOTS, which here is the file's directory.
     SNAPSHOTS=${1%/*} refuse_full_disk "$HEALTHY_MEMBER"
     note "a snapshot before the takeover"
-    if ETCDCTL_SECONDS=600 etcdctl_at "$HEALTHY_MEMBER" --command-timeout=10m snapshot save "$new" >>"$LOG" 2>&1 && is_whole "$new"; then
+    if ETCDCTL_SECONDS=600 etcdctl_at "$HEALTHY_MEMBER" --command-timeout=10m snapshot save "$new" >>"$LOG" 2>&1 && has_valid_checksum "$new"; then
       sync -d "$new"
       mv -f "$new" "$1"
       return

@@ -59,17 +59,17 @@ count_existing_voters() {
   done
 }
 
-# existing_etcd_spares ADDRESSES MAY-PAUSE: succeeds if a quorum serves without these hosts. An etcd of one or two members cannot restart
+# existing_etcd_survives ADDRESSES MAY-PAUSE: succeeds if a quorum serves without these hosts. An etcd of one or two members cannot restart
 # a member without a pause. With MAY-PAUSE=yes it passes if its other member, if any, serves.
-existing_etcd_spares() {
+existing_etcd_survives() {
   count_existing_voters "$1" || return 1
   [[ -z $THERE ]] || ((LEFT >= NEEDED)) || [[ $2 == yes && $VOTERS -le 2 && -z $SILENT ]]
 }
 
-# require_existing_majority NAMES ADDRESSES MAY-PAUSE: ends the step unless existing_etcd_spares succeeds in time.
+# require_existing_majority NAMES ADDRESSES MAY-PAUSE: ends the step unless existing_etcd_survives succeeds in time.
 require_existing_majority() {
   local advice="first move your etcd's members to other hosts, or add members there"
-  wait_until 120 "the members of your etcd" existing_etcd_spares "$2" "$3" && return
+  wait_until 120 "the members of your etcd" existing_etcd_survives "$2" "$3" && return
   ((VOTERS > 0)) || die "your etcd does not answer at $ETCD_ENDPOINTS, so it may not be able to do without $1" \
     "see that enough of its members run for quorum, then $RUN_AGAIN"
   [[ -z $SILENT ]] || advice="see that these members serve, and that $HOST_NAME reaches them: $SILENT"

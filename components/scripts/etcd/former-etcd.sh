@@ -85,7 +85,7 @@ replace_former_files() {
   mkdir -p "$ETCD_DATA"
   move_member "$FORMER_DATA" "$ETCD_DATA"
   run_logged chown -R etcd:etcd "$ETCD_DATA"
-  keep_files_private
+  restrict_etcd_files
   install_certificates
   configure_member
   run_logged systemctl enable etcd
@@ -103,9 +103,9 @@ move_member() {
   sync "$1" "$2"
 }
 
-# keep_files_private: moves a restriction from these directories to the files in them. install_certificates opens the directories to all
+# restrict_etcd_files: moves a restriction from these directories to the files in them. install_certificates opens the directories to all
 # users, and keys of the user may be in them.
-keep_files_private() {
+restrict_etcd_files() {
   local folder who
   for folder in /etc/etcd "$ETCD_PKI"; do
     for who in g o; do

@@ -28,7 +28,7 @@ write_registry_mirror() {
 configure_containerd() {
   # The marker file exists until containerd is known to run with its files.
   local config=$CONTAINERD_TOML restart_marker=$STATE/containerd-restart versions text said must_restart=no
-  versions=$(keep_config_versions)
+  versions=$(write_config_versions)
   text=$(<"$versions/$(config_version).toml")
   said=$(drop_in_problem "$text")
   [[ -z $said ]] || die "$said" "correct or remove that file, then $RUN_AGAIN; containerd was not changed"
@@ -82,9 +82,9 @@ roll_containerd_config_back() {
     "correct containerd.settings in the stack file, then $RUN_AGAIN; this host has its previous configuration back"
 }
 
-# keep_config_versions: writes the wanted configuration in the format versions 2, 3 and 4 (containerd-version.sh), and prints their
+# write_config_versions: writes the wanted configuration in the format versions 2, 3 and 4 (containerd-version.sh), and prints their
 # directory. The directory of the configuration in use stays, because the node may have to return to that configuration.
-keep_config_versions() {
+write_config_versions() {
   local sandbox root folder used version text
   # The sandbox image is the pause image, which kubeadm names unless the parameter SANDBOX_IMAGE does.
   sandbox=${SANDBOX_IMAGE:-$(kubeadm_images | sed -n '\|/pause:|p')}

@@ -1,7 +1,7 @@
 # Gives apt the repositories of Kubernetes and Docker, or the stack's mirror, and their keys. Our installations use a separate list of
 # sources, so the host's own list stays as it is until `kubeadm-ha release`. APT_SOURCE is the mirror's line `deb …`, or empty.
-# REPOSITORIES collects our lines, and APT_SOURCES is the list's directory. debian.sh defines the variables.
-# shellcheck disable=SC2153 # debian.sh sets APT_SOURCES.
+# OUR_APT_ENTRIES collects our lines, and OUR_APT_DIRECTORY is the list's directory. debian.sh defines the variables.
+# shellcheck disable=SC2153 # debian.sh sets OUR_APT_DIRECTORY.
 # Uses lib/files.sh (write_if_changed), lib/lib.sh (die, note), lib/proxy.sh (use_proxy), os/debian.sh (install_packages, missing_packages).
 
 # trust_mirror: installs the mirror's key, if the stack has a mirror.
@@ -16,7 +16,7 @@ add_repositories() {
   # The keyring is fetched by apt_kubernetes_keyring, which gets the function for one download and the repository as its arguments.
   apt_add_repository kubeadm-ha "$KUBERNETES_REPOSITORY /" apt_kubernetes_keyring apt_download_key "$KUBERNETES_REPOSITORY"
   # A kubelet that is held back comes from the repository of its own minor version, whose key is in the same keyring.
-  [[ -z ${KUBELET_REPOSITORY:-} ]] || REPOSITORIES+="deb [signed-by=$KEYRINGS/kubeadm-ha.asc] $KUBELET_REPOSITORY /"$'\n'
+  [[ -z ${KUBELET_REPOSITORY:-} ]] || OUR_APT_ENTRIES+="deb [signed-by=$KEYRINGS/kubeadm-ha.asc] $KUBELET_REPOSITORY /"$'\n'
   [[ " $* " == *" containerd.io "* ]] || return 0
   local source
   source=$(apt_docker_repository)
@@ -80,7 +80,7 @@ apt_docker_repository() {
 # apt_add_repository NAME SOURCE COMMAND...: adds the source with the keyring that apt_refresh_keyring gets from the command.
 apt_add_repository() {
   apt_refresh_keyring "$1" "${@:3}"
-  REPOSITORIES+="deb [signed-by=$KEYRINGS/$1.asc] $2"$'\n'
+  OUR_APT_ENTRIES+="deb [signed-by=$KEYRINGS/$1.asc] $2"$'\n'
 }
 
 # apt_refresh_keyring NAME COMMAND...: fetches a keyring with the command, which gets the file to write as its last argument. That happens
@@ -162,7 +162,7 @@ package_advice() {
 
 # apt_uses_fetched_key: succeeds if this step fetches the key of Kubernetes itself: a preparation or a conversion without a mirror.
 apt_uses_fetched_key() {
-  [[ ($STEP == prepare-* && -z $APT_SOURCE) || ($STEP == stage-conversion && -n $REPOSITORIES) ]]
+  [[ ($STEP == prepare-* && -z $APT_SOURCE) || ($STEP == stage-conversion && -n $OUR_APT_ENTRIES) ]]
 }
 
 # apt_write_sources: writes a separate directory of sources for our installations. The host's own entries for our repositories are left
@@ -170,13 +170,13 @@ apt_uses_fetched_key() {
 # because the host may be unable to reach them.
 apt_write_sources() {
   local file
-  rm -rf "$APT_SOURCES"
-  mkdir "$APT_SOURCES"
-  printf '%s' "$REPOSITORIES" >"$APT_SOURCES/kubeadm-ha.list"
+  rm -rf "$OUR_APT_DIRECTORY"
+  mkdir "$OUR_APT_DIRECTORY"
+  printf '%s' "$OUR_APT_ENTRIES" >"$OUR_APT_DIRECTORY/kubeadm-ha.list"
   [[ -z $APT_SOURCE ]] || return 0
   for file in /etc/apt/sources.list /etc/apt/sources.list.d/*.{list,sources}; do
     [[ -f $file ]] || continue
     # A `deb` line for Kubernetes or Docker is deleted, and such a paragraph in the format of *.sources is disabled.
-    sed -E -e "/^deb.*$APT_UPSTREAM/d" -e "/^URIs:.*$APT_UPSTREAM/a Enabled: no" "$file" >"$APT_SOURCES/${file##*/}"
+    sed -E -e "/^deb.*$APT_UPSTREAM/d" -e "/^URIs:.*$APT_UPSTREAM/a Enabled: no" "$file" >"$OUR_APT_DIRECTORY/${file##*/}"
   done
 }

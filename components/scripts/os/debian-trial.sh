@@ -7,19 +7,19 @@
 # sources, as a preparation does. It prints apt's errors, each after the word `source`, and sets APT_TRIAL to apt's options for these lists.
 open_sources() {
   local folder=$1 entries=$2 adds_host_sources=${3:-}
-  # apt_write_sources writes the lines in REPOSITORIES into the directory APT_SOURCES.
-  local APT_SOURCES=$folder/sources REPOSITORIES
+  # apt_write_sources writes the lines in OUR_APT_ENTRIES into the directory OUR_APT_DIRECTORY.
+  local OUR_APT_DIRECTORY=$folder/sources OUR_APT_ENTRIES
   mkdir -p "$folder"/{lists,archives}/partial
   chmod 0755 "$folder"
   # The mirror's entry is checked with APT_KEY, because the host may have an old key. Other entries are trusted: a run fetches their keys.
   printf '%s\n' "$APT_KEY" >"$folder/key.asc"
-  REPOSITORIES=$(sed -E "s|signed-by=[^]]*|signed-by=$folder/key.asc|; s/^deb ([^[])/deb [trusted=yes] \1/" <<<"$entries")$'\n'
-  if needs_docker_repository; then REPOSITORIES+="deb [trusted=yes] $(apt_docker_repository)"$'\n'; fi
+  OUR_APT_ENTRIES=$(sed -E "s|signed-by=[^]]*|signed-by=$folder/key.asc|; s/^deb ([^[])/deb [trusted=yes] \1/" <<<"$entries")$'\n'
+  if needs_docker_repository; then OUR_APT_ENTRIES+="deb [trusted=yes] $(apt_docker_repository)"$'\n'; fi
   # apt_write_sources leaves the host's sources out if APT_SOURCE, the mirror's entry, is set.
   if [[ -n $adds_host_sources ]]; then apt_write_sources; else APT_SOURCE=$entries apt_write_sources; fi
   # The host's apt hooks are left out, because they would take this update for an update of the host's own lists.
   printf '#clear APT::Update::%s;\n' Pre-Invoke Post-Invoke Post-Invoke-Success >"$folder/apt.conf"
-  APT_TRIAL=(-c "$folder/apt.conf" -o Dir::Etc::sourcelist=/dev/null -o "Dir::Etc::sourceparts=$APT_SOURCES"
+  APT_TRIAL=(-c "$folder/apt.conf" -o Dir::Etc::sourcelist=/dev/null -o "Dir::Etc::sourceparts=$OUR_APT_DIRECTORY"
     -o "Dir::State::lists=$folder/lists" -o "Dir::Cache=$folder" -o "Dir::Cache::archives=$folder/archives" -o "Dir::Log=$folder"
     -o Dir::Cache::pkgcache=pkgcache.bin -o Dir::Cache::srcpkgcache= -o Debug::NoLocking=true)
   apt-get -q "${APT_TRIAL[@]}" -o Acquire::Retries=1 -o Acquire::http::Timeout=20 update --error-on=any >"$folder/said" 2>&1 && return

@@ -131,7 +131,7 @@ apt_of_host() {
       list=/run/kubeadm-ha/sources.list
       write_if_changed $list 0644 "$(containerd_source | cat - /etc/apt/sources.list 2>/dev/null || true)"
     fi
-    "${APT[@]}" -o "Dir::Etc::sourcelist=$list" -o Dir::Etc::sourceparts=sources.list.d \
+    "${APT_GET[@]}" -o "Dir::Etc::sourcelist=$list" -o Dir::Etc::sourceparts=sources.list.d \
       -o APT::Get::Upgrade-Allow-New=true "$@"
   )
 }

@@ -13,7 +13,7 @@ KUBELET_ARGUMENTS_FILE=/etc/default/kubelet
 HOSTS_TEMPLATE=/etc/cloud/templates/hosts.debian.tmpl
 # These texts go into the advice for a host that cannot reach a repository.
 USE_MIRROR="set mirror.apt"
-SEE_GAPS="; \`kubeadm-ha plan --live\` lists all that the mirror lacks"
+MIRROR_ADVICE="; \`kubeadm-ha plan --live\` lists all that the mirror lacks"
 # These regular expressions are for error_lines: how an error of the package manager begins, and which of its lines explain nothing.
 PACKAGE_ERROR='E: |dpkg: error'
 PACKAGE_NOISE='^ +- (SHA|MD5|Filesize)'
@@ -23,22 +23,22 @@ export DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1
 
 KEYRINGS=/etc/apt/keyrings
 # Our installations read their sources from this directory, and not from /etc/apt. apt_write_sources fills it.
-APT_SOURCES=$STATE/sources.list.d
+OUR_APT_DIRECTORY=$STATE/sources.list.d
 # This file has the entry of apt's source list that containerd.io comes from.
 CONTAINERD_SOURCE=$STATE/containerd.list
-SEE_SOURCE="check that the package source answers and has all files ($APT_SOURCES on the host), then $RUN_AGAIN${APT_SOURCE:+$SEE_GAPS}"
+SOURCE_ADVICE="check that the package source answers and has all files ($OUR_APT_DIRECTORY on the host), then $RUN_AGAIN${APT_SOURCE:+$MIRROR_ADVICE}"
 # The first pattern matches apt's report of an expired key (from gpgv, or from Debian 13's sqv), and sqv's report of a key that was renewed
 # after the repository was signed. The second recognizes Kubernetes' source in such a report, by its address, or its key's name or id.
 APT_OUTDATED_KEY='EXPKEYSIG|KEYEXPIRED|Expired on |No binding signature at time'
 APT_OF_KUBERNETES='(pkgs|packages)\.k8s\.io|isv:kubernetes|234654DA9A296436'
 # This pattern matches the repositories that add_repositories adds.
 APT_UPSTREAM='(pkgs\.k8s\.io|download\.docker\.com)'
-# These are the lines `deb …` that we add to APT_SOURCES: the mirror's line, or else the lines that add_repositories appends.
-REPOSITORIES=${APT_SOURCE:-}
+# These are the lines `deb …` that we add to OUR_APT_DIRECTORY: the mirror's line, or else the lines that add_repositories appends.
+OUR_APT_ENTRIES=${APT_SOURCE:-}
 
 # Package archives are not kept. An existing configuration file stays as it is, because dpkg would ask and get no answer.
-APT=(apt-get -q -y -o DPkg::Lock::Timeout=1800 -o Acquire::Retries=3 -o APT::Get::List-Cleanup=0
-  -o APT::Keep-Downloaded-Packages=false -o Dir::Etc::sourcelist=/dev/null -o "Dir::Etc::sourceparts=$APT_SOURCES"
+APT_GET=(apt-get -q -y -o DPkg::Lock::Timeout=1800 -o Acquire::Retries=3 -o APT::Get::List-Cleanup=0
+  -o APT::Keep-Downloaded-Packages=false -o Dir::Etc::sourcelist=/dev/null -o "Dir::Etc::sourceparts=$OUR_APT_DIRECTORY"
   -o Dpkg::Options::=--force-confdef -o Dpkg::Options::=--force-confold)
 
 # --- Questions of the preflight. A preflight gets only the functions that it calls, so these use nothing else of this file.
@@ -123,20 +123,20 @@ install_packages() {
   if dpkg_interrupted; then
     dpkg_finish
     dpkg_reinstall_half_unpacked apt_install
-    run_or_die "an installation that was interrupted here cannot be finished" "$SEE_SOURCE" apt_install --fix-broken
+    run_or_die "an installation that was interrupted here cannot be finished" "$SOURCE_ADVICE" apt_install --fix-broken
   fi
   mapfile -t missing < <(missing_packages "$@")
   ((${#missing[@]} > 0)) || return 0
   note "installing ${missing[*]}"
-  run_or_die "not all of these can be installed: ${missing[*]}" "$SEE_SOURCE" apt_install "${missing[@]}"
+  run_or_die "not all of these can be installed: ${missing[*]}" "$SOURCE_ADVICE" apt_install "${missing[@]}"
 }
 
 # install_by_exact_names FIX NAME...: like install_packages, for names that a user has written. FIX is the advice for a wrong name.
 install_by_exact_names() {
   # install_packages sees these two local variables in place of the global ones. Without Pattern-Only, apt-get would take an unknown name
   # with a dot or a plus for a regular expression, and install all packages that match.
-  local APT=("${APT[@]}" -o APT::Cmd::Pattern-Only=true)
-  local SEE_SOURCE="$1; otherwise $SEE_SOURCE"
+  local APT_GET=("${APT_GET[@]}" -o APT::Cmd::Pattern-Only=true)
+  local SOURCE_ADVICE="$1; otherwise $SOURCE_ADVICE"
   install_packages "${@:2}"
 }
 
@@ -166,7 +166,7 @@ download_packages() {
   ((${#missing[@]} > 0)) || return 0
   note "downloading ${missing[*]}"
   mkdir -p "$1/partial"
-  run_or_die "not all of these can be downloaded: ${missing[*]}" "$SEE_SOURCE" \
+  run_or_die "not all of these can be downloaded: ${missing[*]}" "$SOURCE_ADVICE" \
     apt_install -o "Dir::Cache::archives=$1" --allow-change-held-packages --download-only "${missing[@]}"
 }
 
@@ -178,7 +178,7 @@ has_downloads() {
 # install_downloads DIRECTORY: installs the directory's packages, even in place of packages that are on hold.
 install_downloads() {
   dpkg_resume_from "$1"
-  run_logged "${APT[@]}" install --no-install-recommends --no-remove --allow-downgrades --allow-change-held-packages "$1"/*.deb
+  run_logged "${APT_GET[@]}" install --no-install-recommends --no-remove --allow-downgrades --allow-change-held-packages "$1"/*.deb
 }
 
 # download_replacement DIRECTORY NAME...: downloads packages for replace_with_downloads, even if they are installed, or conflict with
@@ -188,11 +188,11 @@ download_replacement() {
   note "downloading ${*:2}"
   mkdir -p "$1/partial"
   # APT::Get::Remove overrides apt_install's --no-remove, with which apt would refuse a conflicting package. Nothing is removed here.
-  OUR_PACKAGES=/dev/null run_or_die "not all of these can be downloaded: ${*:2}" "$SEE_SOURCE" \
+  OUR_PACKAGES=/dev/null run_or_die "not all of these can be downloaded: ${*:2}" "$SOURCE_ADVICE" \
     apt_install -o "Dir::Cache::archives=$1" -o APT::Get::Remove=true --download-only --reinstall "${@:2}"
   # apt does not fail for an installed package that no source has.
   for name in "${@:2}"; do
-    grep -qxF "$name" <(downloaded_names "$1") || die "no package source has $name" "$SEE_SOURCE"
+    grep -qxF "$name" <(downloaded_names "$1") || die "no package source has $name" "$SOURCE_ADVICE"
   done
 }
 
@@ -209,13 +209,13 @@ downloaded_version() {
 
 # packages_replaced_by NAME: prints the packages that its installation would remove, one a line.
 packages_replaced_by() {
-  "${APT[@]}" --simulate install --no-install-recommends "$1" 2>>"$LOG" | awk '$1 == "Remv" { print $2 }'
+  "${APT_GET[@]}" --simulate install --no-install-recommends "$1" 2>>"$LOG" | awk '$1 == "Remv" { print $2 }'
 }
 
 # replace_with_downloads DIRECTORY: installs the directory's packages, and removes the packages that conflict with them.
 replace_with_downloads() {
   dpkg_resume_from "$1"
-  "${APT[@]}" -o "Dir::Cache::archives=$1" install --no-install-recommends --allow-downgrades "$1"/*.deb
+  "${APT_GET[@]}" -o "Dir::Cache::archives=$1" install --no-install-recommends --allow-downgrades "$1"/*.deb
 }
 
 # purge_removed NAME...: deletes the configuration files of each of these packages that has been removed.
@@ -285,11 +285,11 @@ apt_install_once() {
   local update_errors install=(install --no-install-recommends --no-remove --allow-downgrades "$@")
   apt_write_sources
   # The lists are updated first, because the server may no longer have the packages of older lists.
-  update_errors=$("${APT[@]}" update 2>&1 | grep '^[EW]: ') || true
+  update_errors=$("${APT_GET[@]}" update 2>&1 | grep '^[EW]: ') || true
   # OUR_PACKAGES is written before the installation, which may be interrupted. `Inst NAME [VERSION]` is an update, and no new package.
-  "${APT[@]}" --simulate "${install[@]}" 2>/dev/null |
+  "${APT_GET[@]}" --simulate "${install[@]}" 2>/dev/null |
     awk '$1 == "Inst" && $3 !~ /^\[/ { print $2 }' >>"$OUR_PACKAGES" || true
-  "${APT[@]}" "${install[@]}" && return
+  "${APT_GET[@]}" "${install[@]}" && return
   # If a source does not answer, the installation only reports unknown packages. The update's errors have the cause.
   printf '%s\n' "$update_errors"
   return 1
@@ -333,7 +333,7 @@ unpack_installed_version() {
   local version
   version=$(dpkg-query -W -f '${Version}' "$2")
   mkdir -p "$1/partial"
-  run_or_die "$2 $version cannot be downloaded" "$SEE_SOURCE" \
+  run_or_die "$2 $version cannot be downloaded" "$SOURCE_ADVICE" \
     apt_install -o "Dir::Cache::archives=$1" --allow-change-held-packages --download-only --reinstall "$2=$version"
   # apt does not fail for an installed package that no source has.
   has_downloads "$1" || die "no package source has $2 $version, so its binary stays corrupt" \

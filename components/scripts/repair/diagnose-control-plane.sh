@@ -2,7 +2,7 @@
 # fault with report_cause (findings.sh), which always fails, or succeeds silently.
 # Uses control-plane/running-pods.sh (second_manifests), control-plane/static-pods.sh (running_containers, works).
 # Uses lib/baseline.sh (diff_from), node/node.sh (embedded), repair/diagnose-node.sh (certificate_problem).
-# Uses repair/findings.sh (own_error, pod_log, report_cause, service_log).
+# Uses repair/findings.sh (best_error_line, pod_log, report_cause, service_log).
 
 # broken_certificates: prints a line for each certificate or kubeconfig that a component needs and cannot use: its path below
 # /etc/kubernetes without the extension, and the problem.
@@ -32,7 +32,7 @@ examine_certificates() {
 examine_static_pods() {
   local name
   for name in kube-apiserver kube-controller-manager kube-scheduler; do
-    works "$name" 2>>"$LOG" || static_pod_finding "$name" "$(pod_log "$name" | own_error)" || return
+    works "$name" 2>>"$LOG" || static_pod_finding "$name" "$(pod_log "$name" | best_error_line)" || return
   done
 }
 
@@ -45,7 +45,7 @@ static_pod_finding() {
   if [[ -z $(running_containers "$1") ]]; then
     problem="does not run"
     # A container that has never started has no log, so the kubelet's last error about the pod is taken.
-    [[ -n $error ]] || error=$(service_log kubelet | grep -aF -e "$1-$HOST_NAME" -e "$manifest" | own_error) || true
+    [[ -n $error ]] || error=$(service_log kubelet | grep -aF -e "$1-$HOST_NAME" -e "$manifest" | best_error_line) || true
   elif [[ $1 == kube-apiserver ]]; then
     # The API server lists each check that fails as `[-]NAME`. With a stacked etcd, examine_etcd has already reported a fault of etcd.
     failed=$(curl -sk -m 3 "https://$ADDRESS:6443/readyz?verbose" | sed -n 's/^\[-\]\([^ ]*\).*/\1/p' | xargs) || true

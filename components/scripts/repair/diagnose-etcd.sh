@@ -3,7 +3,7 @@
 # Uses control-plane/static-pods.sh (running_containers), etcd/etcd-release.sh (release_works).
 # Uses etcd/etcdctl.sh (etcd_members, etcdctl_at, find_healthy_member, has_data, member_ids, own_entry, serves), lib/ports.sh (tcp_open).
 # Uses repair/diagnose-control-plane.sh (static_pod_finding), repair/diagnose-node.sh (certificate_problem).
-# Uses repair/findings.sh (own_error, pod_log, report_cause, service_finding, service_log, service_state).
+# Uses repair/findings.sh (best_error_line, pod_log, report_cause, service_finding, service_log, service_state).
 
 # etcd logs these words for data with which it cannot start. A member that was rolled back to a hypervisor's snapshot panics (`tocommit`).
 DAMAGED_MEMBER='^panic: |^unexpected fault address|"level":"panic"|wal: |walpb: |snap: |crc mismatch|invalid database|checksum error'
@@ -21,7 +21,7 @@ examine_etcd() {
   [[ $ROLE != etcd ]] || release_works "$LIBRARY" || report_cause etcd binary "the binary of etcd in $RELEASES is missing or corrupt" || return
   # This member does not serve. The other members tell whether etcd has quorum without it.
   ETCD_HOSTS=$MEMBERS find_healthy_member "$ADDRESS" || has_quorum=no
-  if [[ $ROLE == etcd ]]; then error=$(service_log etcd | own_error); else error=$(pod_log etcd | own_error); fi
+  if [[ $ROLE == etcd ]]; then error=$(service_log etcd | best_error_line); else error=$(pod_log etcd | best_error_line); fi
   damage=$(member_damage "$error" "$has_quorum")
   if [[ -n $damage ]]; then
     report_cause etcd damaged "$damage" "$error"

@@ -1,7 +1,7 @@
 # The part of the step diagnose for what every node has: containerd, the kubelet, and the Node in the cluster. Each function examine_*
 # reports the cause of a fault with report_cause (findings.sh), which always fails, or succeeds silently.
 # Uses host/containerd-service.sh (containerd_root), host/containerd.sh (has_cri), lib/dates.sh (epoch_seconds).
-# Uses repair/findings.sh (own_error, report_cause, service_finding, service_log, service_state).
+# Uses repair/findings.sh (best_error_line, report_cause, service_finding, service_log, service_state).
 
 # bbolt, the database of containerd and etcd, reports a damaged file with these words.
 DAMAGED_DATABASE='invalid database|checksum error|version mismatch|file size too small|invalid freelist|freepages|/bbolt[@/].*\.go:[0-9]+'
@@ -16,7 +16,7 @@ examine_containerd() {
   if containerd_works; then return; fi
   if [[ $(service_state containerd) == fails ]]; then
     log=$(service_log containerd)
-    error=$(own_error <<<"$log")
+    error=$(best_error_line <<<"$log")
     # Only the last error counts, and the stack trace that follows it.
     if [[ -n $error && $(grep -aF -A 40 -e "$error" <<<"$log") =~ $DAMAGED_DATABASE|"failed to recover state" ]]; then
       report_cause containerd damaged "containerd's data are damaged" "$error" || return
@@ -48,7 +48,7 @@ examine_kubelet() {
   local problem error
   problem=$(credential_problem)
   if [[ -z $problem ]] && kubelet_works; then return; fi
-  [[ $(service_state kubelet) != fails ]] || error=$(service_log kubelet | own_error)
+  [[ $(service_state kubelet) != fails ]] || error=$(service_log kubelet | best_error_line)
   if [[ -n $problem ]]; then
     report_cause kubelet credential "$problem" "${error:-}"
   elif [[ -n ${error:-} && -n $(damaged_checkpoints "$error") ]]; then
@@ -126,7 +126,7 @@ examine_node() {
   if [[ $ready == *NetworkPluginNotReady* ]]; then
     report_cause node pod-network "the Node is not Ready, because the pod network has not set it up" "${ready#* }"
   elif [[ $ready != True* ]]; then
-    report_cause kubelet down "the Node is not Ready${ready:+: ${ready#* }}" "$(service_log kubelet | own_error)"
+    report_cause kubelet down "the Node is not Ready${ready:+: ${ready#* }}" "$(service_log kubelet | best_error_line)"
   elif [[ -n $pressure ]]; then
     report_cause node pressure "the kubelet evicts pods" "$pressure"
   fi

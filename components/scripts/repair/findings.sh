@@ -66,8 +66,8 @@ OTHER_ERRORS='^E[0-9]{4} |"level":"error"|level=error'
 # systemd logs these words for a program that could not log anything itself.
 SYSTEMD_ERRORS='Failed (at step|to (execute|locate|spawn))|Main process exited'
 
-# own_error < LOG: prints the line that best says why a part has failed, or nothing. etcd's JSON loses its prefix and its stack trace.
-own_error() {
+# best_error_line < LOG: prints the line that best says why a part has failed, or nothing. etcd's JSON loses its prefix and its stack trace.
+best_error_line() {
   local log end
   log=$(cat)
   end=$(tail -n 40 <<<"$log")
@@ -81,7 +81,7 @@ service_finding() {
   state=$(service_state "$1")
   case $state in
     stopped) report_cause "$1" stopped "$1 is stopped" ;;
-    fails) report_cause "$1" down "$1 does not stay up" "$(service_log "$1" | own_error)" ;;
-    runs) report_cause "$1" down "$1 $2" "$(service_log "$1" | own_error)" ;;
+    fails) report_cause "$1" down "$1 does not stay up" "$(service_log "$1" | best_error_line)" ;;
+    runs) report_cause "$1" down "$1 $2" "$(service_log "$1" | best_error_line)" ;;
   esac
 }

@@ -8,12 +8,12 @@
 # Uses node/node.sh (api_answers, embedded, kube), node/patches.sh (write_patches), node/rejoin.sh (rejoin_control_plane, rejoin_worker).
 # Uses repair/aside.sh (put_aside, refuse_mounts), repair/diagnose-control-plane.sh (broken_certificates).
 # Uses repair/diagnose-node.sh (credential_problem, damaged_checkpoints, lacks_kubelet_files, own_node).
-# Uses repair/findings.sh (own_error, service_log), repair/steps/repair.sh (restart_service).
+# Uses repair/findings.sh (best_error_line, service_log), repair/steps/repair.sh (restart_service).
 
 # repair_checkpoints: puts the kubelet's damaged state files aside, so that it starts without them.
 repair_checkpoints() {
   local files
-  mapfile -t files < <(damaged_checkpoints "$(service_log kubelet | own_error)")
+  mapfile -t files < <(damaged_checkpoints "$(service_log kubelet | best_error_line)")
   run_logged systemctl stop kubelet
   put_aside /var/lib/kubelet "${files[@]}"
   restart_service kubelet
@@ -45,7 +45,7 @@ repair_credential() {
 request_credential() {
   rejoin_worker "$JOIN_CONFIG"
   wait_until 180 "the kubelet's new certificate" has_credential ||
-    die "the kubelet gets no new certificate: $(service_log kubelet | own_error)" "see \`kubectl get csr\`, then $RUN_AGAIN"
+    die "the kubelet gets no new certificate: $(service_log kubelet | best_error_line)" "see \`kubectl get csr\`, then $RUN_AGAIN"
   rm -f /etc/kubernetes/bootstrap-kubelet.conf
 }
 
@@ -77,7 +77,7 @@ repair_registration() {
   local created
   own_node &>/dev/null || restart_service kubelet
   wait_until 90 "the kubelet to register its Node" own_node ||
-    die "the kubelet does not register its Node: $(service_log kubelet | own_error)" "see journalctl -u kubelet, then $RUN_AGAIN"
+    die "the kubelet does not register its Node: $(service_log kubelet | best_error_line)" "see journalctl -u kubelet, then $RUN_AGAIN"
   [[ $ROLE == worker ]] || mark_control_plane
   created=$(kube get node "$HOST_NAME" -o 'jsonpath={.metadata.creationTimestamp}')
   repair_pod_network "$created"

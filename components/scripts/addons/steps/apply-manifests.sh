@@ -36,7 +36,7 @@ main() {
   read_marks
   metrics_mark=$(printf %s "$METRICS_SERVER" | sha256sum | cut -d ' ' -f 1)
   if [[ -n $METRICS_SERVER ]] && is_due "$METRICS_MARK" "$metrics_mark"; then metrics=$(objects_in metrics-server "$METRICS_SERVER") || exit; fi
-  for name in "${names[@]}"; do sort_addon "$name"; done
+  for name in "${names[@]}"; do classify_addon "$name"; done
   all=$(for name in "${due[@]}"; do printf '%s\n' "${objects[$name]}"; done)
   [[ -z $metrics ]] || refuse_other_metrics_server "$metrics"
   refuse_other_classes "${due[@]}"
@@ -121,9 +121,9 @@ is_due() {
   [[ ${asked[$1]} == true || ${marks[$1]:-$2} != "$2" ]]
 }
 
-# sort_addon NAME: adds the add-on's objects to main's `wanted`, and either to `owned`, or for a bootstrap to `handed`. If the add-on has to
+# classify_addon NAME: adds the add-on's objects to main's `wanted`, and either to `owned`, or for a bootstrap to `handed`. If the add-on has to
 # be applied, its name goes to `due`, and its whole objects to `objects`.
-sort_addon() {
+classify_addon() {
   local what="the add-on $1" named_objects whole_objects filter=cat
   named_objects=${stubs[$1]}$'\n'$(release_objects "$what" "${addons[$1]}")$'\n' || exit
   wanted+=$named_objects

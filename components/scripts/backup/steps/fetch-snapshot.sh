@@ -99,8 +99,8 @@ check_member() {
 # check_snapshot: gets the snapshot. With FROM=latest, the default, it ends the step if a member has newer data. A user who names a
 # snapshot, or sets evenIfHealthy, wants to go back in time.
 check_snapshot() {
-  # get_snapshot ends its errors with the advice ANOTHER_SOURCE. While etcd is down, that also proposes the newest data on the hosts.
-  if [[ -z ${HEALTHY_MEMBER:-} && -n $(newest_etcd_data <<<"$FOUND") ]]; then ANOTHER_SOURCE+="; or $(propose_source)"; fi
+  # get_snapshot ends its errors with the advice OTHER_SNAPSHOT_ADVICE. While etcd is down, that also proposes the newest data on the hosts.
+  if [[ -z ${HEALTHY_MEMBER:-} && -n $(newest_etcd_data <<<"$FOUND") ]]; then OTHER_SNAPSHOT_ADVICE+="; or $(propose_source)"; fi
   get_snapshot "$FROM" "$NEW_SNAPSHOT"
   [[ $FROM == latest && $EVEN_IF_HEALTHY == no ]] || return 0
   refuse_older "the snapshot $SNAPSHOT_NAME" "$SNAPSHOT_REVISION" "$SNAPSHOT_NAME" < <(pick etcd-data line from=member <<<"$FOUND")

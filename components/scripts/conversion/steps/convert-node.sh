@@ -17,7 +17,7 @@ main() {
   fi
   # switch_node runs in the background, so that a failed command ends it, but not the step. Inside a condition, bash would ignore errors.
   switch_node &
-  wait $! || set_node_back
+  wait $! || roll_conversion_back
   cp -aT "$STAGED/former" "$STATE/before-conversion"
   end_conversion
 }
@@ -121,8 +121,8 @@ pods_are_back() {
   [[ -z $awaited ]]
 }
 
-# set_node_back: rolls the node back, and ends the step. The packages stay installed, but the previous programs and units take precedence.
-set_node_back() {
+# roll_conversion_back: rolls the node back, and ends the step. The packages stay installed, but the previous programs and units take precedence.
+roll_conversion_back() {
   note "rolling the node back"
   stop_services
   remove_only_in new former

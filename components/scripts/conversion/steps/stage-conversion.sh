@@ -26,8 +26,8 @@ main() {
 
 # install_missing_programs: installs the tools that the node lacks, such as jq. They stay after a rollback, which needs them too.
 install_missing_programs() {
-  # add_repositories appends to REPOSITORIES, the extra sources for apt. They are only needed here if the host has no mirror of its own.
-  local missing REPOSITORIES=''
+  # add_repositories appends to OUR_APT_ENTRIES, the extra sources for apt. They are only needed here if the host has no mirror of its own.
+  local missing OUR_APT_ENTRIES=''
   mapfile -t missing < <(missing_programs)
   ((${#missing[@]} > 0)) || return 0
   if [[ " ${missing[*]} " == *" kubectl "* ]]; then
@@ -97,7 +97,7 @@ stage_containerd() {
 
 stage_kubernetes() {
   local argument arguments=() of_default_file settings
-  [[ -n $REPOSITORIES ]] || is_mirrored kubelet || add_repositories
+  [[ -n $OUR_APT_ENTRIES ]] || is_mirrored kubelet || add_repositories
   download_packages "$STAGED/packages" "${KUBERNETES_PACKAGES[@]/%/=$KUBERNETES_VERSION}" "$CNI_PACKAGE"
   stage_service kubelet kubeadm kubectl
   if has_renewal_timer; then touch "$HAD_RENEWAL_TIMER"; fi

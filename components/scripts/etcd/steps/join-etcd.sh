@@ -78,7 +78,7 @@ install_intermediate_release() {
   ETCD_ENVIRONMENT=$(<"$ETCD_SETTINGS")
   ETCD_UNIT=$(sed "s|$RELEASES/v$release/|$RELEASES/v$ETCD_VERSION/|" "$ETCD_SERVICE")
   # An interrupted run may have written the unit without a restart.
-  if [[ $release == "$ETCD_VERSION" ]] && is_fresh; then return; fi
+  if [[ $release == "$ETCD_VERSION" ]] && serves_with_settings; then return; fi
   if serves "$ADDRESS"; then release_member can_restart; fi
   note "etcd $ETCD_VERSION comes before the next minor version"
   restart_with_new_settings
@@ -170,7 +170,7 @@ update_member() {
   install_certificates
   if contains "$ETCD_SETTINGS" "$ETCD_ENVIRONMENT" && contains "$ETCD_SERVICE" "$ETCD_UNIT"; then
     configure_member
-    if is_running && ! is_stale; then return; fi
+    if is_running && ! started_before_settings; then return; fi
   fi
   if serves "$ADDRESS"; then release_member can_restart; fi
   restart_with_new_settings
@@ -195,7 +195,7 @@ $said" "correct etcd in the stack file, then $RUN_AGAIN; this member has its pre
 
 restart_etcd() {
   run_logged systemctl restart --no-block etcd
-  wait_for_etcd "the restart" is_fresh
+  wait_for_etcd "the restart" serves_with_settings
 }
 
 # is_running: succeeds if etcd has a process, even if it waits for a leader and its service is still activating.
@@ -203,8 +203,8 @@ is_running() {
   [[ $(systemctl show -p ActiveState --value etcd) == *activ* && $(systemctl show -p MainPID --value etcd) != 0 ]]
 }
 
-# is_stale: succeeds if etcd was started before its settings or its unit, which names the release, were written.
-is_stale() {
+# started_before_settings: succeeds if etcd was started before its settings or its unit, which names the release, were written.
+started_before_settings() {
   local started file
   started=$(TZ=UTC systemctl show -p ExecMainStartTimestamp --value etcd | epoch_seconds)
   for file in "$ETCD_SERVICE" "$ETCD_SETTINGS"; do
@@ -213,9 +213,9 @@ is_stale() {
   return 1
 }
 
-# is_fresh: succeeds if etcd runs with its present settings, and serves.
-is_fresh() {
-  systemctl is-active -q etcd && ! is_stale && serves "$ADDRESS"
+# serves_with_settings: succeeds if etcd runs with its present settings, and serves.
+serves_with_settings() {
+  systemctl is-active -q etcd && ! started_before_settings && serves "$ADDRESS"
 }
 
 # join_as_learner: joins through another member. A learner has no vote until it has all data.

@@ -57,7 +57,7 @@ restart_member() {
   fi
   HEALTHY_MEMBER=$ADDRESS
   # This waits until the function's condition holds, and lets another member lead.
-  release_member only_lost_members_lack
+  release_member may_restart_despite_gone
   note "restarting etcd, to $FORMER its previous CA"
   former=$(systemctl show -p InvocationID --value etcd)
   run_logged systemctl restart --no-block etcd
@@ -65,9 +65,9 @@ restart_member() {
 $(last_errors)" "journalctl -u etcd, then $RUN_AGAIN; the next members were not changed"
 }
 
-# only_lost_members_lack ID: succeeds if the member can restart, or if only GONE members are missing for that. A GONE member can only be
+# may_restart_despite_gone ID: succeeds if the member can restart, or if only GONE members are missing for that. A GONE member can only be
 # replaced with the new CA, so this is worth a short outage. can_restart sets VOTERS, and LEFT, the number of other voters that serve.
-only_lost_members_lack() {
+may_restart_despite_gone() {
   local lost
   if can_restart "$1"; then return; fi
   # shellcheck disable=SC2086 # a list of addresses

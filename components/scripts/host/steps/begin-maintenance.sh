@@ -25,7 +25,7 @@ main() {
   FLUSH_AT_END=no
   # The step of an interrupted call may have begun the reboot while this one waited for the lock.
   if going_down; then return 0; fi
-  release_host
+  require_host_dispensable
   write_if_changed "$IN_MAINTENANCE" 0600 "reboot=$REBOOT"
   if [[ $ROLE == control-plane || $ROLE == worker ]]; then
     drain_this_node
@@ -51,13 +51,13 @@ restart_outdated_services() {
   find_outdated_services
   [[ -n $OUTDATED_SERVICES ]] || return 0
   # The other hosts are checked again, because the updates may have taken an hour.
-  release_host
+  require_host_dispensable
   # shellcheck disable=SC2086 # a list of names
   restart_one_by_one $OUTDATED_SERVICES
 }
 
-# release_host: makes sure that the API and etcd go on without this host. Where they cannot, `kubeadm-ha maintenance` has warned.
-release_host() {
+# require_host_dispensable: makes sure that the API and etcd go on without this host. Where they cannot, `kubeadm-ha maintenance` has warned.
+require_host_dispensable() {
   local others
   if [[ $ROLE == control-plane ]]; then
     others=$(other_control_planes)
@@ -82,7 +82,7 @@ release_virtual_ip() {
 
 reboot_host() {
   # The other hosts are checked again, because the updates may have taken an hour.
-  release_host
+  require_host_dispensable
   if [[ $ROLE == control-plane ]]; then
     # The API server ends before its etcd does, so that its clients change to another one.
     run_logged systemctl stop kubelet

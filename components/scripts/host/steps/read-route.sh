@@ -24,7 +24,7 @@ main() {
   [[ $QUESTION == apis ]] || use_proxy
   # shellcheck disable=SC2086 # a list of names
   case $QUESTION in
-    host) describe_stock && try_packages ;;
+    host) describe_installed && try_packages ;;
     packages) open_sources "$SCRATCH" "$APT_SOURCE$SOURCES" && offered_packages $ITEMS ;;
     http) for_each_item answer_of ;;
     images) for_each_item found_by_containerd ;;
@@ -32,7 +32,7 @@ main() {
   esac
 }
 
-describe_stock() {
+describe_installed() {
   uname -m | sed 's/x86_64/amd64/; s/aarch64/arm64/; s/^/architecture /'
   containerd_version | sed 's/^/containerd /'
   {

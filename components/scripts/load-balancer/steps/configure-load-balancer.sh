@@ -71,7 +71,7 @@ configure_balancer() {
   contains "$config" "$BALANCER_CONFIG" || need_reload "$KIND"
   write_cluster_ca "$CA_CERTIFICATE"
   if [[ $BALANCER_CONFIG == *"${TRUSTED_CA##*/}"* ]]; then trust_ca; fi
-  keep_last_backend
+  refuse_losing_api_servers
   write_if_changed "$config.new" 0644 "$BALANCER_CONFIG"
   case $KIND in
     haproxy) run_logged haproxy -c -f "$config.new" ;;
@@ -89,9 +89,9 @@ configure_balancer() {
     die "$KIND does not answer on port $PORT" "journalctl -u $KIND"
 }
 
-# keep_last_backend: ends the step if the new configuration drops the only API servers that work. New control plane nodes could not join
+# refuse_losing_api_servers: ends the step if the new configuration drops the only API servers that work. New control plane nodes could not join
 # either, because they do so through the load balancer.
-keep_last_backend() {
+refuse_losing_api_servers() {
   local kind wanted name address working=()
   wanted=$(backends_in <<<"$BALANCER_CONFIG" | cut -d ' ' -f 2)
   for kind in "${!CONFIGS[@]}"; do
