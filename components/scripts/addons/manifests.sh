@@ -152,7 +152,7 @@ apply_part() {
   apply_fields "$(field_manager "$1")" <<<"$objects"
 }
 
-# censor_secret_errors < ERRORS: prints only the known phrases of the errors, because the API and webhooks may quote a Secret that they refuse.
+# censor_secret_errors < ERRORS: prints only the known phrases, because the API and webhooks may quote a Secret that they refuse.
 censor_secret_errors() {
   local known
   known=$(grep -oE "$TRANSIENT_ERRORS|(Secret|namespaces) \"[a-z0-9.-]+\" (is invalid|not found)|field is immutable|denied the request|Forbidden" |
@@ -174,7 +174,7 @@ field not declared in schema|failed to create typed patch object|(Invalid|Requir
   echo "the API's answer may quote a secret value of the chart; \`helm template ... | kubectl apply --server-side --dry-run=server -f -\` shows it"
 }
 
-# cut_quoted_values < ERRORS: cuts out the structure that the API quotes when it refuses one, such as a Job's whole pod. The words in it must
+# cut_quoted_values < ERRORS: cuts out the structure that the API quotes when it refuses one, such as a Job's whole pod. Its words must
 # not be taken for the reason, which comes after it.
 cut_quoted_values() {
   sed -E 's/(Invalid value: )[][A-Za-z0-9.&*]*\{.*\}\]?: /\1{...}: /'

@@ -9,7 +9,7 @@ require_admitted_pods() {
   report_refused_pods "$1" die no
 }
 
-# warn_of_refused_pods OBJECTS: gives one warning for each namespace in which Pod Security refuses pods. SAW_POD_SECURITY_WARNING (manifests.sh) is
+# warn_of_refused_pods OBJECTS: gives one warning for each namespace in which Pod Security refuses pods. The variable (manifests.sh) is
 # `yes` if the API server has warned of a violation while the add-ons were applied.
 warn_of_refused_pods() {
   report_refused_pods "$1" warn "$SAW_POD_SECURITY_WARNING"

@@ -14,7 +14,8 @@ first_key_at() {
   etcdctl_at "${1#https://}" get "${ETCD_PREFIX:?}" --prefix --keys-only --limit=1 "${@:2}" 2>>"$LOG"
 }
 
-# accepts_our_client URL: succeeds if this member accepts the certificate in $PKI/etcd, and the CA there accepts the member. That needs no quorum.
+# accepts_our_client URL: succeeds if this member accepts the certificate in $PKI/etcd, and the CA there accepts the member.
+# That needs no quorum.
 accepts_our_client() {
   first_key_at "$1" --consistency=s >/dev/null
 }

@@ -121,8 +121,8 @@ is_due() {
   [[ ${asked[$1]} == true || ${marks[$1]:-$2} != "$2" ]]
 }
 
-# classify_addon NAME: adds the add-on's objects to main's `wanted`, and either to `owned`, or for a bootstrap to `handed`. If the add-on has to
-# be applied, its name goes to `due`, and its whole objects to `objects`.
+# classify_addon NAME: adds the add-on's objects to main's `wanted`, and either to `owned`, or for a bootstrap to `handed`. If the add-on is
+# to be applied, its name goes to `due`, and its whole objects to `objects`.
 classify_addon() {
   local what="the add-on $1" named_objects whole_objects filter=cat
   named_objects=${stubs[$1]}$'\n'$(release_objects "$what" "${addons[$1]}")$'\n' || exit

@@ -121,7 +121,7 @@ pods_are_back() {
   [[ -z $awaited ]]
 }
 
-# roll_conversion_back: rolls the node back, and ends the step. The packages stay installed, but the previous programs and units take precedence.
+# roll_conversion_back: rolls the node back, and ends the step. The packages stay, but the previous programs and units take precedence.
 roll_conversion_back() {
   note "rolling the node back"
   stop_services

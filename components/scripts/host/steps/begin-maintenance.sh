@@ -56,7 +56,7 @@ restart_outdated_services() {
   restart_one_by_one $OUTDATED_SERVICES
 }
 
-# require_host_dispensable: makes sure that the API and etcd go on without this host. Where they cannot, `kubeadm-ha maintenance` has warned.
+# require_host_dispensable: makes sure that the API and etcd go on without this host. Where they cannot, the command has warned.
 require_host_dispensable() {
   local others
   if [[ $ROLE == control-plane ]]; then

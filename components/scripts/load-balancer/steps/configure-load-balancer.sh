@@ -89,8 +89,8 @@ configure_balancer() {
     die "$KIND does not answer on port $PORT" "journalctl -u $KIND"
 }
 
-# refuse_losing_api_servers: ends the step if the new configuration drops the only API servers that work. New control plane nodes could not join
-# either, because they do so through the load balancer.
+# refuse_losing_api_servers: ends the step if the new configuration drops the only API servers that work. New control plane nodes could
+# not join either, because they do so through the load balancer.
 refuse_losing_api_servers() {
   local kind wanted name address working=()
   wanted=$(backends_in <<<"$BALANCER_CONFIG" | cut -d ' ' -f 2)
@@ -191,7 +191,7 @@ configure_virtual_ip() {
   check_keepalived "$KEEPALIVED.new"
   contains "$KEEPALIVED" "$config" || need_reload keepalived
   activate "$KEEPALIVED"
-  # Before 2.3.3, a keepalived that starts before its unicast_src_ip exists stays in FAULT. network-online.target may come earlier than that.
+  # Before 2.3.3, a keepalived that starts before its unicast_src_ip exists stays in FAULT. network-online.target may come earlier.
   restart_always keepalived "ExecStartPre=/usr/sbin/nft -f $VRRP_RULES" \
     "ExecStartPre=/bin/sh -c 'until ip -4 -oneline address show up to $ADDRESS | grep -q .; do sleep 0.5; done'" \
     "ExecStopPost=-/usr/sbin/nft delete table ip kubeadm-ha-vrrp"
