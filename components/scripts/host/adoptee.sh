@@ -3,8 +3,8 @@
 # Uses inspection/etcd-service.sh (find_etcd_service), inspection/settings-digest.sh (settings_digest), lib/lib.sh (owner).
 
 # is_unowned: succeeds if no stack owns this host: it has no marker, another cluster has released it, or it has format 1. `owner` prints
-# `CLUSTER NAME ROLE` from the marker, and a release turns CLUSTER into `released-CLUSTER`. The stack that has released the host may still
-# have its ADOPT, and must not take the host back, so for that stack this fails.
+# `CLUSTER NAME ROLE` from the marker, and a release turns CLUSTER into `released-CLUSTER`. A host that this very cluster has released
+# does not count, because the stack file may still have its ADOPT, and must not take the host back.
 is_unowned() {
   [[ $(owner) =~ ^(released-|$) && $(owner) != "released-$CLUSTER_ID "* ]] || has_first_format
 }
@@ -17,7 +17,8 @@ has_first_format() {
   [[ ${owner#* } == "$HOST_NAME $ROLE" ]] && is_former_id "${owner%% *}"
 }
 
-# is_former_id ID: succeeds if the cluster had this id in format 1. The id has changed so that no copy of the old state can erase the hosts.
+# is_former_id ID: succeeds if the cluster had this id in format 1. Today's id is derived from it, and differs so that no copy of the old
+# Pulumi state can erase the hosts.
 is_former_id() {
   [[ $(sha256sum <<<"after format 1: $1" | cut -c 1-16) == "$CLUSTER_ID" ]]
 }

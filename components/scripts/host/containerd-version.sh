@@ -38,13 +38,13 @@ has_only_old_drop_ins() {
 # follow_containerd_version: converts config.toml, and the copy with which `kubeadm-ha drift` compares it. A file with settings that
 # somebody has added or changed stays as it is.
 follow_containerd_version() {
-  local file folder version
+  local file folder version copy_for_drift=${CONFIG_VERSIONS%/*}/baselines/prepare/texts$CONTAINERD_TOML
   version=$(config_version)
-  for file in "$CONTAINERD_TOML" "${CONFIG_VERSIONS%/*}/baselines/prepare/texts$CONTAINERD_TOML"; do
+  for file in "$CONTAINERD_TOML" "$copy_for_drift"; do
     folder=$(versions_of "$file") || continue
-    cmp -s "$folder/$version.toml" "$file" ||
-      # `cp -p` only gives the new file the old file's mode and owner.
-      { cp -p "$file" "$file.new" && cat "$folder/$version.toml" >"$file.new" && sync -d "$file.new" && mv -f "$file.new" "$file"; }
+    if cmp -s "$folder/$version.toml" "$file"; then continue; fi
+    # `cp -p` only gives the new file the old file's mode and owner.
+    cp -p "$file" "$file.new" && cat "$folder/$version.toml" >"$file.new" && sync -d "$file.new" && mv -f "$file.new" "$file"
   done
 }
 

@@ -10,13 +10,13 @@ leave_host() {
     keep_inotify_limits
     remove_our_node_units
   fi
-  # No `kubeadm-ha maintenance` would install the updates that are held back. The settings of systemd-networkd stay.
+  # After the release no `kubeadm-ha maintenance` installs the updates that are held back. The settings of systemd-networkd stay.
   allow_automatic_updates
   # The exporter stays, because its unit loads the rules that protect the ports with metrics, which stay open.
   rm -f "$OWN_METRICS/kubeadm-ha.prom"
   run_logged systemctl daemon-reload
-  # What stays in $LIBRARY is `run`, which now refuses all steps, and the checks that keepalived and the guards still run.
-  # etcdctl goes here, before remove_our_state deletes its keys. A repeated release skips remove_etcd_records once either is gone.
+  # Three things stay in $LIBRARY: `run`, which now refuses all steps, keepalived's check, and the guards. etcdctl must be deleted before
+  # remove_our_state deletes its keys. A repeated release leaves etcd's records alone once etcdctl or its keys are gone.
   find -H "$LIBRARY" -mindepth 1 ! -path "$SCRIPTS" ! -path "$SCRIPTS/run" ! -path "$LIBRARY/check-load-balancer" \
     ! -path "$LIBRARY/guard-*" -delete
   remove_our_state

@@ -33,13 +33,13 @@ keepalived_in_fault() {
 
 # read_certificate_dates: prints the dates of the kubelet's certificate, and the latest start and the earliest expiry of all others.
 read_certificate_dates() {
-  # awk gets `BEGIN EXPIRY IS-KUBELET` for each certificate.
   certificate_dates | awk '
-    $3 { print "{\"kubeletCertificate\":{\"begins\":" $1 ",\"expires\":" $2 "}}"; next }
-    !count++ { begin = $1; end = $2 }
-    $1 > begin { begin = $1 }
-    $2 < end { end = $2 }
-    END { if (count) print "{\"certificatesBegin\":" begin "}\n{\"certificatesExpire\":" end "}" }'
+    { begins = $1; expires = $2; is_kubelet = $3 }
+    is_kubelet { print "{\"kubeletCertificate\":{\"begins\":" begins ",\"expires\":" expires "}}"; next }
+    !count++ { latest_begin = begins; first_expiry = expires }
+    begins > latest_begin { latest_begin = begins }
+    expires < first_expiry { first_expiry = expires }
+    END { if (count) print "{\"certificatesBegin\":" latest_begin "}\n{\"certificatesExpire\":" first_expiry "}" }'
 }
 
 # first_expiry: prints when the first certificate of the control plane or etcd on this host expires, or nothing if there is none.
@@ -51,17 +51,21 @@ first_expiry() {
 # since 1970, and 1 for the kubelet's client certificate or else 0. One openssl reads them all, because one for each would be too slow for
 # `kubeadm-ha status`.
 certificate_dates() {
-  local encoded
-  # The block prints the certificates in PEM; `awk 1` ends each file with a line break. sed reduces openssl's text to three lines for each:
-  # its two dates, and @1 or @0, which `date` reads as the times 1 and 0. paste joins the three.
-  {
-    find /etc/kubernetes/pki /etc/etcd/pki -name '*.crt' -exec awk 1 {} + || true
-    for encoded in $(sed -n 's/^ *client-certificate-data: //p' /etc/kubernetes/{admin,controller-manager,scheduler}.conf || true); do
-      base64 -d <<<"$encoded" || true
-      echo
-    done
-    sed -n '/BEGIN CERTIFICATE/,/END CERTIFICATE/p' /var/lib/kubelet/pki/kubelet-client-current.pem || true
-  } 2>>"$LOG" | openssl storeutl -noout -text -certs /dev/stdin 2>>"$LOG" |
+  # sed reduces openssl's text to three lines for each certificate: its two dates, and @1 or @0. epoch_seconds reads these two as the
+  # times 1 and 0, and paste joins the three lines.
+  host_certificates 2>>"$LOG" | openssl storeutl -noout -text -certs /dev/stdin 2>>"$LOG" |
     sed -nE 's/^ {12}Not (Before|After ): //p; s/^ {8}Subject:.*system:node:.*/@1/p; s/^ {8}Subject:.*/@0/p' |
     epoch_seconds | paste -d ' ' - - - || true
+}
+
+# host_certificates: prints the certificates of Kubernetes and etcd on this host in PEM.
+host_certificates() {
+  local encoded
+  # `awk 1` ends each file with a line break.
+  find /etc/kubernetes/pki /etc/etcd/pki -name '*.crt' -exec awk 1 {} + || true
+  for encoded in $(sed -n 's/^ *client-certificate-data: //p' /etc/kubernetes/{admin,controller-manager,scheduler}.conf || true); do
+    base64 -d <<<"$encoded" || true
+    echo
+  done
+  sed -n '/BEGIN CERTIFICATE/,/END CERTIFICATE/p' /var/lib/kubelet/pki/kubelet-client-current.pem || true
 }

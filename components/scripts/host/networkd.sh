@@ -44,14 +44,22 @@ networkd_files() {
 keep_addresses() {
   local name=${1##*/}
   local ours=/etc/systemd/network/$name.d/kubeadm-ha.conf
-  if grep -qsE --exclude=kubeadm-ha.conf '^\s*(KeepConfiguration|CriticalConnection)\s*=' "$1" \
-    {/etc,/run,/usr/lib}/systemd/network/"$name".d/*.conf ||
-    grep -qsE '^\S+\s+/\s+(nfs|\S+\s+\S*_netdev)' /proc/mounts /etc/fstab; then
+  if sets_keep_configuration "$1" || has_network_root; then
     rm -f "$ours"
   else
     write_networkd_file "$ours" "[Network]
 KeepConfiguration=static"
   fi
+}
+
+# sets_keep_configuration NETWORK-FILE: succeeds if the file, or a drop-in of the user's, says what networkd keeps.
+sets_keep_configuration() {
+  grep -qsE --exclude=kubeadm-ha.conf '^\s*(KeepConfiguration|CriticalConnection)\s*=' "$1" \
+    {/etc,/run,/usr/lib}/systemd/network/"${1##*/}".d/*.conf
+}
+
+has_network_root() {
+  grep -qsE '^\S+\s+/\s+(nfs|\S+\s+\S*_netdev)' /proc/mounts /etc/fstab
 }
 
 # write_networkd_file PATH TEXT: writes the file. If that is a change, it records that the running networkd is outdated.

@@ -39,8 +39,8 @@ identities() {
 }
 
 # routes: prints `no-route NETWORK` for each network that this host blocks, and `route NETWORK` for each network that it has a route to.
-# The second kind is left out (`all`) if the first default route uses the interface of the host's own address, and so leads to every peer.
-# A prepared host, which has the marker, prints nothing: it was checked earlier, and has routes to pods.
+# The lines `route` are left out if the first default route uses the interface of the host's own address, and so leads to every peer. awk
+# then sets `all`. A prepared host, which has the marker, prints nothing: it was checked earlier, and has routes to pods.
 routes() {
   [[ ! -f $MARKER ]] || return 0
   ip -4 route show | awk -v interface="$(own_interface)" '

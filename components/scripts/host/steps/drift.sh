@@ -66,7 +66,7 @@ report_second_manifests() {
 
 # compare_file PATH 'MODE OWNER DIGEST': compares a file's access and contents. A diff is only shown if it cannot reveal a secret.
 compare_file() {
-  local access=${2% *} now text=$TEXTS$1
+  local access=${2% *} digest=${2##* } now text=$TEXTS$1
   if [[ ! -f $1 ]]; then
     differs file "$1" present missing
     return
@@ -74,7 +74,7 @@ compare_file() {
   now=$(access_of "$1")
   [[ $now == "$access" ]] || differs mode "$1" "$access" "$now"
   if [[ ! -f $text ]]; then
-    [[ $(digest_of "$1") == "${2##* }" ]] || differs file "$1" unchanged changed
+    [[ $(digest_of "$1") == "$digest" ]] || differs file "$1" unchanged changed
   # A link may lead to any file, and whoever has hidden a file from other users may have put a secret into it.
   elif [[ -L $1 ]] || { is_public "$access" && ! is_public "$now"; }; then
     cmp -s "$text" "$1" || differs file "$1" unchanged changed

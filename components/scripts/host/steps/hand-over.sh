@@ -54,8 +54,7 @@ main() {
 }
 
 # refuse_work_under_way: ends the step if something runs here, or a run has left work half done, because only our files say how to finish
-# it. In a rotation of the CA, for example, kubeadm could neither drop the old keys nor give a new node signer.crt, the extra file with
-# which the controller manager signs meanwhile.
+# it. Plain kubeadm could not finish a rotation of the CA, for example.
 refuse_work_under_way() {
   local file finisher meaning
   ! step_runs || die "a run of Pulumi, a backup or another command is at work here" "wait until it has ended, then $RUN_AGAIN"
@@ -63,8 +62,8 @@ refuse_work_under_way() {
   ! systemctl is-active -q kubeadm-ha-end-drill.timer || die "a drill is under way" "wait until it has ended, then $RUN_AGAIN"
   # unfinished_work prints a line for each marker file of unfinished work, with the command that finishes the work, and what the file means.
   while read -r file finisher _ meaning; do
-    [[ -z $file ]] || has_former_settings "$file" ||
-      die "work is unfinished here: $meaning ($file)" "$(how_to_finish "$finisher"), then $RUN_AGAIN"
+    if [[ -z $file ]] || has_former_settings "$file"; then continue; fi
+    die "work is unfinished here: $meaning ($file)" "$(how_to_finish "$finisher"), then $RUN_AGAIN"
   done <<<"$(unfinished_work)"
 }
 

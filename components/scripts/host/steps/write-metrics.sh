@@ -26,7 +26,7 @@ metrics() {
   if [[ -x $LIBRARY/check-load-balancer ]]; then port_metrics; fi
   # Only control plane nodes and load balancers have guards.sh.
   if declare -F taken_out >/dev/null; then guard_metrics; fi
-  [[ $(owner) != *" "@(worker|load-balancer) ]] || return 0
+  if [[ $(owner) == *" "@(worker|load-balancer) ]]; then return 0; fi
   expiry=$(first_expiry)
   [[ -z $expiry ]] || gauge certificate_expiry "When the first certificate on this host expires." "$expiry"
   # Only hosts with an etcd member know the newest backup. Its time is 0 if there is none.
@@ -82,8 +82,8 @@ node_metrics() {
   jq -rs 'def gauge(name; help): "# HELP kubeadm_ha_\(name) \(help)\n# TYPE kubeadm_ha_\(name) gauge";
     add | select(.nodes) | .podsReached as $reached | (.nodes | map(select(.ready))) as $ready |
     gauge("node_pressure"; "Whether a node lacks disk space, memory or process ids."),
-    ($ready[] | ("DiskPressure", "MemoryPressure", "PIDPressure") as $one
-      | "kubeadm_ha_node_pressure{node=\"\(.name)\",condition=\"\($one)\"} \(if any(.pressure[]?; . == $one) then 1 else 0 end)"),
+    ($ready[] | ("DiskPressure", "MemoryPressure", "PIDPressure") as $condition
+      | "kubeadm_ha_node_pressure{node=\"\(.name)\",condition=\"\($condition)\"} \(if any(.pressure[]?; . == $condition) then 1 else 0 end)"),
     gauge("pods_reachable"; "Whether this host reaches a node through the pod network."),
     ($ready[].name | select($reached[.] != null) | "kubeadm_ha_pods_reachable{node=\"\(.)\"} \(if $reached[.] then 1 else 0 end)"),
     gauge("pods_without_node"; "How many ordinary pods wait while no node accepts ordinary pods."),

@@ -29,7 +29,7 @@ list_hindrances() {
   for path in /etc/etcd{,/pki} "$target"; do
     [[ ! -L $path ]] || echo "has a link at $path, where kubeadm-ha needs a directory"
   done
-  # Our releases are in such directories, and the directories of other versions are deleted.
+  # kubeadm-ha keeps its releases of etcd in /opt/etcd/vVERSION, and deletes the directories of other versions.
   for path in /opt/etcd/v*; do
     [[ ! -e $path ]] || is_bare_release "$path" || echo "has $path, which kubeadm-ha would take for a release of its own"
   done
@@ -49,6 +49,7 @@ list_hindrances() {
   fi
 }
 
+# is_bare_release DIRECTORY: succeeds if the directory has nothing but etcd's three programs, so that its deletion loses nothing.
 is_bare_release() {
   [[ $(cd "$1" && echo *) == "etcd etcdctl etcdutl" ]]
 }

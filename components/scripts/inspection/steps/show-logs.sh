@@ -49,8 +49,9 @@ follow_logs() {
     # The files that were there at first are followed from their end. A file that appears later is printed from its first line.
     from=+1
     read -r -t 1 _
-    # An exit code above 128 means that the second has passed, and so that standard input is still open. All readers must still run, too.
-    (($? > 128 && $(jobs -rp | wc -l) == ${#readers[@]})) || break
+    # An exit code above 128 means that the second has passed, and so that standard input is still open.
+    (($? > 128)) || break
+    (($(jobs -rp | wc -l) == ${#readers[@]})) || break
   done
   kill "${readers[@]}" 2>/dev/null || true
 }

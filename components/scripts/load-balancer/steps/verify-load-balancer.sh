@@ -75,8 +75,8 @@ all_up() {
 warn_of_silent() {
   local name address
   while read -r name address; do
-    ! is_silent "$address" 6443 || warn "$name ($address) does not answer this load balancer at all" \
-      "if it is not down, check the routes and firewalls between them"
+    is_silent "$address" 6443 || continue
+    warn "$name ($address) does not answer this load balancer at all" "if it is not down, check the routes and firewalls between them"
   done <<<"${SERVERS%$'\n'}"
 }
 

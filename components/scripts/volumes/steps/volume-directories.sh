@@ -58,10 +58,11 @@ volume_measure() {
   [[ -d $data ]] || data=$aside.outgoing
   # find prints the type, device, inode, number of links and blocks of 512 bytes. A directory on another device is a mount, and so is a
   # volume that is no directory itself.
-  { find "$data" -xdev -printf '%y %D %i %n %b\n' 2>/dev/null || true; } | awk -v around="$(stat -Lc %d "$parent")" '
-    $1 ~ /[bc]/ { devices++ }
-    $1 == "d" && $2 != around || NR == 1 && $1 != "d" { mounts++ }
-    $1 == "d" || $4 == 1 || !linked[$3]++ { files++; blocks += $5 }
+  { find "$data" -xdev -printf '%y %D %i %n %b\n' 2>/dev/null || true; } | awk -v own_device="$(stat -Lc %d "$parent")" '
+    { type = $1; device = $2; inode = $3; links = $4 }
+    type ~ /[bc]/ { devices++ }
+    (type == "d" && device != own_device) || (NR == 1 && type != "d") { mounts++ }
+    type == "d" || links == 1 || !counted[inode]++ { files++; blocks += $5 }
     END { printf "{\"bytes\":%.0f,\"files\":%d,\"devices\":%d,\"mounts\":%d}\n", blocks * 512, files, devices, mounts }'
 }
 
