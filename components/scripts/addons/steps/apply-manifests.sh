@@ -27,9 +27,9 @@ STUB='def stub: . as [$apiVersion, $kind, $namespace, $name] | {$apiVersion, $ki
 main() {
   # The functions below share main's variables. These have objects, as JSON lines:
   # - `metrics`: the objects of metrics-server. It is empty if metrics-server is turned off, or is not due.
-  # - `all`: the objects of the due add-ons. `objects` has the same by the add-on's name.
-  # - `wanted`: the names of all add-ons' objects. `owned` has those of the `ordinary` add-ons, and `handed` those of the bootstraps.
-  local metrics='' metrics_mark name all wanted='' owned='' handed='' UNINSTALLS former_metrics
+  # - `due_objects`: the objects of the due add-ons. `objects` has the same by the add-on's name.
+  # - `wanted`: the objects of all add-ons, with only their names. `of_ordinary` and `of_bootstraps` are its two parts.
+  local metrics='' metrics_mark name due_objects wanted='' of_ordinary='' of_bootstraps='' UNINSTALLS former_metrics
   local -a names=() ordinary=() due=() takeovers=()
   local -A addons=() digests=() packed=() stubs=() asked=() objects=() marks=()
   read_delivery
@@ -37,19 +37,19 @@ main() {
   metrics_mark=$(printf %s "$METRICS_SERVER" | sha256sum | cut -d ' ' -f 1)
   if [[ -n $METRICS_SERVER ]] && is_due "$METRICS_MARK" "$metrics_mark"; then metrics=$(objects_in metrics-server "$METRICS_SERVER") || exit; fi
   for name in "${names[@]}"; do classify_addon "$name"; done
-  all=$(for name in "${due[@]}"; do printf '%s\n' "${objects[$name]}"; done)
+  due_objects=$(for name in "${due[@]}"; do printf '%s\n' "${objects[$name]}"; done)
   [[ -z $metrics ]] || refuse_other_metrics_server "$metrics"
   refuse_other_classes "${due[@]}"
 
   mark_as_stale
-  hand_over_objects "$handed" "$owned"
+  hand_over_objects "$of_bootstraps" "$of_ordinary"
   # Removed webhooks and policies go first, because a broken one could refuse all that follows.
   prune_objects addons "$wanted" '^(Validating|Mutating)(WebhookConfiguration|AdmissionPolicyBinding) '
   # If metrics-server is turned off, this call removes it.
   is_metrics_server_unchanged || install_metrics_server "$metrics"
-  record_objects addons "$owned"
+  record_objects addons "$of_ordinary"
   # With HAS_SECRETS=yes, the API's answers are kept out of logs and messages, because they may quote a chart's secret values.
-  HAS_SECRETS=$(has_secrets "$ADDONS") create_namespaces "$all"
+  HAS_SECRETS=$(has_secrets "$ADDONS") create_namespaces "$due_objects"
   for name in "${due[@]}"; do
     # The mark `installing` makes the next run finish an interrupted bootstrap. Any other mark, such as `stale`, says that it has ended.
     # A webhook may refuse these writes, as in mark_as_stale.
@@ -59,7 +59,7 @@ main() {
     if is_bootstrap "$name"; then mark "$name" stale || true; fi
   done
   prune_objects addons "$wanted"
-  HAS_SECRETS=$(has_secrets "$ADDONS") warn_of_refused_pods "$all"
+  HAS_SECRETS=$(has_secrets "$ADDONS") warn_of_refused_pods "$due_objects"
   # The check of metrics-server comes this late, because its pods need the pod network, which an add-on may have installed.
   [[ -z $metrics ]] || prove_metrics
   end_takeovers
@@ -91,7 +91,7 @@ read_delivery() {
     packed[$name]=$(jq -r .packed <<<"$line")
     stubs[$name]=$(jq -c --arg name "$name" "$STUB"' .[] | select(.name == $name).objects[] | stub' <<<"$ADDONS")
     # formerObjects are the objects of a bootstrap's previous manifest, which pass to its new owner too.
-    handed+=$(jq -c "$STUB"' .formerObjects[] | stub' <<<"$line")$'\n'
+    of_bootstraps+=$(jq -c "$STUB"' .formerObjects[] | stub' <<<"$line")$'\n'
   done
   # The file must exist, and have the same digests as ADDONS. Otherwise it is left over from another run.
   [[ -n ${lines[0]:-} && $(for name in "${names[@]}"; do echo "${digests[$name]}"; done) == "$(jq -r '.[].digest' <<<"$ADDONS")" ]] ||
@@ -121,18 +121,18 @@ is_due() {
   [[ ${asked[$1]} == true || ${marks[$1]:-$2} != "$2" ]]
 }
 
-# classify_addon NAME: adds the add-on's objects to main's `wanted`, and either to `owned`, or for a bootstrap to `handed`. If the add-on is
+# classify_addon NAME: adds the add-on's objects to main's `wanted`, and to `of_ordinary` or `of_bootstraps`. If the add-on is
 # to be applied, its name goes to `due`, and its whole objects to `objects`.
 classify_addon() {
   local what="the add-on $1" named_objects whole_objects filter=cat
   named_objects=${stubs[$1]}$'\n'$(release_objects "$what" "${addons[$1]}")$'\n' || exit
   wanted+=$named_objects
   if is_bootstrap "$1"; then
-    handed+=$named_objects
+    of_bootstraps+=$named_objects
     # A bootstrap is only due if its installation was interrupted, or has never happened.
     if [[ ${marks[$1]:-} != installing ]] && ! is_missing "$what" "${stubs[$1]}"; then return 0; fi
   else
-    owned+=$named_objects
+    of_ordinary+=$named_objects
     ordinary+=("$1")
     if ! is_due "$1" "${digests[$1]}"; then
       # Applying metrics-server undoes what an add-on has set in its objects. So those objects of an unchanged add-on are applied again.
@@ -192,11 +192,11 @@ end_takeovers() {
   local at
   ((${#takeovers[@]} > 0)) || return 0
   for ((at = 0; at < ${#takeovers[@]}; at += 5)); do end_takeover "${takeovers[@]:at:5}"; done
-  hand_over_objects "$handed" "$owned"
+  hand_over_objects "$of_bootstraps" "$of_ordinary"
   prune_objects addons "$wanted"
 }
 
-# hand_over_objects HANDED OWNED: takes the objects of the bootstraps out of the record, so that no run prunes them. An object that an
+# hand_over_objects OF-BOOTSTRAPS OF-ORDINARY: takes the objects of the bootstraps out of the record, so that no run prunes them. An object that an
 # ordinary add-on has too stays in the record.
 hand_over_objects() {
   local leaving recorded rest
