@@ -35,25 +35,25 @@ require_etcdutl() {
 # get_snapshot FROM FILE: puts a verified snapshot into the file, and sets SNAPSHOT_NAME and SNAPSHOT_REVISION. FROM is a name, a path on
 # this host, or `latest` for the newest one on this host and in the repository. A path may also lead to a member's database.
 get_snapshot() {
-  local from=$1 new=$2 name=$1
+  local requested=$1 new=$2 name=$1
   # This advice ends the errors of repository.sh.
   REPOSITORY_HELP+="; to do without it, set restore.from to a snapshot on this host (\`kubeadm-ha backup list\`)"
   rm -f "$new"
-  if [[ $from != /* ]]; then
-    if ! snapshot_file "$from" >/dev/null && load_backup_settings && has_repository; then
+  if [[ $requested != /* ]]; then
+    if ! snapshot_file "$requested" >/dev/null && load_backup_settings && has_repository; then
       open_repository
       read_copies etcd
     fi
-    [[ $from != latest ]] || name=$(newest_snapshot)
+    [[ $requested != latest ]] || name=$(newest_snapshot)
     [[ -n $name ]] || die "there is no snapshot of etcd on this host${RESTIC_REPOSITORY:+, and none of this cluster in the repository}; nothing was changed" \
       "\`kubeadm-ha backup list\` shows which host has one: set restore.host"
     # The name becomes a path if this host has the snapshot.
     name=$(snapshot_file "$name" || echo "$name")
   fi
-  if [[ $name == /* ]]; then copy_local_snapshot "$name" "$new"; else fetch_snapshot "$name" "$new" "$from"; fi
+  if [[ $name == /* ]]; then copy_local_snapshot "$name" "$new"; else fetch_snapshot "$name" "$new" "$requested"; fi
   SNAPSHOT_NAME=${name##*/}
-  [[ $from != /* ]] || SNAPSHOT_NAME=$from
-  if ! passes_checksum "$from" "$new" || ! SNAPSHOT_REVISION=$(snapshot_revision "$new" | as_number); then
+  [[ $requested != /* ]] || SNAPSHOT_NAME=$requested
+  if ! passes_checksum "$requested" "$new" || ! SNAPSHOT_REVISION=$(snapshot_revision "$new" | as_number); then
     die "the snapshot $SNAPSHOT_NAME is damaged; nothing was changed" "$OTHER_SNAPSHOT_ADVICE"
   fi
   ((SNAPSHOT_REVISION > 0)) || die "the snapshot $SNAPSHOT_NAME is empty; nothing was changed" "$OTHER_SNAPSHOT_ADVICE"

@@ -13,11 +13,11 @@ pull_images() {
 
 # fetch_image IMAGE: pulls the image and flushes it to the disk, or ends the step.
 fetch_image() {
-  local from="its registry" mirror_advice=''
-  if [[ -n ${REGISTRY_MIRROR:-} ]]; then from="the mirror (mirror.images)" mirror_advice=$MIRROR_ADVICE; fi
+  local from="its registry" more_advice=''
+  if [[ -n ${REGISTRY_MIRROR:-} ]]; then from="the mirror (mirror.images)" more_advice=$MIRROR_ADVICE; fi
   # The baseline of the step configure-registries only lists a file if the setting `registries` is used.
-  if grep -qs file "$BASELINES/registries/list"; then from="its registry or its mirror (registries)" mirror_advice=$MIRROR_ADVICE; fi
-  run_or_die "the image $1 cannot be pulled" "check that $from answers and has the whole image, then $RUN_AGAIN$mirror_advice" pull_image "$1"
+  if grep -qs file "$BASELINES/registries/list"; then from="its registry or its mirror (registries)" more_advice=$MIRROR_ADVICE; fi
+  run_or_die "the image $1 cannot be pulled" "check that $from answers and has the whole image, then $RUN_AGAIN$more_advice" pull_image "$1"
   # containerd has flushed its record of the image, but not the unpacked files. After a power failure no run would pull the image again.
   flush_to_disk "$(containerd_root)"
 }

@@ -196,8 +196,8 @@ end_takeovers() {
   prune_objects addons "$wanted"
 }
 
-# hand_over_objects OF-BOOTSTRAPS OF-ORDINARY: takes the objects of the bootstraps out of the record, so that no run prunes them. An object that an
-# ordinary add-on has too stays in the record.
+# hand_over_objects OF-BOOTSTRAPS OF-ORDINARY: takes the objects of the bootstraps out of the record, so that no run prunes them.
+# An object that an ordinary add-on has too stays in the record.
 hand_over_objects() {
   local leaving recorded rest
   leaving=$(object_lines "$1" | without_lines "$(object_lines "$2")")
