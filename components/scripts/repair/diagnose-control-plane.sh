@@ -36,12 +36,14 @@ examine_static_pods() {
   done
 }
 
-# static_pod_finding NAME ERROR: reports a static pod that does not work, with the last error of its container. It reports the first cause
-# that applies: `|| report_cause … || return` ends the function once a cause is printed.
+# static_pod_finding NAME ERROR: reports the first cause that applies to a static pod that does not work. ERROR is its last error.
 static_pod_finding() {
   local manifest=$MANIFESTS/$1.yaml problem="is not ready" error=$2 second failed
   second=$(second_manifests | awk -F '\t' -v pod="kube-system/$1" '$1 == pod { print $2 }' | xargs -d '\n')
-  [[ -z $second ]] || report_cause "$1" second-manifest "$1 does not work, and has a second manifest: $second" "$error" || return
+  if [[ -n $second ]]; then
+    report_cause "$1" second-manifest "$1 does not work, and has a second manifest: $second" "$error"
+    return
+  fi
   if [[ -z $(running_containers "$1") ]]; then
     problem="does not run"
     # A container that has never started has no log, so the kubelet's last error about the pod is taken.
@@ -50,7 +52,10 @@ static_pod_finding() {
     # The API server lists each check that fails as `[-]NAME`. With a stacked etcd, examine_etcd has already reported a fault of etcd.
     failed=$(curl -sk -m 3 "https://$ADDRESS:6443/readyz?verbose" | sed -n 's/^\[-\]\([^ ]*\).*/\1/p' | xargs) || true
     problem+=${failed:+, because these checks fail: ${failed:0:200}}
-    [[ $ETCD_TOPOLOGY == stacked || $failed != etcd* ]] || report_cause "$1" lacks-etcd "$1 does not reach etcd" "$error" || return
+    if [[ $ETCD_TOPOLOGY != stacked && $failed == etcd* ]]; then
+      report_cause "$1" lacks-etcd "$1 does not reach etcd" "$error"
+      return
+    fi
   fi
   if [[ ! -f $manifest ]]; then
     report_cause "$1" down "$1 has no manifest: $manifest is missing"

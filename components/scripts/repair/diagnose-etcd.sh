@@ -11,14 +11,19 @@ DAMAGED_MEMBER+='|failed to (recover|open|read|find) (v3 backend|database|WAL)|a
 
 examine_etcd() {
   local error damage has_quorum=yes
-  [[ -n $("$LIBRARY/etcdctl" version 2>>"$LOG") ]] ||
-    report_cause etcdctl damaged "$LIBRARY/etcdctl does not work, so etcd cannot be asked" || return
-  if serves "$ADDRESS"; then
-    HEALTHY_MEMBER=$ADDRESS
-    ! is_reported_corrupt || report_cause etcd damaged "etcd reports that the data of this member are corrupt (alarm CORRUPT)"
+  if [[ -z $("$LIBRARY/etcdctl" version 2>>"$LOG") ]]; then
+    report_cause etcdctl damaged "$LIBRARY/etcdctl does not work, so etcd cannot be asked"
     return
   fi
-  [[ $ROLE != etcd ]] || release_works "$LIBRARY" || report_cause etcd binary "the binary of etcd in $RELEASES is missing or corrupt" || return
+  if serves "$ADDRESS"; then
+    HEALTHY_MEMBER=$ADDRESS
+    if is_reported_corrupt; then report_cause etcd damaged "etcd reports that the data of this member are corrupt (alarm CORRUPT)"; fi
+    return
+  fi
+  if [[ $ROLE == etcd ]] && ! release_works "$LIBRARY"; then
+    report_cause etcd binary "the binary of etcd in $RELEASES is missing or corrupt"
+    return
+  fi
   # This member does not serve. The other members tell whether etcd has quorum without it.
   ETCD_HOSTS=$MEMBERS find_healthy_member "$ADDRESS" || has_quorum=no
   if [[ $ROLE == etcd ]]; then error=$(service_log etcd | best_error_line); else error=$(pod_log etcd | best_error_line); fi
