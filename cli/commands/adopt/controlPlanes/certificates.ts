@@ -131,13 +131,13 @@ export function reportRenewals(
   report: Report,
 ): readonly Component[] {
   const presentNames = namesIn(certificates.get("apiserver.crt"));
-  const missing = [endpointHostOf(kubeadmCluster), "127.0.0.1", ...certSANs].filter(
+  const missingNames = [endpointHostOf(kubeadmCluster), "127.0.0.1", ...certSANs].filter(
     (name) => !presentNames.includes(canonicalAddress(name)),
   );
   // Clients cannot be using an endpoint for which the certificate is not valid, so the endpoint in the ConfigMap must be wrong.
   if (
     presentNames.length > 0 &&
-    missing.includes(endpointHostOf(kubeadmCluster)) &&
+    missingNames.includes(endpointHostOf(kubeadmCluster)) &&
     !hasWildcardFor(presentNames, endpointHostOf(kubeadmCluster))
   ) {
     report(
@@ -147,10 +147,10 @@ export function reportRenewals(
     );
   }
   const validity = `valid for ${Math.floor(validityHours / 24)} days`;
-  if (missing.length > 0) {
+  if (missingNames.length > 0) {
     report(
       "note",
-      `the API server gets a new certificate of the same CA, ${validity}, which also has ${missing.join(", ")}`,
+      `the API server gets a new certificate of the same CA, ${validity}, which also has ${missingNames.join(", ")}`,
     );
   }
   // The first run renews each certificate that would expire before the stack's next regular renewal.
@@ -159,7 +159,7 @@ export function reportRenewals(
   const due = [...certificates]
     .filter(
       ([file, { validTo }]) =>
-        Date.parse(validTo) < limit && !(file === "apiserver.crt" && missing.length > 0),
+        Date.parse(validTo) < limit && !(file === "apiserver.crt" && missingNames.length > 0),
     )
     .map(([file]) => file)
     .filter((file) => !kubeadmCluster.etcdEndpoints || !file.includes("etcd"));

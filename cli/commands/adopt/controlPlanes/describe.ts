@@ -64,14 +64,14 @@ async function describeManifests(
   const { version } = cluster;
   const files = new StackFiles();
   // The nodes are read one after the other, so that the files get the same names every time.
-  const intended: NodeWithExtras[] = [];
-  for (const plane of planes) intended.push(await withExtras(plane, frame, files));
-  const running = planes.flatMap((plane) => plane.running);
+  const nodesWithExtras: NodeWithExtras[] = [];
+  for (const node of planes) nodesWithExtras.push(await withExtras(node, frame, files));
+  const running = planes.flatMap((node) => node.running);
   reportUnusedRecord(cluster, running, report);
   files.reportUnequal(report);
   // `folder` has the files that a node already has in the directory of the stack's files, as after `kubeadm-ha release`.
   const pki = encryptionKeys(
-    intended.flatMap(({ changes }) => changes.map(({ intent }) => intent)),
+    nodesWithExtras.flatMap(({ changes }) => changes.map(({ intent }) => intent)),
     planes.map(({ folder }) => folder),
     report,
   );
@@ -86,12 +86,12 @@ async function describeManifests(
     frame.etcdEndpoints ? undefined : nodeWithSameVersion?.plain.of("etcd"),
     report,
   );
-  const commonExtras = commonItems(intended.map(({ extras }) => extras));
+  const commonExtras = commonItems(nodesWithExtras.map(({ extras }) => extras));
   const certificates = certificateSettings(cluster, report);
-  const unpatched = withoutEmpty({
+  const sharedWithoutPatches = withoutEmpty({
     cluster: [recorded, images, certificateNames, clusterOf(commonExtras)].reduce(merge, {}),
     allowUnknownKeys: unknownKeysOf(
-      intended.flatMap(({ extras }) => extras),
+      nodesWithExtras.flatMap(({ extras }) => extras),
       version,
     ),
     // `own` has the values that differ from our defaults, and `all` has every value.
@@ -99,12 +99,12 @@ async function describeManifests(
   });
 
   // The second rendering shows what is left for patches.
-  const edited = await Promise.all(
-    intended.map((plane) => withEdits(plane, unpatched, commonExtras)),
+  const nodesWithEdits = await Promise.all(
+    nodesWithExtras.map((node) => withEdits(node, sharedWithoutPatches, commonExtras)),
   );
-  const commonEdits = commonEditsOf(edited.map(({ edits }) => edits));
+  const commonEdits = commonEditsOf(nodesWithEdits.map(({ edits }) => edits));
   const shared = {
-    ...unpatched,
+    ...sharedWithoutPatches,
     // Here "plain" selects the files that have no secret.
     ...withoutEmpty({ patches: patchesOf(commonEdits), files: files.of("plain") }),
   };
@@ -112,27 +112,27 @@ async function describeManifests(
   // The third rendering has all settings, and shows what the takeover changes on each node.
   const certSANs = (valueAt(certificateNames, "apiServer.certSANs") ?? []) as readonly string[];
   const entries = await Promise.all(
-    edited.map(async (plane) => {
+    nodesWithEdits.map(async (node) => {
       const ownSettings = {
-        ...plane.own,
-        ...withoutEmpty({ patches: patchesOf(withoutCommon(commonEdits, plane.edits)) }),
+        ...node.own,
+        ...withoutEmpty({ patches: patchesOf(withoutCommon(commonEdits, node.edits)) }),
       };
-      const rendering = await plane.renderer.render(shared, ownSettings);
-      const renewed = reportRenewals(plane, frame, certSANs, certificates.all, plane.report);
-      const getsFiles = files.reportReplacing(plane.folder, plane.report);
+      const rendering = await node.renderer.render(shared, ownSettings);
+      const renewed = reportRenewals(node, frame, certSANs, certificates.all, node.report);
+      const getsFiles = files.reportReplacing(node.folder, node.report);
       reportOutcome(
-        plane.changes,
+        node.changes,
         rendering,
         { renewed, getsFiles, isAlone: planes.length === 1 },
-        plane.report,
+        node.report,
       );
       if (Object.keys(ownSettings).length > 0) {
-        plane.report(
+        node.report(
           "note",
           "the manifests differ from those of other control planes; one that is added later does not get the `cluster` and `patches` of an entry",
         );
       }
-      return [plane.host.name, ownSettings] as const;
+      return [node.host.name, ownSettings] as const;
     }),
   );
   return {
@@ -146,31 +146,31 @@ async function describeManifests(
 type NodeWithExtras = Awaited<ReturnType<typeof withExtras>>;
 
 /** Compares a node's intended pods with the first rendering, which has no settings. The differences are the node's extras. */
-async function withExtras(
-  plane: RunningControlPlaneNode,
-  frame: KubeadmCluster,
-  files: StackFiles,
-) {
-  const changes = await intendedChanges(plane, frame, files);
+async function withExtras(node: RunningControlPlaneNode, frame: KubeadmCluster, files: StackFiles) {
+  const changes = await intendedChanges(node, frame, files);
   const extras = changes.flatMap(({ intent }) =>
-    extrasOf(intent, plane.plain.of(intent.component), frame.api),
+    extrasOf(intent, node.plain.of(intent.component), frame.api),
   );
-  return { ...plane, changes, extras };
+  return { ...node, changes, extras };
 }
 
 /**
  * Renders a node's pods a second time, with the extras. What still differs from the intended pods are the edits, which need a patch.
  *
- * @param unpatched the settings that all nodes share.
+ * @param sharedWithoutPatches the settings that all nodes share.
  */
-async function withEdits(plane: NodeWithExtras, unpatched: Tree, commonExtras: readonly Extra[]) {
-  const ownExtras = withoutCommon(commonExtras, plane.extras);
+async function withEdits(
+  node: NodeWithExtras,
+  sharedWithoutPatches: Tree,
+  commonExtras: readonly Extra[],
+) {
+  const ownExtras = withoutCommon(commonExtras, node.extras);
   const ownSettings = withoutEmpty({ cluster: clusterOf(ownExtras) });
-  const rendering = await plane.renderer.render(unpatched, ownSettings);
-  const changes = plane.changes.map((change) => withDerivedFields(change, plane, rendering));
+  const rendering = await node.renderer.render(sharedWithoutPatches, ownSettings);
+  const changes = node.changes.map((change) => withDerivedFields(change, node, rendering));
   const edits = changes.flatMap(({ intent }) => podEditsOf(intent, rendering.of(intent.component)));
-  reportSecrets(plane.extras, edits, plane.report);
-  return { ...plane, own: ownSettings, changes, edits };
+  reportSecrets(node.extras, edits, node.report);
+  return { ...node, own: ownSettings, changes, edits };
 }
 
 /** Pairs each running static pod of a node with its intended form, as far as that form does not depend on other settings. */

@@ -63,8 +63,8 @@ export class StackFiles {
   reportReplacing(directory: ReadonlyMap<string, string>, report: Report): boolean {
     const isKept = (path: string): boolean =>
       this.texts.get(posix.basename(path)) === directory.get(path);
-    const others = [...directory.keys()].filter((path) => !isKept(path));
-    for (const path of others) {
+    const deletedPaths = [...directory.keys()].filter((path) => !isKept(path));
+    for (const path of deletedPaths) {
       // A file is not lost if the stack has it under another name. Our generated encryption file is checked in encryption.ts.
       if (this.names.has(path) || posix.basename(path) === encryptionFile) continue;
       report(
@@ -74,7 +74,7 @@ export class StackFiles {
       );
     }
     // The directory also changes if it lacks one of the collected files.
-    return others.length > 0 || directory.size < this.texts.size;
+    return deletedPaths.length > 0 || directory.size < this.texts.size;
   }
 
   /** Reports the files that are not the same on all hosts. */
@@ -111,7 +111,7 @@ export async function moveFiles(
 
   // Returns the path that the component is to use: that of the stack's copy, or the same path if the file stays where it is.
   // A file may name further files, as a kubeconfig names its CA, so this is recursive. `parents` stops a cycle.
-  const move = async (path: string, parents: readonly string[]): Promise<string> => {
+  const copy = async (path: string, parents: readonly string[]): Promise<string> => {
     // `path` is what the container sees, and `source` is the same file on the host. A file of the image has no source.
     const source = onHost(intent, path)?.path;
     if (source === undefined || standardFiles.test(source) || parents.includes(path)) return path;
@@ -121,7 +121,7 @@ export async function moveFiles(
       report("obstacle", what, "put the file back, or remove the setting that names it");
       return path;
     }
-    const hindrance = whyUnmovable(intent, text);
+    const hindrance = whyNotCopyable(intent, text);
     if (hindrance !== undefined) {
       report(
         "note",
@@ -131,7 +131,7 @@ export async function moveFiles(
     }
     // The text is YAML or JSON, and a path in JSON's quotes is valid in both.
     const moved = await withReplacedPaths(text, filesInText(text), async (named) =>
-      JSON.stringify(await move(posix.resolve(posix.dirname(path), named), [...parents, path])),
+      JSON.stringify(await copy(posix.resolve(posix.dirname(path), named), [...parents, path])),
     );
     sources.push(source);
     inUse.push(...pathsIn(moved));
@@ -142,20 +142,20 @@ export async function moveFiles(
   // `reasons` says why the pod differs from the running one. The report gives them as the reasons for its restart.
   const reasons = [...intent.reasons];
   for (const [name, values] of intent.flags) {
-    const moved: string[] = [];
+    const newValues: string[] = [];
     for (const value of values)
-      moved.push(
-        await withReplacedPaths(value, filesInFlag(name, value), (path) => move(path, [])),
+      newValues.push(
+        await withReplacedPaths(value, filesInFlag(name, value), (path) => copy(path, [])),
       );
-    flags.set(name, moved);
-    inUse.push(...moved.flatMap(pathsIn));
-    if (moved.join() !== values.join())
+    flags.set(name, newValues);
+    inUse.push(...newValues.flatMap(pathsIn));
+    if (newValues.join() !== values.join())
       reasons.push(`--${name} names a file in ${controlPlaneFilesPath}`);
   }
   return { intent: { ...intent, flags, reasons }, sources, inUse };
 }
 
-function whyUnmovable({ component }: StaticPod, text: string): string | undefined {
+function whyNotCopyable({ component }: StaticPod, text: string): string | undefined {
   if (component === "etcd") return "etcd does not see the stack's files";
   if (text === "") return "it is empty";
   // U+FFFD stands for bytes that were not valid UTF-8.
@@ -170,15 +170,15 @@ async function withReplacedPaths(
   replace: (path: string) => Promise<string>,
 ): Promise<string> {
   let result = "";
-  let done = 0;
+  let offset = 0;
   for (const { path, start, end } of mentions) {
     const replacement = await replace(path);
     // A replacement for a file's text comes in JSON's quotes, so this is how an unchanged path looks there.
     if (replacement === JSON.stringify(path)) continue;
-    result += text.slice(done, start) + replacement;
-    done = end;
+    result += text.slice(offset, start) + replacement;
+    offset = end;
   }
-  return result + text.slice(done);
+  return result + text.slice(offset);
 }
 
 /** Reports the files of a host that the components will no longer read, because they read the stack's copies. */

@@ -26,7 +26,7 @@ export interface Intent extends StaticPod {
 const etcdFlags = ["etcd-servers", "etcd-cafile", "etcd-certfile", "etcd-keyfile"];
 
 /** The flags that must keep kubeadm's values, because our scripts on the hosts rely on them. */
-const fixedFlags: Partial<Record<Component, readonly string[]>> = {
+const requiredFlags: Partial<Record<Component, readonly string[]>> = {
   "kube-apiserver": ["secure-port", "tls-cert-file", "tls-private-key-file"],
   "kube-controller-manager": ["secure-port"],
   "kube-scheduler": ["secure-port"],
@@ -61,12 +61,12 @@ const componentDefaults: Readonly<Record<string, string>> = {
 /**
  * Returns the intended form of a running pod, and reports the flags and volumes that prevent the adoption.
  *
- * @param plain the pod that kubeadm renders for this host without any setting for the component.
+ * @param defaultPod the pod that kubeadm renders for this host without any setting for the component.
  * @param isStacked whether etcd is stacked. If not, the stack file's section `etcd` decides how the API server reaches etcd.
  */
 export function intentOf(
   running: StaticPod,
-  plain: StaticPod,
+  defaultPod: StaticPod,
   isStacked: boolean,
   report: Report,
 ): Intent {
@@ -75,15 +75,15 @@ export function intentOf(
   const reasons: string[] = [];
   // Gives a flag the value that it has in `plain`, or removes the flag if `plain` lacks it. `reason` is recorded if that is a change.
   const useKubeadmValue = (name: string, reason?: string): void => {
-    const values = plain.flags.get(name);
+    const values = defaultPod.flags.get(name);
     if (reason !== undefined && !isDeepStrictEqual(values, flags.get(name))) reasons.push(reason);
     if (values === undefined) flags.delete(name);
     else flags.set(name, values);
   };
 
-  for (const name of fixedFlags[component] ?? []) {
+  for (const name of requiredFlags[component] ?? []) {
     const has = flagOf(running, name);
-    const needs = flagOf(plain, name);
+    const needs = flagOf(defaultPod, name);
     if (has === needs || (needs === undefined && impliedValues.includes(`${name}=${has}`)))
       continue;
     const what = `${component} has ${has === undefined ? `no --${name}` : `--${name}=${has}`}, and kubeadm-ha needs ${needs === undefined ? "it without this flag" : `--${name}=${needs}`}`;
@@ -92,7 +92,7 @@ export function intentOf(
     useKubeadmValue(name);
   }
   for (const [name, value] of Object.entries(componentDefaults)) {
-    if (flags.has(name) || !plain.flags.has(name)) continue;
+    if (flags.has(name) || !defaultPod.flags.has(name)) continue;
     flags.set(name, [value]);
     reasons.push(`--${name} is written out with its default`);
   }
@@ -100,7 +100,7 @@ export function intentOf(
     const grace = "shutdown-watch-termination-grace-period";
     if (!flags.has(grace))
       useKubeadmValue(grace, `it gets --${grace}, with which it ends in seconds`);
-    if (isStacked) reportOtherEtcd(running, plain, report);
+    if (isStacked) reportOtherEtcd(running, defaultPod, report);
     else
       for (const name of etcdFlags)
         useKubeadmValue(name, `--${name} follows the stack file's etcd`);
@@ -136,8 +136,8 @@ export function intentOf(
       "it loses --initial-cluster-token, which only a new cluster reads",
     );
   }
-  refuseOtherDirectories(running, plain, report);
-  return withKubeadmsMounts({ component, flags, pod: running.pod, reasons }, plain);
+  reportRedirectedDirectories(running, defaultPod, report);
+  return withSystemCaMounts({ component, flags, pod: running.pod, reasons }, defaultPod);
 }
 
 function fixOf(component: Component, flag: string): string {
@@ -158,11 +158,11 @@ const moveData =
   "on one control plane node at a time: run `mv /etc/kubernetes/manifests/etcd.yaml /root`, and wait until `pgrep -x etcd` prints nothing; move its data to /var/lib/etcd or mount their disk there; correct the paths in /root/etcd.yaml, and run `mv /root/etcd.yaml /etc/kubernetes/manifests`";
 
 /** Reports other `--etcd-servers` than kubeadm's. Backups and restores assume that an API server uses the member on its own host. */
-function reportOtherEtcd(running: StaticPod, plain: StaticPod, report: Report): void {
+function reportOtherEtcd(running: StaticPod, defaultPod: StaticPod, report: Report): void {
   const servers = flagOf(running, "etcd-servers") ?? "";
-  const usual = flagOf(plain, "etcd-servers");
+  const usual = flagOf(defaultPod, "etcd-servers");
   if (servers === usual) return;
-  const localUrls = ["127.0.0.1", "localhost", flagOf(plain, "advertise-address")].map(
+  const localUrls = ["127.0.0.1", "localhost", flagOf(defaultPod, "advertise-address")].map(
     (host) => `https://${host}:2379`,
   );
   // A list that has the local member among others is accepted.
@@ -181,8 +181,12 @@ function reportOtherEtcd(running: StaticPod, plain: StaticPod, report: Report): 
 }
 
 /** A volume can put another directory behind the usual path, as guides to restoring etcd do. Backups and renewals would miss it. */
-function refuseOtherDirectories(running: StaticPod, plain: StaticPod, report: Report): void {
-  for (const { name, mountPath } of hostMountsOf(plain)) {
+function reportRedirectedDirectories(
+  running: StaticPod,
+  defaultPod: StaticPod,
+  report: Report,
+): void {
+  for (const { name, mountPath } of hostMountsOf(defaultPod)) {
     // These are kubeadm's volumes for etcd's data and for the keys.
     if (!["etcd-data", "etcd-certs", "k8s-certs"].includes(name)) continue;
     const isData = name === "etcd-data";
@@ -201,15 +205,15 @@ function refuseOtherDirectories(running: StaticPod, plain: StaticPod, report: Re
 }
 
 /** Adds missing mounts of the system's CA directories. kubeadm mounts each such directory that exists when it renders the pod. */
-function withKubeadmsMounts(intent: Intent, plain: StaticPod): Intent {
-  return hostMountsOf(plain)
+function withSystemCaMounts(intent: Intent, defaultPod: StaticPod): Intent {
+  return hostMountsOf(defaultPod)
     .filter(
       ({ name }) => /ca-cert|^etc-pki/.test(name) && !(name in treeAt(intent.pod, "spec.volumes")),
     )
     .filter(({ mountPath }) => !(mountPath in treeAt(containerOf(intent), "volumeMounts")))
     .reduce((result, { name, mountPath }) => {
-      const volume = treeAt(plain.pod, "spec.volumes")[name];
-      const mount = treeAt(containerOf(plain), "volumeMounts")[mountPath];
+      const volume = treeAt(defaultPod.pod, "spec.volumes")[name];
+      const mount = treeAt(containerOf(defaultPod), "volumeMounts")[mountPath];
       const added = withPodChanges(
         result,
         { volumeMounts: { [mountPath]: mount } },
@@ -229,10 +233,14 @@ export function withPodChanges(intent: Intent, container: Tree, volumes: Tree = 
  * Takes the probes' address from the rendered pod if the user has never edited it. kubeadm derives that address from a flag, and somebody
  * who edits the flag by hand leaves the probes as they were. That difference deserves no patch.
  */
-export function withDerivedProbes(intent: Intent, plain: StaticPod, rendered: StaticPod): Intent {
+export function withDerivedProbes(
+  intent: Intent,
+  defaultPod: StaticPod,
+  rendered: StaticPod,
+): Intent {
   const derived = ["livenessProbe", "readinessProbe", "startupProbe"].flatMap((probe) => {
     // These are the probe's `host` as it is now, as kubeadm writes it by default, and as kubeadm writes it with the new settings.
-    const [has, usual, gets] = [intent, plain, rendered].map(
+    const [has, usual, gets] = [intent, defaultPod, rendered].map(
       (pod) => treeAt(containerOf(pod), `${probe}.httpGet`)["host"],
     );
     const exists = probe in containerOf(intent) && "httpGet" in treeAt(containerOf(intent), probe);

@@ -83,13 +83,18 @@ function reportLosses(intent: StaticPod, rendered: StaticPod, report: Report): b
 
 /** Compares the values that a flag has in the intended pod (`has`) with those that it gets from the stack file (`gets`). */
 function flagLosses(name: string, intent: StaticPod, rendered: StaticPod): Loss[] {
-  const has = intent.flags.get(name) ?? [];
-  const gets = rendered.flags.get(name) ?? [];
-  const hasSameValues = isDeepStrictEqual(has.toSorted(), gets.toSorted());
-  if (isDeepStrictEqual(has, gets) || (hasSameValues && unorderedFlags.includes(name))) return [];
+  const intendedValues = intent.flags.get(name) ?? [];
+  const renderedValues = rendered.flags.get(name) ?? [];
+  const hasSameValues = isDeepStrictEqual(intendedValues.toSorted(), renderedValues.toSorted());
+  if (
+    isDeepStrictEqual(intendedValues, renderedValues) ||
+    (hasSameValues && unorderedFlags.includes(name))
+  )
+    return [];
   const fix = `set the value that you want in kubernetes.cluster.${staticPods[intent.component]}.extraArgs`;
-  if (has.length === 0) return [[`gets --${name} back, because kubeadm cannot leave it out`, fix]];
-  if (has.length === 1) return [[`does not keep its --${name}`, fix]];
+  if (intendedValues.length === 0)
+    return [[`gets --${name} back, because kubeadm cannot leave it out`, fix]];
+  if (intendedValues.length === 1) return [[`does not keep its --${name}`, fix]];
   // Only a flag that is repeated in the manifest gets here.
   const what = hasSameValues
     ? `gets the values of --${name} in another order`

@@ -78,8 +78,8 @@ export class Renderer {
    * @throws Failure
    */
   async render(shared: Tree, own: OwnSettings = {}): Promise<Rendering> {
-    const { host, frame } = this;
-    const given = kubernetes.parse({ ...shared, version: frame.kubernetesVersion });
+    const { host, frame: baseSettings } = this;
+    const given = kubernetes.parse({ ...shared, version: baseSettings.kubernetesVersion });
     // As in a run, the shared `cluster` and the node's own are each parsed, and then merged by `specOfHost`. That function also
     // requires the section `containerd`, which has no effect on the manifests.
     const normalized = (cluster: Tree = {}): typeof given =>
@@ -90,7 +90,11 @@ export class Renderer {
     ).kubernetes;
     const parameters = {
       KUBEADM_CONFIG: initConfiguration(
-        { ...frame, patchesDirectory: "patches", fragments: { ...frame.fragments, cluster } },
+        {
+          ...baseSettings,
+          patchesDirectory: "patches",
+          fragments: { ...baseSettings.fragments, cluster },
+        },
         host,
       ),
       // Each line has the name of a patch's file, and the patch in JSON.

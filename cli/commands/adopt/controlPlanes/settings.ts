@@ -29,10 +29,14 @@ export interface PodEdit extends Edit {
 const unpatchable = ["apiVersion", "metadata.name", "metadata.namespace", "spec.hostNetwork"];
 
 /** The differences between the intended and the default pod that kubeadm's extras can express. */
-export function extrasOf(intent: StaticPod, plain: StaticPod, api: KubeadmApi): readonly Extra[] {
+export function extrasOf(
+  intent: StaticPod,
+  defaultPod: StaticPod,
+  api: KubeadmApi,
+): readonly Extra[] {
   const { component } = intent;
   const flags = [...intent.flags]
-    .filter(([name, values]) => !isDeepStrictEqual(values, plain.flags.get(name)))
+    .filter(([name, values]) => !isDeepStrictEqual(values, defaultPod.flags.get(name)))
     .map(([name, values]) => ({
       list: "extraArgs" as const,
       name,
@@ -44,7 +48,7 @@ export function extrasOf(intent: StaticPod, plain: StaticPod, api: KubeadmApi): 
   const volumes = hostMountsOf(intent)
     .filter(
       ({ name, isPlain }) =>
-        component !== "etcd" && isPlain && !(name in treeAt(plain.pod, "spec.volumes")),
+        component !== "etcd" && isPlain && !(name in treeAt(defaultPod.pod, "spec.volumes")),
     )
     .map(({ name, hostPath, mountPath, readOnly, pathType }) => ({
       list: "extraVolumes" as const,
@@ -85,7 +89,7 @@ export function differencesOf(intent: StaticPod, rendered: StaticPod): readonly 
 
 /** The items that all lists have. Each list belongs to one control plane node. */
 export function commonItems<T>([first = [], ...others]: readonly (readonly T[])[]): readonly T[] {
-  return first.filter((item) => others.every((list) => has(list, item)));
+  return first.filter((item) => others.every((list) => includesEqual(list, item)));
 }
 
 /** The edits that all nodes share. A mount or a container may need a volume, so a pod whose volumes differ between nodes shares no edit. */
@@ -101,10 +105,10 @@ export function commonEditsOf(editsPerHost: readonly (readonly PodEdit[])[]): re
 
 /** The items that one node has in addition to the common ones. */
 export function withoutCommon<T>(common: readonly T[], items: readonly T[]): readonly T[] {
-  return items.filter((item) => !has(common, item));
+  return items.filter((item) => !includesEqual(common, item));
 }
 
-function has<T>(list: readonly T[], item: T): boolean {
+function includesEqual<T>(list: readonly T[], item: T): boolean {
   return list.some((other) => isDeepStrictEqual(other, item));
 }
 

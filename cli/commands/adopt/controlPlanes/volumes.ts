@@ -32,12 +32,12 @@ const creatingTypes: Readonly<Record<string, string>> = {
  * (`sources`).
  *
  * @param running the component's pod as it runs.
- * @param plain the pod that kubeadm renders without any setting.
+ * @param defaultPod the pod that kubeadm renders without any setting.
  */
 export function withPortableVolumes(
   { intent, inUse, sources }: Moved,
   running: StaticPod,
-  plain: StaticPod,
+  defaultPod: StaticPod,
   report: Report,
 ): Intent {
   // Returns the names of the volumes that contain these paths of the container.
@@ -51,7 +51,7 @@ export function withPortableVolumes(
   const namedByFlags = volumesOf(pathsInFlags);
   const logVolumes = volumesOf(logPaths);
 
-  const isReplaced = ({ name, hostPath, mountPath }: HostMount): boolean => {
+  const isObsolete = ({ name, hostPath, mountPath }: HostMount): boolean => {
     // kubeadm-ha mounts the directory of the stack's files itself.
     if (posix.resolve(mountPath) === controlPlaneFilesPath) return true;
     const hadMovedFile = sources.some((path) => !posix.relative(hostPath, path).startsWith(".."));
@@ -59,11 +59,11 @@ export function withPortableVolumes(
     return (namedByFlags.has(name) || hadMovedFile) && !stillNeeded.has(name);
   };
 
-  const kubeadmVolumes = treeAt(plain.pod, "spec.volumes");
+  const kubeadmVolumes = treeAt(defaultPod.pod, "spec.volumes");
   const usersMounts = hostMountsOf(intent).filter(({ name }) => !(name in kubeadmVolumes));
   let result = intent;
   for (const mount of usersMounts) {
-    if (isReplaced(mount)) {
+    if (isObsolete(mount)) {
       result = withoutMount(result, mount);
       continue;
     }
