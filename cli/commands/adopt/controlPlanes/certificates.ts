@@ -70,22 +70,19 @@ export function certificateNameSettings(
   record: Tree,
   report: Report,
 ): Tree {
-  // Returns the names in the certificate `file` of any node, without those that a new certificate gets anyway (`defaultNames`).
-  // `path` is where the record lists the extra names of that certificate.
+  // Returns the names that the certificate `file` has on any node, except the `defaultNames`, which a new certificate gets anyway.
   const extraNames = (
     file: string,
-    path: string,
+    pathInRecord: string,
     defaultNames: readonly string[],
   ): readonly string[] => {
     const certified = nodes.flatMap(({ certificates }) => namesIn(certificates.get(file)));
-    const unused = [valueAt(record, path) ?? []]
-      .flat()
-      .map(String)
-      .filter((name) => !certified.includes(canonicalName(name)));
+    const recordedNames = [valueAt(record, pathInRecord) ?? []].flat().map(String);
+    const unused = recordedNames.filter((name) => !certified.includes(canonicalName(name)));
     if (unused.length > 0) {
       report(
         "note",
-        `the ConfigMap kubeadm-config has ${unused.join(", ")} in ${path}, which no certificate has; the stack file follows the certificates`,
+        `the ConfigMap kubeadm-config has ${unused.join(", ")} in ${pathInRecord}, which no certificate has; the stack file follows the certificates`,
       );
     }
     const extra = nodes.flatMap(({ host, certificates }) =>
@@ -105,11 +102,12 @@ export function certificateNameSettings(
     addressIn(kubeadmCluster.serviceSubnet, 1),
     endpointHostOf(kubeadmCluster),
   ]);
-  // `etcdEndpoints` is only set if etcd is not stacked. kubeadm then issues no certificates for etcd.
+  // kubeadm only issues certificates for a stacked etcd.
+  const isStacked = kubeadmCluster.etcdEndpoints === undefined;
   const extraEtcdNames = (kind: string): readonly string[] =>
-    kubeadmCluster.etcdEndpoints
-      ? []
-      : extraNames(`etcd/${kind}.crt`, `etcd.local.${kind}CertSANs`, ["localhost", "::1"]);
+    isStacked
+      ? extraNames(`etcd/${kind}.crt`, `etcd.local.${kind}CertSANs`, ["localhost", "::1"])
+      : [];
   const local = withoutEmpty({
     serverCertSANs: extraEtcdNames("server"),
     peerCertSANs: extraEtcdNames("peer"),
@@ -130,19 +128,18 @@ export function reportRenewals(
   { validityHours, earlyRenewalHours }: Spec["kubernetes"]["certificates"],
   report: Report,
 ): readonly Component[] {
+  const endpointHost = endpointHostOf(kubeadmCluster);
   const presentNames = namesIn(certificates.get("apiserver.crt"));
-  const missingNames = [endpointHostOf(kubeadmCluster), "127.0.0.1", ...certSANs].filter(
+  const missing = [endpointHost, "127.0.0.1", ...certSANs].filter(
     (name) => !presentNames.includes(canonicalAddress(name)),
   );
+  const coversEndpoint =
+    !missing.includes(endpointHost) || hasWildcardFor(presentNames, endpointHost);
   // Clients cannot be using an endpoint for which the certificate is not valid, so the endpoint in the ConfigMap must be wrong.
-  if (
-    presentNames.length > 0 &&
-    missingNames.includes(endpointHostOf(kubeadmCluster)) &&
-    !hasWildcardFor(presentNames, endpointHostOf(kubeadmCluster))
-  ) {
+  if (presentNames.length > 0 && !coversEndpoint) {
     report(
       "obstacle",
-      uncertifiedEndpoint(endpointHostOf(kubeadmCluster)),
+      uncertifiedEndpoint(endpointHost),
       "run `kubectl -n kube-system edit configmap kubeadm-config`, and set controlPlaneEndpoint to the server in /etc/kubernetes/admin.conf; change the endpoint after the takeover (kubeadm-ha/docs/operate/endpoint.md)",
     );
   }
@@ -154,29 +151,26 @@ export function reportRenewals(
     );
   }
   // The first run renews each certificate that would expire before the stack's next regular renewal.
-  const limit = Date.now() + (validityHours - earlyRenewalHours) * 3_600_000;
-  // Two kinds are left out: an API server's certificate that is replaced anyway, and those for an etcd that is not stacked.
+  const nextRenewal = Date.now() + (validityHours - earlyRenewalHours) * 3_600_000;
+  const isReplacedAnyway = (file: string): boolean =>
+    file === "apiserver.crt" && missing.length > 0;
+  const isForExternalEtcd = (file: string): boolean =>
+    kubeadmCluster.etcdEndpoints !== undefined && file.includes("etcd");
   const due = [...certificates]
-    .filter(
-      ([file, { validTo }]) =>
-        Date.parse(validTo) < limit && !(file === "apiserver.crt" && missingNames.length > 0),
-    )
+    .filter(([, { validTo }]) => Date.parse(validTo) < nextRenewal)
     .map(([file]) => file)
-    .filter((file) => !kubeadmCluster.etcdEndpoints || !file.includes("etcd"));
+    .filter((file) => !isReplacedAnyway(file) && !isForExternalEtcd(file));
   if (due.length > 0) {
     report(
       "note",
       `these certificates are renewed, and then ${validity}; copies of the old ones stay valid: ${due.join(", ")}`,
     );
   }
+  const restarting: Component[] = [];
   // Before Kubernetes 1.36, we restart an API server whose certificate is renewed, so that it also gets a new loopback certificate.
-  // The controller manager and the scheduler have their certificates in kubeconfigs, such as scheduler.conf.
-  return [
-    ...(due.includes("apiserver.crt") && minor(kubeadmCluster.kubernetesVersion) < 36
-      ? (["kube-apiserver"] as const)
-      : []),
-    ...(["controller-manager", "scheduler"] as const)
-      .filter((name) => due.includes(`${name}.conf`))
-      .map((name) => `kube-${name}` as const),
-  ];
+  if (due.includes("apiserver.crt") && minor(kubeadmCluster.kubernetesVersion) < 36)
+    restarting.push("kube-apiserver");
+  if (due.includes("controller-manager.conf")) restarting.push("kube-controller-manager");
+  if (due.includes("scheduler.conf")) restarting.push("kube-scheduler");
+  return restarting;
 }

@@ -2,8 +2,7 @@
 // that kubeadm, given these settings, renders the manifests that run now. Settings that all nodes share go into that section, and the
 // rest into each node's entry.
 //
-// A `plane` is one running control plane node. Its `plain` pods are those that kubeadm renders without settings, and an `intent` is a pod
-// as it should be after the takeover. The `frame` has the facts of the cluster that every rendering needs, such as etcd's endpoints.
+// An `intent` is a static pod as it should be after the takeover.
 import type { KubeadmCluster } from "../../../../components/render/kubernetes/kubeadmCluster";
 import { merge } from "../../../../components/text/merge";
 import { valueAt, type Tree } from "../../../../config/common/tree";
@@ -49,10 +48,11 @@ import { withFilesVolume, withPortableVolumes } from "./volumes";
 export const describeControlPlanes: Describer = async (cluster) => {
   const findings = new Findings();
   const recorded = recordedSettings(cluster, findings.about());
-  const read = await readControlPlaneNodes(cluster, findings);
-  // `read` is undefined if a node could not be read. The findings then say why.
-  const description = read && (await describeManifests(cluster, read, recorded, findings.about()));
-  return { settings: {}, ...description, findings: findings.all };
+  const reading = await readControlPlaneNodes(cluster, findings);
+  // If a node could not be read, the findings say why.
+  if (reading === undefined) return { settings: {}, findings: findings.all };
+  const description = await describeManifests(cluster, reading, recorded, findings.about());
+  return { ...description, findings: findings.all };
 };
 
 async function describeManifests(
@@ -69,15 +69,13 @@ async function describeManifests(
   const running = planes.flatMap((node) => node.running);
   reportUnusedRecord(cluster, running, report);
   files.reportUnequal(report);
-  // `folder` has the files that a node already has in the directory of the stack's files, as after `kubeadm-ha release`.
   const pki = encryptionKeys(
     nodesWithExtras.flatMap(({ changes }) => changes.map(({ intent }) => intent)),
     planes.map(({ folder }) => folder),
     report,
   );
 
-  // The following builds `unpatched`, the shared settings that need no patch. Only a kubeadm of the cluster's version can tell the
-  // default image of a stacked etcd.
+  // Only a kubeadm of the cluster's version can tell the default image of a stacked etcd.
   const nodeWithSameVersion = planes.find(({ plain }) => plain.kubeadmVersion === version);
   const certificateNames = certificateNameSettings(planes, frame, cluster.configuration, report);
   const images = imageSettings(
@@ -94,7 +92,6 @@ async function describeManifests(
       nodesWithExtras.flatMap(({ extras }) => extras),
       version,
     ),
-    // `own` has the values that differ from our defaults, and `all` has every value.
     certificates: certificates.own,
   });
 
@@ -105,7 +102,6 @@ async function describeManifests(
   const commonEdits = commonEditsOf(nodesWithEdits.map(({ edits }) => edits));
   const shared = {
     ...sharedWithoutPatches,
-    // Here "plain" selects the files that have no secret.
     ...withoutEmpty({ patches: patchesOf(commonEdits), files: files.of("plain") }),
   };
 
@@ -114,7 +110,7 @@ async function describeManifests(
   const entries = await Promise.all(
     nodesWithEdits.map(async (node) => {
       const ownSettings = {
-        ...node.own,
+        ...node.ownClusterSetting,
         ...withoutEmpty({ patches: patchesOf(withoutCommon(commonEdits, node.edits)) }),
       };
       const rendering = await node.renderer.render(shared, ownSettings);
@@ -154,11 +150,7 @@ async function withExtras(node: RunningControlPlaneNode, frame: KubeadmCluster, 
   return { ...node, changes, extras };
 }
 
-/**
- * Renders a node's pods a second time, with the extras. What still differs from the intended pods are the edits, which need a patch.
- *
- * @param sharedWithoutPatches the settings that all nodes share.
- */
+/** Renders a node's pods a second time, with the extras. What still differs from the intended pods are the edits, which need a patch. */
 async function withEdits(
   node: NodeWithExtras,
   sharedWithoutPatches: Tree,
@@ -170,7 +162,7 @@ async function withEdits(
   const changes = node.changes.map((change) => withDerivedFields(change, node, rendering));
   const edits = changes.flatMap(({ intent }) => podEditsOf(intent, rendering.of(intent.component)));
   reportSecrets(node.extras, edits, node.report);
-  return { ...node, own: ownSettings, changes, edits };
+  return { ...node, ownClusterSetting: ownSettings, changes, edits };
 }
 
 /** Pairs each running static pod of a node with its intended form, as far as that form does not depend on other settings. */

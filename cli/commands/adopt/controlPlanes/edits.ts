@@ -66,9 +66,9 @@ export function editsBetween(from: unknown, to: unknown, path: readonly string[]
   // `path.at(-2)` is the parent's key, such as `requests` for resources.requests.cpu, or `env` for one variable.
   const isQuantity = ["requests", "limits"].includes(path.at(-2) ?? "");
   if (isQuantity && amountOf(from) === amountOf(to)) return [];
-  // A missing object counts as empty, so that each of its new fields is an edit. A missing item of a list does not, and stays whole.
-  const isItem = mergeKeys.has(path.at(-2) ?? "");
-  const before = from ?? (isItem ? undefined : {});
+  // A missing object counts as empty, so that each of its new fields is an edit. A new item of a list is a single edit instead.
+  const isListItem = mergeKeys.has(path.at(-2) ?? "");
+  const before = isListItem ? from : (from ?? {});
   if (!isTree(before) || !isTree(to)) return [{ path, value: to }];
   const keys = [...new Set([...Object.keys(to), ...Object.keys(before)])];
   return keys.flatMap((key) => editsBetween(before[key], to[key], [...path, key]));
@@ -78,10 +78,10 @@ export function editsBetween(from: unknown, to: unknown, path: readonly string[]
 function amountOf(quantity: unknown): number {
   const [, number, unit = "", binary] = /^([\d.]+)([mkKMGT])?(i)?$/.exec(String(quantity)) ?? [];
   if (unit === "m") return Number(number) / 1000;
-  // The unit's position in this list is the exponent: 2M is 2 * 1000^2, and 2Mi is 2 * 1024^2.
-  return (
-    Number(number) * (binary ? 1024 : 1000) ** ["", "K", "M", "G", "T"].indexOf(unit.toUpperCase())
-  );
+  // 2M is 2 * 1000^2, and 2Mi is 2 * 1024^2.
+  const base = binary ? 1024 : 1000;
+  const exponent = ["", "K", "M", "G", "T"].indexOf(unit.toUpperCase());
+  return Number(number) * base ** exponent;
 }
 
 /** The strategic merge patch of a component's Pod that makes these edits. */

@@ -13,23 +13,28 @@ import { encryptionKeyFile, encryptionKeyIn } from "../../../../config/sources/e
 import type { Report } from "../findings";
 import { flagOf, type StaticPod } from "./staticPod";
 
+/** Where kubeadm-ha writes the EncryptionConfiguration that it generates. A cluster that it has managed before may still have that file. */
+const generatedFile = `${controlPlaneFilesPath}/${encryptionFile}`;
+
 /**
- * Makes sure that all API servers will get the same EncryptionConfiguration from the stack.
+ * Makes sure that all API servers will get the same EncryptionConfiguration from the new stack.
  *
- * @param pods the static pods of all control plane nodes, with flags that already name the stack's copies of their files.
- * @param directories for each node, the texts in the directory of the stack's files, by path.
- * @returns entries for the secret `pki`: the key, if kubeadm-ha has generated it. Such a cluster refuses a stack that lacks this key.
+ * @param pods the static pods of all control plane nodes. If `adopt` could copy a file into the stack, its flag already names the copy.
+ * @param filesPerNode each node's files in `controlPlaneFilesPath`: their texts, by path.
+ * @returns the entry for the secret `pki` with the keys of `generatedFile`, or no entry if the nodes have no such keys.
  */
 export function encryptionKeys(
   pods: readonly StaticPod[],
-  directories: readonly ReadonlyMap<string, string>[],
+  filesPerNode: readonly ReadonlyMap<string, string>[],
   report: Report,
 ): Readonly<Record<string, string>> {
   const apiServers = pods.filter(({ component }) => component === "kube-apiserver");
-  const paths = new Set(apiServers.map((pod) => flagOf(pod, encryptionArgument)));
-  // `path` is undefined if the API servers do not encrypt. A path outside the stack's directory is a file that could not be copied.
-  const [path] = paths;
-  if (paths.size > 1 || path?.startsWith(`${controlPlaneFilesPath}/`) === false) {
+  const configPaths = apiServers.map((pod) => flagOf(pod, encryptionArgument));
+  const [firstPath] = configPaths;
+  const pathsDiffer = configPaths.some((path) => path !== firstPath);
+  const wasNotCopied =
+    firstPath !== undefined && !firstPath.startsWith(`${controlPlaneFilesPath}/`);
+  if (pathsDiffer || wasNotCopied) {
     report(
       "obstacle",
       `the API servers do not all have the same readable file as --${encryptionArgument}, so a control plane that is added later might not read Secrets`,
@@ -37,23 +42,36 @@ export function encryptionKeys(
     );
   }
 
-  // The rest is for a cluster that kubeadm-ha has managed before, and whose nodes still have the configuration that it generated.
-  const generated = `${controlPlaneFilesPath}/${encryptionFile}`;
-  const texts = directories.flatMap((files) => files.get(generated) ?? []);
-  const secretsIn = (text: string): string[] => (text.match(/^ *secret: .*/gm) ?? []).sort();
-  const [text] = texts.filter((candidate) => secretsIn(candidate).length > 0);
-  if (text === undefined) return {};
-  // `keys` has the file's keys, separated by spaces, or is undefined if they are not in our form. A configuration that is rendered from
-  // them must have the same `secret:` lines as each node's copy, or else somebody has edited that file.
-  const keys = encryptionKeyIn(encryptionKeysIn(text));
-  const expectedSecrets = keys && secretsIn(encryptionConfiguration(keys.split(" "))).join();
-  // The file must still be in use (`path`). Otherwise a stack that has the key would begin to encrypt with it.
-  if (keys && path && texts.every((copy) => secretsIn(copy).join() === expectedSecrets))
+  const generatedCopies = filesPerNode.flatMap((files) => files.get(generatedFile) ?? []);
+  const copyWithKeys = generatedCopies.find((copy) => secretLinesOf(copy) !== "");
+  if (copyWithKeys === undefined) return {};
+  const keys = validKeysOf(copyWithKeys);
+  // A stack that has the keys encrypts with them, so it must not get them if the API servers do not encrypt now.
+  const isEncrypting = Boolean(firstPath);
+  if (keys !== undefined && isEncrypting && haveExactlyKeys(generatedCopies, keys)) {
     return { [encryptionKeyFile]: keys };
+  }
   report(
     "obstacle",
-    `${generated} has been changed or is no longer used, and its name is reserved`,
+    `${generatedFile} has been changed or is no longer used, and its name is reserved`,
     `move it to another directory on all control plane nodes, and correct --${encryptionArgument} if that names it`,
   );
   return {};
+}
+
+/** Returns kubeadm-ha's keys in an EncryptionConfiguration, separated by spaces; `undefined` if there is none, or one is malformed. */
+function validKeysOf(configuration: string): string | undefined {
+  const uncheckedKeys = encryptionKeysIn(configuration);
+  return encryptionKeyIn(uncheckedKeys);
+}
+
+/** Whether each configuration has these keys and no others. */
+function haveExactlyKeys(configurations: readonly string[], keys: string): boolean {
+  const expectedLines = secretLinesOf(encryptionConfiguration(keys.split(" ")));
+  return configurations.every((configuration) => secretLinesOf(configuration) === expectedLines);
+}
+
+/** Joins the `secret:` lines of an EncryptionConfiguration, sorted so that the order of the keys does not count. */
+function secretLinesOf(configuration: string): string {
+  return (configuration.match(/^ *secret: .*/gm) ?? []).sort().join();
 }

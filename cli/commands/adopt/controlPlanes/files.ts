@@ -40,8 +40,10 @@ export class StackFiles {
         .slice(-90) || "file";
     // After `kubeadm-ha release`, a cluster still has our generated key under this name, which stack files must not use.
     const wanted = baseName === encryptionFile ? "encryption.yaml" : baseName;
+    const isTaken = (name: string): boolean =>
+      this.texts.has(name) && this.texts.get(name) !== text;
     let name = wanted;
-    for (let i = 2; (this.texts.get(name) ?? text) !== text; i++) name = `${i}-${wanted}`;
+    for (let i = 2; isTaken(name); i++) name = `${i}-${wanted}`;
     this.texts.set(name, text);
     this.names.set(path, new Set([...(this.names.get(path) ?? []), name]));
     return `${controlPlaneFilesPath}/${name}`;
@@ -92,13 +94,13 @@ export class StackFiles {
 /** A component whose flags name the stack's files. */
 export interface Moved {
   readonly intent: Intent;
-  /** The files that were moved, by their paths on the host. */
+  /** The files that were copied, by their paths on the host. */
   readonly sources: readonly string[];
   /** The paths that the component's flags and files still name. */
   readonly inUse: readonly string[];
 }
 
-/** Moves the files of one component into the stack. A file that cannot move stays on the host, and is reported. */
+/** Copies the files of one component into the stack, and points its flags at the copies. A file that cannot be copied is reported. */
 export async function moveFiles(
   host: FoundHost,
   intent: Intent,
@@ -109,7 +111,7 @@ export async function moveFiles(
   const sources: string[] = [];
   const inUse: string[] = [];
 
-  // Returns the path that the component is to use: that of the stack's copy, or the same path if the file stays where it is.
+  // Returns the path that the component is to use: the path of the stack's copy, or the same path if the file is not copied.
   // A file may name further files, as a kubeconfig names its CA, so this is recursive. `parents` stops a cycle.
   const copy = async (path: string, parents: readonly string[]): Promise<string> => {
     // `path` is what the container sees, and `source` is the same file on the host. A file of the image has no source.
@@ -129,13 +131,14 @@ export async function moveFiles(
       );
       return path;
     }
-    // The text is YAML or JSON, and a path in JSON's quotes is valid in both.
-    const moved = await withReplacedPaths(text, filesInText(text), async (named) =>
-      JSON.stringify(await copy(posix.resolve(posix.dirname(path), named), [...parents, path])),
-    );
+    const textWithCopies = await withReplacedPaths(text, filesInText(text), async (namedPath) => {
+      const absolutePath = posix.resolve(posix.dirname(path), namedPath);
+      // The text is YAML or JSON, and a path in JSON's quotes is valid in both.
+      return JSON.stringify(await copy(absolutePath, [...parents, path]));
+    });
     sources.push(source);
-    inUse.push(...pathsIn(moved));
-    return files.add(source, moved);
+    inUse.push(...pathsIn(textWithCopies));
+    return files.add(source, textWithCopies);
   };
 
   const flags = new Map<string, readonly string[]>();

@@ -42,7 +42,7 @@ const requiredFlags: Partial<Record<Component, readonly string[]>> = {
   ],
 };
 
-/** Values of `fixedFlags` that mean the same as leaving the flag out. */
+/** Values of `requiredFlags` that mean the same as leaving the flag out. */
 const impliedValues = ["secure-port=10257", "secure-port=10259", "force-new-cluster=false"];
 
 /** kubeadm cannot leave out a flag that it sets. If a manifest lacks such a flag, the component's default has the same effect. */
@@ -73,7 +73,7 @@ export function intentOf(
   const { component } = running;
   const flags = new Map(running.flags);
   const reasons: string[] = [];
-  // Gives a flag the value that it has in `plain`, or removes the flag if `plain` lacks it. `reason` is recorded if that is a change.
+  // Gives a flag the value that it has in the default pod, or removes it if that pod lacks it. A change records `reason`.
   const useKubeadmValue = (name: string, reason?: string): void => {
     const values = defaultPod.flags.get(name);
     if (reason !== undefined && !isDeepStrictEqual(values, flags.get(name))) reasons.push(reason);
@@ -82,11 +82,13 @@ export function intentOf(
   };
 
   for (const name of requiredFlags[component] ?? []) {
-    const has = flagOf(running, name);
-    const needs = flagOf(defaultPod, name);
-    if (has === needs || (needs === undefined && impliedValues.includes(`${name}=${has}`)))
-      continue;
-    const what = `${component} has ${has === undefined ? `no --${name}` : `--${name}=${has}`}, and kubeadm-ha needs ${needs === undefined ? "it without this flag" : `--${name}=${needs}`}`;
+    const actual = flagOf(running, name);
+    const required = flagOf(defaultPod, name);
+    const isHarmless = required === undefined && impliedValues.includes(`${name}=${actual}`);
+    if (actual === required || isHarmless) continue;
+    const actualText = actual === undefined ? `no --${name}` : `--${name}=${actual}`;
+    const requiredText = required === undefined ? "it without this flag" : `--${name}=${required}`;
+    const what = `${component} has ${actualText}, and kubeadm-ha needs ${requiredText}`;
     report("obstacle", what, fixOf(component, name));
     // Later comparisons then do not report the same flag again.
     useKubeadmValue(name);
@@ -100,11 +102,14 @@ export function intentOf(
     const grace = "shutdown-watch-termination-grace-period";
     if (!flags.has(grace))
       useKubeadmValue(grace, `it gets --${grace}, with which it ends in seconds`);
-    if (isStacked) reportOtherEtcd(running, defaultPod, report);
-    else
+    if (isStacked) {
+      reportOtherEtcd(running, defaultPod, report);
+    } else {
       for (const name of etcdFlags)
         useKubeadmValue(name, `--${name} follows the stack file's etcd`);
-    if (/^(0|f|false)$/i.test(flagOf(running, "anonymous-auth") ?? "")) {
+    }
+    const refusesAnonymous = /^(0|f|false)$/i.test(flagOf(running, "anonymous-auth") ?? "");
+    if (refusesAnonymous) {
       report(
         "loss",
         "kube-apiserver loses --anonymous-auth=false, because health checks ask for /readyz without a client certificate",
@@ -118,14 +123,12 @@ export function intentOf(
     component === "kube-controller-manager" &&
     flags.get("allocate-node-cidrs")?.at(-1) === "false"
   ) {
-    for (const name of ["cluster-cidr", "service-cluster-ip-range"].filter(
-      (flag) => !flags.has(flag),
-    )) {
-      useKubeadmValue(name, `it gets --${name}, which it does not use`);
+    for (const name of ["cluster-cidr", "service-cluster-ip-range"]) {
+      if (!flags.has(name)) useKubeadmValue(name, `it gets --${name}, which it does not use`);
     }
   }
   if (component === "etcd") {
-    // These three flags do not matter to a member that has data. The update keeps each member's `initial-cluster` as it is.
+    // These three flags do not matter to a member that has data. `pulumi up` keeps each member's `initial-cluster` as it is.
     useKubeadmValue("initial-cluster");
     useKubeadmValue(
       "initial-cluster-state",
@@ -190,7 +193,7 @@ function reportRedirectedDirectories(
     // These are kubeadm's volumes for etcd's data and for the keys.
     if (!["etcd-data", "etcd-certs", "k8s-certs"].includes(name)) continue;
     const isData = name === "etcd-data";
-    // Another --data-dir has been reported already, as one of `fixedFlags`.
+    // Another --data-dir has been reported already, as one of `requiredFlags`.
     if (isData && flagOf(running, "data-dir") !== mountPath) continue;
     const path = onHost(running, mountPath)?.path;
     if (path === mountPath) continue;
@@ -206,21 +209,22 @@ function reportRedirectedDirectories(
 
 /** Adds missing mounts of the system's CA directories. kubeadm mounts each such directory that exists when it renders the pod. */
 function withSystemCaMounts(intent: Intent, defaultPod: StaticPod): Intent {
-  return hostMountsOf(defaultPod)
-    .filter(
-      ({ name }) => /ca-cert|^etc-pki/.test(name) && !(name in treeAt(intent.pod, "spec.volumes")),
-    )
-    .filter(({ mountPath }) => !(mountPath in treeAt(containerOf(intent), "volumeMounts")))
-    .reduce((result, { name, mountPath }) => {
-      const volume = treeAt(defaultPod.pod, "spec.volumes")[name];
-      const mount = treeAt(containerOf(defaultPod), "volumeMounts")[mountPath];
-      const added = withPodChanges(
-        result,
-        { volumeMounts: { [mountPath]: mount } },
-        { [name]: volume },
-      );
-      return { ...added, reasons: [...result.reasons, `kubeadm mounts ${mountPath}`] };
-    }, intent);
+  let result = intent;
+  for (const { name, mountPath } of hostMountsOf(defaultPod)) {
+    const isCaDirectory = /ca-cert|^etc-pki/.test(name);
+    const hasVolume = name in treeAt(intent.pod, "spec.volumes");
+    const hasMount = mountPath in treeAt(containerOf(intent), "volumeMounts");
+    if (!isCaDirectory || hasVolume || hasMount) continue;
+    const volume = treeAt(defaultPod.pod, "spec.volumes")[name];
+    const mount = treeAt(containerOf(defaultPod), "volumeMounts")[mountPath];
+    const added = withPodChanges(
+      result,
+      { volumeMounts: { [mountPath]: mount } },
+      { [name]: volume },
+    );
+    result = { ...added, reasons: [...result.reasons, `kubeadm mounts ${mountPath}`] };
+  }
+  return result;
 }
 
 /** Merges fields into the component's container, and volumes into its pod. `null` removes a field or a volume. */
@@ -239,14 +243,13 @@ export function withDerivedProbes(
   rendered: StaticPod,
 ): Intent {
   const derived = ["livenessProbe", "readinessProbe", "startupProbe"].flatMap((probe) => {
-    // These are the probe's `host` as it is now, as kubeadm writes it by default, and as kubeadm writes it with the new settings.
-    const [has, usual, gets] = [intent, defaultPod, rendered].map(
-      (pod) => treeAt(containerOf(pod), `${probe}.httpGet`)["host"],
-    );
-    const exists = probe in containerOf(intent) && "httpGet" in treeAt(containerOf(intent), probe);
-    return exists && has === usual && has !== gets
-      ? [[probe, { httpGet: { host: gets ?? null } }] as const]
-      : [];
+    const httpGetOf = (pod: StaticPod): Tree => treeAt(containerOf(pod), `${probe}.httpGet`);
+    const presentHost = httpGetOf(intent)["host"];
+    const renderedHost = httpGetOf(rendered)["host"];
+    const isHttpProbe = "httpGet" in treeAt(containerOf(intent), probe);
+    const isUnedited = presentHost === httpGetOf(defaultPod)["host"];
+    if (!isHttpProbe || !isUnedited || presentHost === renderedHost) return [];
+    return [[probe, { httpGet: { host: renderedHost ?? null } }] as const];
   });
   if (derived.length === 0) return intent;
   const reasons = [...intent.reasons, "its probes ask at the address that its flags name"];

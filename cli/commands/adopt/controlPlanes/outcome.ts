@@ -40,25 +40,24 @@ export function reportOutcome(
   { renewed, getsFiles, isAlone }: Circumstances,
   report: Report,
 ): void {
-  // This maps each component to the reasons for its restart. The losses are reported on the way.
-  const restarts = new Map(
-    changes.map(({ running, intent }) => {
-      const rendered = rendering.of(intent.component);
-      const hasLosses = reportLosses(intent, rendered, report);
-      const reasons = [...restartReasons(running, intent, rendered, hasLosses)];
-      // A pod that mounts the stack's files restarts when they change, even if its manifest stays the same.
-      if (reasons.length === 0 && getsFiles && rendered.text.includes(controlPlaneFilesPath))
-        reasons.push(`${controlPlaneFilesPath} changes`);
-      if (renewed.includes(intent.component)) reasons.push("its certificate is renewed");
-      return [intent.component, reasons] as const;
-    }),
-  );
-  // The two pushes below change the API server's list inside `restarts`.
-  const apiServer = restarts.get("kube-apiserver") ?? [];
-  if (apiServer.length === 0 && restarts.get("etcd")?.length) apiServer.push("its etcd restarts");
-  if (apiServer.length > 0 && isAlone)
-    apiServer.push("with one control plane, the API is down meanwhile");
-  for (const [component, reasons] of restarts) {
+  const reasonsByComponent = new Map<Component, string[]>();
+  for (const { running, intent } of changes) {
+    const rendered = rendering.of(intent.component);
+    const hasLosses = reportLosses(intent, rendered, report);
+    const reasons = [...restartReasons(running, intent, rendered, hasLosses)];
+    // A pod that mounts the stack's files restarts when they change, even if its manifest stays the same.
+    if (reasons.length === 0 && getsFiles && rendered.text.includes(controlPlaneFilesPath))
+      reasons.push(`${controlPlaneFilesPath} changes`);
+    if (renewed.includes(intent.component)) reasons.push("its certificate is renewed");
+    reasonsByComponent.set(intent.component, reasons);
+  }
+  const apiServerReasons = reasonsByComponent.get("kube-apiserver") ?? [];
+  const etcdReasons = reasonsByComponent.get("etcd") ?? [];
+  if (apiServerReasons.length === 0 && etcdReasons.length > 0)
+    apiServerReasons.push("its etcd restarts");
+  if (apiServerReasons.length > 0 && isAlone)
+    apiServerReasons.push("with one control plane, the API is down meanwhile");
+  for (const [component, reasons] of reasonsByComponent) {
     if (reasons.length > 0) report("restart", `${component}: ${reasons.join("; ")}`);
   }
 }
@@ -81,7 +80,7 @@ function reportLosses(intent: StaticPod, rendered: StaticPod, report: Report): b
   return losses.length > 0;
 }
 
-/** Compares the values that a flag has in the intended pod (`has`) with those that it gets from the stack file (`gets`). */
+/** Compares the values that a flag has in the intended pod with those that it gets from the stack file. */
 function flagLosses(name: string, intent: StaticPod, rendered: StaticPod): Loss[] {
   const intendedValues = intent.flags.get(name) ?? [];
   const renderedValues = rendered.flags.get(name) ?? [];

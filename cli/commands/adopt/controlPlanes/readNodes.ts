@@ -26,7 +26,7 @@ export interface RunningControlPlaneNode extends CertifiedNode {
   readonly folder: ReadonlyMap<string, string>;
 }
 
-/** All control plane nodes, and the basic settings (`frame`) with which their manifests are always rendered. */
+/** All control plane nodes, and the basic settings with which their manifests are always rendered. */
 export interface ControlPlaneReading {
   readonly planes: readonly RunningControlPlaneNode[];
   readonly frame: KubeadmCluster;
@@ -50,19 +50,20 @@ export async function readControlPlaneNodes(
     ),
   );
   // The API server is the first component. Unless etcd is stacked, all renderings use the first node's --etcd-servers.
-  const [apiServer] = manifests[0] ?? [];
+  const [firstNodeManifests] = manifests;
+  const apiServer = firstNodeManifests?.[0];
   const servers = (apiServer && flagOf(apiServer, "etcd-servers")?.split(",")) ?? [];
   const frame = baseKubeadmCluster(cluster, stacked ? undefined : servers);
-  // A node is skipped if its manifests could not be read, or those of the first node, on which `frame` depends.
-  const planes = await Promise.all(
-    cluster.controlPlanes.map(
-      async (host, i) =>
-        manifests[i] &&
-        manifests[0] &&
-        readControlPlaneNode(host, manifests[i], frame, findings.about(host.name)),
-    ),
+  // The basic settings depend on the first node's manifests.
+  if (firstNodeManifests === undefined && manifests.length > 0) return undefined;
+  const nodes = await Promise.all(
+    cluster.controlPlanes.map(async (host, i) => {
+      const running = manifests[i];
+      if (running === undefined) return undefined;
+      return readControlPlaneNode(host, running, frame, findings.about(host.name));
+    }),
   );
-  return planes.every((plane) => plane !== undefined) ? { planes, frame } : undefined;
+  return nodes.every((node) => node !== undefined) ? { planes: nodes, frame } : undefined;
 }
 
 async function readControlPlaneNode(

@@ -37,24 +37,26 @@ export function recordedSettings({ version, configuration }: FoundCluster, repor
   };
   // The record may still have a feature gate that this kubeadm no longer knows. Each key that the validation refuses is dropped.
   const { problems } = readKubernetes(kubernetes.parse({ version, cluster: settings }));
-  return problems.reduce((rest, { path }) => {
+  let knownSettings = settings;
+  for (const { path } of problems) {
     const key = path.replace("kubernetes.cluster.", "");
     report(
       "note",
       `${key} of the ConfigMap kubeadm-config is left out, because kubeadm ${version} does not have it`,
     );
-    return without(rest, key);
-  }, settings);
+    knownSettings = without(knownSettings, key);
+  }
+  return knownSettings;
 }
 
-/** Derives `kubernetes.certificates` from the recorded validity. `all` has every value, and `own` only those that are not the default. */
+/** Derives `kubernetes.certificates` from the recorded validity, both with all its values and with only those that are not the default. */
 export function certificateSettings(
   { version, configuration }: FoundCluster,
   report: Report,
 ): { readonly all: Certificates; readonly own: Tree } {
   const defaults = kubernetes.parse({ version }).certificates;
-  const hours =
-    (secondsOf(configuration["certificateValidityPeriod"]) ?? 0) / 3600 || kubeadmValidityHours;
+  const recordedSeconds = secondsOf(configuration["certificateValidityPeriod"]);
+  const hours = recordedSeconds ? recordedSeconds / 3600 : kubeadmValidityHours;
   // The limits of `validityHours` are read from the stack file's schema.
   const { minValue, maxValue } = kubernetes.shape.certificates
     .unwrap()
@@ -88,28 +90,19 @@ export function reportUnusedRecord(
     const pods = running.filter((pod) => pod.component === component);
     const recorded = treeAt(configuration, path);
     const itemsOf = (key: string): readonly Tree[] => [recorded[key]].flat().filter(isTree);
+    const unusedFlags = argumentsOf(recorded).filter(
+      ([name, value]) => !pods.some((pod) => hasFlagValue(pod, String(name), String(value))),
+    );
+    const unusedVolumes = itemsOf("extraVolumes").filter(
+      ({ hostPath }) => !pods.flatMap(hostMountsOf).some((mount) => mount.hostPath === hostPath),
+    );
+    const unusedVariables = itemsOf("extraEnvs").filter(
+      ({ name }) => !pods.some((pod) => String(name) in treeAt(containerOf(pod), "env")),
+    );
     const unused = [
-      ...argumentsOf(recorded)
-        // Repeated list flags have been joined with commas, so a recorded value may be only a part of the running one. With commas
-        // around both, "b" is found in "a,b", but not in "a,bc". "\0" stands for a missing flag, and matches nothing.
-        .filter(
-          ([name, value]) =>
-            !pods.some(({ flags }) =>
-              `,${flags.get(String(name).replaceAll("_", "-"))?.join() ?? "\0"},`.includes(
-                `,${String(value)},`,
-              ),
-            ),
-        )
-        .map(([name]) => `--${String(name)}`),
-      ...itemsOf("extraVolumes")
-        .filter(
-          ({ hostPath }) =>
-            !pods.flatMap(hostMountsOf).some((mount) => mount.hostPath === hostPath),
-        )
-        .map(({ name }) => `the volume ${String(name)}`),
-      ...itemsOf("extraEnvs")
-        .filter(({ name }) => !pods.some((pod) => String(name) in treeAt(containerOf(pod), "env")))
-        .map(({ name }) => `the variable ${String(name)}`),
+      ...unusedFlags.map(([name]) => `--${String(name)}`),
+      ...unusedVolumes.map(({ name }) => `the volume ${String(name)}`),
+      ...unusedVariables.map(({ name }) => `the variable ${String(name)}`),
     ];
     if (pods.length === 0 || unused.length === 0) continue;
     report(
@@ -117,4 +110,10 @@ export function reportUnusedRecord(
       `the ConfigMap kubeadm-config gives ${component} ${[...new Set(unused)].join(", ")}, which no manifest has like that; the stack file follows the manifests`,
     );
   }
+}
+
+/** Whether a pod's flag has this value, alone or as a part of a list with commas: "b" is found in "a,b", but not in "a,bc". */
+function hasFlagValue({ flags }: StaticPod, name: string, value: string): boolean {
+  const values = flags.get(name.replaceAll("_", "-"));
+  return values !== undefined && `,${values.join()},`.includes(`,${value},`);
 }

@@ -68,7 +68,6 @@ export class Renderer {
 
   constructor(
     private readonly host: FoundHost,
-    /** The result of `baseKubeadmCluster`. */
     private readonly frame: KubeadmCluster,
   ) {}
 
@@ -79,15 +78,20 @@ export class Renderer {
    */
   async render(shared: Tree, own: OwnSettings = {}): Promise<Rendering> {
     const { host, frame: baseSettings } = this;
-    const given = kubernetes.parse({ ...shared, version: baseSettings.kubernetesVersion });
-    // As in a run, the shared `cluster` and the node's own are each parsed, and then merged by `specOfHost`. That function also
-    // requires the section `containerd`, which has no effect on the manifests.
-    const normalized = (cluster: Tree = {}): typeof given =>
-      readKubernetes({ ...given, cluster }).settings;
-    const { cluster } = specOfHost(
-      { kubernetes: normalized(given.cluster), containerd: containerd.parse({}) },
-      { name: host.name, address: host.address, cluster: normalized(own.cluster).cluster },
-    ).kubernetes;
+    const sharedSettings = kubernetes.parse({ ...shared, version: baseSettings.kubernetesVersion });
+    const parsedWith = (cluster: Tree = {}): typeof sharedSettings =>
+      readKubernetes({ ...sharedSettings, cluster }).settings;
+    // `specOfHost` merges the node's own `cluster` over the shared one, as in a run. The section `containerd` only satisfies its type.
+    const spec = {
+      kubernetes: parsedWith(sharedSettings.cluster),
+      containerd: containerd.parse({}),
+    };
+    const entry = {
+      name: host.name,
+      address: host.address,
+      cluster: parsedWith(own.cluster).cluster,
+    };
+    const { cluster } = specOfHost(spec, entry).kubernetes;
     const parameters = {
       KUBEADM_CONFIG: initConfiguration(
         {
@@ -98,7 +102,7 @@ export class Renderer {
         host,
       ),
       // Each line has the name of a patch's file, and the patch in JSON.
-      PATCHES: Object.entries(podPatches(given.patches, own.patches))
+      PATCHES: Object.entries(podPatches(sharedSettings.patches, own.patches))
         .map(([file, patch]) => `${file} ${JSON.stringify(patch)}\n`)
         .join(""),
     };

@@ -1,5 +1,5 @@
-// Finds the settings that turn kubeadm's default ("plain") manifests into the ones that `kubeadm-ha adopt` wants to keep ("intent").
-// A difference becomes an extra (`extraArgs`, `extraVolumes`, `extraEnvs`) where kubeadm has one for it, and otherwise part of a patch.
+// Finds the settings that turn kubeadm's default manifests into the intended ones, which `kubeadm-ha adopt` wants the cluster to have.
+// A difference becomes an "extra" (`extraArgs`, `extraVolumes`, `extraEnvs`) if kubeadm has one for it, and otherwise part of a patch.
 import { isDeepStrictEqual } from "node:util";
 
 import { merge } from "../../../../components/text/merge";
@@ -43,13 +43,10 @@ export function extrasOf(
       // v1beta3 has one value for each flag.
       items: (api === "v1beta3" ? values.slice(-1) : values).map((value) => ({ name, value })),
     }));
-  // A change to a volume of kubeadm's needs a patch, and so do etcd's volumes, because etcd has no `extraVolumes`. A mount is `isPlain`
-  // if it has no option that `extraVolumes` lacks.
+  // A change to one of kubeadm's volumes needs a patch, and so do etcd's volumes, because etcd has no `extraVolumes`.
+  const kubeadmVolumes = treeAt(defaultPod.pod, "spec.volumes");
   const volumes = hostMountsOf(intent)
-    .filter(
-      ({ name, isPlain }) =>
-        component !== "etcd" && isPlain && !(name in treeAt(defaultPod.pod, "spec.volumes")),
-    )
+    .filter((mount) => component !== "etcd" && mount.isPlain && !(mount.name in kubeadmVolumes))
     .map(({ name, hostPath, mountPath, readOnly, pathType }) => ({
       list: "extraVolumes" as const,
       name,
@@ -57,12 +54,10 @@ export function extrasOf(
         { name, hostPath, mountPath, ...(readOnly && { readOnly }), ...(pathType && { pathType }) },
       ],
     }));
-  // kubeadm's API v1beta3 has no `extraEnvs`.
-  // kubeadm sorts `extraEnvs`, which would break a reference to an earlier variable, such as $(NAME). Such variables need a patch.
   const env = treeAt(containerOf(intent), "env");
-  const variables = Object.entries(
-    api === "v1beta3" || JSON.stringify(env).includes("$(") ? {} : env,
-  ).map(([name, item]) => ({
+  // kubeadm's API v1beta3 has no `extraEnvs`. Later versions sort them, which would break a reference such as $(EARLIER_VARIABLE).
+  const envNeedsPatch = api === "v1beta3" || JSON.stringify(env).includes("$(");
+  const variables = Object.entries(envNeedsPatch ? {} : env).map(([name, item]) => ({
     list: "extraEnvs" as const,
     name,
     items: [item as Tree],
@@ -79,11 +74,11 @@ export function podEditsOf(intent: StaticPod, rendered: StaticPod): readonly Pod
 
 /** The fields in which a rendered Pod differs from the intended one. "" counts as missing, because kubeadm drops it or adds it. */
 export function differencesOf(intent: StaticPod, rendered: StaticPod): readonly Edit[] {
-  const at = (path: readonly string[]): unknown =>
+  const renderedValueAt = (path: readonly string[]): unknown =>
     path.reduce<unknown>((value, key) => (value as Tree | undefined)?.[key], rendered.pod);
-  // An edit is dropped if both its new value and the rendered value are "" or missing.
+  const isMissing = (value: unknown): boolean => (value ?? "") === "";
   return editsBetween(rendered.pod, intent.pod).filter(
-    ({ path, value }) => (value ?? "") !== "" || (at(path) ?? "") !== "",
+    ({ path, value }) => !(isMissing(value) && isMissing(renderedValueAt(path))),
   );
 }
 
@@ -118,10 +113,11 @@ export function clusterOf(extras: readonly Extra[]): Tree {
   const parts = [...new Set(extras.map(listPathOf))].map((path) => {
     const inList = extras.filter((extra) => listPathOf(extra) === path);
     const items = inList.flatMap((extra) => extra.items);
-    const isMap = path.endsWith("extraArgs") && items.length === inList.length;
-    const value = isMap
-      ? Object.fromEntries(items.map(({ name, value }) => [String(name), value]))
-      : items;
+    const hasRepetition = items.length !== inList.length;
+    const value =
+      path.endsWith("extraArgs") && !hasRepetition
+        ? Object.fromEntries(items.map(({ name, value }) => [String(name), value]))
+        : items;
     // This nests the value: the path "apiServer.extraArgs" gives { apiServer: { extraArgs: value } }.
     return path.split(".").reduceRight<unknown>((inner, key) => ({ [key]: inner }), value) as Tree;
   });

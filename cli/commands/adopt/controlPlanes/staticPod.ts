@@ -84,9 +84,13 @@ function flagsIn(words: readonly string[], component: Component): Flags | undefi
   for (let i = 0; i < words.length; i++) {
     const [, written, inline] = /^--?([A-Za-z][\w.-]*)(?:=(.*))?$/s.exec(words[i] ?? "") ?? [];
     if (written === undefined) return undefined;
-    // Without `=`, the next word is the value, and `++i` skips it. If that word is a flag, or is missing, the value is "true".
     const isSwitch = words[i + 1]?.startsWith("-") ?? true;
-    const value = inline ?? (isSwitch ? "true" : (words[++i] ?? ""));
+    let value = inline;
+    if (value === undefined && !isSwitch) {
+      i += 1;
+      value = words[i];
+    }
+    value ??= "true";
     const name = written.replaceAll("_", "-");
     const values = [...(flags.get(name) ?? []), value];
     const isList = component !== "etcd" && listFlags.includes(name);
@@ -139,10 +143,11 @@ export function onHost(
   path: string,
 ): { readonly mount: HostMount; readonly path: string } | undefined {
   if (!posix.isAbsolute(path)) return undefined;
-  // Of the mounts that contain the path, the one with the longest mountPath wins, because it hides the others.
+  const containsPath = ({ mountPath }: HostMount): boolean =>
+    posix.relative(mountPath, path).split("/")[0] !== "..";
+  // The mount with the longest mountPath wins, because it hides the others.
   const mount = hostMountsOf(staticPod)
-    .filter(({ mountPath }) => !posix.relative(mountPath, path).startsWith("../"))
-    .filter(({ mountPath }) => posix.relative(mountPath, path) !== "..")
+    .filter(containsPath)
     .toSorted((a, b) => b.mountPath.length - a.mountPath.length)[0];
   if (mount === undefined) return undefined;
   return { mount, path: posix.resolve(mount.hostPath, posix.relative(mount.mountPath, path)) };

@@ -27,15 +27,13 @@ const creatingTypes: Readonly<Record<string, string>> = {
 };
 
 /**
- * Drops the volumes that only provided files which have moved, and lets the kubelet create the paths of the others on a new host.
- * The first argument has the intended pod, the container's paths that are still named (`inUse`), and the moved files' paths on the host
- * (`sources`).
+ * Drops the volumes that only provided files which the stack now delivers. For the other volumes, lets the kubelet create a missing path.
  *
  * @param running the component's pod as it runs.
  * @param defaultPod the pod that kubeadm renders without any setting.
  */
 export function withPortableVolumes(
-  { intent, inUse, sources }: Moved,
+  { intent, inUse: pathsInUse, sources: copiedHostFiles }: Moved,
   running: StaticPod,
   defaultPod: StaticPod,
   report: Report,
@@ -47,14 +45,16 @@ export function withPortableVolumes(
   const pathsInFlags = [...running.flags.values()].flat().flatMap(pathsIn);
   const logPaths = ["audit-log-path", "log-file"].flatMap((name) => flagOf(intent, name) ?? []);
   const isOutsideStack = (path: string): boolean => !path.startsWith(`${controlPlaneFilesPath}/`);
-  const stillNeeded = volumesOf([...inUse, ...pathsInVariables].filter(isOutsideStack));
+  const stillNeeded = volumesOf([...pathsInUse, ...pathsInVariables].filter(isOutsideStack));
   const namedByFlags = volumesOf(pathsInFlags);
   const logVolumes = volumesOf(logPaths);
 
   const isObsolete = ({ name, hostPath, mountPath }: HostMount): boolean => {
     // kubeadm-ha mounts the directory of the stack's files itself.
     if (posix.resolve(mountPath) === controlPlaneFilesPath) return true;
-    const hadMovedFile = sources.some((path) => !posix.relative(hostPath, path).startsWith(".."));
+    const hadMovedFile = copiedHostFiles.some(
+      (path) => !posix.relative(hostPath, path).startsWith(".."),
+    );
     // A volume that no flag has named, and from which no file has moved, stays, because we cannot tell what it is for.
     return (namedByFlags.has(name) || hadMovedFile) && !stillNeeded.has(name);
   };
