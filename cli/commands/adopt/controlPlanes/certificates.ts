@@ -130,11 +130,11 @@ export function reportRenewals(
 ): readonly Component[] {
   const endpointHost = endpointHostOf(kubeadmCluster);
   const presentNames = namesIn(certificates.get("apiserver.crt"));
-  const missing = [endpointHost, "127.0.0.1", ...certSANs].filter(
+  const missingNames = [endpointHost, "127.0.0.1", ...certSANs].filter(
     (name) => !presentNames.includes(canonicalAddress(name)),
   );
   const coversEndpoint =
-    !missing.includes(endpointHost) || hasWildcardFor(presentNames, endpointHost);
+    !missingNames.includes(endpointHost) || hasWildcardFor(presentNames, endpointHost);
   // Clients cannot be using an endpoint for which the certificate is not valid, so the endpoint in the ConfigMap must be wrong.
   if (presentNames.length > 0 && !coversEndpoint) {
     report(
@@ -153,7 +153,7 @@ export function reportRenewals(
   // The first run renews each certificate that would expire before the stack's next regular renewal.
   const nextRenewal = Date.now() + (validityHours - earlyRenewalHours) * 3_600_000;
   const isReplacedAnyway = (file: string): boolean =>
-    file === "apiserver.crt" && missing.length > 0;
+    file === "apiserver.crt" && missingNames.length > 0;
   const isForExternalEtcd = (file: string): boolean =>
     kubeadmCluster.etcdEndpoints !== undefined && file.includes("etcd");
   const due = [...certificates]

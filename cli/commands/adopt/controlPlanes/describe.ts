@@ -57,7 +57,7 @@ export const describeControlPlanes: Describer = async (cluster) => {
 
 async function describeManifests(
   cluster: FoundCluster,
-  { planes, frame }: ControlPlaneReading,
+  { nodes, baseSettings }: ControlPlaneReading,
   recorded: Tree,
   report: Report,
 ): Promise<Omit<Description, "findings">> {
@@ -65,23 +65,30 @@ async function describeManifests(
   const files = new StackFiles();
   // The nodes are read one after the other, so that the files get the same names every time.
   const nodesWithExtras: NodeWithExtras[] = [];
-  for (const node of planes) nodesWithExtras.push(await withExtras(node, frame, files));
-  const running = planes.flatMap((node) => node.running);
+  for (const node of nodes) nodesWithExtras.push(await withExtras(node, baseSettings, files));
+  const running = nodes.flatMap((node) => node.running);
   reportUnusedRecord(cluster, running, report);
   files.reportUnequal(report);
   const pki = encryptionKeys(
     nodesWithExtras.flatMap(({ changes }) => changes.map(({ intent }) => intent)),
-    planes.map(({ folder }) => folder),
+    nodes.map(({ existingStackFiles }) => existingStackFiles),
     report,
   );
 
   // Only a kubeadm of the cluster's version can tell the default image of a stacked etcd.
-  const nodeWithSameVersion = planes.find(({ plain }) => plain.kubeadmVersion === version);
-  const certificateNames = certificateNameSettings(planes, frame, cluster.configuration, report);
+  const nodeWithSameVersion = nodes.find(
+    ({ defaultManifests }) => defaultManifests.kubeadmVersion === version,
+  );
+  const certificateNames = certificateNameSettings(
+    nodes,
+    baseSettings,
+    cluster.configuration,
+    report,
+  );
   const images = imageSettings(
     running,
     version,
-    frame.etcdEndpoints ? undefined : nodeWithSameVersion?.plain.of("etcd"),
+    baseSettings.etcdEndpoints ? undefined : nodeWithSameVersion?.defaultManifests.of("etcd"),
     report,
   );
   const commonExtras = commonItems(nodesWithExtras.map(({ extras }) => extras));
@@ -92,7 +99,7 @@ async function describeManifests(
       nodesWithExtras.flatMap(({ extras }) => extras),
       version,
     ),
-    certificates: certificates.own,
+    certificates: certificates.nonDefault,
   });
 
   // The second rendering shows what is left for patches.
@@ -114,12 +121,12 @@ async function describeManifests(
         ...withoutEmpty({ patches: patchesOf(withoutCommon(commonEdits, node.edits)) }),
       };
       const rendering = await node.renderer.render(shared, ownSettings);
-      const renewed = reportRenewals(node, frame, certSANs, certificates.all, node.report);
-      const getsFiles = files.reportReplacing(node.folder, node.report);
+      const renewed = reportRenewals(node, baseSettings, certSANs, certificates.all, node.report);
+      const getsFiles = files.reportReplacing(node.existingStackFiles, node.report);
       reportOutcome(
         node.changes,
         rendering,
-        { renewed, getsFiles, isAlone: planes.length === 1 },
+        { renewed, getsFiles, isAlone: nodes.length === 1 },
         node.report,
       );
       if (Object.keys(ownSettings).length > 0) {
@@ -142,10 +149,14 @@ async function describeManifests(
 type NodeWithExtras = Awaited<ReturnType<typeof withExtras>>;
 
 /** Compares a node's intended pods with the first rendering, which has no settings. The differences are the node's extras. */
-async function withExtras(node: RunningControlPlaneNode, frame: KubeadmCluster, files: StackFiles) {
-  const changes = await intendedChanges(node, frame, files);
+async function withExtras(
+  node: RunningControlPlaneNode,
+  baseSettings: KubeadmCluster,
+  files: StackFiles,
+) {
+  const changes = await intendedChanges(node, baseSettings, files);
   const extras = changes.flatMap(({ intent }) =>
-    extrasOf(intent, node.plain.of(intent.component), frame.api),
+    extrasOf(intent, node.defaultManifests.of(intent.component), baseSettings.api),
   );
   return { ...node, changes, extras };
 }
@@ -167,15 +178,15 @@ async function withEdits(
 
 /** Pairs each running static pod of a node with its intended form, as far as that form does not depend on other settings. */
 async function intendedChanges(
-  { host, running, plain, report }: RunningControlPlaneNode,
-  frame: KubeadmCluster,
+  { host, running, defaultManifests, report }: RunningControlPlaneNode,
+  baseSettings: KubeadmCluster,
   files: StackFiles,
 ): Promise<readonly Change[]> {
   const changes: Change[] = [];
   const sources: string[] = [];
   for (const manifest of running) {
-    const defaultPod = plain.of(manifest.component);
-    const intent = intentOf(manifest, defaultPod, frame.etcdEndpoints === undefined, report);
+    const defaultPod = defaultManifests.of(manifest.component);
+    const intent = intentOf(manifest, defaultPod, baseSettings.etcdEndpoints === undefined, report);
     // The files that the flags name, such as an audit policy, are added to `files`, and the flags then name the stack's copies.
     const moved = await moveFiles(host, intent, files, report);
     sources.push(...moved.sources);
@@ -191,10 +202,10 @@ async function intendedChanges(
 /** Gives the intended pod the fields that kubeadm and kubeadm-ha derive from other settings: probes, the files' volume and the image. */
 function withDerivedFields(
   { running, intent }: Change,
-  { plain, report }: RunningControlPlaneNode,
+  { defaultManifests, report }: RunningControlPlaneNode,
   rendering: Rendering,
 ): Change {
-  const defaultPod = plain.of(intent.component);
+  const defaultPod = defaultManifests.of(intent.component);
   const rendered = rendering.of(intent.component);
   const derived = withDerivedProbes(withFilesVolume(intent, rendered), defaultPod, rendered);
   return { running, intent: withRenderedImage(derived, rendered, report) };

@@ -21,15 +21,15 @@ export interface RunningControlPlaneNode extends CertifiedNode {
   readonly running: readonly Manifest[];
   readonly renderer: Renderer;
   /** The manifests that its kubeadm renders without any of the user's settings. */
-  readonly plain: Rendering;
+  readonly defaultManifests: Rendering;
   /** The texts that the node has in the directory of the stack's files, by path. */
-  readonly folder: ReadonlyMap<string, string>;
+  readonly existingStackFiles: ReadonlyMap<string, string>;
 }
 
 /** All control plane nodes, and the basic settings with which their manifests are always rendered. */
 export interface ControlPlaneReading {
-  readonly planes: readonly RunningControlPlaneNode[];
-  readonly frame: KubeadmCluster;
+  readonly nodes: readonly RunningControlPlaneNode[];
+  readonly baseSettings: KubeadmCluster;
 }
 
 /**
@@ -53,36 +53,35 @@ export async function readControlPlaneNodes(
   const [firstNodeManifests] = manifests;
   const apiServer = firstNodeManifests?.[0];
   const servers = (apiServer && flagOf(apiServer, "etcd-servers")?.split(",")) ?? [];
-  const frame = baseKubeadmCluster(cluster, stacked ? undefined : servers);
-  // The basic settings depend on the first node's manifests.
-  if (firstNodeManifests === undefined && manifests.length > 0) return undefined;
+  const baseSettings = baseKubeadmCluster(cluster, stacked ? undefined : servers);
   const nodes = await Promise.all(
     cluster.controlPlanes.map(async (host, i) => {
       const running = manifests[i];
-      if (running === undefined) return undefined;
-      return readControlPlaneNode(host, running, frame, findings.about(host.name));
+      // Without the first node's manifests, the basic settings are incomplete.
+      if (running === undefined || firstNodeManifests === undefined) return undefined;
+      return readControlPlaneNode(host, running, baseSettings, findings.about(host.name));
     }),
   );
-  return nodes.every((node) => node !== undefined) ? { planes: nodes, frame } : undefined;
+  return nodes.every((node) => node !== undefined) ? { nodes, baseSettings } : undefined;
 }
 
 async function readControlPlaneNode(
   host: FoundHost,
   running: readonly Manifest[],
-  frame: KubeadmCluster,
+  baseSettings: KubeadmCluster,
   report: Report,
 ): Promise<RunningControlPlaneNode | undefined> {
-  const version = frame.kubernetesVersion;
+  const version = baseSettings.kubernetesVersion;
   const fix = `run \`${installCommand(version, "kubeadm")}\` there`;
-  const renderer = new Renderer(host, frame);
-  const plain = await renderer.render({}).catch((error: unknown) => {
+  const renderer = new Renderer(host, baseSettings);
+  const defaultManifests = await renderer.render({}).catch((error: unknown) => {
     const failure = asFailure(error);
     // A lost connection is not kubeadm's fault, so the fix below would mislead.
     if (failure.isUnreachable) throw failure;
     report("obstacle", failureText(failure.problem, failure.fix), `correct that, or ${fix}`);
   });
-  if (plain === undefined) return undefined;
-  const installed = plain.kubeadmVersion;
+  if (defaultManifests === undefined) return undefined;
+  const installed = defaultManifests.kubeadmVersion;
   if (!valid(installed) || minor(installed) !== minor(version)) {
     report(
       "obstacle",
@@ -97,14 +96,14 @@ async function readControlPlaneNode(
       `the manifests were compared with those of kubeadm ${installed}; the takeover installs ${version}, which may restart further components`,
     );
   }
-  const folder = await host.readFiles([`${controlPlaneFilesPath}/*`]);
+  const existingStackFiles = await host.readFiles([`${controlPlaneFilesPath}/*`]);
   return {
     host,
     report,
     running,
     renderer,
-    plain,
-    folder,
+    defaultManifests,
+    existingStackFiles,
     certificates: await certificatesOf(host),
   };
 }

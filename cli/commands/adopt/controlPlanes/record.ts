@@ -53,7 +53,7 @@ export function recordedSettings({ version, configuration }: FoundCluster, repor
 export function certificateSettings(
   { version, configuration }: FoundCluster,
   report: Report,
-): { readonly all: Certificates; readonly own: Tree } {
+): { readonly all: Certificates; readonly nonDefault: Tree } {
   const defaults = kubernetes.parse({ version }).certificates;
   const recordedSeconds = secondsOf(configuration["certificateValidityPeriod"]);
   const hours = recordedSeconds ? recordedSeconds / 3600 : kubeadmValidityHours;
@@ -76,8 +76,8 @@ export function certificateSettings(
       ? defaults.earlyRenewalHours
       : Math.floor(validityHours / 3);
   const all = { validityHours, earlyRenewalHours };
-  const own = Object.entries(all).filter(([key, value]) => value !== valueAt(defaults, key));
-  return { all, own: Object.fromEntries(own) };
+  const nonDefault = Object.entries(all).filter(([key, value]) => value !== valueAt(defaults, key));
+  return { all, nonDefault: Object.fromEntries(nonDefault) };
 }
 
 /** Reports recorded settings that no manifest has. kubeadm's next upgrade would switch them on, but the stack file leaves them out. */

@@ -68,7 +68,7 @@ export class Renderer {
 
   constructor(
     private readonly host: FoundHost,
-    private readonly frame: KubeadmCluster,
+    private readonly baseSettings: KubeadmCluster,
   ) {}
 
   /**
@@ -77,7 +77,7 @@ export class Renderer {
    * @throws Failure
    */
   async render(shared: Tree, own: OwnSettings = {}): Promise<Rendering> {
-    const { host, frame: baseSettings } = this;
+    const { host, baseSettings } = this;
     const sharedSettings = kubernetes.parse({ ...shared, version: baseSettings.kubernetesVersion });
     const parsedWith = (cluster: Tree = {}): typeof sharedSettings =>
       readKubernetes({ ...sharedSettings, cluster }).settings;
