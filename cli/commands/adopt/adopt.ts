@@ -45,8 +45,8 @@ export async function adopt(address: string | undefined, options: AdoptOptions):
   const questions = new Questions(options.yes === true);
   const connections = new Connections();
   const logins = await Logins.open(target, jump, targets, { connections, questions, overrides });
-  const ownStack = await stackWithFile(logins, options);
-  if (ownStack !== undefined) return adoptOwnCluster({ stack: ownStack });
+  const owningStack = await stackThatOwnsHost(logins, options);
+  if (owningStack !== undefined) return adoptOwnCluster({ stack: owningStack });
   const stack = await planStack(project, options, questions);
   // Without a terminal, this throws for all questions that could not be asked, before the slow reading of the cluster.
   questions.requireAnswers();
@@ -57,7 +57,7 @@ export async function adopt(address: string | undefined, options: AdoptOptions):
   if (found) showCluster(found.cluster, found.description.hosts, logins);
   showFindings(findings);
   const obstacles = findings.filter(({ kind }) => kind === "obstacle");
-  if (obstacles.length > 0 || !found) throw refusal(obstacles.length, isChecked);
+  if (obstacles.length > 0 || !found) throw obstaclesFailure(obstacles.length, isChecked);
   const { description, text } = found;
   const losses = findings.filter(({ kind }) => kind === "loss");
   if (losses.length > 0 && options.acceptLosses !== true) {
@@ -67,7 +67,7 @@ export async function adopt(address: string | undefined, options: AdoptOptions):
   }
 
   writeProject(project);
-  writeFiles(description.files);
+  writeMissingFiles(description.files);
   await withProgress(
     "creating the stack",
     createStack(stack, text + lossesText(losses), description.secrets),
@@ -94,7 +94,10 @@ function adoptByStackFile(options: AdoptOptions): Promise<void> {
 }
 
 /** Returns the stack's name if kubeadm-ha owns the first host and the stack's file still exists. That file knows more than the hosts. */
-async function stackWithFile(logins: Logins, options: AdoptOptions): Promise<string | undefined> {
+async function stackThatOwnsHost(
+  logins: Logins,
+  options: AdoptOptions,
+): Promise<string | undefined> {
   const stack = options.stack ?? (process.env["PULUMI_STACK"] || proposedStack);
   const fileName = stackFileName(path.basename(stack));
   if (!hasSettings(fileName)) return undefined;
@@ -113,7 +116,7 @@ async function stackWithFile(logins: Logins, options: AdoptOptions): Promise<str
 }
 
 /** @param isChecked whether all checks could run. */
-function refusal(count: number, isChecked: boolean): Failure {
+function obstaclesFailure(count: number, isChecked: boolean): Failure {
   const what = count === 1 ? "an obstacle stands" : `${count} obstacles stand`;
   const more = isChecked ? "" : ", which then checks the rest";
   return new Failure(`${what} in the way; nothing was written`, {
@@ -122,7 +125,7 @@ function refusal(count: number, isChecked: boolean): Failure {
 }
 
 /** Skips a file that exists. The checks have shown that it has the same text, left by an earlier attempt that failed afterwards. */
-function writeFiles(files: Readonly<Record<string, string>>): void {
+function writeMissingFiles(files: Readonly<Record<string, string>>): void {
   for (const [name, text] of Object.entries(files).filter(([file]) => !existsSync(file))) {
     mkdirSync(path.dirname(name), { recursive: true });
     writeFileSync(name, text, { flag: "wx" });

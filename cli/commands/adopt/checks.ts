@@ -39,7 +39,7 @@ export async function checkPlannedStackFile(
   // `false` skips the check of local files, because some of them are not written yet.
   const settings = resolveSettings(file, false);
   // The user's --set and --settings may have overridden a value that the takeover cannot change.
-  const changes = Object.entries(unchangeableSettings(cluster))
+  const forbiddenChanges = Object.entries(unchangeableSettings(cluster))
     .filter(([path, value]) => valueAt(settings.spec, path) !== value)
     .map(([path, value]) =>
       obstacle(
@@ -49,8 +49,8 @@ export async function checkPlannedStackFile(
     );
   const warnings = warningsOf(file, settings.spec).map((text) => findingIn("note", text));
   const hostFindings =
-    changes.length > 0 ? [] : await preflightFindings(settings, access, connections);
-  return [...fileConflicts, ...changes, ...warnings, ...hostFindings];
+    forbiddenChanges.length > 0 ? [] : await preflightFindings(settings, access, connections);
+  return [...fileConflicts, ...forbiddenChanges, ...warnings, ...hostFindings];
 }
 
 /** Validates the stack file. A missing local file is no problem if it is one of those that `adopt` will write beside the stack file. */

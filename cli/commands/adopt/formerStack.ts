@@ -11,7 +11,7 @@ const fetchStackFileFix =
   "fetch Pulumi.STACK.yaml from git, or from the copy that `kubeadm-ha backup` has made, and run `kubeadm-ha adopt --stack STACK`";
 
 /** Files on a control plane node that reveal a feature of the lost stack. Only the first version of kubeadm-ha has `firstFormat`. */
-const files = {
+const revealingFiles = {
   balancers: ["/etc/haproxy/haproxy.cfg", "/etc/nginx/nginx.conf"],
   backup: "/var/lib/kubeadm-ha/backup.env",
   firstFormat: "/usr/local/lib/kubeadm-ha/run",
@@ -35,12 +35,12 @@ export async function describeFormerStack(
   const data = (record?.["data"] ?? {}) as Readonly<Record<string, string | undefined>>;
   const hasObjectsOf = (owner: string): boolean => (data[`objects.${owner}`] ?? "").trim() !== "";
   const hostFiles = await first.readFiles([
-    files.backup,
-    files.firewall,
-    files.monitoring,
-    files.firstFormat,
+    revealingFiles.backup,
+    revealingFiles.firewall,
+    revealingFiles.monitoring,
+    revealingFiles.firstFormat,
   ]);
-  if (hostFiles.has(files.firstFormat)) {
+  if (hostFiles.has(revealingFiles.firstFormat)) {
     const what =
       "the first version of kubeadm-ha has created this cluster, which is only converted with its stack file";
     return {
@@ -63,7 +63,7 @@ export async function describeFormerStack(
       `this is the cluster ${id} of kubeadm-ha, and its hosts do not tell all of its stack file. Load balancers that kubeadm-ha has installed keep running, but are no longer managed. No other stack may still manage the cluster`,
       `if you can, ${fetchStackFileFix}`,
     ),
-    ...(await Promise.all(cluster.controlPlanes.map(installedBalancer))).flat(),
+    ...(await Promise.all(cluster.controlPlanes.map(installedBalancerObstacles))).flat(),
     ...(/^etcd\.topology=external$/m.test(textAt(record, "data.settings"))
       ? [
           obstacle(
@@ -82,17 +82,17 @@ export async function describeFormerStack(
       : []),
     ...lossUnlessSet(
       "backup.repository",
-      /^(export )?RESTIC_REPOSITORY=/m.test(hostFiles.get(files.backup) ?? ""),
+      /^(export )?RESTIC_REPOSITORY=/m.test(hostFiles.get(revealingFiles.backup) ?? ""),
       "backups are no longer copied to their repository",
     ),
     ...lossUnlessSet(
       "firewall",
-      hostFiles.has(files.firewall),
+      hostFiles.has(revealingFiles.firewall),
       "the settings of the firewall are unknown, so the first run removes it, and opens the inner ports to everybody",
     ),
     ...lossUnlessSet(
       "monitoring",
-      hostFiles.has(files.monitoring),
+      hostFiles.has(revealingFiles.monitoring),
       "the settings of monitoring are unknown, so Prometheus may lose its access",
     ),
     ...lossUnlessSet(
@@ -116,8 +116,8 @@ export async function describeFormerStack(
   return { settings: {}, entries: generationsIn(textAt(record, "data.members")), findings };
 }
 
-async function installedBalancer(host: FoundNode): Promise<Finding[]> {
-  const texts = [...(await host.readFiles(files.balancers)).values()];
+async function installedBalancerObstacles(host: FoundNode): Promise<Finding[]> {
+  const texts = [...(await host.readFiles(revealingFiles.balancers)).values()];
   if (!texts.some((text) => text.includes("Written by kubeadm-ha"))) return [];
   const what =
     "kubeadm-ha has installed a load balancer on the control planes, whose settings only the stack file has";

@@ -23,11 +23,11 @@ export const describeKeys: Describer = async ({ configuration, controlPlanes }) 
   // A CA has two files, such as ca.crt and ca.key. sa.pub is only checked, and does not go into the secret.
   const files = [...authorities.flatMap(pkiFileNamesOf), ...pkiFileNamesOf("sa")];
   const paths = [...files, "sa.pub"].map((file) => `${pkiDirectory}/${file}`);
-  const read = await Promise.all(controlPlanes.map((host) => host.readFiles(paths)));
+  const filesPerHost = await Promise.all(controlPlanes.map((host) => host.readFiles(paths)));
   const copiesOf = (file: string): Copy[] =>
     controlPlanes.map(({ name }, i) => ({
       host: name,
-      text: read[i]?.get(`${pkiDirectory}/${file}`),
+      text: filesPerHost[i]?.get(`${pkiDirectory}/${file}`),
     }));
   // The secret gets the first copy that exists. If the copies differ, that is an obstacle.
   const pki = Object.fromEntries(
@@ -42,7 +42,7 @@ export const describeKeys: Describer = async ({ configuration, controlPlanes }) 
       ...differenceFindings(file, copiesOf(file)),
       ...bundleFindings(file, copiesOf(file)),
     ]),
-    ...otherPublicKeys(pki["sa.key"] ?? "", copiesOf("sa.pub")),
+    ...publicKeyFindings(pki["sa.key"] ?? "", copiesOf("sa.pub")),
   ];
   return { settings: {}, secrets: { pki }, findings };
 };
@@ -110,7 +110,7 @@ function bundleFindings(file: string, copies: readonly Copy[]): Finding[] {
 }
 
 /** Refuses a sa.pub with any PEM block that is not the public half of sa.key. */
-function otherPublicKeys(privateKey: string, copies: readonly Copy[]): Finding[] {
+function publicKeyFindings(privateKey: string, copies: readonly Copy[]): Finding[] {
   const key = privateKeyIn(privateKey);
   // The validation of the secret reports such a key.
   if ("mistake" in key) return [];

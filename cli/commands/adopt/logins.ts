@@ -147,9 +147,9 @@ export class Logins {
 
 /** Checks that the host has the expected address. Another machine may answer at a private address, and `--ssh` may be mistyped. */
 function wrongMachineFailures({ name = "", address = "", login, facts }: SurveyedHost): Failure[] {
-  const has = facts.addresses.map((entry) => entry.address);
+  const actualAddresses = facts.addresses.map((entry) => entry.address);
   // The facts list IPv4 addresses, so a host that is known by a DNS name cannot be checked.
-  if (has.includes(address) || !ipv4.safeParse(address).success) return [];
-  const problem = `${targetText(login)} is not ${name}: it has ${has.join(", ")}, but not ${address}`;
+  if (actualAddresses.includes(address) || !ipv4.safeParse(address).success) return [];
+  const problem = `${targetText(login)} is not ${name}: it has ${actualAddresses.join(", ")}, but not ${address}`;
   return [new Failure(problem, `name the right machine with --ssh ${name}=[USER@]ADDRESS[:PORT]`)];
 }

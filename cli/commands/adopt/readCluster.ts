@@ -58,8 +58,8 @@ export async function readCluster(
   view: View = (host) => host,
 ): Promise<ClusterReading> {
   const refused = (...findings: Finding[]): ClusterReading => ({ isDescribable: false, findings });
-  const foreign = await foreignHostObstacle(view(logins.first));
-  if (foreign !== undefined) return refused(foreign);
+  const hostObstacle = await firstHostObstacle(view(logins.first));
+  if (hostObstacle !== undefined) return refused(hostObstacle);
 
   const get = apiOf(view(logins.first));
   const [record, list] = await Promise.all([readRecord(get), get("/api/v1/nodes")]);
@@ -113,9 +113,11 @@ export async function readCluster(
   } catch (error) {
     const { what, fix = "" } = obstacleOf(error);
     // The fix for a wrong machine already names the option --ssh.
-    const isNamed = asFailure(error).code === "wrong-machine";
-    const other = isNamed ? "" : "; --ssh NAME=[USER@]ADDRESS[:PORT] gives a node another login";
-    return refused(...findings, obstacle(what, fix + other));
+    const fixNamesOption = asFailure(error).code === "wrong-machine";
+    const optionHint = fixNamesOption
+      ? ""
+      : "; --ssh NAME=[USER@]ADDRESS[:PORT] gives a node another login";
+    return refused(...findings, obstacle(what, fix + optionHint));
   }
   const found = hosts.map((host, i) => ({ ...host, node: ordered[i]?.node ?? {} }));
   const cluster: FoundCluster = {
@@ -130,7 +132,7 @@ export async function readCluster(
 }
 
 /** Refuses a host that kubespray has set up, or that is no control plane node of kubeadm. */
-async function foreignHostObstacle(host: FoundHost): Promise<Finding | undefined> {
+async function firstHostObstacle(host: FoundHost): Promise<Finding | undefined> {
   const needed = [apiServerManifest, "/etc/kubernetes/admin.conf"];
   const files = await host.readFiles([...needed, ...kubesprayFiles]);
   if (kubesprayFiles.every((file) => files.has(file))) {

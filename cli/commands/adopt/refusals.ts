@@ -76,12 +76,12 @@ export function endpointRefusals(configuration: Tree, nodes: readonly NodeFacts[
       obstacle(`the cluster's controlPlaneEndpoint, ${host}, is each host itself`, replaceProxy),
     ];
   }
-  const single = controlPlanes.find(({ name, address, addresses }) =>
+  const nodeAtEndpoint = controlPlanes.find(({ name, address, addresses }) =>
     [name, address, ...addresses].includes(host),
   );
-  return single === undefined
+  return nodeAtEndpoint === undefined
     ? []
-    : refusal(`its controlPlaneEndpoint, ${host}, is the control plane ${single.name}`);
+    : refusal(`its controlPlaneEndpoint, ${host}, is the control plane ${nodeAtEndpoint.name}`);
 }
 
 /** The fix for nodes that reach the API through themselves. */
@@ -130,7 +130,7 @@ export function pressureRefusals({ name, pressures }: NodeFacts): Finding[] {
 /** Why no stack file can have these nodes. */
 export function nodeRefusals(configuration: Tree, nodes: readonly NodeFacts[]): Finding[] {
   const misnamed = nodes.filter(({ name }) => !dottedName.safeParse(name).success);
-  const shared = nodes.filter(
+  const sharingAddress = nodes.filter(
     ({ address }) =>
       address !== "" && nodes.filter((other) => other.address === address).length > 1,
   );
@@ -143,7 +143,7 @@ export function nodeRefusals(configuration: Tree, nodes: readonly NodeFacts[]): 
         [name],
       ),
     ),
-    ...shared.map(({ name, address }) =>
+    ...sharingAddress.map(({ name, address }) =>
       obstacle(
         `the Nodes have the same InternalIP, ${address}`,
         `give each kubelet its host's own address: ${setKubeletArgument("node-ip", "ADDRESS")}`,

@@ -46,10 +46,10 @@ async function checkMembers(first: FoundHost, hosts: readonly FoundHost[]): Prom
       members.find(({ peerURLs }) => peerURLs.includes(peerUrlOf(host))) ??
       members.find(({ name }) => name === host.name),
   );
-  const strangers = members.filter((member) => !matched.includes(member));
+  const unmatchedMembers = members.filter((member) => !matched.includes(member));
   return [
     ...hosts.flatMap((host, i) => memberFindings(host, matched[i], etcdctl)),
-    ...strangers.map((member) => {
+    ...unmatchedMembers.map((member) => {
       const removal = `${etcdctl} remove ${idOf(member)}`;
       return obstacle(
         `etcd's member ${member.name || idOf(member)} at ${member.peerURLs.join(", ")} is no control plane`,

@@ -37,8 +37,8 @@ export async function describeEtcd(
   cluster: FoundCluster,
   choices: EtcdChoices,
 ): Promise<Description> {
-  const wanted = choices.overrides.get("etcd.topology", z.string());
-  const isLeftAlone = isStacked(cluster.configuration) || wanted === "existing";
+  const chosenTopology = choices.overrides.get("etcd.topology", z.string());
+  const isLeftAlone = isStacked(cluster.configuration) || chosenTopology === "existing";
   if (isLeftAlone && choices.caKeyFile !== undefined) {
     throw new Failure("--etcd-ca-key is only for an external etcd that kubeadm-ha is to manage", {
       fix: "leave it out",
@@ -46,7 +46,8 @@ export async function describeEtcd(
   }
   if (isStacked(cluster.configuration)) return { settings: {}, findings: [] };
   const clients = await readClients(cluster.controlPlanes);
-  if (wanted === "existing") return asExisting(clients, unmanagedNote("as you have chosen"));
+  if (chosenTopology === "existing")
+    return asExisting(clients, unmanagedNote("as you have chosen"));
   try {
     return await asManaged(cluster, clients, choices);
   } catch (error) {
@@ -57,7 +58,7 @@ export async function describeEtcd(
     }
     const why = `because kubeadm-ha cannot manage it:${error.reasons.map((reason) => `\n- ${reason}`).join("")}`;
     // A user who has given settings for etcd expects kubeadm-ha to manage it, so there is no silent fallback.
-    if (wanted !== undefined || choices.overrides.has("etcd")) {
+    if (chosenTopology !== undefined || choices.overrides.has("etcd")) {
       throw new Failure(`etcd cannot be taken over, ${why}`, {
         fix: `change that, or ${keepExistingFix}, and without other settings of etcd`,
       });
@@ -80,7 +81,7 @@ async function asManaged(
   const hosts = members.map(({ host }) => host);
   const endpoints = hosts.map(({ address }) => `https://${address}:${etcdPorts.clients}`).sort();
   const download = `curl -fLo etcd-SHA256SUMS ${etcdReleases}/v${version}/SHA256SUMS`;
-  const checksums = obstacle(
+  const missingChecksums = obstacle(
     `kubeadm-ha installs etcd ${version} from its release, and needs that release's checksums`,
     `run \`${download}\`, and add --set etcd.checksumsFile=etcd-SHA256SUMS; or ${keepExistingFix}`,
   );
@@ -90,7 +91,7 @@ async function asManaged(
     hosts,
     settings: { etcd: settings },
     findings: [
-      ...(overrides.has("etcd.checksumsFile") ? [] : [checksums]),
+      ...(overrides.has("etcd.checksumsFile") ? [] : [missingChecksums]),
       ...authority.findings,
       ...findings,
       restart(
@@ -139,7 +140,9 @@ function asExisting(clients: readonly Client[], why: Finding): Description {
     [etcdAccessFiles.certificate]: first.certificate.text,
     [etcdAccessFiles.key]: first.key.text,
   };
-  const others = clients.filter(({ certificate }) => certificate.text !== first.certificate.text);
+  const withOtherCertificate = clients.filter(
+    ({ certificate }) => certificate.text !== first.certificate.text,
+  );
   return {
     settings: { etcd },
     secrets: { pki },
@@ -153,7 +156,7 @@ function asExisting(clients: readonly Client[], why: Finding): Description {
         [],
         "removing or resetting a node empties its /etc/kubernetes and stops its pods: first move a member of your etcd away that runs there",
       ),
-      ...others.map(({ host }) =>
+      ...withOtherCertificate.map(({ host }) =>
         note(
           [host.name],
           `the API server gets the certificate for etcd that ${first.host.name} has`,

@@ -58,28 +58,29 @@ export async function findMembers(
   const [address = ""] = endpointAddresses;
   const [first] = await readMembers(cluster, [{ name: address, address }]);
   const answers = await askEtcdctl(first as Member);
-  const entries = entriesIn(answers.get("members") ?? "");
-  const addresses = entries.map((entry) => entry.address);
+  const listedMembers = parseMemberList(answers.get("members") ?? "");
+  const memberAddresses = listedMembers.map((entry) => entry.address);
   refuseFor([
-    ...entries.map(
+    ...listedMembers.map(
       ({ name, peerUrls, address }) =>
         !isDedicated(address) &&
         `the member ${name} has the peer URL ${peerUrls}, and not https://ADDRESS:${etcdPorts.peers} of a dedicated host`,
     ),
     ...endpointAddresses.map(
       (endpoint) =>
-        !addresses.includes(endpoint) && `the endpoint ${endpoint} is no member's address`,
+        !memberAddresses.includes(endpoint) && `the endpoint ${endpoint} is no member's address`,
     ),
   ]);
-  const versions = healthyVersions(entries, answers);
+  const versions = healthyVersions(listedMembers, answers);
   refuseFor([
-    ![1, 3, 5, 7].includes(entries.length) && `it has ${entries.length} members, not 1, 3, 5 or 7`,
+    ![1, 3, 5, 7].includes(listedMembers.length) &&
+      `it has ${listedMembers.length} members, not 1, 3, 5 or 7`,
     ...versionReasons(versions, cluster.version),
   ]);
-  const taken = nodes.map(({ name }) => name);
+  const nodeNames = nodes.map(({ name }) => name);
   return {
     version: versions[0] ?? "",
-    members: await readMembers(cluster, withStackNames(entries, taken)),
+    members: await readMembers(cluster, withStackNames(listedMembers, nodeNames)),
   };
 }
 
@@ -137,7 +138,7 @@ async function askEtcdctl({ host, service }: Member): Promise<ReadonlyMap<string
 }
 
 /** Parses `etcdctl member list`, whose lines are "ID, STATUS, NAME, PEER URLS, CLIENT URLS, IS LEARNER". */
-function entriesIn(list: string): ListedMember[] {
+function parseMemberList(list: string): ListedMember[] {
   const usual = new RegExp(`^https://([\\d.]+):${etcdPorts.peers}$`);
   return [...list.matchAll(/^[0-9a-f]+, (\w+), (.*), (\S*), \S*, (true|false)$/gm)].map(
     ([, status, name = "", peerUrls = "", learner]) => ({
@@ -151,21 +152,21 @@ function entriesIn(list: string): ListedMember[] {
 
 /** The members' distinct versions. @throws Failure unless all members are healthy voters. */
 function healthyVersions(
-  entries: readonly ListedMember[],
+  listedMembers: readonly ListedMember[],
   answers: ReadonlyMap<string, string>,
 ): string[] {
   // `etcdctl endpoint status -w fields` prints a line such as `"Version" : "3.6.4"`. A member that does not answer has none.
   const versionOf = ({ address }: ListedMember): string =>
     /^"Version" : "(.+)"$/m.exec(answers.get(`status/${address}`) ?? "")?.[1] ?? "";
   const faults = [
-    ...entries.flatMap((entry) => {
+    ...listedMembers.flatMap((entry) => {
       if (!entry.isVoter) return `the member at ${entry.address} has not finished its join`;
       return versionOf(entry) === "" ? `the member at ${entry.address} does not answer` : [];
     }),
     ...(/^Error: /m.test(answers.get("alarms") ?? "") ? ["it does not list its alarms"] : []),
     ...(answers.get("alarms")?.match(/alarm:\w+/g) ?? []).map((alarm) => `it has the ${alarm}`),
   ];
-  if (faults.length === 0) return [...new Set(entries.map(versionOf))];
+  if (faults.length === 0) return [...new Set(listedMembers.map(versionOf))];
   throw new Failure(`etcd is not healthy: ${[...new Set(faults)].join(", ")}`, {
     fix: `repair that; the members must also reach each other's port ${etcdPorts.clients}`,
   });
@@ -186,7 +187,7 @@ function versionReasons(versions: readonly string[], kubernetes: string): string
 
 /** Gives the members their names in the stack file: DNS labels that no other host has. On a clash, the name is etcd-ADDRESS. */
 function withStackNames(
-  entries: readonly ListedMember[],
+  listedMembers: readonly ListedMember[],
   taken: readonly string[],
 ): Pick<ListedMember, "name" | "address">[] {
   const labelOf = (name: string): string =>
@@ -196,8 +197,8 @@ function withStackNames(
       .slice(0, 63)
       .replace(/^-|-$/g, "");
   // A label is free if it occurs once in this list. The "" makes an empty label count as taken.
-  const labels = ["", ...taken, ...entries.map(({ name }) => labelOf(name))];
-  return entries
+  const labels = ["", ...taken, ...listedMembers.map(({ name }) => labelOf(name))];
+  return listedMembers
     .map(({ name, address }) => {
       const isFree = labels.filter((label) => label === labelOf(name)).length === 1;
       return { name: isFree ? labelOf(name) : `etcd-${labelOf(address)}`, address };

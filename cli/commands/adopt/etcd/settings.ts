@@ -52,8 +52,8 @@ const replacedDirectives =
 export function describeSettings(etcd: RunningEtcd): { settings: Tree; findings: Finding[] } {
   const { version, members } = etcd;
   // The stack file has one `etcd.service` for all members, so only what they share can be kept.
-  const common = sharedBy(members, keepableLines);
-  const service = serviceSetting(common, version);
+  const sharedLines = sharedBy(members, keepableLines);
+  const service = serviceSetting(sharedLines, version);
   const names = [...new Set(members.flatMap((member) => extraServerNames(member, members)))].sort();
   // These names go into the members' new certificates. A name that the schema refuses is reported as a loss.
   const serverNames = names.filter((name) => serverName.safeParse(name).success);
@@ -66,13 +66,13 @@ export function describeSettings(etcd: RunningEtcd): { settings: Tree; findings:
       ...(Object.keys(service).length > 0 && { service }),
       ...(serverNames.length > 0 && { certificates: { serverNames } }),
     },
-    findings: members.flatMap((member) => lossesOf(member, etcd, common)),
+    findings: members.flatMap((member) => lossesOf(member, etcd, sharedLines)),
   };
 }
 
 /** Builds `etcd.service` from the lines that all members share. Directives that our unit has with the same value are left out. */
-function serviceSetting(common: ReadonlyMap<string, string>, version: string): Tree {
-  const { Environment: variables, ...directives } = directivesOf(common);
+function serviceSetting(sharedLines: ReadonlyMap<string, string>, version: string): Tree {
+  const { Environment: variables, ...directives } = unitDirectivesOf(sharedLines);
   const ours = ourDirectives(version);
   const differing = Object.entries(directives).filter(([name, value]) => ours.get(name) !== value);
   return {
@@ -134,10 +134,10 @@ function sharedBy(
 }
 
 /** Turns the shared lines into directives of a systemd unit. All variables go into the one directive `Environment`. */
-function directivesOf(common: ReadonlyMap<string, string>): Record<string, string> {
+function unitDirectivesOf(sharedLines: ReadonlyMap<string, string>): Record<string, string> {
   const directiveLines: string[] = [];
   const variableLines: string[] = [];
-  for (const [name, line] of common) {
+  for (const [name, line] of sharedLines) {
     if (resourceDirectives.test(name)) directiveLines.push(line);
     else variableLines.push(line);
   }
@@ -175,10 +175,10 @@ function extraServerNames({ server }: Member, members: readonly Member[]): strin
 function lossesOf(
   member: Member,
   { version, members }: RunningEtcd,
-  common: ReadonlyMap<string, string>,
+  sharedLines: ReadonlyMap<string, string>,
 ): Finding[] {
   const { host } = member;
-  const loss = (names: readonly string[], what: string, fix: string): Finding[] =>
+  const lossIfAny = (names: readonly string[], what: string, fix: string): Finding[] =>
     names.length === 0
       ? []
       : [{ kind: "loss", hosts: [host.name], what: `${what}: ${names.join(", ")}`, fix }];
@@ -189,22 +189,22 @@ function lossesOf(
     )
     .map(({ option }) => option);
   return [
-    ...loss(
+    ...lossIfAny(
       [...lostOptions(member, version, keepable), ...lostDirectives(member, version, keepable)],
       "our etcd service does not keep these settings",
       "do without them; or add directives, or variables as Environment, to etcd.service, where ours have precedence",
     ),
-    ...loss(
-      [...keepable.keys(), ...belowHighest].filter((name) => !common.has(name)),
+    ...lossIfAny(
+      [...keepable.keys(), ...belowHighest].filter((name) => !sharedLines.has(name)),
       "all members of etcd get the same settings, and these differ between them",
       "make them equal; otherwise the highest quota and timeouts count, and the others are dropped",
     ),
-    ...loss(
+    ...lossIfAny(
       droppedUrls(member),
       `etcd will only serve at its address and at 127.0.0.1, with its metrics at port ${etcdPorts.metrics}, and no longer at`,
       "move the clients there; the setting monitoring opens the metrics to other hosts",
     ),
-    ...loss(
+    ...lossIfAny(
       extraServerNames(member, members).filter((name) => !serverName.safeParse(name).success),
       "etcd's new certificate cannot have these names",
       "give the clients that use them other ones",

@@ -52,11 +52,11 @@ export function readContainerd(inventory: Inventory, cluster: FoundCluster): Con
     readDump(inventory.part(`containerd-${name}`)),
   );
   if (now === undefined || defaults === undefined) {
-    const unread = obstacle(
+    const unreadable = obstacle(
       `containerd is missing, or cannot read ${configFile} or what that imports`,
       "`containerd config dump` on the host says why",
     );
-    return { leaves: [], remarks: [unread], ofRegistries: [], readsOurFolder: false };
+    return { leaves: [], remarks: [unreadable], ofRegistries: [], readsOurFolder: false };
   }
 
   // A setting is custom if it comes neither from containerd's defaults, nor from our own file, nor from a drop-in.
@@ -64,18 +64,24 @@ export function readContainerd(inventory: Inventory, cluster: FoundCluster): Con
     ? [...nonDefault(withDropIns.cri, defaults.cri), ...nonDefaultOutsideCri(withDropIns, defaults)]
     : [];
   // `usual` is what a node would have without any setting: containerd's defaults, overridden by our file.
-  const ours = readDump(containerdConfig({}))?.cri ?? [];
-  const usual = [...defaults.cri.filter((leaf) => !hasKeys(ours, leaf)), ...ours];
-  const custom = now.cri.filter((leaf) => !isAmong(leaf, usual) && !isAmong(leaf, fromDropIns));
+  const ourSettings = readDump(containerdConfig({}))?.cri ?? [];
+  const withoutUserSettings = [
+    ...defaults.cri.filter((leaf) => !hasKeys(ourSettings, leaf)),
+    ...ourSettings,
+  ];
+  const custom = now.cri.filter(
+    (leaf) => !isAmong(leaf, withoutUserSettings) && !isAmong(leaf, fromDropIns),
+  );
 
   // Most custom settings are copied as they are. Registries, secrets and the `special` keys have their own handling.
   const isOfRegistries = (leaf: Leaf): boolean =>
     registrySections.some((section) => isAt(leaf, section));
   const sandbox = sandboxOf(now, defaults, cluster);
   const registryDirectory = registryDirectoryOf(inventory, now, now.cri.some(isOfRegistries));
-  const special = ["sandbox_image", "registry.config_path", systemdCgroupKey];
+  const separatelyHandled = ["sandbox_image", "registry.config_path", systemdCgroupKey];
   const copied = custom.filter(
-    (leaf) => !isOfRegistries(leaf) && !isSecret(leaf) && !special.includes(leafPathOf(leaf)),
+    (leaf) =>
+      !isOfRegistries(leaf) && !isSecret(leaf) && !separatelyHandled.includes(leafPathOf(leaf)),
   );
   const customOutsideCri = nonDefaultOutsideCri(now, defaults).filter(
     (leaf) => !isAmong(leaf, fromDropIns),
@@ -87,7 +93,7 @@ export function readContainerd(inventory: Inventory, cluster: FoundCluster): Con
     remarks: [
       ...serviceRemarks(inventory, now),
       ...dropInRemarks(inventory, now, fromDropIns),
-      ...otherRemarks(inventory, customOutsideCri),
+      ...remarksOutsideCri(inventory, customOutsideCri),
       ...findingIfAny(custom.filter(isSecret).map(leafPathOf), (list) =>
         loss(
           `containerd's ${list} ends: it may be secret, and the stack file is not`,
@@ -183,14 +189,14 @@ function registryDirectoryOf(
   hasSections: boolean,
 ): ProgramSettings & { readonly isOurs: boolean } {
   const docker = "/etc/docker/certs.d";
-  const both = `${registryConfigPath}:${docker}`;
+  const bothDirectories = `${registryConfigPath}:${docker}`;
   const given = valueIn(now.cri, "registry.config_path");
   // Without the setting, containerd 2 (`isSplit`) reads both directories, unless the older sections configure the registries.
-  const defaultPath = now.isSplit && !hasSections ? both : "";
+  const defaultPath = now.isSplit && !hasSections ? bothDirectories : "";
   const path = typeof given === "string" ? given : defaultPath;
   const isOurs =
     path.replace(/\/$/, "") === registryConfigPath ||
-    (path === both && filesIn(inventory, docker).length === 0);
+    (path === bothDirectories && filesIn(inventory, docker).length === 0);
   if (isOurs) return { leaves: [], remarks: [], isOurs };
   // containerd reads no directory now. Our configuration names one, so any forgotten files in it would take effect.
   if (path === "") {
@@ -265,7 +271,7 @@ function dropInRemarks(inventory: Inventory, now: Dump, fromDropIns: readonly Le
 }
 
 /** Reports the settings outside the CRI's section. `pulumi up` keeps only `root` of them. */
-function otherRemarks(inventory: Inventory, leaves: readonly Leaf[]): Finding[] {
+function remarksOutsideCri(inventory: Inventory, leaves: readonly Leaf[]): Finding[] {
   const root = tomlTree(inventory.files.get(configFile) ?? "")?.["root"];
   const isRoot = (leaf: Leaf): boolean => isAmong(leaf, [{ keys: ["root"], value: root }]);
   // Debian's file has this setting. Only `ctr install` puts anything into that directory.

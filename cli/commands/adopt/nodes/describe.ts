@@ -38,7 +38,7 @@ const entryKeys = Object.keys(sharedKeys) as readonly Key[];
  * Whether a setting only works on one machine, even if all nodes have it: a specific listening address, a provider id, a pod network,
  * or a `base_runtime_spec`, which names a file that a new machine lacks and without which containerd does not start.
  */
-function isOfOneMachine(leaf: Leaf): boolean {
+function isMachineSpecific(leaf: Leaf): boolean {
   if (leafPathOf(leaf) === "address")
     return !/^(0\.0\.0\.0|::1?|127\..*)$/.test(String(leaf.value));
   return /^(providerID|provider-id|podCIDR|pod-cidr|.*\.base_runtime_spec)$/.test(leafPathOf(leaf));
@@ -63,7 +63,8 @@ export const describeNodes: Describer = async (cluster) => {
   const nodes = await forAllHosts(inventories, (inventory) =>
     readNode(inventory, cluster, keepsCgroupV1),
   );
-  const services = "the kubelet and containerd, one node at a time; containers keep running";
+  const restartedServices =
+    "the kubelet and containerd, one node at a time; containers keep running";
   const addons = [await describeKubeProxy(cluster), await describeCoreDns(cluster)];
   const addonSettings = addons.map(({ settings }) => settings);
   const [first] = nodes;
@@ -75,7 +76,7 @@ export const describeNodes: Describer = async (cluster) => {
         : {},
       findings: [
         restart(
-          services,
+          restartedServices,
           hosts.map(({ name }) => name),
         ),
         ...preparationRemarks,
@@ -109,7 +110,7 @@ async function readNode(
   });
   const containerd = await withoutRuntimeSpec(inventory, readContainerd(inventory, cluster));
   // `accepted` drops what a stack file would refuse, and adds a finding for that.
-  const read = {
+  const settings = {
     kubelet: accepted("kubernetes.kubelet", { ...found, leaves }, version),
     kubeletArguments: accepted(
       "kubernetes.kubeletArguments",
@@ -120,14 +121,14 @@ async function readNode(
   };
   const { entry, remarks } = readMetadata(inventory.host);
   return {
-    ...read,
+    ...settings,
     inventory,
     containerd,
     metadata: entry,
     remarks: [
-      ...entryKeys.flatMap((key) => read[key].remarks),
-      ...(await dropInObstacles(inventory, read.containerdSettings.leaves, cluster)),
-      ...machineRemarks(entryKeys.flatMap((key) => read[key].leaves)),
+      ...entryKeys.flatMap((key) => settings[key].remarks),
+      ...(await dropInObstacles(inventory, settings.containerdSettings.leaves, cluster)),
+      ...machineRemarks(entryKeys.flatMap((key) => settings[key].leaves)),
       ...systemRemarks(inventory),
       ...remarks,
     ],
@@ -147,7 +148,7 @@ function machineRemarks(leaves: readonly Leaf[]): Finding[] {
     ...findingIfAny(paths, (list) =>
       note(`settings of the kubelet or containerd name ${list}, which a new machine needs too`),
     ),
-    ...findingIfAny(leaves.filter(isOfOneMachine).map(leafPathOf), (list) =>
+    ...findingIfAny(leaves.filter(isMachineSpecific).map(leafPathOf), (list) =>
       note(
         `the node's entry has ${list}, which a new node does not get; correct that when you replace the machine`,
       ),
@@ -164,19 +165,19 @@ function describeSettings(nodes: readonly ReadNode[]): Description {
     const ownSettings = entryKeys.flatMap((key) =>
       node[key].leaves
         .filter((leaf) => !isAmong(leaf, shared.get(key) ?? []))
-        .map((leaf) => below([key], leaf)),
+        .map((leaf) => nestedUnder([key], leaf)),
     );
     const entry = { ...node.metadata, ...treeOf(ownSettings) };
     return Object.keys(entry).length > 0 ? [[node.inventory.host.name, entry] as const] : [];
   });
   // `unknown` has the paths of keys that the programs know and our validation does not. The stack file must allow them.
   const unknown = nodes.flatMap((node) => entryKeys.flatMap((key) => node[key].unknown));
-  const allowed = ["kubernetes", "containerd"].flatMap((section) => {
+  const allowUnknownKeys = ["kubernetes", "containerd"].flatMap((section) => {
     const value = [...new Set(unknown.filter((path) => path.startsWith(`${section}.`)))];
     return value.length > 0 ? [{ keys: [section, "allowUnknownKeys"], value }] : [];
   });
   const common = [...shared].flatMap(([key, all]) =>
-    all.map((leaf) => below(sharedKeys[key], leaf)),
+    all.map((leaf) => nestedUnder(sharedKeys[key], leaf)),
   );
   // `containerd.openFiles` holds for all nodes. It gets the highest limit, so that no node's limit is lowered. If any node has no such
   // limit, the maximum is infinite, and the setting is left out.
@@ -185,7 +186,7 @@ function describeSettings(nodes: readonly ReadNode[]): Description {
     .filter(Number.isFinite)
     .map((value) => ({ keys: ["containerd", "openFiles"], value }));
   return {
-    settings: treeOf([...common, ...allowed, ...openFiles]),
+    settings: treeOf([...common, ...allowUnknownKeys, ...openFiles]),
     entries: Object.fromEntries(entries),
     findings: nodes.flatMap(({ inventory, remarks }) => about([inventory.host.name], remarks)),
   };
@@ -198,23 +199,27 @@ function shareable(common: readonly Leaf[]): Leaf[] {
     name === "runc" || common.some(({ keys }) => keys[2] === name && keys[3] === "runtime_type");
   return common.filter((leaf) => {
     const [, section, name = ""] = leaf.keys;
-    return !isOfOneMachine(leaf) && (section !== "runtimes" || hasType(name));
+    return !isMachineSpecific(leaf) && (section !== "runtimes" || hasType(name));
   });
 }
 
-function below(parents: readonly string[], { keys, value }: Leaf): Leaf {
+function nestedUnder(parents: readonly string[], { keys, value }: Leaf): Leaf {
   return { keys: [...parents, ...keys], value };
 }
 
 /** Merges descriptions. No two of them have the same setting, except for `kubernetes.allowUnknownKeys`, whose lists are joined. */
 function combined(parts: readonly Description[]): Description {
-  const value = parts.flatMap(({ settings }) => listAt(settings, "kubernetes.allowUnknownKeys"));
+  const unknownKeys = parts.flatMap(({ settings }) =>
+    listAt(settings, "kubernetes.allowUnknownKeys"),
+  );
   const mergedField = <T>(pick: (part: Description) => Readonly<Record<string, T>> | undefined) =>
     Object.fromEntries(parts.flatMap((part) => Object.entries(pick(part) ?? {})));
   return {
     settings: treeOf([
       ...parts.flatMap(({ settings }) => leavesOf(settings)),
-      ...(value.length > 0 ? [{ keys: ["kubernetes", "allowUnknownKeys"], value }] : []),
+      ...(unknownKeys.length > 0
+        ? [{ keys: ["kubernetes", "allowUnknownKeys"], value: unknownKeys }]
+        : []),
     ]),
     entries: mergedField(({ entries }) => entries),
     secrets: mergedField(({ secrets }) => secrets),
@@ -223,7 +228,7 @@ function combined(parts: readonly Description[]): Description {
   };
 }
 
-const subject = "whether the API accepts kubeadm-ha's test pods";
+const admissionSubject = "whether the API accepts kubeadm-ha's test pods";
 
 /** Asks the API, in a dry run, whether admission accepts the pods of our smoke tests. */
 async function admissionFindings(host: FoundHost, image: string): Promise<Finding[]> {
@@ -231,7 +236,7 @@ async function admissionFindings(host: FoundHost, image: string): Promise<Findin
   try {
     printed = await host.inspect("try-test-pods", { IMAGE: image });
   } catch (error) {
-    return [unchecked(subject, error)];
+    return [unchecked(admissionSubject, error)];
   }
   // The script prints nothing if the pods are accepted, `refused ANSWER` if a policy refuses them, and `failed ERROR` otherwise.
   const [result = "", ...words] = printed.trim().split(/\s+/);
@@ -245,7 +250,8 @@ async function admissionFindings(host: FoundHost, image: string): Promise<Findin
       ),
     ];
   }
-  if (!answer.includes("failed calling webhook")) return [unchecked(subject, answer.slice(0, 300))];
+  if (!answer.includes("failed calling webhook"))
+    return [unchecked(admissionSubject, answer.slice(0, 300))];
   return [
     obstacle(
       `a webhook that must admit kubeadm-ha's test pods does not answer: ${answer.slice(0, 600)}`,

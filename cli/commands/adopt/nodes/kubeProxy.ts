@@ -17,7 +17,7 @@ import { accepted } from "./refused";
 import { yamlTree } from "./yamlTree";
 
 /** The settings for which 0 or false is not the same as no value. */
-const zeroIsMeaningful =
+const keysWithMeaningfulZero =
   /^(oomScoreAdj|.*\.masqueradeBit|iptables\.localhostNodePorts|conntrack\.(maxPerCore|min|tcp(Established|CloseWait)Timeout))$/;
 
 /** Returns kube-proxy's settings, and what kubeadm would undo. */
@@ -35,11 +35,11 @@ export async function describeKubeProxy(cluster: FoundCluster): Promise<Descript
   const data = isTree(configMap?.["data"]) ? configMap["data"] : {};
   const proxyConfig = yamlTree(typeof data["config.conf"] === "string" ? data["config.conf"] : "");
   if (proxyConfig === undefined) {
-    const foreign = obstacle(
+    const notKubeadms = obstacle(
       "kube-proxy is not kubeadm's: the ConfigMap kube-proxy has no config.conf in YAML",
       "install kubeadm's (kubeadm init phase addon kube-proxy), or give your DaemonSet another name",
     );
-    return { settings: {}, findings: [foreign] };
+    return { settings: {}, findings: [notKubeadms] };
   }
   // A "leaf" is one setting: its keys and its value. `accepted` drops the leaves that a stack file would refuse, and reports them in
   // `remarks`. `unknown` has the keys that only pass with `allowUnknownKeys`.
@@ -97,7 +97,9 @@ function isUnset(leaf: Leaf): boolean {
   if (leaf.value === null || isAt(leaf, "hostnameOverride")) return true;
   // kubeadm writes all fields, with 0, false or "" for those that nobody has set. A feature gate that is false has been set.
   return (
-    isZero(leaf.value) && !zeroIsMeaningful.test(leafPathOf(leaf)) && !isAt(leaf, "featureGates")
+    isZero(leaf.value) &&
+    !keysWithMeaningfulZero.test(leafPathOf(leaf)) &&
+    !isAt(leaf, "featureGates")
   );
 }
 

@@ -49,8 +49,8 @@ const addedByKubeadm = [
 
 /** Returns the settings with which kubeadm writes a configuration that means the same as this node's. */
 export function readKubelet(inventory: Inventory, cluster: FoundCluster): ProgramSettings {
-  const found = yamlTree(inventory.files.get(configFile));
-  if (found === undefined) {
+  const fileConfig = yamlTree(inventory.files.get(configFile));
+  if (fileConfig === undefined) {
     const fix = "correct it, or let kubeadm write it: kubeadm upgrade node phase kubelet-config";
     return { leaves: [], remarks: [obstacle(`${configFile} is missing, or is not YAML`, fix)] };
   }
@@ -58,9 +58,9 @@ export function readKubelet(inventory: Inventory, cluster: FoundCluster): Progra
   const configuration = {
     // Where systemd-resolved runs, a new configuration would name its file. So there, the kubelet's own default must be written out.
     ...(inventory.facts("resolver").length > 0 && { resolvConf: "/etc/resolv.conf" }),
-    ...found,
-    ...explicitlyEmpty(found),
-    ...thresholds(args),
+    ...fileConfig,
+    ...substitutesForEmptyValues(fileConfig),
+    ...evictionThresholdsIn(args),
   };
   // In a stack file, the host's own address would keep the kubelet of any other machine from starting.
   const nodeAddress = { keys: ["address"], value: inventory.host.address };
@@ -68,17 +68,17 @@ export function readKubelet(inventory: Inventory, cluster: FoundCluster): Progra
   const leaves = leavesOf(configuration).filter(
     (leaf) => !isUnset(leaf) && !isAmong(leaf, usual) && !fixedKeys.some((key) => isAt(leaf, key)),
   );
-  const unbound = note(
+  const listensEverywhere = note(
     "the kubelet listens only on its Node's address, and will listen on all of the host's, as with kubeadm",
     "to keep that, set kubelet.address in each node's entry",
   );
-  const addressNotes = found["address"] === nodeAddress.value ? [unbound] : [];
-  const resolverNotes = resolverRemarks(inventory, found);
+  const addressNotes = fileConfig["address"] === nodeAddress.value ? [listensEverywhere] : [];
+  const resolverNotes = resolverRemarks(inventory, fileConfig);
   return {
     leaves,
     remarks: [
-      ...obstacles(found, args),
-      ...remarks(found, args),
+      ...obstacles(fileConfig, args),
+      ...lossesAndNotes(fileConfig, args),
       ...addressNotes,
       ...resolverNotes,
     ],
@@ -128,7 +128,7 @@ function isUnset(leaf: Leaf): boolean {
 }
 
 /** An empty value turns off the defaults of these two keys, but kubeadm would drop it. So it is replaced by an equivalent value. */
-function explicitlyEmpty({ evictionHard, enforceNodeAllocatable: enforced }: Tree): Tree {
+function substitutesForEmptyValues({ evictionHard, enforceNodeAllocatable: enforced }: Tree): Tree {
   return {
     ...(isTree(evictionHard) &&
       Object.keys(evictionHard).length === 0 && { evictionHard: { "memory.available": "0%" } }),
@@ -137,7 +137,7 @@ function explicitlyEmpty({ evictionHard, enforceNodeAllocatable: enforced }: Tre
 }
 
 /** Turns arguments such as `--eviction-hard=memory.available<100Mi` into the keys of the configuration. */
-function thresholds(args: ReadonlyMap<string, string>): Tree {
+function evictionThresholdsIn(args: ReadonlyMap<string, string>): Tree {
   const maps = Object.entries(thresholdArguments).flatMap(([name, key]) => {
     const value = args.get(name);
     if (value === undefined) return [];
@@ -148,15 +148,15 @@ function thresholds(args: ReadonlyMap<string, string>): Tree {
     return [[key, Object.fromEntries(pairs)] as const];
   });
   const tree = Object.fromEntries(maps);
-  return { ...tree, ...explicitlyEmpty(tree) };
+  return { ...tree, ...substitutesForEmptyValues(tree) };
 }
 
 /** Refuses what the takeover cannot change: the cgroup driver, containerd's socket, and the directory of the static pods. */
-function obstacles(found: Tree, args: ReadonlyMap<string, string>): Finding[] {
-  const driver = args.get("cgroup-driver") ?? textAt(found, "cgroupDriver");
+function obstacles(fileConfig: Tree, args: ReadonlyMap<string, string>): Finding[] {
+  const driver = args.get("cgroup-driver") ?? textAt(fileConfig, "cgroupDriver");
   const socket =
-    args.get("container-runtime-endpoint") ?? textAt(found, "containerRuntimeEndpoint");
-  const pods = textAt(found, "staticPodPath");
+    args.get("container-runtime-endpoint") ?? textAt(fileConfig, "containerRuntimeEndpoint");
+  const pods = textAt(fileConfig, "staticPodPath");
   const findings: Finding[] = [];
   if (driver !== "systemd") {
     findings.push(
@@ -191,27 +191,29 @@ function obstacles(found: Tree, args: ReadonlyMap<string, string>): Finding[] {
 }
 
 /** Reports the settings that the takeover adds or drops, and a serving certificate that the user must keep approving. */
-function remarks(found: Tree, args: ReadonlyMap<string, string>): Finding[] {
+function lossesAndNotes(fileConfig: Tree, args: ReadonlyMap<string, string>): Finding[] {
   const forSwap = [
-    ...(found["failSwapOn"] === false || args.has("fail-swap-on") ? ["failSwapOn"] : []),
-    ...(textAt(found, "memorySwap.swapBehavior") === "" ? [] : ["memorySwap"]),
+    ...(fileConfig["failSwapOn"] === false || args.has("fail-swap-on") ? ["failSwapOn"] : []),
+    ...(textAt(fileConfig, "memorySwap.swapBehavior") === "" ? [] : ["memorySwap"]),
   ];
   const requestsServingCertificate =
-    (args.get("rotate-server-certificates") ?? String(found["serverTLSBootstrap"])) === "true";
+    (args.get("rotate-server-certificates") ?? String(fileConfig["serverTLSBootstrap"])) === "true";
   return [
     ...findingIfAny(
-      addedByKubeadm.filter((path) => isZero(valueAt(found, path))),
+      addedByKubeadm.filter((path) => isZero(valueAt(fileConfig, path))),
       (list) =>
         loss(
           `the kubelet does without ${list}, which kubeadm always sets`,
           `try kubeadm's values in ${configFile} first`,
         ),
     ),
-    ...findingIfAny(isTree(found["staticPodURLHeader"]) ? ["staticPodURLHeader"] : [], (name) =>
-      loss(
-        `the kubelet's ${name} ends: it may be secret, and the stack file is not`,
-        "move it to a file in the kubelet's --config-dir",
-      ),
+    ...findingIfAny(
+      isTree(fileConfig["staticPodURLHeader"]) ? ["staticPodURLHeader"] : [],
+      (name) =>
+        loss(
+          `the kubelet's ${name} ends: it may be secret, and the stack file is not`,
+          "move it to a file in the kubelet's --config-dir",
+        ),
     ),
     ...findingIfAny(forSwap, (list) =>
       note(`the kubelet's ${list} ends, because no node has swap`),

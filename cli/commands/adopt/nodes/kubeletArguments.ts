@@ -48,60 +48,62 @@ const additive =
 /** The arguments of the running kubelet, plus those in its files that only take effect with its next start. */
 export function argumentsOf(inventory: Inventory): ReadonlyMap<string, string> {
   return new Map([
-    ...argumentsIn(inventory, kubeadmFile, usersFile),
+    ...argumentsInFiles(inventory, kubeadmFile, usersFile),
     ...runningArguments(inventory),
   ]);
 }
 
 /** What `kubeletArguments` needs so that this node, and a machine that replaces it, have these arguments. */
 export function readKubeletArguments(inventory: Inventory, isDualStack = false): ProgramSettings {
-  const all = argumentsOf(inventory);
+  const args = argumentsOf(inventory);
   const { host } = inventory;
   const ipv6 = isDualStack ? ipv6AddressIn(host) : undefined;
   const addresses = ipv6 === undefined ? [host.address] : [host.address, ipv6];
-  const custom = [...all].filter(
+  const custom = [...args].filter(
     ([name]) =>
       !(coveredElsewhere.includes(name) || name in fixedArguments || name in thresholdArguments),
   );
   // An argument is plain if the stack file's schema takes its value. Each plain argument becomes a "leaf": one setting.
-  const isPlain = ([name, value]: readonly [string, string]): boolean =>
+  const fitsStackFile = ([name, value]: readonly [string, string]): boolean =>
     kubernetes.shape.kubeletArguments.safeParse({ [name]: value }).success;
-  const leaves = custom.filter(isPlain).map(([name, value]) => ({ keys: [name], value }));
-  const unsupported = custom.filter((argument) => !isPlain(argument)).map(([name]) => `--${name}`);
+  const leaves = custom.filter(fitsStackFile).map(([name, value]) => ({ keys: [name], value }));
+  const unsupported = custom
+    .filter((argument) => !fitsStackFile(argument))
+    .map(([name]) => `--${name}`);
   return {
     leaves,
     remarks: [
-      ...obstacles(inventory, all),
+      ...obstacles(inventory, args),
       ...findingIfAny(unsupported, (list) =>
         loss(
           `kubeletArguments cannot have the values of the kubelet's ${list}; they end when ${usersFile} or the machine is replaced`,
           "move them to /var/lib/kubelet/config.yaml, and restart the kubelet",
         ),
       ),
-      ...findingIfAny(changedAddress(inventory, all, addresses.join()), (address) =>
+      ...findingIfAny(replacedNodeIps(inventory, args, addresses.join()), (address) =>
         loss(
           `the kubelet's --node-ip ${address} becomes ${addresses.join()}`,
           `to keep it, move it to ${kubeadmFile}`,
         ),
       ),
-      ...addressRemarks(inventory, all, addresses.length),
+      ...addressRemarks(inventory, args, addresses.length),
       ...pendingRemarks(inventory),
       ...variableRemarks(inventory, leaves.length > 0),
     ],
   };
 }
 
-function obstacles(inventory: Inventory, all: ReadonlyMap<string, string>): Finding[] {
+function obstacles(inventory: Inventory, args: ReadonlyMap<string, string>): Finding[] {
   if (runningArguments(inventory).size === 0) {
     return [obstacle("the kubelet does not run as the service kubelet", "systemctl start kubelet")];
   }
   const otherPaths = Object.entries(fixedArguments).flatMap(([name, usual]) => {
-    const value = all.get(name);
+    const value = args.get(name);
     return value === undefined || usual.test(value) ? [] : [`--${name}=${value}`];
   });
-  const inKubeadmFile = argumentsIn(inventory, kubeadmFile);
+  const inKubeadmFile = argumentsInFiles(inventory, kubeadmFile);
   const conflicting = identityArguments.filter(
-    (name) => inKubeadmFile.has(name) && inKubeadmFile.get(name) !== all.get(name),
+    (name) => inKubeadmFile.has(name) && inKubeadmFile.get(name) !== args.get(name),
   );
   return [
     ...findingIfAny(otherPaths, (list) =>
@@ -113,21 +115,21 @@ function obstacles(inventory: Inventory, all: ReadonlyMap<string, string>): Find
     ...conflicting.map((name) =>
       obstacle(
         `the kubelet runs with another ${name} than ${kubeadmFile} has, which would count after the takeover`,
-        setKubeletArgument(name, all.get(name) ?? ""),
+        setKubeletArgument(name, args.get(name) ?? ""),
       ),
     ),
   ];
 }
 
 /** Returns the kubelet's --node-ip if the takeover replaces it with `wanted`; otherwise nothing. One in kubeadm's file is kept. */
-function changedAddress(
+function replacedNodeIps(
   inventory: Inventory,
-  all: ReadonlyMap<string, string>,
+  args: ReadonlyMap<string, string>,
   wanted: string,
 ): string[] {
-  const address = all.get("node-ip") ?? wanted;
+  const address = args.get("node-ip") ?? wanted;
   const stays =
-    canonicalList(address) === wanted || argumentsIn(inventory, kubeadmFile).has("node-ip");
+    canonicalList(address) === wanted || argumentsInFiles(inventory, kubeadmFile).has("node-ip");
   return stays ? [] : [address];
 }
 
@@ -138,14 +140,14 @@ function changedAddress(
  */
 function addressRemarks(
   { host }: Inventory,
-  all: ReadonlyMap<string, string>,
+  args: ReadonlyMap<string, string>,
   families: number,
 ): Finding[] {
   const internal = listAt(host.node, "status.addresses").filter(
     (entry) => textAt(entry, "type") === "InternalIP",
   );
-  const isChosen = internal.length > families || all.get("cloud-provider") === "external";
-  if (all.has("node-ip") || !isChosen) return [];
+  const mayChange = internal.length > families || args.get("cloud-provider") === "external";
+  if (args.has("node-ip") || !mayChange) return [];
   return [
     note(
       `the kubelet gets --node-ip with the host's address, which becomes the Node's only InternalIP${families > 1 ? ", in each family" : ""}`,
@@ -157,7 +159,7 @@ function addressRemarks(
 /** Reports arguments that were added to the files after the kubelet's last start. */
 function pendingRemarks(inventory: Inventory): Finding[] {
   const now = runningArguments(inventory);
-  const waiting = [...argumentsIn(inventory, kubeadmFile, usersFile).keys()].filter(
+  const waiting = [...argumentsInFiles(inventory, kubeadmFile, usersFile).keys()].filter(
     (name) => now.size > 0 && !now.has(name),
   );
   return findingIfAny(waiting, (list) =>
@@ -186,7 +188,7 @@ function runningArguments(inventory: Inventory): Map<string, string> {
   return parseArguments(linesOf(inventory.part("kubelet-command")).slice(1));
 }
 
-function argumentsIn(inventory: Inventory, ...files: readonly string[]): Map<string, string> {
+function argumentsInFiles(inventory: Inventory, ...files: readonly string[]): Map<string, string> {
   const variables = new Map(files.flatMap((file) => [...variablesIn(inventory, file)]));
   const text = ["KUBELET_KUBEADM_ARGS", "KUBELET_EXTRA_ARGS"].map((name) => variables.get(name));
   return parseArguments(text.join(" ").replace(/["']/g, "").split(/\s+/).filter(Boolean));
@@ -201,15 +203,15 @@ function variablesIn({ files }: Inventory, file: string): Map<string, string> {
 
 /** Parses `--name=value`, `--name value` and `--switch`. The last value of an argument wins, unless the argument is `additive`. */
 function parseArguments(words: readonly string[]): Map<string, string> {
-  const all = new Map<string, string>();
+  const args = new Map<string, string>();
   for (const [i, word] of words.entries()) {
     const [, given, attached] = /^--?([\w-]+)(?:=(.*))?$/.exec(word) ?? [];
     if (given === undefined) continue;
     const name = given.replaceAll("_", "-");
     const next = words[i + 1];
     const value = attached ?? (next === undefined || /^--?[a-z]/.test(next) ? "true" : next);
-    const before = additive.test(name) ? all.get(name) : undefined;
-    all.set(name, before ? [...new Set(`${before},${value}`.split(","))].join(",") : value);
+    const before = additive.test(name) ? args.get(name) : undefined;
+    args.set(name, before ? [...new Set(`${before},${value}`.split(","))].join(",") : value);
   }
-  return all;
+  return args;
 }

@@ -38,38 +38,38 @@ export function readMetadata(host: FoundNode): { entry: Tree; remarks: readonly 
     (taint) => taint !== controlPlaneTaint && !stateTaints.test(taint.key),
   );
 
-  const all = asTree(valueAt(node, "metadata.labels"));
+  const allLabels = asTree(valueAt(node, "metadata.labels"));
   // A new control plane node gets the label `excludeFromBalancers` by itself, unless it is schedulable.
   const kubeadmLabels = [
     ...(isControlPlane ? [controlPlaneRole] : []),
     ...(controlPlaneTaint ? [excludeFromBalancers] : []),
   ];
-  const isForeign = (key: string): boolean =>
+  const isSetByProgram = (key: string): boolean =>
     operatorLabels.test(key) || (textAt(node, "spec.providerID") !== "" && cloudLabels.test(key));
-  const labels = Object.entries(all).filter(
+  const labels = Object.entries(allLabels).filter(
     ([key]) =>
       key !== zoneLabel &&
       !kubeadmLabels.includes(key) &&
       !kubeletLabels.test(key) &&
-      !isForeign(key),
+      !isSetByProgram(key),
   );
   // The note only shows the prefixes of these labels, because an operator may set dozens.
-  const foreign = Object.keys(all)
-    .filter(isForeign)
+  const programLabelPrefixes = Object.keys(allLabels)
+    .filter(isSetByProgram)
     .map((key) => key.replace(/\/.*/, "/…"));
   return {
     entry: {
-      ...(zoneLabel in all && { zone: all[zoneLabel] }),
+      ...(zoneLabel in allLabels && { zone: allLabels[zoneLabel] }),
       ...(isControlPlane && controlPlaneTaint === undefined && { schedulable: true }),
       ...(labels.length > 0 && { labels: Object.fromEntries(labels) }),
       ...(taints.length > 0 && { taints }),
     },
     remarks: [
-      ...findingIfAny(foreign, (list) =>
+      ...findingIfAny(programLabelPrefixes, (list) =>
         note(`the labels ${list} stay, and are left to the programs that have set them`),
       ),
       ...findingIfAny(
-        controlPlaneTaint && !(excludeFromBalancers in all) ? [excludeFromBalancers] : [],
+        controlPlaneTaint && !(excludeFromBalancers in allLabels) ? [excludeFromBalancers] : [],
         (label) =>
           note(`the Node stays without the label ${label}, but a machine that replaces it gets it`),
       ),

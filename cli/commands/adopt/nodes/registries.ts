@@ -41,20 +41,22 @@ interface RegistrySource {
 export async function describeRegistries(
   nodes: readonly (readonly [Inventory, Containerd])[],
 ): Promise<Description> {
-  const sources = await Promise.all(
+  const sourcesPerNode = await Promise.all(
     nodes.map(async ([inventory, containerd]) => [
       // Files in our directory only count if containerd reads that directory now.
       ...(containerd.readsOurFolder ? sourcesInFiles(inventory) : []),
       ...(await sourcesInSections(inventory, containerd)),
     ]),
   );
-  const common = commonAccess(sources);
-  const hasLogin = [...common.values()].some(({ username }) => username !== undefined);
+  const sharedRegistries = commonAccess(sourcesPerNode);
+  const hasLogin = [...sharedRegistries.values()].some(({ username }) => username !== undefined);
   const findings = nodes.flatMap(([inventory], i) => {
-    const unshared = (sources[i] ?? []).filter(({ registry }) => !common.has(registry));
+    const unshared = (sourcesPerNode[i] ?? []).filter(
+      ({ registry }) => !sharedRegistries.has(registry),
+    );
     return about([inventory.host.name], nodeFindings(inventory, unshared, hasLogin));
   });
-  const moved = [...common.keys()].map((registry) =>
+  const moved = [...sharedRegistries.keys()].map((registry) =>
     registry === anyRegistry ? "all registries" : registry,
   );
   const rewritten = findingIfAny(moved, (list) =>
@@ -62,15 +64,15 @@ export async function describeRegistries(
   );
   // The facts "logins" are the paths of the user's own files with logins for the kubelet, such as /var/lib/kubelet/config.json.
   const hasOwnLogins = nodes.some(([inventory]) => inventory.facts("logins").length > 0);
-  const limited = findingIfAny(limitedLogins(common, hasOwnLogins), (list) =>
+  const loginLosses = findingIfAny(endangeredLogins(sharedRegistries, hasOwnLogins), (list) =>
     loss(
       `containerd's login to ${list} moves to the setting registries; beside mirrors or the kubelet's own logins, it may not reach a registry that only takes tokens`,
       'see "Who gets a login" in kubeadm-ha/docs/configure/containerd.md, or give the pods imagePullSecrets',
     ),
   );
   return {
-    ...settingsOf(common),
-    findings: [...findings, ...rewritten, ...limited],
+    ...settingsOf(sharedRegistries),
+    findings: [...findings, ...rewritten, ...loginLosses],
   };
 }
 
@@ -117,44 +119,48 @@ function nodeFindings(
  * The registries whose logins may stop working, if the registry only takes tokens, as Docker Hub does. That concerns a registry that
  * has a mirror or is one, and all registries if the user has an own file of logins, because the kubelet then ignores ours.
  */
-function limitedLogins(
-  common: ReadonlyMap<string, RegistryAccess>,
+function endangeredLogins(
+  sharedRegistries: ReadonlyMap<string, RegistryAccess>,
   hasOwnLogins: boolean,
 ): string[] {
-  const mirrorHosts = [...common.values()].flatMap(({ mirrors = [] }) =>
+  const mirrorHosts = [...sharedRegistries.values()].flatMap(({ mirrors = [] }) =>
     mirrors.map(comparableHostOf),
   );
-  const isLimited = (host: string, { mirrors }: RegistryAccess): boolean =>
-    hasOwnLogins || mirrors !== undefined || mirrorHosts.includes(host) || common.has(anyRegistry);
-  return [...common].flatMap(([host, access]) =>
-    access.username !== undefined && isLimited(host, access) ? [host] : [],
+  const isEndangered = (host: string, { mirrors }: RegistryAccess): boolean =>
+    hasOwnLogins ||
+    mirrors !== undefined ||
+    mirrorHosts.includes(host) ||
+    sharedRegistries.has(anyRegistry);
+  return [...sharedRegistries].flatMap(([host, access]) =>
+    access.username !== undefined && isEndangered(host, access) ? [host] : [],
   );
 }
 
-/** Returns the registries that every node reaches in the same way, and that the stack file can express. @param sources by node. */
+/** Returns the registries that every node reaches in the same way, and that the stack file can express. @param sourcesPerNode by node. */
 function commonAccess(
-  sources: readonly (readonly RegistrySource[])[],
+  sourcesPerNode: readonly (readonly RegistrySource[])[],
 ): Map<string, RegistryAccess> {
-  const names = new Set(sources.flat().map(({ registry }) => registry));
-  const common = new Map<string, RegistryAccess>();
+  const names = new Set(sourcesPerNode.flat().map(({ registry }) => registry));
+  const sharedRegistries = new Map<string, RegistryAccess>();
   for (const name of names) {
-    const [first, ...others] = sources.map((ofNode) => accessTo(name, ofNode));
+    const [first, ...others] = sourcesPerNode.map((ofNode) => accessTo(name, ofNode));
     if (first === undefined) continue;
     const isSameEverywhere = others.every((access) => isDeepStrictEqual(access, first));
-    if (isSameEverywhere && fitsStackFile(name, first)) common.set(name, first);
+    if (isSameEverywhere && fitsStackFile(name, first)) sharedRegistries.set(name, first);
   }
-  const httpMirrors = [...common.values()]
+  const httpMirrors = [...sharedRegistries.values()]
     .flatMap(({ mirrors = [] }) => mirrors)
     .filter((url) => url.startsWith("http:"));
-  for (const [name, { mirrors, username }] of common) {
+  for (const [name, { mirrors, username }] of sharedRegistries) {
     // An entry is dropped in two cases. If it has no mirrors, our file for it would hide the user's file for all registries, which stays.
     // If it has a login and is also a mirror over plain HTTP, the password would travel unencrypted.
-    const hides = mirrors === undefined && names.has(anyRegistry) && !common.has(anyRegistry);
+    const hides =
+      mirrors === undefined && names.has(anyRegistry) && !sharedRegistries.has(anyRegistry);
     const leaks =
       username !== undefined && httpMirrors.some((url) => comparableHostOf(url) === name);
-    if (hides || leaks) common.delete(name);
+    if (hides || leaks) sharedRegistries.delete(name);
   }
-  return common;
+  return sharedRegistries;
 }
 
 /** Merges what one node's sources say about a registry; `undefined` if there is no source, or one that the settings cannot express. */
@@ -178,9 +184,11 @@ function fitsStackFile(host: string, { mirrors, username, ca }: RegistryAccess):
   return username === undefined && ca === undefined && furtherMirrors.length === 0 && hasUsualPath;
 }
 
-function settingsOf(common: ReadonlyMap<string, RegistryAccess>): Omit<Description, "findings"> {
-  const images = common.get(anyRegistry)?.mirrors?.[0];
-  const entries = [...common].filter(([host]) => host !== anyRegistry);
+function settingsOf(
+  sharedRegistries: ReadonlyMap<string, RegistryAccess>,
+): Omit<Description, "findings"> {
+  const images = sharedRegistries.get(anyRegistry)?.mirrors?.[0];
+  const entries = [...sharedRegistries].filter(([host]) => host !== anyRegistry);
   const caFile = (host: string): string => `${host.replace(":", "-")}-ca.crt`;
   const registries = entries.map(([host, { mirrors, ca, username }]) => ({
     host,

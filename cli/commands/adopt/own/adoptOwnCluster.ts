@@ -62,10 +62,10 @@ export async function adoptOwnCluster(options: OwnClusterOptions): Promise<void>
   }
   // Keys have three sources: the stack file's secret `pki` (`given`), a state of format 1, and the hosts. `keys.added` are those from
   // the last two, which are added to the stack file.
-  const given = JSON.parse(stackFile.pki ?? "{}") as Readonly<Record<string, string>>;
+  const keysInStackFile = JSON.parse(stackFile.pki ?? "{}") as Readonly<Record<string, string>>;
   const keysInState = etcdCaOf(previousState, settings.spec);
-  const found = keysOf(settings.spec, { ...keysInState, ...given }, hosts);
-  const keys = { ...found, added: { ...keysInState, ...found.added } };
+  const keysOnHosts = keysOf(settings.spec, { ...keysInState, ...keysInStackFile }, hosts);
+  const keys = { ...keysOnHosts, added: { ...keysInState, ...keysOnHosts.added } };
   const findings = [
     ...ownerFindings(settings, clusterId, hosts),
     ...firstFormatFindings(settings.spec, clusterId, previousState, hosts),
@@ -82,7 +82,7 @@ export async function adoptOwnCluster(options: OwnClusterOptions): Promise<void>
   resolveSettings({
     ...stackFile,
     values: { ...stackFile.values, adopt: { ...settings.spec.adopt, clusterId } },
-    pki: JSON.stringify({ ...given, ...keys.added }),
+    pki: JSON.stringify({ ...keysInStackFile, ...keys.added }),
     encryptedKeys: [...stackFile.encryptedKeys, "pki"],
   });
 

@@ -32,29 +32,27 @@ export function effectsOf(
       .map(({ host }) => host.name);
   const { version } = spec.kubernetes;
   // kubeadm-ha only uses its own key for Secrets if the user's arguments name no other configuration.
-  const isKeyWanted = ownArguments(spec, "apiServer").every(
-    ([name]) => name !== encryptionArgument,
-  );
+  const usesOurKey = ownArguments(spec, "apiServer").every(([name]) => name !== encryptionArgument);
   // `keys.added` has the keys that this command adds to the stack file.
   const reloads = spec.loadBalancer.kind === "haproxy" && "ca.crt" in keys.added;
   return [
     ...(keys.lacksEtcdCa ? etcdCaEffects(spec) : []),
-    ...findingFor(
+    ...findingIfHosts(
       controlPlanesWhere((text) => !text("api-server").includes(`:v${version}\n`)),
       "restart",
       `the whole cluster changes to Kubernetes ${version}, which the stack file has and these API servers do not`,
     ),
     ...kubeletEffects(spec, hosts),
-    ...findingFor(
+    ...findingIfHosts(
       controlPlanesWhere((text) => isRenewed(spec, text("pki/apiserver.crt"))),
       "restart",
       "the certificates are renewed, because the stack no longer knows when they are due: the controller manager, the scheduler, and up to Kubernetes 1.35 the API server",
     ),
     // These API servers do not encrypt yet, although the cluster has our key, or gets one with the profile `hardened`.
-    ...findingFor(
+    ...findingIfHosts(
       controlPlanesWhere(
         (text) =>
-          isKeyWanted &&
+          usesOurKey &&
           (text("encryption") !== "" || spec.profile === "hardened") &&
           !text("api-server").includes(encryptionFile),
       ),
@@ -62,12 +60,12 @@ export function effectsOf(
       "the API server, twice, which begins to encrypt Secrets",
     ),
     ...(spec.metricsServer ? [restart("metrics-server, with a new certificate")] : []),
-    ...findingFor(
+    ...findingIfHosts(
       reloads ? loadBalancerHostsOf(spec).map(({ name }) => name) : [],
       "note",
       "HAProxy reloads its settings, and keeps its connections for up to 15 minutes",
     ),
-    ...findingFor(
+    ...findingIfHosts(
       spec.ssh.trustOnFirstUse
         ? [...logins].flatMap(([name, { hostKey }]) => (hostKey === undefined ? name : []))
         : [],
@@ -80,23 +78,23 @@ export function effectsOf(
 /** The effects of the new CA that an external etcd gets if the key of its CA was lost with the state. */
 function etcdCaEffects(spec: Spec): Finding[] {
   // With fewer than `enough` hosts, restarting one of them makes the API unavailable.
-  const inTurn = (
+  const rollingRestart = (
     hosts: readonly { readonly name: string }[],
-    enough: number,
+    hostsForAvailability: number,
     what: string,
   ): Finding[] =>
-    findingFor(
+    findingIfHosts(
       hosts.map(({ name }) => name),
       "restart",
-      hosts.length < enough
+      hosts.length < hostsForAvailability
         ? `${what}; the API is unavailable meanwhile`
         : `${what}, one host at a time`,
     );
   const what =
     "etcd gets a new CA, because the key of its previous one was only in the state; clients of your own need the new files in /etc/etcd/pki";
   return [
-    ...inTurn(etcdHostsOf(spec), 3, "etcd, twice, for its new CA"),
-    ...inTurn(spec.controlPlanes, 2, "the API server, for etcd's new CA"),
+    ...rollingRestart(etcdHostsOf(spec), 3, "etcd, twice, for its new CA"),
+    ...rollingRestart(spec.controlPlanes, 2, "the API server, for etcd's new CA"),
     note(what),
   ];
 }
@@ -109,7 +107,7 @@ function isRenewed({ kubernetes }: Spec, certificate: string): boolean {
   return certificate !== "" && Date.parse(new X509Certificate(certificate).validTo) < limit;
 }
 
-function findingFor(hosts: readonly string[], kind: Finding["kind"], what: string): Finding[] {
+function findingIfHosts(hosts: readonly string[], kind: Finding["kind"], what: string): Finding[] {
   return hosts.length === 0 ? [] : [{ kind, hosts, what }];
 }
 

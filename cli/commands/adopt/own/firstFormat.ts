@@ -75,20 +75,24 @@ export function firstFormatFindings(
   spec: Spec,
   clusterId: string,
   state: FormerState | undefined,
-  all: readonly HostIdentity[],
+  allHosts: readonly HostIdentity[],
 ): Finding[] {
-  const hosts = all.filter(({ texts }) => texts.has("first-format"));
-  const findingFor = (
+  const firstFormatHosts = allHosts.filter(({ texts }) => texts.has("first-format"));
+  const findingIfHosts = (
     affected: readonly HostIdentity[],
     finding: Omit<Finding, "hosts">,
   ): Finding[] =>
     affected.length === 0 ? [] : [{ ...finding, hosts: affected.map(({ host }) => host.name) }];
   const withRole = (...roles: Role[]): HostIdentity[] =>
-    hosts.filter(({ role }) => roles.includes(role));
+    firstFormatHosts.filter(({ role }) => roles.includes(role));
   const restart = (affected: readonly HostIdentity[], what: string): Finding[] =>
-    findingFor(affected, { kind: "restart", what });
+    findingIfHosts(affected, { kind: "restart", what });
   // With fewer than `enough` hosts, restarting one of them makes the API unavailable.
-  const inTurn = (affected: readonly HostIdentity[], enough: number, what: string): Finding[] =>
+  const rollingRestart = (
+    affected: readonly HostIdentity[],
+    enough: number,
+    what: string,
+  ): Finding[] =>
     restart(
       affected,
       `${what}${affected.length < enough ? "; the API is unavailable meanwhile" : ", one host at a time"}`,
@@ -97,13 +101,16 @@ export function firstFormatFindings(
   const isOtherCluster =
     state !== undefined && idAfterFirstFormat(state.clusterId ?? "") !== clusterId;
   return [
-    ...findingFor(isOtherCluster ? all.filter(({ role }) => role === "control-plane") : [], {
-      kind: "obstacle",
-      what: "the stack's state is that of another cluster than the one that runs here",
-      fix: "correct the addresses in the stack file, or choose the right stack",
-    }),
+    ...findingIfHosts(
+      isOtherCluster ? allHosts.filter(({ role }) => role === "control-plane") : [],
+      {
+        kind: "obstacle",
+        what: "the stack's state is that of another cluster than the one that runs here",
+        fix: "correct the addresses in the stack file, or choose the right stack",
+      },
+    ),
     // A host prints the section "member" once it has joined, and "edited" with the files that are newer than its join.
-    ...findingFor(
+    ...findingIfHosts(
       [...nodes, ...withRole("etcd")].filter(({ texts }) => !texts.has("member")),
       {
         kind: "obstacle",
@@ -113,14 +120,14 @@ export function firstFormatFindings(
     ),
     ...nodes.flatMap((node) => {
       const edited = node.texts.get("edited")?.trim().split("\n");
-      return findingFor(edited === undefined ? [] : [node], {
+      return findingIfHosts(edited === undefined ? [] : [node], {
         kind: "note",
         what: `changed after the join, and OVERWRITTEN by the first run: ${edited?.join(", ") ?? ""}`,
         fix: "move your edits into the stack file first (kubeadm-ha/docs/operate/changing-settings.md)",
       });
     }),
-    ...inTurn(withRole("etcd"), 3, "etcd"),
-    ...inTurn(
+    ...rollingRestart(withRole("etcd"), 3, "etcd"),
+    ...rollingRestart(
       withRole("control-plane"),
       2,
       `${spec.etcd.topology === "stacked" ? "etcd, " : ""}the API server, the controller manager and the scheduler`,

@@ -26,66 +26,66 @@ export interface Keys {
 /**
  * Finds the keys that the control planes use.
  *
- * @param given the entries that the secret `pki` has already. They must be the same keys.
+ * @param stackEntries the entries that the secret `pki` has already. They must be the same keys.
  */
-export function keysOf(spec: Spec, given: Files, hosts: readonly HostIdentity[]): Keys {
+export function keysOf(spec: Spec, stackEntries: Files, hosts: readonly HostIdentity[]): Keys {
   // `members` are the control plane nodes that have keys. A new or reinstalled node has none.
-  const members = hosts.filter(({ texts }) => texts.has("pki/ca.key"));
-  const names = members.map(({ host }) => host.name);
+  const nodesWithKeys = hosts.filter(({ texts }) => texts.has("pki/ca.key"));
+  const names = nodesWithKeys.map(({ host }) => host.name);
   const isStacked = spec.etcd.topology === "stacked";
-  const wanted = ownKeyNames.filter((name) => isStacked || name !== "etcd/ca");
+  const keyNames = ownKeyNames.filter((name) => isStacked || name !== "etcd/ca");
   const added: Record<string, string> = {};
   const findings: Finding[] = [];
-  const obstacle = (what: string, fix: string): void =>
+  const reportObstacle = (what: string, fix: string): void =>
     void findings.push({ kind: "obstacle", hosts: names, what, fix });
 
   /** Returns the file's text, and reports an obstacle if the nodes that have the file disagree. */
   const commonText = (file: string, texts: readonly (string | undefined)[]): string | undefined => {
     const [text, ...others] = new Set(texts.filter((copy) => copy !== undefined));
     if (others.length > 0) {
-      obstacle(`the control planes differ in ${file}`, "copy the right file to all of them");
+      reportObstacle(`the control planes differ in ${file}`, "copy the right file to all of them");
     }
     return text;
   };
-  const refuseGiven = (file: string): void =>
-    obstacle(
+  const reportWrongEntry = (file: string): void =>
+    reportObstacle(
       `${pkiPathOf(file)} of the stack file is not the cluster's`,
       `remove it, a CA with its certificate: pulumi config rm --path '${pkiPathOf(file)}'`,
     );
 
-  const found: Record<string, string> = {};
-  for (const file of wanted.flatMap(pkiFileNamesOf)) {
+  const filesOnHosts: Record<string, string> = {};
+  for (const file of keyNames.flatMap(pkiFileNamesOf)) {
     const path = `/etc/kubernetes/pki/${file}`;
-    const texts = members.map(({ texts }) => texts.get(`pki/${file}`));
+    const texts = nodesWithKeys.map(({ texts }) => texts.get(`pki/${file}`));
     const text = commonText(path, texts);
-    if (text !== undefined) found[file] = text;
-    else obstacle(`no control plane has ${path}`, "put a copy of the file there");
+    if (text !== undefined) filesOnHosts[file] = text;
+    else reportObstacle(`no control plane has ${path}`, "put a copy of the file there");
   }
   // A key that the stack lacks is added. A key that it has must be the hosts' key, which their public parts show.
-  const onHosts = parseOwnKeys(JSON.stringify(found));
-  const inStack = parseOwnKeys(JSON.stringify(given));
-  for (const name of wanted) {
+  const onHosts = parseOwnKeys(JSON.stringify(filesOnHosts));
+  const inStack = parseOwnKeys(JSON.stringify(stackEntries));
+  for (const name of keyNames) {
     const givenKey = inStack.get(name)?.publicPart;
     if (givenKey === undefined)
-      for (const file of pkiFileNamesOf(name)) added[file] = found[file] ?? "";
-    else if (givenKey !== onHosts.get(name)?.publicPart) refuseGiven(`${name}.key`);
+      for (const file of pkiFileNamesOf(name)) added[file] = filesOnHosts[file] ?? "";
+    else if (givenKey !== onHosts.get(name)?.publicPart) reportWrongEntry(`${name}.key`);
   }
   // Of an external etcd's CA, the nodes have only the certificate, so the stack's CA must be in their ca.crt. If the stack has no such
   // CA, or a node has no such file, there is no conflict.
   const etcdCa = isStacked ? undefined : inStack.get("etcd/ca")?.publicPart.trim();
   const hasOtherEtcdCa = ({ texts }: HostIdentity): boolean =>
     texts.get("pki/etcd/ca.crt")?.includes(etcdCa ?? "") === false;
-  if (members.some(hasOtherEtcdCa)) refuseGiven("etcd/ca.key");
+  if (nodesWithKeys.some(hasOtherEtcdCa)) reportWrongEntry("etcd/ca.key");
 
   // The key that encrypts Secrets is added or compared in the same way, if the cluster has one.
   const encryptionKey = commonText(
     "the key for Secrets",
-    members.map(({ texts }) => encryptionKeysIn(texts.get("encryption") ?? "")),
+    nodesWithKeys.map(({ texts }) => encryptionKeysIn(texts.get("encryption") ?? "")),
   );
   if (encryptionKey !== undefined) {
-    if (!(encryptionKeyFile in given)) added[encryptionKeyFile] = encryptionKey;
-    else if (encryptionKeyIn(given[encryptionKeyFile]) !== encryptionKey) {
-      refuseGiven(encryptionKeyFile);
+    if (!(encryptionKeyFile in stackEntries)) added[encryptionKeyFile] = encryptionKey;
+    else if (encryptionKeyIn(stackEntries[encryptionKeyFile]) !== encryptionKey) {
+      reportWrongEntry(encryptionKeyFile);
     }
   }
   const lacksEtcdCa = spec.etcd.topology === "external" && etcdCa === undefined;

@@ -21,8 +21,8 @@ export function clusterIdOf(hosts: readonly HostIdentity[]): string | undefined 
  */
 export function reinstalledFindings(hosts: readonly HostIdentity[]): Finding[] {
   const recorded = [
-    ...recordedIn(hosts, "nodes").keys(),
-    ...recordedIn(hosts, "etcd-members").keys(),
+    ...membersIn(hosts, "nodes").keys(),
+    ...membersIn(hosts, "etcd-members").keys(),
   ];
   return hosts
     .filter(({ role }) => role === "etcd" || role === "control-plane")
@@ -61,8 +61,8 @@ function markerFindings(
   const obstacle = (what: string, fix: string): Finding[] => [
     { kind: "obstacle", hosts, what, fix },
   ];
-  const isUnclaimed = marker === undefined || marker.cluster.startsWith("released-");
-  if (isUnclaimed && spec.adopt?.hosts[name] !== undefined) {
+  const isNewOrReleased = marker === undefined || marker.cluster.startsWith("released-");
+  if (isNewOrReleased && spec.adopt?.hosts[name] !== undefined) {
     return [{ kind: "note", hosts, what: "is still to be taken over, as `adopt.hosts` says" }];
   }
   if (marker === undefined && name === firstControlPlaneOf(spec).name) {
@@ -76,7 +76,7 @@ function markerFindings(
   }
   if (marker.cluster !== clusterId) {
     return obstacle(
-      isUnclaimed
+      isNewOrReleased
         ? "was released to plain kubeadm"
         : `belongs to the cluster ${marker.cluster}, and the first control plane to ${clusterId}`,
       "correct the host's address, or remove its entry from the stack file",
@@ -96,7 +96,7 @@ function memberFindings(
   record: MemberRecord,
 ): Finding[] {
   const kind = record === "nodes" ? "node" : "etcd member";
-  const recorded = recordedIn(hosts, record);
+  const recorded = membersIn(hosts, record);
   if (recorded.size === 0) {
     const what = `the cluster's list of ${kind}s cannot be read; \`pulumi up\` removes every ${kind} that the stack file lacks`;
     return [note(what)];
@@ -124,7 +124,7 @@ function memberFindings(
 type MemberRecord = "nodes" | "etcd-members";
 
 /** The members in a record of the cluster, by name. */
-function recordedIn(
+function membersIn(
   hosts: readonly HostIdentity[],
   record: MemberRecord,
 ): ReadonlyMap<string, { readonly address: string; readonly generation: number }> {

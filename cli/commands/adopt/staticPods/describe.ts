@@ -37,10 +37,17 @@ export const describeStaticPods: Describer = async (cluster) => {
   const secrets = new PodSecrets();
   const values = new PodValues(hosts);
   const context = { hosts, findings, secrets, values };
-  const found = await Promise.all(hosts.map((host) => readPods(host, findings.about(host.name))));
-  const shared = onAllHosts(context, found, "the static pod", ({ manifest }) => manifest.path);
-  const addresses = shared.length === 0 ? [] : await endpointAddresses(cluster);
-  const staticPods = shared.map((copies) => {
+  const podsPerHost = await Promise.all(
+    hosts.map((host) => readPods(host, findings.about(host.name))),
+  );
+  const sharedPods = onAllHosts(
+    context,
+    podsPerHost,
+    "the static pod",
+    ({ manifest }) => manifest.path,
+  );
+  const addresses = sharedPods.length === 0 ? [] : await endpointAddresses(cluster);
+  const staticPods = sharedPods.map((copies) => {
     const pod = entryOf(context, copies);
     const virtualIp = addresses.find((address) =>
       copies.every((copy) => holdsVirtualIp(copy, address)),
@@ -79,19 +86,21 @@ function onAllHosts<T>(
 function entryOf(context: Context, copies: readonly FoundPod[]): StaticPodSpec {
   const { hosts, secrets } = context;
   // `template` fills `values` with the pod's defaults. A host that differs from a default gets `staticPodValues` in its entry.
-  const values: Record<string, string> = {};
+  const podDefaults: Record<string, string> = {};
   const template = (texts: readonly string[]): string =>
-    templateOf(texts, hosts, (word, variants) => context.values.add(word, variants, values));
+    templateOf(texts, hosts, (word, variants) => context.values.add(word, variants, podDefaults));
   const manifest = template(copies.map(({ manifest: { path, text } }) => secrets.hide(path, text)));
   const filesPerHost = copies.map(({ files }) => files);
-  const files = onAllHosts(context, filesPerHost, "the file", ({ path }) => path).map((all) => {
-    const { path = "", mode } = all[0] ?? {};
-    const texts = all.map(({ text }) => secrets.hideInFile(path, text));
-    // The mode is left out if it is the default, 0644. A file with a secret has another default, so its mode is written out.
-    const isUsual = mode === "0644" && placeholdersIn(texts.join(), "secret").length === 0;
-    return { path, ...(!isUsual && { mode }), text: template(texts) };
-  });
-  return { name: copies[0]?.name ?? "", manifest, files, ...withoutEmpty({ values }) };
+  const files = onAllHosts(context, filesPerHost, "the file", ({ path }) => path).map(
+    (fileCopies) => {
+      const { path = "", mode } = fileCopies[0] ?? {};
+      const texts = fileCopies.map(({ text }) => secrets.hideInFile(path, text));
+      // The mode is left out if it is the default, 0644. A file with a secret has another default, so its mode is written out.
+      const hasDefaultMode = mode === "0644" && placeholdersIn(texts.join(), "secret").length === 0;
+      return { path, ...(!hasDefaultMode && { mode }), text: template(texts) };
+    },
+  );
+  return { name: copies[0]?.name ?? "", manifest, files, ...withoutEmpty({ values: podDefaults }) };
 }
 
 /** The addresses of the endpoint that are not those of nodes. */
@@ -157,11 +166,11 @@ function reportEffects(context: Context, pod: StaticPodSpec, copies: readonly Fo
     );
   // JSON's `\n` is replaced, because its "n" would join an address at the start of a line to a longer word.
   const everything = JSON.stringify([pod, ...values.ofHosts.values()]).replaceAll("\\n", " ");
-  const named = hosts.filter(({ address }) => wordPattern(address).test(everything));
-  if (named.length > 0) {
+  const hardCodedHosts = hosts.filter(({ address }) => wordPattern(address).test(everything));
+  if (hardCodedHosts.length > 0) {
     report(
       "note",
-      `staticPods has the addresses of ${named.map(({ name }) => name).join(", ")} as plain text, which does not follow new or removed control planes`,
+      `staticPods has the addresses of ${hardCodedHosts.map(({ name }) => name).join(", ")} as plain text, which does not follow new or removed control planes`,
       "put placeholders there (kubeadm-ha/docs/configure/load-balancers.md#static-pods-of-your-own)",
     );
   }

@@ -65,10 +65,14 @@ function secretIn(
   if (redacted === line) return undefined;
   // The secret is what lies between the common beginning and the common end of the line and its redacted form.
   let start = 0;
-  let rest = 0;
+  let suffixLength = 0;
   while (start < line.length && line[start] === redacted[start]) start++;
-  while (start + rest < line.length && line.at(-1 - rest) === redacted.at(-1 - rest)) rest++;
+  while (
+    start + suffixLength < line.length &&
+    line.at(-1 - suffixLength) === redacted.at(-1 - suffixLength)
+  )
+    suffixLength++;
   // The redactor keeps the first 12 digits of a hexadecimal key, which belong to the secret too.
   start -= /[0-9a-f]{12}$/i.exec(line.slice(0, start))?.[0].length ?? 0;
-  return start < line.length - rest ? [start, line.length - rest] : undefined;
+  return start < line.length - suffixLength ? [start, line.length - suffixLength] : undefined;
 }

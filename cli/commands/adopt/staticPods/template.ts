@@ -48,7 +48,7 @@ export function templateOf(
   valueFor: (word: string, texts: readonly string[]) => string,
 ): string {
   const withListLines = hosts.map((host, i) =>
-    withLists((texts[i] ?? "").split("\n"), host, hosts),
+    withListsCollapsed((texts[i] ?? "").split("\n"), host, hosts),
   );
   // A line that all hosts have stays as it is, even if it names one of them.
   const isShared = (line: string): boolean =>
@@ -137,13 +137,17 @@ const serverLine = /^(\s*server\s+)\S+(?=\s+\{\{)/;
  * Replaces lines that list all control plane nodes, or all others, with one line. For example, "server a 10.0.0.1:6443" and
  * "server b 10.0.0.2:6443" become "server {{each.name}} {{each.address}}:6443".
  */
-function withLists(
+function withListsCollapsed(
   lines: readonly string[],
   thisHost: HostAddress,
   hosts: readonly HostAddress[],
 ): string[] {
   // Returns the common form of the lines from `n` on, if they are the same line once for each member.
-  const listAt = (n: number, kind: string, members: readonly HostAddress[]): string | undefined => {
+  const listLineAt = (
+    n: number,
+    kind: string,
+    members: readonly HostAddress[],
+  ): string | undefined => {
     // For each member, the line that names it is turned into placeholders. The lines are a list if all members give the same form.
     const nextLines = lines.slice(n, n + members.length);
     const forms = members.map((member) => {
@@ -162,8 +166,8 @@ function withLists(
   const result: string[] = [];
   let n = 0;
   while (n < lines.length) {
-    const listOfAll = listAt(n, "each", hosts);
-    const listOfPeers = listOfAll === undefined ? listAt(n, "peer", peers) : undefined;
+    const listOfAll = listLineAt(n, "each", hosts);
+    const listOfPeers = listOfAll === undefined ? listLineAt(n, "peer", peers) : undefined;
     result.push(listOfAll ?? listOfPeers ?? lines[n] ?? "");
     if (listOfAll !== undefined) n += hosts.length;
     else if (listOfPeers !== undefined) n += peers.length;
