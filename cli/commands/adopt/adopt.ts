@@ -101,9 +101,9 @@ async function stackThatOwnsHost(
   const stack = options.stack ?? (process.env["PULUMI_STACK"] || proposedStack);
   const fileName = stackFileName(path.basename(stack));
   if (!hasSettings(fileName)) return undefined;
-  // The file counts as this cluster's if its text has one of the host's IPv4 addresses. The split leaves only runs of digits and dots.
-  const words = readFileSync(fileName, "utf8").split(/[^\d.]+/);
-  const hasHost = logins.firstAddresses.some((address) => words.includes(address));
+  // The file counts as this cluster's if its text has one of the host's IPv4 addresses.
+  const addressesInFile: readonly string[] = readFileSync(fileName, "utf8").match(/[\d.]+/g) ?? [];
+  const hasHost = logins.firstAddresses.some((address) => addressesInFile.includes(address));
   if (hasHost && (await isReleased(logins.first))) {
     throw new Failure(
       `${fileName} has the settings of a cluster that was released, and the takeover needs new ones; nothing was written`,
@@ -124,7 +124,7 @@ function obstaclesFailure(count: number, isChecked: boolean): Failure {
   });
 }
 
-/** Skips a file that exists. The checks have shown that it has the same text, left by an earlier attempt that failed afterwards. */
+/** A file may be left by an earlier attempt that has failed. The checks have shown that such a file has the right text. */
 function writeMissingFiles(files: Readonly<Record<string, string>>): void {
   for (const [name, text] of Object.entries(files).filter(([file]) => !existsSync(file))) {
     mkdirSync(path.dirname(name), { recursive: true });

@@ -11,11 +11,10 @@ import { endpointIn, isWithoutLoadBalancer, textAt } from "./record";
 
 const subnetKeys = ["podSubnet", "serviceSubnet"] as const;
 
-/** The cluster's values of the settings that an adoption cannot change, by their paths in the stack file. */
+/** The cluster's values of the settings that an adoption cannot change, by their paths. `undefined` means that a setting must be absent. */
 export function unchangeableSettings(cluster: FoundCluster): Tree {
   const { configuration, version } = cluster;
-  // `direct` exists if clients use the only API server directly. An `undefined` in the result means that the setting must be absent.
-  const direct = settingsWithoutLoadBalancer(cluster);
+  const withoutLoadBalancer = settingsWithoutLoadBalancer(cluster);
   const { host, port } = endpointIn(configuration);
   const networks = [
     ...networkIn(configuration).map(([key, value]) => [`network.${key}`, value] as const),
@@ -24,8 +23,8 @@ export function unchangeableSettings(cluster: FoundCluster): Tree {
   return {
     name: nameIn(configuration),
     "kubernetes.version": version,
-    ...(direct
-      ? { "loadBalancer.kind": "none", endpoint: direct["endpoint"] }
+    ...(withoutLoadBalancer
+      ? { "loadBalancer.kind": "none", endpoint: withoutLoadBalancer["endpoint"] }
       : {
           "loadBalancer.kind": "existing",
           "loadBalancer.endpoint": host,
@@ -42,16 +41,16 @@ function basicSettings(cluster: FoundCluster): Tree {
   const { host, port } = endpointIn(configuration);
   const defaults = network.parse(undefined);
   const networks = networkIn(configuration).filter(
-    ([key, value]) => ![defaults[key], ""].includes(value),
+    ([key, value]) => value !== "" && value !== defaults[key],
   );
   return {
     name: nameIn(configuration),
     // `pulumi destroy` must not erase an adopted cluster by accident.
     protect: true,
     kubernetes: { version },
-    loadBalancer: { kind: "existing", endpoint: host, ...(port !== apiServerPort && { port }) },
-    // Without a load balancer, this replaces the `loadBalancer` of the line above.
-    ...settingsWithoutLoadBalancer(cluster),
+    ...(settingsWithoutLoadBalancer(cluster) ?? {
+      loadBalancer: { kind: "existing", endpoint: host, ...(port !== apiServerPort && { port }) },
+    }),
     // With the plugin `none`, the user keeps managing the pod network. Networks that equal our defaults are left out.
     network: { ...Object.fromEntries(networks), cni: { plugin: "none" } },
     // With true, the stack would replace a ~/.kube/config that has only this cluster, whatever its user and namespace are.
@@ -84,7 +83,7 @@ function settingsWithoutLoadBalancer({
   const { host } = endpointIn(configuration);
   return {
     loadBalancer: { kind: "none" },
-    // The node's address is the default endpoint, so only its name must be written out.
+    // The endpoint is the node's address or its name. The address is the default, and need not be written out.
     ...(host !== controlPlanes[0]?.address && { endpoint: host }),
   };
 }

@@ -55,20 +55,22 @@ export async function checkPlannedStackFile(
 
 /** Validates the stack file. A missing local file is no problem if it is one of those that `adopt` will write beside the stack file. */
 function validationProblems(file: StackFile, { files }: WholeDescription): readonly Problem[] {
-  const problems = (localFiles: boolean): readonly Problem[] => {
+  const validate = ({ checksLocalFiles }: { checksLocalFiles: boolean }): readonly Problem[] => {
     try {
-      resolveSettings(file, localFiles);
+      resolveSettings(file, checksLocalFiles);
       return [];
     } catch (error) {
       if (error instanceof InvalidStackFile) return error.problems;
       throw error;
     }
   };
-  // The first validation includes the local files. If it only misses files that are still to be written, the second runs without files.
-  const isUnwritten = ({ path }: Problem): boolean =>
+  const isAboutFileToWrite = ({ path }: Problem): boolean =>
     Object.hasOwn(files, String(valueAt(file.values, path)));
-  const otherProblems = problems(true).filter((problem) => !isUnwritten(problem));
-  return otherProblems.length > 0 ? otherProblems : problems(false);
+  const problems = validate({ checksLocalFiles: true }).filter(
+    (problem) => !isAboutFileToWrite(problem),
+  );
+  // A file that is still to be written may have ended the validation early, so it runs again without local files.
+  return problems.length > 0 ? problems : validate({ checksLocalFiles: false });
 }
 
 /** Turns a problem of the stack file into an obstacle, unless an obstacle about the same setting or key has been reported already. */
@@ -83,14 +85,14 @@ function obstaclesOfProblem({ path, message }: Problem, { findings }: WholeDescr
       "correct that in the cluster, or in the stack file with --set PATH=VALUE, where null removes a setting";
     return [obstacle(`the stack file would be invalid at ${path}: ${message}`, fix)];
   }
-  const isReported = findings.some(
-    ({ kind, what }) => kind === "obstacle" && what.includes(`/${key}`),
-  );
-  // The message is "PROBLEM; FIX", and its fix is meant for somebody who has set the key by hand.
+  const isAboutKey = ({ kind, what }: Finding): boolean =>
+    kind === "obstacle" && what.includes(`/${key}`);
+  if (findings.some(isAboutKey)) return [];
+  // The message is "PROBLEM; FIX". That fix is for a user who has set the key by hand, so it is replaced.
   const [what = ""] = message.split("; ");
   const fix =
     "kubeadm-ha only takes keys like those in kubeadm-ha/docs/operate/certificates.md#your-own-cas-and-keys; rotate that one in the cluster first";
-  return isReported ? [] : [obstacle(`the cluster's ${key} (${path}) ${what}`, fix)];
+  return [obstacle(`the cluster's ${key} (${path}) ${what}`, fix)];
 }
 
 async function preflightFindings(

@@ -53,13 +53,13 @@ export function familyRefusals(
       "the cluster has only IPv6, or IPv6 as its first family; kubeadm-ha needs an IPv4 endpoint, and IPv4 first in podSubnet and serviceSubnet";
     return [obstacle(what, moveWorkloads)];
   }
-  const pods = subnetsIn(configuration, "podSubnet");
-  const isDual = isDualStack(configuration);
-  const arePodsDual = pods.length > 1;
-  // Pods and Services must agree. A record without any pod subnet passes here, and podSubnet.ts asks the user for one.
-  if (pods.length === 0 || arePodsDual === isDual)
-    return isDual ? nodes.flatMap(addressRefusals) : [];
-  const what = `only the cluster's ${pods.length > 1 ? "podSubnet" : "serviceSubnet"} has an IPv6 network, and kubeadm-ha needs one for both pods and Services, or for neither`;
+  const podSubnets = subnetsIn(configuration, "podSubnet");
+  const podsHaveIpv6 = podSubnets.length > 1;
+  const servicesHaveIpv6 = isDualStack(configuration);
+  // A record without any pod subnet passes here, and podSubnet.ts asks the user for one.
+  const familiesDiffer = podSubnets.length > 0 && podsHaveIpv6 !== servicesHaveIpv6;
+  if (!familiesDiffer) return servicesHaveIpv6 ? nodes.flatMap(addressRefusals) : [];
+  const what = `only the cluster's ${podsHaveIpv6 ? "podSubnet" : "serviceSubnet"} has an IPv6 network, and kubeadm-ha needs one for both pods and Services, or for neither`;
   return [obstacle(what, moveWorkloads)];
 }
 

@@ -64,22 +64,21 @@ export async function describeFormerStack(
       `if you can, ${fetchStackFileFix}`,
     ),
     ...(await Promise.all(cluster.controlPlanes.map(installedBalancerObstacles))).flat(),
-    ...(/^etcd\.topology=external$/m.test(textAt(record, "data.settings"))
-      ? [
-          obstacle(
-            "kubeadm-ha has installed the external etcd, whose settings only the stack file has",
-            fetchStackFileFix,
-          ),
-        ]
-      : []),
-    ...(hasObjectsOf("pod-network") && !overrides.has("network.cni.plugin")
-      ? [
-          obstacle(
-            "kubeadm-ha has installed the pod network, whose settings only the stack file has",
-            "use the previous stack file, or give `network.cni` as it was, such as --set network.cni.plugin=flannel",
-          ),
-        ]
-      : []),
+  ];
+  if (/^etcd\.topology=external$/m.test(textAt(record, "data.settings"))) {
+    const what =
+      "kubeadm-ha has installed the external etcd, whose settings only the stack file has";
+    findings.push(obstacle(what, fetchStackFileFix));
+  }
+  if (hasObjectsOf("pod-network") && !overrides.has("network.cni.plugin")) {
+    findings.push(
+      obstacle(
+        "kubeadm-ha has installed the pod network, whose settings only the stack file has",
+        "use the previous stack file, or give `network.cni` as it was, such as --set network.cni.plugin=flannel",
+      ),
+    );
+  }
+  findings.push(
     ...lossUnlessSet(
       "backup.repository",
       /^(export )?RESTIC_REPOSITORY=/m.test(hostFiles.get(revealingFiles.backup) ?? ""),
@@ -112,7 +111,7 @@ export async function describeFormerStack(
         `${program} keeps running unmanaged, and is deleted as soon as the stack has add-ons`,
       ),
     ),
-  ];
+  );
   return { settings: {}, entries: generationsIn(textAt(record, "data.members")), findings };
 }
 

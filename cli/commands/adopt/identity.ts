@@ -10,13 +10,13 @@ const markerFile = "/var/lib/kubeadm-ha/marker";
 
 /** The id of the cluster of kubeadm-ha that a host belongs to; `undefined` if it has none, or was released. */
 export async function ownerOf(host: FoundHost): Promise<string | undefined> {
-  const id = await clusterIdInMarker(host);
-  return id?.startsWith("released-") === true ? undefined : id;
+  return (await isReleased(host)) ? undefined : clusterIdInMarker(host);
 }
 
 /** Whether `kubeadm-ha release` has given a host up. */
 export async function isReleased(host: FoundHost): Promise<boolean> {
-  return (await clusterIdInMarker(host))?.startsWith("released-") === true;
+  const id = (await clusterIdInMarker(host)) ?? "";
+  return id.startsWith("released-");
 }
 
 async function clusterIdInMarker(host: FoundHost): Promise<string | undefined> {
@@ -41,12 +41,11 @@ export async function describeIdentity(
   const owners = await Promise.all(hosts.map(ownerOf));
   // A cluster that kubeadm-ha already owns keeps its id. Only the hosts without an owner are listed for the takeover.
   const clusterId = owners.find((id) => id !== undefined) ?? randomBytes(8).toString("hex");
-  const unmarked = await Promise.all(
-    hosts
-      .filter((_, i) => owners[i] === undefined)
-      .map(
-        async (host) => [host.name, digests.get(host.address) ?? (await digestOf(host))] as const,
-      ),
+  const unowned = hosts.filter((_, i) => owners[i] === undefined);
+  const digestsByName = await Promise.all(
+    unowned.map(
+      async (host) => [host.name, digests.get(host.address) ?? (await digestOf(host))] as const,
+    ),
   );
   const findings = hosts.flatMap(({ name }, i) => {
     const owner = owners[i] ?? clusterId;
@@ -54,6 +53,6 @@ export async function describeIdentity(
     const what = `belongs to the cluster ${owner} of kubeadm-ha, and other hosts to ${clusterId}`;
     return obstacle(what, "remove the host from one of the two clusters", [name]);
   });
-  const hostsToAdopt = unmarked.length > 0 && { hosts: Object.fromEntries(unmarked) };
+  const hostsToAdopt = unowned.length > 0 && { hosts: Object.fromEntries(digestsByName) };
   return { settings: { adopt: { clusterId, ...hostsToAdopt } }, findings };
 }

@@ -112,14 +112,13 @@ function bundleFindings(file: string, copies: readonly Copy[]): Finding[] {
 /** Refuses a sa.pub with any PEM block that is not the public half of sa.key. */
 function publicKeyFindings(privateKey: string, copies: readonly Copy[]): Finding[] {
   const key = privateKeyIn(privateKey);
-  // The validation of the secret reports such a key.
+  // A damaged sa.key is reported later, when the secret `pki` is validated.
   if ("mistake" in key) return [];
   const matchesKey = (block: string): boolean => publicText(block) === publicText(key.value);
+  const pemBlocksIn = (text: string): readonly string[] =>
+    text.match(/-----BEGIN [^]*?-----END [^-]*-----/g) ?? [];
   return copies
-    .filter(
-      ({ text = "" }) =>
-        !(text.match(/-----BEGIN [^]*?-----END [^-]*-----/g) ?? []).every(matchesKey),
-    )
+    .filter(({ text = "" }) => !pemBlocksIn(text).every(matchesKey))
     .map(({ host }) =>
       obstacle(
         `${pkiDirectory}/sa.pub has another key than the public half of sa.key; the takeover would make the tokens of that key invalid`,

@@ -12,8 +12,9 @@ import { isLoopback, replaceProxy } from "./refusals";
 
 /** Whether a name or an address leads a host to itself, as a line in its /etc/hosts may do. */
 export async function leadsToItself(host: FoundHost, name: string): Promise<boolean> {
-  // Only a real name must be resolved on the host. The script prints a line `NAME ADDRESS` for each address.
-  if (name === "" || isIPv4(name) || isLoopback(name)) return isLoopback(name);
+  if (isLoopback(name)) return true;
+  if (name === "" || isIPv4(name)) return false;
+  // The script prints a line `NAME ADDRESS` for each address.
   const printed = await host.inspect("resolve-names", { NAMES: name });
   return printed.split("\n").some((line) => isLoopback(line.split(" ")[1] ?? ""));
 }
@@ -21,7 +22,7 @@ export async function leadsToItself(host: FoundHost, name: string): Promise<bool
 /** Reports the nodes on which the endpoint's name resolves to localhost. The result has only findings, and no settings. */
 export const describeLocalProxy: Describer = async ({ configuration, controlPlanes, workers }) => {
   const { host: name, port } = endpointIn(configuration);
-  // `endpointRefusals` already reports an endpoint that is literally localhost.
+  // refusals.ts already reports an endpoint that is literally localhost.
   if (isLoopback(name)) return { settings: {}, findings: [] };
   const nodes = [...controlPlanes, ...workers];
   // The node whose own name is the endpoint is skipped, because Debian gives a host's own name the address 127.0.1.1.

@@ -86,25 +86,25 @@ export class Logins {
   /**
    * Records which Node the first host is, so that its login is reused, unless `--ssh` has another login for that Node.
    *
-   * @param endpoint the API's host. A login there is not reused, because it leads to whichever node has that address at the moment.
+   * @param endpoint the API's host, or "" for none. A login to the endpoint is not reused, because it may lead to any node.
    */
   identifyFirst(host: WantedHost, endpoint: string): void {
     const { target, login } = this.entry;
-    if (this.targetOf(host) !== undefined || [target.host, login.host].includes(endpoint)) return;
-    // The reader is a new one, so that it has no cached file from before the digest of the host's settings was taken.
+    const hasSshOption = this.targetOf(host) !== undefined;
+    const wentThroughEndpoint = [target.host, login.host].includes(endpoint);
+    if (hasSshOption || wentThroughEndpoint) return;
+    // The first reader has cached files before the digest of the host's settings was taken, so they may be outdated.
     this.readers.set(host.address, this.readerOf(login));
   }
 
   /** Logs in to the hosts that have not been reached yet, and returns all. @throws Failure with the problems of all hosts. */
   async reach(hosts: readonly WantedHost[]): Promise<FoundHost[]> {
-    // `targetOf` comes before the filter, so that the names of hosts that are reached already count as used too.
-    const wanted = hosts
-      .map((host) => ({ ...host, target: this.targetOf(host) ?? { host: host.address } }))
-      .filter(({ address }) => !this.readers.has(address))
-      .map((host) => ({
-        ...host,
-        target: { ...host.target, user: host.target.user ?? this.entry.login.user },
-      }));
+    const wanted = hosts.flatMap((host) => {
+      // The lookup comes first, so that a name in `--ssh` counts as used even if its host has been reached already.
+      const target: Target = this.targetOf(host) ?? { host: host.address };
+      if (this.readers.has(host.address)) return [];
+      return [{ ...host, target: { ...target, user: target.user ?? this.entry.login.user } }];
+    });
     const found =
       wanted.length === 0 ? [] : (await surveyMore(wanted, this.access, this.context)).hosts;
     const failures = found.flatMap(wrongMachineFailures);

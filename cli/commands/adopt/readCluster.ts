@@ -103,9 +103,9 @@ export async function readCluster(
     configuration,
     nodes.filter(({ role }) => role === "control-plane"),
   );
-  // The login to the first host is reused for its Node, unless the user has named the endpoint, which may lead to any node. Without a
-  // load balancer the endpoint is this very node, so "" turns that exception off.
-  logins.identifyFirst(first, isDirect ? "" : endpointIn(configuration).host);
+  // A login to the endpoint may lead to any node, and so is not reused. That risk does not exist without a load balancer.
+  const balancedEndpoint = isDirect ? "" : endpointIn(configuration).host;
+  logins.identifyFirst(first, balancedEndpoint);
   const ordered = [first, ...fitNodes.filter((node) => node !== first)];
   let hosts: readonly FoundHost[];
   try {

@@ -134,8 +134,8 @@ export function nodeRefusals(configuration: Tree, nodes: readonly NodeFacts[]): 
     ({ address }) =>
       address !== "" && nodes.filter((other) => other.address === address).length > 1,
   );
-  const { length: count } = nodes.filter(({ role }) => role === "control-plane");
-  return [
+  const count = nodes.filter(({ role }) => role === "control-plane").length;
+  const refusals = [
     ...misnamed.map(({ name }) =>
       obstacle(
         "a stack file takes no Node's name that is an IP address, or has more than 63 characters",
@@ -150,15 +150,16 @@ export function nodeRefusals(configuration: Tree, nodes: readonly NodeFacts[]): 
         [name],
       ),
     ),
-    ...(isStacked(configuration) && count % 2 === 0
-      ? [
-          obstacle(
-            `the cluster has ${count} control planes with stacked etcd, and kubeadm-ha needs an odd number`,
-            `to add one, ${joinControlPlane}; to remove one, ${removeNode}`,
-          ),
-        ]
-      : []),
   ];
+  if (isStacked(configuration) && count % 2 === 0) {
+    refusals.push(
+      obstacle(
+        `the cluster has ${count} control planes with stacked etcd, and kubeadm-ha needs an odd number`,
+        `to add one, ${joinControlPlane}; to remove one, ${removeNode}`,
+      ),
+    );
+  }
+  return refusals;
 }
 
 /**

@@ -53,7 +53,7 @@ async function checkMembers(first: FoundHost, hosts: readonly FoundHost[]): Prom
       const removal = `${etcdctl} remove ${idOf(member)}`;
       return obstacle(
         `etcd's member ${member.name || idOf(member)} at ${member.peerURLs.join(", ")} is no control plane`,
-        // If a node has no member, this one may be its member under another name and URL, and a removal would end it.
+        // If some node has no member, this may be that node's member under another name and URL, which must not be removed.
         matched.includes(undefined)
           ? `if it runs on one, run \`${etcdctl} update ${idOf(member)} --peer-urls=https://ADDRESS:${etcdPorts.peers}\`; if its host is gone, \`${removal}\``
           : removal,
@@ -73,29 +73,23 @@ function memberFindings(host: FoundHost, member: Member | undefined, etcdctl: st
       ),
     ];
   }
-  const checks: readonly (readonly [boolean, Finding])[] = [
-    [
-      member.peerURLs.join() !== url,
-      refusal(
-        `its etcd member has the peer URL ${member.peerURLs.join(", ")}, and not ${url}`,
-        `${etcdctl} update ${idOf(member)} --peer-urls=${url}`,
-      ),
-    ],
-    [
-      member.name !== host.name,
-      refusal(
-        member.name === ""
-          ? "its etcd member has never started"
-          : `its etcd member is ${member.name}`,
-        `let it run with --name=${host.name} in /etc/kubernetes/manifests/etcd.yaml`,
-      ),
-    ],
-    [
-      member.isLearner,
-      refusal("its etcd member is a learner", `${etcdctl} promote ${idOf(member)}`),
-    ],
-  ];
-  return checks.flatMap(([holds, finding]) => (holds ? [finding] : []));
+  const findings: Finding[] = [];
+  if (member.peerURLs.join() !== url) {
+    const what = `its etcd member has the peer URL ${member.peerURLs.join(", ")}, and not ${url}`;
+    findings.push(refusal(what, `${etcdctl} update ${idOf(member)} --peer-urls=${url}`));
+  }
+  if (member.name !== host.name) {
+    const what =
+      member.name === ""
+        ? "its etcd member has never started"
+        : `its etcd member is ${member.name}`;
+    findings.push(
+      refusal(what, `let it run with --name=${host.name} in /etc/kubernetes/manifests/etcd.yaml`),
+    );
+  }
+  if (member.isLearner)
+    findings.push(refusal("its etcd member is a learner", `${etcdctl} promote ${idOf(member)}`));
+  return findings;
 }
 
 function peerUrlOf({ address }: FoundHost): string {

@@ -56,7 +56,8 @@ export async function describeEtcd(
       const { what, fix } = obstacleOf(error);
       throw new Failure(`etcd cannot be taken over: ${what}`, `${fix}; or ${keepExistingFix}`);
     }
-    const why = `because kubeadm-ha cannot manage it:${error.reasons.map((reason) => `\n- ${reason}`).join("")}`;
+    const reasonLines = error.reasons.map((reason) => `\n- ${reason}`).join("");
+    const why = `because kubeadm-ha cannot manage it:${reasonLines}`;
     // A user who has given settings for etcd expects kubeadm-ha to manage it, so there is no silent fallback.
     if (chosenTopology !== undefined || choices.overrides.has("etcd")) {
       throw new Failure(`etcd cannot be taken over, ${why}`, {
@@ -108,17 +109,19 @@ async function asManaged(
   };
 }
 
-/** What changes on a member's host. "default" is the name that etcd gives a member without --name. */
+/** What changes on a member's host. */
 function memberNotes({ host: { name }, service: { unit, data, options } }: Member): Finding[] {
   const masked = unit === "etcd.service" ? "" : `, and ${unit} is masked`;
-  return [
+  const changes = [
     `etcd.service becomes ours, without its drop-ins${masked}. It runs as the user etcd, who gets all of /var/lib/etcd, and has new certificates of the same CA; those that clients have stay valid`,
     "etcd, etcdctl and etcdutl in /usr/local/bin, /etc/etcd/etcd.env, and ca.crt, server.*, peer.* and client.* in /etc/etcd/pki are replaced, and kept in /var/lib/kubeadm-ha/before-adoption/etcd; stop whatever else manages them, such as a package",
-    ...(data === "/var/lib/etcd" ? [] : [`etcd's data move from ${data} to /var/lib/etcd`]),
-    ...((options.get("name") ?? "default") === name
-      ? []
-      : [`the member ${options.get("name") ?? "default"} gets this name, and keeps its id`]),
-  ].map((what) => note([name], what));
+  ];
+  if (data !== "/var/lib/etcd") changes.push(`etcd's data move from ${data} to /var/lib/etcd`);
+  // etcd calls a member without --name "default".
+  const memberName = options.get("name") ?? "default";
+  if (memberName !== name)
+    changes.push(`the member ${memberName} gets this name, and keeps its id`);
+  return changes.map((what) => note([name], what));
 }
 
 function unmanagedNote(why: string): Finding {
@@ -170,17 +173,13 @@ function asExisting(clients: readonly Client[], why: Finding): Description {
 /** An API server restarts if kubeadm renders other flags for etcd than it has. */
 function apiServerRestarts(clients: readonly Client[], endpoints: readonly string[]): Finding[] {
   const { caFile, certFile, keyFile } = externalEtcdFiles;
-  const wanted = [...endpoints, caFile, certFile, keyFile].join(" ");
+  const renderedFlags = [...endpoints, caFile, certFile, keyFile].join(" ");
+  const presentFlagsOf = (client: Client): string =>
+    [...client.endpoints, client.authorities.path, client.certificate.path, client.key.path].join(
+      " ",
+    );
   return clients
-    .filter(
-      (client) =>
-        [
-          ...client.endpoints,
-          client.authorities.path,
-          client.certificate.path,
-          client.key.path,
-        ].join(" ") !== wanted,
-    )
+    .filter((client) => presentFlagsOf(client) !== renderedFlags)
     .map(({ host }) =>
       restart(
         `kube-apiserver, to reach etcd at ${endpoints.join(", ")} with the files at kubeadm's paths`,

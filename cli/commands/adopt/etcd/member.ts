@@ -33,31 +33,37 @@ export async function readMember(host: FoundHost): Promise<Member> {
   }
   const options = ["cert-file", "peer-cert-file", "trusted-ca-file", "peer-trusted-ca-file"];
   const files = await host.readFiles(options.map((option) => pathIn(service, option)));
-  const certificates = options.map((option) => {
+  const certificatesOf = (option: string): readonly X509Certificate[] => {
     const parsed = certificatesIn(files.get(pathIn(service, option)) ?? "");
     return "value" in parsed ? parsed.value : [];
-  });
-  // `certificates` has one list for each of the `options`, in their order. The first certificate in a server's file is its own.
-  const [[server] = [], [peer] = [], ...trusted] = certificates;
-  const urls = [address, "0.0.0.0"].map(
-    (listenAddress) => `https://${listenAddress}:${etcdPorts.clients}`,
-  );
-  const isUnsupported = ([option, value]: readonly [string, string]): boolean =>
-    unsupportedOptions.test(option) && value !== "false";
-  // A condition that does not hold leaves `false` in this list. `refuseFor` throws `Unmanageable` if any reason is left.
-  const reasons = [
-    ...service.hindrances,
-    ...[...service.options].filter(isUnsupported).map(([option]) => `has the setting ${option}`),
-    ...options
-      .filter((_, i) => certificates[i]?.length === 0)
-      .map((option) => `has no certificate as its ${option}`),
-    !listIn(service, "listen-client-urls").some((url) => urls.includes(url)) &&
-      `does not serve clients at ${urls[0]}`,
-    server !== undefined &&
-      server.checkIP(address) === undefined &&
-      `has a server certificate without its address, ${address}`,
-  ].map((reason) => reason !== false && `${name} ${reason}`);
-  refuseFor(reasons);
-  // The cast is safe, because a missing certificate is one of the reasons above.
-  return { host, service, trusted, ...({ server, peer } as Pick<Member, "server" | "peer">) };
+  };
+  // The first certificate in a file is the member's own, and any others are its chain.
+  const [server] = certificatesOf("cert-file");
+  const [peer] = certificatesOf("peer-cert-file");
+  const trusted = [certificatesOf("trusted-ca-file"), certificatesOf("peer-trusted-ca-file")];
+
+  const reasons = [...service.hindrances];
+  for (const [option, value] of service.options) {
+    if (unsupportedOptions.test(option) && value !== "false")
+      reasons.push(`has the setting ${option}`);
+  }
+  for (const option of options) {
+    if (certificatesOf(option).length === 0) reasons.push(`has no certificate as its ${option}`);
+  }
+  const clientUrl = `https://${address}:${etcdPorts.clients}`;
+  const wildcardUrl = `https://0.0.0.0:${etcdPorts.clients}`;
+  const listenUrls = listIn(service, "listen-client-urls");
+  if (!listenUrls.includes(clientUrl) && !listenUrls.includes(wildcardUrl))
+    reasons.push(`does not serve clients at ${clientUrl}`);
+  if (server !== undefined && server.checkIP(address) === undefined)
+    reasons.push(`has a server certificate without its address, ${address}`);
+  refuseFor(reasons.map((reason) => `${name} ${reason}`));
+  // The casts are safe, because a missing certificate is one of the reasons above.
+  return {
+    host,
+    service,
+    trusted,
+    server: server as X509Certificate,
+    peer: peer as X509Certificate,
+  };
 }

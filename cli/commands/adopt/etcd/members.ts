@@ -42,16 +42,16 @@ export async function findMembers(
 ): Promise<RunningEtcd> {
   const nodes = [...cluster.controlPlanes, ...cluster.workers];
   const endpointAddresses = await addressesBehind(clients);
-  // A dedicated host is a machine that is no Kubernetes node. Each `refuseFor` throws `Unmanageable` if its list has more than `false`.
+  // A dedicated host is a machine that is no Kubernetes node.
   const isDedicated = (address: string): boolean =>
     machineAddress.safeParse(address).success && !nodes.some((node) => node.address === address);
   refuseFor([
     ...endpointsOf(clients)
       .filter((url) => !url.endsWith(`:${etcdPorts.clients}`))
       .map((url) => `${url} does not have the port ${etcdPorts.clients}`),
-    ...endpointAddresses.map(
-      (endpoint) => !isDedicated(endpoint) && `the endpoint ${endpoint} is no dedicated host`,
-    ),
+    ...endpointAddresses
+      .filter((endpoint) => !isDedicated(endpoint))
+      .map((endpoint) => `the endpoint ${endpoint} is no dedicated host`),
   ]);
 
   // The first member's name is not known yet, so its address stands in.
@@ -61,15 +61,15 @@ export async function findMembers(
   const listedMembers = parseMemberList(answers.get("members") ?? "");
   const memberAddresses = listedMembers.map((entry) => entry.address);
   refuseFor([
-    ...listedMembers.map(
-      ({ name, peerUrls, address }) =>
-        !isDedicated(address) &&
-        `the member ${name} has the peer URL ${peerUrls}, and not https://ADDRESS:${etcdPorts.peers} of a dedicated host`,
-    ),
-    ...endpointAddresses.map(
-      (endpoint) =>
-        !memberAddresses.includes(endpoint) && `the endpoint ${endpoint} is no member's address`,
-    ),
+    ...listedMembers
+      .filter((member) => !isDedicated(member.address))
+      .map(
+        ({ name, peerUrls }) =>
+          `the member ${name} has the peer URL ${peerUrls}, and not https://ADDRESS:${etcdPorts.peers} of a dedicated host`,
+      ),
+    ...endpointAddresses
+      .filter((endpoint) => !memberAddresses.includes(endpoint))
+      .map((endpoint) => `the endpoint ${endpoint} is no member's address`),
   ]);
   const versions = healthyVersions(listedMembers, answers);
   refuseFor([
@@ -98,14 +98,15 @@ async function readMembers(
     });
   // All hosts are read to the end, so that the user gets the reasons of all members at once.
   const results = await Promise.allSettled(hosts.map(readMember));
-  refuseFor(
-    results.flatMap((result) => {
-      if (result.status === "fulfilled") return [];
-      if (result.reason instanceof Unmanageable) return result.reason.reasons;
-      throw result.reason;
-    }),
-  );
-  return results.flatMap((result) => (result.status === "fulfilled" ? [result.value] : []));
+  const members: Member[] = [];
+  const reasons: string[] = [];
+  for (const result of results) {
+    if (result.status === "fulfilled") members.push(result.value);
+    else if (result.reason instanceof Unmanageable) reasons.push(...result.reason.reasons);
+    else throw result.reason;
+  }
+  refuseFor(reasons);
+  return members;
 }
 
 /** Runs etcdctl on a member's host, with the peer certificate as the client certificate. @returns the answers, by section. */
@@ -158,14 +159,15 @@ function healthyVersions(
   // `etcdctl endpoint status -w fields` prints a line such as `"Version" : "3.6.4"`. A member that does not answer has none.
   const versionOf = ({ address }: ListedMember): string =>
     /^"Version" : "(.+)"$/m.exec(answers.get(`status/${address}`) ?? "")?.[1] ?? "";
-  const faults = [
-    ...listedMembers.flatMap((entry) => {
-      if (!entry.isVoter) return `the member at ${entry.address} has not finished its join`;
-      return versionOf(entry) === "" ? `the member at ${entry.address} does not answer` : [];
-    }),
-    ...(/^Error: /m.test(answers.get("alarms") ?? "") ? ["it does not list its alarms"] : []),
-    ...(answers.get("alarms")?.match(/alarm:\w+/g) ?? []).map((alarm) => `it has the ${alarm}`),
-  ];
+  const faults: string[] = [];
+  for (const member of listedMembers) {
+    if (!member.isVoter) faults.push(`the member at ${member.address} has not finished its join`);
+    else if (versionOf(member) === "")
+      faults.push(`the member at ${member.address} does not answer`);
+  }
+  const alarms = answers.get("alarms") ?? "";
+  if (/^Error: /m.test(alarms)) faults.push("it does not list its alarms");
+  for (const alarm of alarms.match(/alarm:\w+/g) ?? []) faults.push(`it has the ${alarm}`);
   if (faults.length === 0) return [...new Set(listedMembers.map(versionOf))];
   throw new Failure(`etcd is not healthy: ${[...new Set(faults)].join(", ")}`, {
     fix: `repair that; the members must also reach each other's port ${etcdPorts.clients}`,
@@ -196,12 +198,12 @@ function withStackNames(
       .replace(/[^a-z0-9]+/g, "-")
       .slice(0, 63)
       .replace(/^-|-$/g, "");
-  // A label is free if it occurs once in this list. The "" makes an empty label count as taken.
-  const labels = ["", ...taken, ...listedMembers.map(({ name }) => labelOf(name))];
+  const labels = [...taken, ...listedMembers.map(({ name }) => labelOf(name))];
   return listedMembers
     .map(({ name, address }) => {
-      const isFree = labels.filter((label) => label === labelOf(name)).length === 1;
-      return { name: isFree ? labelOf(name) : `etcd-${labelOf(address)}`, address };
+      const label = labelOf(name);
+      const isUnique = labels.filter((other) => other === label).length === 1;
+      return { name: label !== "" && isUnique ? label : `etcd-${labelOf(address)}`, address };
     })
     .sort((a, b) => a.name.localeCompare(b.name, "en", { numeric: true }));
 }

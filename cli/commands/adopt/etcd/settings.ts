@@ -110,7 +110,7 @@ function keepableLines({ service }: Member): ReadonlyMap<string, string> {
     ...service.runtime.map((line) => [line.replace(/=.*/, ""), line] as const),
   ];
   return new Map([
-    // systemd would interpret other characters.
+    // systemd would interpret characters other than these in the directive `Environment`.
     ...variables.filter(([, line]) => /^[\w=,.-]+$/.test(line)),
     ...[...service.directives]
       .filter(([name]) => resourceDirectives.test(name))
@@ -159,7 +159,7 @@ function assignmentsIn(text: string): ReadonlyMap<string, string> {
   );
 }
 
-/** The names in a member's server certificate that ours would lack. Other members' names do not count, nor IPv6, which we do not serve. */
+/** The names in a member's server certificate that a new certificate would lack, except members' names and IPv6, which we do not serve. */
 function extraServerNames({ server }: Member, members: readonly Member[]): string[] {
   const ours = [
     "localhost",
@@ -218,7 +218,7 @@ function lostOptions(
   version: string,
   keepable: ReadonlyMap<string, string>,
 ): string[] {
-  // The numeric options are ignored below, so their values do not matter.
+  // The numeric options are among the `ignoredOptions`, so their values do not matter here.
   const anyNumbers = { quotaMib: 0, heartbeatIntervalMs: 0, electionTimeoutMs: 0 };
   const ourVariables = assignmentsIn(
     etcdEnvironment({ ...host, ...anyNumbers, version, isMonitored: false }),

@@ -46,11 +46,11 @@ export interface Containerd extends ProgramSettings {
 
 /** Returns the settings with which our configuration means the same as this node's. Settings of its drop-ins are left out. */
 export function readContainerd(inventory: Inventory, cluster: FoundCluster): Containerd {
-  // The node has printed three dumps: of its present configuration, of containerd's defaults, and with its drop-ins.
-  // If the drop-ins cannot be read beside our file, `dropInObstacles` says why.
-  const [now, defaults, withDropIns] = ["now", "defaults", "drop-ins"].map((name) =>
-    readDump(inventory.part(`containerd-${name}`)),
-  );
+  const dumpOf = (name: string): Dump | undefined => readDump(inventory.part(`containerd-${name}`));
+  const now = dumpOf("now");
+  const defaults = dumpOf("defaults");
+  // This dump is missing if the drop-ins cannot be read beside our file. `dropInObstacles` then says why.
+  const withDropIns = dumpOf("drop-ins");
   if (now === undefined || defaults === undefined) {
     const unreadable = obstacle(
       `containerd is missing, or cannot read ${configFile} or what that imports`,
@@ -63,7 +63,6 @@ export function readContainerd(inventory: Inventory, cluster: FoundCluster): Con
   const fromDropIns = withDropIns
     ? [...nonDefault(withDropIns.cri, defaults.cri), ...nonDefaultOutsideCri(withDropIns, defaults)]
     : [];
-  // `usual` is what a node would have without any setting: containerd's defaults, overridden by our file.
   const ourSettings = readDump(containerdConfig({}))?.cri ?? [];
   const withoutUserSettings = [
     ...defaults.cri.filter((leaf) => !hasKeys(ourSettings, leaf)),
@@ -73,7 +72,7 @@ export function readContainerd(inventory: Inventory, cluster: FoundCluster): Con
     (leaf) => !isAmong(leaf, withoutUserSettings) && !isAmong(leaf, fromDropIns),
   );
 
-  // Most custom settings are copied as they are. Registries, secrets and the `special` keys have their own handling.
+  // Most custom settings are copied as they are. Registries, secrets and three further keys are handled separately.
   const isOfRegistries = (leaf: Leaf): boolean =>
     registrySections.some((section) => isAt(leaf, section));
   const sandbox = sandboxOf(now, defaults, cluster);
@@ -277,7 +276,7 @@ function remarksOutsideCri(inventory: Inventory, leaves: readonly Leaf[]): Findi
   // Debian's file has this setting. Only `ctr install` puts anything into that directory.
   const isDebians = (leaf: Leaf): boolean =>
     isAt(leaf, "plugins.io.containerd.internal.v1.opt") && leaf.value === "/var/lib/containerd/opt";
-  // With these settings, containerd finds its running containers again.
+  // Without these settings, a restarted containerd would not find its running containers.
   const isVital = (leaf: Leaf): boolean =>
     ["root", "state", "grpc.address", "proxy_plugins"].some((path) => isAt(leaf, path)) ||
     /^plugins\.io\.containerd\.snapshotter\..*\.(root_path|pool_name)$/.test(leafPathOf(leaf));

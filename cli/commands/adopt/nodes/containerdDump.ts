@@ -52,16 +52,16 @@ export function readDump(text: string): Dump | undefined {
 /** The keys of a setting in `containerd.settings`; `undefined` if the setting is not the CRI's. */
 function criKeys({ keys: [top, plugin, ...keys] }: Leaf): readonly string[] | undefined {
   if (top !== "plugins") return undefined;
-  // The settings of containerd 2's image plugin are moved back to the keys that containerd 1 has for them.
   if (plugin === criPlugins.server || plugin === criPlugins.runtime) return keys;
   if (plugin !== criPlugins.images) return undefined;
+  // The settings of containerd 2's image plugin are moved back to the keys that containerd 1 has for them.
   const [first = ""] = keys;
   if (keys.join(".") === "pinned_images.sandbox") return ["sandbox_image"];
   if (snapshotKeys.includes(first)) return ["containerd", first];
   return imageKeys.includes(first) ? keys : undefined;
 }
 
-/** Whether a value only fills a gap. The dump prints all fields of a runtime or a registry that a file names, even those that are unset. */
+/** Whether a value stands for "not set". The dump prints all fields of a runtime or a registry that a file names, even the unset ones. */
 function isUnset(leaf: Leaf): boolean {
   const isOfRuntime = isAt(leaf, "containerd.runtimes");
   // "podsandbox" is the default of a runtime's sandbox mode.
@@ -74,16 +74,14 @@ function isUnset(leaf: Leaf): boolean {
 function normalized(leaf: Leaf): Leaf[] {
   const { keys, value } = leaf;
   if (leafPathOf(leaf) === "cni.bin_dirs" && Array.isArray(value)) {
-    const single = {
-      keys: ["cni", "bin_dir"],
-      value: value.length === 1 ? String(value[0]) : null,
-    };
-    // One directory becomes `bin_dir`. For several, `bin_dir: null` removes our own, which containerd would use in place of the list.
-    return value.length === 1 ? [single] : [single, leaf];
+    if (value.length === 1) return [{ keys: ["cni", "bin_dir"], value: String(value[0]) }];
+    // `bin_dir: null` removes the `bin_dir` of our configuration, which containerd would use in place of the list.
+    return [{ keys: ["cni", "bin_dir"], value: null }, leaf];
   }
-  // The rest is for the keys containerd.runtimes.NAME.options.OPTION.
-  if (!isAt(leaf, "containerd.runtimes") || keys[3] !== "options" || keys.length !== 5)
-    return [leaf];
+  // The keys of a runtime's option are containerd.runtimes.NAME.options.OPTION.
+  const isRuntimeOption =
+    isAt(leaf, "containerd.runtimes") && keys[3] === "options" && keys.length === 5;
+  if (!isRuntimeOption) return [leaf];
   // containerd ignores the case of these options, and also reads `systemdCgroup`.
   const name = Object.keys(runcOptions).find(
     (option) => option.toLowerCase() === keys[4]?.toLowerCase(),

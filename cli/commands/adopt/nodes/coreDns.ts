@@ -18,13 +18,14 @@ export async function describeCoreDns(cluster: FoundCluster): Promise<Descriptio
   // kubeadm's Service is called `kube-dns`, and kubespray's is called `coredns`.
   const isKubeadms =
     (await cluster.get("/api/v1/namespaces/kube-system/services/kube-dns")) !== undefined;
-  // `dns` is undefined if no setting keeps the image, and empty if the image is kubeadm's default.
   const dns = settingsFor(image, isKubeadms, cluster);
-  const isSet = dns !== undefined && Object.keys(dns).length > 0;
-  const replaced = loss(
-    `no setting names CoreDNS's image ${image}, so kubeadm replaces its Deployment, with your edits of that; an edited Corefile stays`,
-    "give it an image of the form REPOSITORY/coredns:TAG",
-  );
+  if (dns === undefined) {
+    const replaced = loss(
+      `no setting names CoreDNS's image ${image}, so kubeadm replaces its Deployment, with your edits of that; an edited Corefile stays`,
+      "give it an image of the form REPOSITORY/coredns:TAG",
+    );
+    return { settings: {}, findings: [replaced, restart("CoreDNS, one pod at a time")] };
+  }
   const pinned = note(
     `CoreDNS keeps ${image}, also through upgrades`,
     isKubeadms
@@ -32,11 +33,8 @@ export async function describeCoreDns(cluster: FoundCluster): Promise<Descriptio
       : "kubeadm has not installed it, and replaces it if its image differs from that setting; from Kubernetes 1.31 on, set kubernetes.cluster.dns.disabled: true",
   );
   return {
-    settings: isSet ? { kubernetes: { cluster: { dns } } } : {},
-    findings:
-      dns === undefined
-        ? [replaced, restart("CoreDNS, one pod at a time")]
-        : [...("imageTag" in dns ? [pinned] : []), ...(await spreadRestarts(cluster))],
+    settings: Object.keys(dns).length > 0 ? { kubernetes: { cluster: { dns } } } : {},
+    findings: [...("imageTag" in dns ? [pinned] : []), ...(await spreadRestarts(cluster))],
   };
 }
 
@@ -47,7 +45,7 @@ function settingsFor(
   { version, configuration }: FoundCluster,
 ): Tree | undefined {
   if (valueAt(configuration, "dns.disabled") === true) return { disabled: true };
-  // kubeadm must leave a CoreDNS alone that it has not installed. Its API v1beta3 has no `disabled`, so there the image is pinned.
+  // kubeadm must not touch a CoreDNS that it has not installed. Its API v1beta3 has no `disabled`, so there the image is pinned instead.
   if (!isKubeadms && kubeadmApi(version) !== "v1beta3") return { disabled: true };
   const [, imageRepository, imageTag] = /^(.+)\/coredns:([\w.-]+)$/.exec(image) ?? [];
   if (imageTag === undefined) return undefined;

@@ -137,7 +137,7 @@ async function readNode(
 
 /** Reports settings that name something on this machine, which a machine that replaces it would lack. */
 function machineRemarks(leaves: readonly Leaf[]): Finding[] {
-  // These cgroups come with the services, or the kubelet creates them. Others, such as kubeReservedCgroup, must exist before it starts.
+  // Any machine has these paths: systemd or the kubelet creates these cgroups, unlike kubeReservedCgroup, which must exist beforehand.
   const isProvided = (leaf: Leaf): boolean =>
     /^(kubelet|runtime|system)-?cgroups$/i.test(leafPathOf(leaf)) ||
     leaf.value === "/etc/resolv.conf";
@@ -170,7 +170,7 @@ function describeSettings(nodes: readonly ReadNode[]): Description {
     const entry = { ...node.metadata, ...treeOf(ownSettings) };
     return Object.keys(entry).length > 0 ? [[node.inventory.host.name, entry] as const] : [];
   });
-  // `unknown` has the paths of keys that the programs know and our validation does not. The stack file must allow them.
+  // The stack file must allow the keys that the programs know and our validation does not.
   const unknown = nodes.flatMap((node) => entryKeys.flatMap((key) => node[key].unknown));
   const allowUnknownKeys = ["kubernetes", "containerd"].flatMap((section) => {
     const value = [...new Set(unknown.filter((path) => path.startsWith(`${section}.`)))];
@@ -179,12 +179,11 @@ function describeSettings(nodes: readonly ReadNode[]): Description {
   const common = [...shared].flatMap(([key, all]) =>
     all.map((leaf) => nestedUnder(sharedKeys[key], leaf)),
   );
-  // `containerd.openFiles` holds for all nodes. It gets the highest limit, so that no node's limit is lowered. If any node has no such
-  // limit, the maximum is infinite, and the setting is left out.
-  const limits = nodes.map(({ containerd }) => containerd.openFiles ?? Infinity);
-  const openFiles = [Math.max(...limits)]
-    .filter(Number.isFinite)
-    .map((value) => ({ keys: ["containerd", "openFiles"], value }));
+  // `containerd.openFiles` holds for all nodes, so it gets the highest limit. It is left out if any node has no limit.
+  const highestLimit = Math.max(...nodes.map(({ containerd }) => containerd.openFiles ?? Infinity));
+  const openFiles = Number.isFinite(highestLimit)
+    ? [{ keys: ["containerd", "openFiles"], value: highestLimit }]
+    : [];
   return {
     settings: treeOf([...common, ...allowUnknownKeys, ...openFiles]),
     entries: Object.fromEntries(entries),
@@ -192,7 +191,7 @@ function describeSettings(nodes: readonly ReadNode[]): Description {
   };
 }
 
-/** The shared settings must be valid by themselves, so a runtime whose type differs stays in the entries. */
+/** Keeps the common settings that may be shared. A runtime's settings are invalid without its type, so they need a common type. */
 function shareable(common: readonly Leaf[]): Leaf[] {
   // The keys of a runtime's setting are containerd.runtimes.NAME.KEY. runc needs no type, because our configuration defines it.
   const hasType = (name: string): boolean =>

@@ -41,8 +41,7 @@ export async function describeKubeProxy(cluster: FoundCluster): Promise<Descript
     );
     return { settings: {}, findings: [notKubeadms] };
   }
-  // A "leaf" is one setting: its keys and its value. `accepted` drops the leaves that a stack file would refuse, and reports them in
-  // `remarks`. `unknown` has the keys that only pass with `allowUnknownKeys`.
+  // A "leaf" is one setting: its keys and its value. The leaves that a stack file would refuse are dropped, and reported in `remarks`.
   const defaults = leavesOf(kubeadmDefaults(cluster));
   const custom = leavesOf(proxyConfig).filter((leaf) => !isUnset(leaf) && !isAmong(leaf, defaults));
   const { leaves, remarks, unknown } = accepted(
@@ -111,33 +110,38 @@ function configMapLosses(
   const kubeconfig = yamlTree(String(data["kubeconfig.conf"]));
   const server = textAt(listAt(kubeconfig, "clusters")[0], "cluster.server");
   const endpoint = textAt(configuration, "controlPlaneEndpoint");
-  // `slice(8)` cuts off "https://".
-  const isEndpoint = [endpoint, `${endpoint}:${apiServerPort}`].includes(server.slice(8));
+  const serverAddress = server.slice("https://".length);
+  const usesEndpoint = [endpoint, `${endpoint}:${apiServerPort}`].includes(serverAddress);
   const podSubnet = textAt(configuration, "networking.podSubnet");
-  return [
-    ...findingIfAny(isEndpoint || server === "" || endpoint === "" ? [] : [server], (url) =>
+  const furtherEntries = Object.keys(data).filter(
+    (key) => !["config.conf", "kubeconfig.conf"].includes(key),
+  );
+  const losses: Finding[] = [];
+  if (server !== "" && endpoint !== "" && !usesEndpoint) {
+    losses.push(
       loss(
-        `kube-proxy asks the API at ${url}, and will ask the cluster's endpoint, ${endpoint}`,
+        `kube-proxy asks the API at ${server}, and will ask the cluster's endpoint, ${endpoint}`,
         "see that all nodes reach the endpoint",
       ),
-    ),
-    ...findingIfAny(
-      podSubnet !== "" && isZero(proxyConfig["clusterCIDR"]) ? [podSubnet] : [],
-      (network) =>
-        loss(
-          `kube-proxy has no clusterCIDR, and kubeadm sets ${network}: what others send to a Service is then masqueraded`,
-          "try that value in the ConfigMap kube-proxy first",
-        ),
-    ),
-    ...findingIfAny(
-      Object.keys(data).filter((key) => !["config.conf", "kubeconfig.conf"].includes(key)),
-      (list) =>
-        loss(
-          `kubeadm replaces the ConfigMap kube-proxy, and its entries ${list} end`,
-          "move them to another ConfigMap",
-        ),
-    ),
-  ];
+    );
+  }
+  if (podSubnet !== "" && isZero(proxyConfig["clusterCIDR"])) {
+    losses.push(
+      loss(
+        `kube-proxy has no clusterCIDR, and kubeadm sets ${podSubnet}: what others send to a Service is then masqueraded`,
+        "try that value in the ConfigMap kube-proxy first",
+      ),
+    );
+  }
+  if (furtherEntries.length > 0) {
+    losses.push(
+      loss(
+        `kubeadm replaces the ConfigMap kube-proxy, and its entries ${furtherEntries.join(", ")} end`,
+        "move them to another ConfigMap",
+      ),
+    );
+  }
+  return losses;
 }
 
 /** Whether anybody but kubeadm may have edited an object. If not, kubeadm writes the same object again, and nothing restarts. */

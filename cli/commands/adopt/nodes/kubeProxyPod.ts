@@ -73,12 +73,13 @@ export function editsOf(daemonSet: Tree, image: string): string[] {
 
 /** Makes a map of each list whose items have names, so that an edit has a short path. */
 function byNames(value: unknown): unknown {
-  const isNamed =
+  const mapOf = (entries: readonly (readonly [string, unknown])[]): Tree =>
+    Object.fromEntries(entries.map(([key, inner]) => [key, byNames(inner)]));
+  const isNamedList =
     Array.isArray(value) && value.length > 0 && value.every((item) => valueAt(item, "name"));
-  const entries = isNamed
-    ? (value as Tree[]).map(({ name, ...rest }) => [String(name), rest] as const)
-    : isTree(value) && Object.entries(value);
-  return entries ? Object.fromEntries(entries.map(([key, inner]) => [key, byNames(inner)])) : value;
+  if (isNamedList)
+    return mapOf((value as Tree[]).map(({ name, ...rest }) => [String(name), rest] as const));
+  return isTree(value) ? mapOf(Object.entries(value)) : value;
 }
 
 /** Whether a field is the annotation that `kubectl rollout restart` leaves. */

@@ -56,7 +56,7 @@ export function readKubelet(inventory: Inventory, cluster: FoundCluster): Progra
   }
   const args = argumentsOf(inventory);
   const configuration = {
-    // Where systemd-resolved runs, a new configuration would name its file. So there, the kubelet's own default must be written out.
+    // With systemd-resolved, kubeadm would set `resolvConf` to that service's file. To prevent that, the kubelet's default is written out.
     ...(inventory.facts("resolver").length > 0 && { resolvConf: "/etc/resolv.conf" }),
     ...fileConfig,
     ...substitutesForEmptyValues(fileConfig),
@@ -168,7 +168,7 @@ function obstacles(fileConfig: Tree, args: ReadonlyMap<string, string>): Finding
       ),
     );
   }
-  // An empty value passes, here and for the static pods.
+  // The patterns for the socket and for the static pods also accept an empty value.
   if (!/^((unix:\/\/)?(\/var)?\/run\/containerd\/containerd\.sock)?$/.test(socket)) {
     findings.push(
       obstacle(
@@ -192,39 +192,35 @@ function obstacles(fileConfig: Tree, args: ReadonlyMap<string, string>): Finding
 
 /** Reports the settings that the takeover adds or drops, and a serving certificate that the user must keep approving. */
 function lossesAndNotes(fileConfig: Tree, args: ReadonlyMap<string, string>): Finding[] {
-  const forSwap = [
-    ...(fileConfig["failSwapOn"] === false || args.has("fail-swap-on") ? ["failSwapOn"] : []),
-    ...(textAt(fileConfig, "memorySwap.swapBehavior") === "" ? [] : ["memorySwap"]),
-  ];
+  const addedKeys = addedByKubeadm.filter((path) => isZero(valueAt(fileConfig, path)));
+  const findings = findingIfAny(addedKeys, (list) =>
+    loss(
+      `the kubelet does without ${list}, which kubeadm always sets`,
+      `try kubeadm's values in ${configFile} first`,
+    ),
+  );
+  if (isTree(fileConfig["staticPodURLHeader"])) {
+    findings.push(
+      loss(
+        "the kubelet's staticPodURLHeader ends: it may be secret, and the stack file is not",
+        "move it to a file in the kubelet's --config-dir",
+      ),
+    );
+  }
+  const swapKeys: string[] = [];
+  if (fileConfig["failSwapOn"] === false || args.has("fail-swap-on")) swapKeys.push("failSwapOn");
+  if (textAt(fileConfig, "memorySwap.swapBehavior") !== "") swapKeys.push("memorySwap");
+  if (swapKeys.length > 0)
+    findings.push(note(`the kubelet's ${swapKeys.join(", ")} ends, because no node has swap`));
   const requestsServingCertificate =
     (args.get("rotate-server-certificates") ?? String(fileConfig["serverTLSBootstrap"])) === "true";
-  return [
-    ...findingIfAny(
-      addedByKubeadm.filter((path) => isZero(valueAt(fileConfig, path))),
-      (list) =>
-        loss(
-          `the kubelet does without ${list}, which kubeadm always sets`,
-          `try kubeadm's values in ${configFile} first`,
-        ),
-    ),
-    ...findingIfAny(
-      isTree(fileConfig["staticPodURLHeader"]) ? ["staticPodURLHeader"] : [],
-      (name) =>
-        loss(
-          `the kubelet's ${name} ends: it may be secret, and the stack file is not`,
-          "move it to a file in the kubelet's --config-dir",
-        ),
-    ),
-    ...findingIfAny(forSwap, (list) =>
-      note(`the kubelet's ${list} ends, because no node has swap`),
-    ),
-    ...(requestsServingCertificate
-      ? [
-          note(
-            "the kubelet requests a serving certificate, and approving that stays your job, also for new nodes",
-            "after the takeover, set kubernetes.kubeletServingCertificates: true to leave it to the control planes",
-          ),
-        ]
-      : []),
-  ];
+  if (requestsServingCertificate) {
+    findings.push(
+      note(
+        "the kubelet requests a serving certificate, and approving that stays your job, also for new nodes",
+        "after the takeover, set kubernetes.kubeletServingCertificates: true to leave it to the control planes",
+      ),
+    );
+  }
+  return findings;
 }

@@ -63,7 +63,7 @@ export function readKubeletArguments(inventory: Inventory, isDualStack = false):
     ([name]) =>
       !(coveredElsewhere.includes(name) || name in fixedArguments || name in thresholdArguments),
   );
-  // An argument is plain if the stack file's schema takes its value. Each plain argument becomes a "leaf": one setting.
+  // Each argument that fits becomes a "leaf": one setting, with its keys and its value.
   const fitsStackFile = ([name, value]: readonly [string, string]): boolean =>
     kubernetes.shape.kubeletArguments.safeParse({ [name]: value }).success;
   const leaves = custom.filter(fitsStackFile).map(([name, value]) => ({ keys: [name], value }));
@@ -121,7 +121,7 @@ function obstacles(inventory: Inventory, args: ReadonlyMap<string, string>): Fin
   ];
 }
 
-/** Returns the kubelet's --node-ip if the takeover replaces it with `wanted`; otherwise nothing. One in kubeadm's file is kept. */
+/** Lists the kubelet's --node-ip if the takeover replaces it with `wanted`. The takeover keeps a --node-ip that is in kubeadm's file. */
 function replacedNodeIps(
   inventory: Inventory,
   args: ReadonlyMap<string, string>,

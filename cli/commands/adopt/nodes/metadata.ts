@@ -57,6 +57,17 @@ export function readMetadata(host: FoundNode): { entry: Tree; remarks: readonly 
   const programLabelPrefixes = Object.keys(allLabels)
     .filter(isSetByProgram)
     .map((key) => key.replace(/\/.*/, "/…"));
+  const remarks = findingIfAny(programLabelPrefixes, (list) =>
+    note(`the labels ${list} stay, and are left to the programs that have set them`),
+  );
+  if (controlPlaneTaint !== undefined && !(excludeFromBalancers in allLabels)) {
+    remarks.push(
+      note(
+        `the Node stays without the label ${excludeFromBalancers}, but a machine that replaces it gets it`,
+      ),
+    );
+  }
+  if (valueAt(node, "spec.unschedulable") === true) remarks.push(note("the Node stays cordoned"));
   return {
     entry: {
       ...(zoneLabel in allLabels && { zone: allLabels[zoneLabel] }),
@@ -64,16 +75,6 @@ export function readMetadata(host: FoundNode): { entry: Tree; remarks: readonly 
       ...(labels.length > 0 && { labels: Object.fromEntries(labels) }),
       ...(taints.length > 0 && { taints }),
     },
-    remarks: [
-      ...findingIfAny(programLabelPrefixes, (list) =>
-        note(`the labels ${list} stay, and are left to the programs that have set them`),
-      ),
-      ...findingIfAny(
-        controlPlaneTaint && !(excludeFromBalancers in allLabels) ? [excludeFromBalancers] : [],
-        (label) =>
-          note(`the Node stays without the label ${label}, but a machine that replaces it gets it`),
-      ),
-      ...(valueAt(node, "spec.unschedulable") === true ? [note("the Node stays cordoned")] : []),
-    ],
+    remarks,
   };
 }

@@ -31,8 +31,8 @@ interface RegistrySource {
   readonly registry: string;
   /** The file's path or the section's name, for messages. */
   readonly place: string;
-  /** The user's `file` stays. A `section` ends with the first `pulumi up`, and so does a `former` file, which an earlier stack wrote. */
-  readonly kind: "file" | "former" | "section";
+  /** A user's file stays. The first `pulumi up` ends a section, and may remove a file that an earlier stack has written. */
+  readonly kind: "user-file" | "stack-file" | "section";
   /** What the source says; `undefined` if the setting `registries` cannot express it. */
   readonly access: RegistryAccess | undefined;
 }
@@ -97,10 +97,10 @@ function nodeFindings(
         "move that file's logins to /var/lib/kubelet/config.json, and remove it",
       ),
     ),
-    ...findingIfAny(places("file"), (list) =>
+    ...findingIfAny(places("user-file"), (list) =>
       note(`you still manage these files of registries, and a new machine lacks them: ${list}`),
     ),
-    ...findingIfAny(places("former"), (list) =>
+    ...findingIfAny(places("stack-file"), (list) =>
       loss(
         `an earlier stack has written ${list}, which this one may remove`,
         "add its registries and mirror.images to the stack file before `pulumi up`",
@@ -116,8 +116,8 @@ function nodeFindings(
 }
 
 /**
- * The registries whose logins may stop working, if the registry only takes tokens, as Docker Hub does. That concerns a registry that
- * has a mirror or is one, and all registries if the user has an own file of logins, because the kubelet then ignores ours.
+ * The registries whose logins may stop working if they only take tokens, as Docker Hub does. A login is at risk if its registry has a
+ * mirror or is a mirror. All logins are at risk if the user has an own file of logins, because the kubelet then ignores our file.
  */
 function endangeredLogins(
   sharedRegistries: ReadonlyMap<string, RegistryAccess>,
@@ -136,7 +136,7 @@ function endangeredLogins(
   );
 }
 
-/** Returns the registries that every node reaches in the same way, and that the stack file can express. @param sourcesPerNode by node. */
+/** Returns the registries that every node reaches in the same way, and that the stack file can express. */
 function commonAccess(
   sourcesPerNode: readonly (readonly RegistrySource[])[],
 ): Map<string, RegistryAccess> {
@@ -152,13 +152,12 @@ function commonAccess(
     .flatMap(({ mirrors = [] }) => mirrors)
     .filter((url) => url.startsWith("http:"));
   for (const [name, { mirrors, username }] of sharedRegistries) {
-    // An entry is dropped in two cases. If it has no mirrors, our file for it would hide the user's file for all registries, which stays.
-    // If it has a login and is also a mirror over plain HTTP, the password would travel unencrypted.
-    const hides =
+    // The user's file for all registries stays, and a file of ours for this registry would hide it.
+    const hidesUsersFile =
       mirrors === undefined && names.has(anyRegistry) && !sharedRegistries.has(anyRegistry);
-    const leaks =
+    const sendsPasswordOverHttp =
       username !== undefined && httpMirrors.some((url) => comparableHostOf(url) === name);
-    if (hides || leaks) sharedRegistries.delete(name);
+    if (hidesUsersFile || sendsPasswordOverHttp) sharedRegistries.delete(name);
   }
   return sharedRegistries;
 }
@@ -208,7 +207,7 @@ function settingsOf(
   };
 }
 
-/** Reads the files certs.d/REGISTRY/NAME. Only a hosts.toml can become a setting, and a certificate's file keeps the registry out. */
+/** Reads the files certs.d/REGISTRY/NAME. Only a hosts.toml can become a setting, so a registry with any other file gets no entry. */
 function sourcesInFiles(inventory: Inventory): RegistrySource[] {
   return filesIn(inventory, registryConfigPath).map((place) => {
     const [directory = "", name] = place.split("/").slice(-2);
@@ -216,7 +215,7 @@ function sourcesInFiles(inventory: Inventory): RegistrySource[] {
     const registry = directory.replace(/_(\d+)_$/, ":$1");
     const text = inventory.files.get(place) ?? "";
     const mirrors = name === "hosts.toml" ? mirrorsInFile(registry, text) : undefined;
-    const kind = text.startsWith("# Written by kubeadm-ha") ? "former" : "file";
+    const kind = text.startsWith("# Written by kubeadm-ha") ? "stack-file" : "user-file";
     return { registry, place, kind, access: mirrors && { mirrors } };
   });
 }

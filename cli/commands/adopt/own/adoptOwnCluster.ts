@@ -41,17 +41,15 @@ export async function adoptOwnCluster(options: OwnClusterOptions): Promise<void>
   const stack = findStack(options);
   const { reference, name, fileName } = stack;
   // This throws if the stack has resources, unless they are of format 1. Such a state is still read for the cluster's id and etcd's CA.
-  const previousState =
-    (await ensureEmptyStack(stack)) === "first format"
-      ? await readFormerState(reference)
-      : undefined;
+  const hasOldState = (await ensureEmptyStack(stack)) === "first format";
+  const previousState = hasOldState ? await readFormerState(reference) : undefined;
   const { stackFile, text } = await readConfiguration(name, ["--stack", reference], fileName);
   const settings = resolveSettings(stackFile);
   refuseMaintenance(settings);
 
   const { sshPrivateKey } = stackFile;
   const identities = readIdentities({ settings, sshPrivateKey });
-  // A cluster of format 1 gets a new id, and `withNewId` shows its hosts with that id. `texts` has a host's files, such as its keys.
+  // A cluster of format 1 gets a new id, and `withNewId` shows its hosts with that id.
   const hosts = (await withProgress("reading the hosts", identities)).map(withNewId);
   const clusterId = clusterIdOf(hosts);
   if (clusterId === undefined || !hosts.some(({ texts }) => texts.has("pki/ca.key"))) {
@@ -60,8 +58,7 @@ export async function adoptOwnCluster(options: OwnClusterOptions): Promise<void>
       "check their addresses. A cluster that kubeadm-ha has released or not created needs `kubeadm-ha adopt ADDRESS --stack NEW-NAME`",
     );
   }
-  // Keys have three sources: the stack file's secret `pki` (`given`), a state of format 1, and the hosts. `keys.added` are those from
-  // the last two, which are added to the stack file.
+  // The stack file keeps the keys that it has, and gets the others from a state of format 1 or from the hosts.
   const keysInStackFile = JSON.parse(stackFile.pki ?? "{}") as Readonly<Record<string, string>>;
   const keysInState = etcdCaOf(previousState, settings.spec);
   const keysOnHosts = keysOf(settings.spec, { ...keysInState, ...keysInStackFile }, hosts);
@@ -94,7 +91,7 @@ export async function adoptOwnCluster(options: OwnClusterOptions): Promise<void>
   );
   writeFileSync(fileName, await withProgress("encrypting the keys", newText));
   report(stack, clusterId, [...findings, ...effectsOf(settings, keys, hosts)]);
-  sayNext(stack, previousState !== undefined);
+  sayNext(stack, hasOldState);
 }
 
 /** A run skips a host in maintenance, and keeps what the state has about it. An empty state has nothing to keep. */

@@ -23,45 +23,43 @@ export function effectsOf(
   keys: Keys,
   hosts: readonly HostIdentity[],
 ): Finding[] {
-  // A host's `texts` are what read-identity.sh has printed. "api-server" has the lines of that manifest with the image and the
-  // encryption flag, "encryption" is the configuration that kubeadm-ha generates, and "pki/…" are files of /etc/kubernetes/pki.
+  // Each host has printed sections (read-identity.sh). "api-server" has that manifest's lines with the image and the encryption flag.
   const controlPlanes = hosts.filter(({ texts }) => texts.has("api-server"));
-  const controlPlanesWhere = (test: (text: (section: string) => string) => boolean): string[] =>
-    controlPlanes
-      .filter(({ texts }) => test((section) => texts.get(section) ?? ""))
-      .map(({ host }) => host.name);
+  const sectionOf = ({ texts }: HostIdentity, name: string): string => texts.get(name) ?? "";
+  const controlPlanesWhere = (test: (node: HostIdentity) => boolean): string[] =>
+    controlPlanes.filter(test).map(({ host }) => host.name);
   const { version } = spec.kubernetes;
   // kubeadm-ha only uses its own key for Secrets if the user's arguments name no other configuration.
   const usesOurKey = ownArguments(spec, "apiServer").every(([name]) => name !== encryptionArgument);
-  // `keys.added` has the keys that this command adds to the stack file.
-  const reloads = spec.loadBalancer.kind === "haproxy" && "ca.crt" in keys.added;
+  const runsOtherVersion = (node: HostIdentity): boolean =>
+    !sectionOf(node, "api-server").includes(`:v${version}\n`);
+  const beginsToEncrypt = (node: HostIdentity): boolean => {
+    // The section "encryption" is the configuration that kubeadm-ha has generated. The profile `hardened` always generates one.
+    const getsKey = sectionOf(node, "encryption") !== "" || spec.profile === "hardened";
+    return usesOurKey && getsKey && !sectionOf(node, "api-server").includes(encryptionFile);
+  };
+  const haproxyReloads = spec.loadBalancer.kind === "haproxy" && "ca.crt" in keys.added;
   return [
     ...(keys.lacksEtcdCa ? etcdCaEffects(spec) : []),
     ...findingIfHosts(
-      controlPlanesWhere((text) => !text("api-server").includes(`:v${version}\n`)),
+      controlPlanesWhere(runsOtherVersion),
       "restart",
       `the whole cluster changes to Kubernetes ${version}, which the stack file has and these API servers do not`,
     ),
     ...kubeletEffects(spec, hosts),
     ...findingIfHosts(
-      controlPlanesWhere((text) => isRenewed(spec, text("pki/apiserver.crt"))),
+      controlPlanesWhere((node) => isRenewed(spec, sectionOf(node, "pki/apiserver.crt"))),
       "restart",
       "the certificates are renewed, because the stack no longer knows when they are due: the controller manager, the scheduler, and up to Kubernetes 1.35 the API server",
     ),
-    // These API servers do not encrypt yet, although the cluster has our key, or gets one with the profile `hardened`.
     ...findingIfHosts(
-      controlPlanesWhere(
-        (text) =>
-          usesOurKey &&
-          (text("encryption") !== "" || spec.profile === "hardened") &&
-          !text("api-server").includes(encryptionFile),
-      ),
+      controlPlanesWhere(beginsToEncrypt),
       "restart",
       "the API server, twice, which begins to encrypt Secrets",
     ),
     ...(spec.metricsServer ? [restart("metrics-server, with a new certificate")] : []),
     ...findingIfHosts(
-      reloads ? loadBalancerHostsOf(spec).map(({ name }) => name) : [],
+      haproxyReloads ? loadBalancerHostsOf(spec).map(({ name }) => name) : [],
       "note",
       "HAProxy reloads its settings, and keeps its connections for up to 15 minutes",
     ),
@@ -77,7 +75,6 @@ export function effectsOf(
 
 /** The effects of the new CA that an external etcd gets if the key of its CA was lost with the state. */
 function etcdCaEffects(spec: Spec): Finding[] {
-  // With fewer than `enough` hosts, restarting one of them makes the API unavailable.
   const rollingRestart = (
     hosts: readonly { readonly name: string }[],
     hostsForAvailability: number,
@@ -111,7 +108,7 @@ function findingIfHosts(hosts: readonly string[], kind: Finding["kind"], what: s
   return hosts.length === 0 ? [] : [{ kind, hosts, what }];
 }
 
-/** What the first run does to workers whose kubelet differs from the stack file. Only that file says which pools are held back. */
+/** What the first run does to workers whose kubelet has another version than the stack file gives them. */
 function kubeletEffects(spec: Spec, hosts: readonly HostIdentity[]): Finding[] {
   const effects = hosts.flatMap(({ host, role, texts }): Finding[] => {
     const running = coerce(texts.get("kubelet"))?.version;

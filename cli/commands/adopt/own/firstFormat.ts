@@ -65,7 +65,7 @@ function formerStateIn(exported: string): FormerState {
   };
 }
 
-/** The entries of the secret `pki` that only the state has: no host has the key of an external etcd's CA. */
+/** Returns the CA of an external etcd as entries of the secret `pki`. Only the state has that CA's key, and no host does. */
 export function etcdCaOf(state: FormerState | undefined, { etcd }: Spec): FormerState["etcdCa"] {
   return state !== undefined && etcd.topology === "external" ? state.etcdCa : {};
 }
@@ -119,10 +119,11 @@ export function firstFormatFindings(
       },
     ),
     ...nodes.flatMap((node) => {
-      const edited = node.texts.get("edited")?.trim().split("\n");
-      return findingIfHosts(edited === undefined ? [] : [node], {
+      const editedFiles = node.texts.get("edited")?.trim().split("\n");
+      if (editedFiles === undefined) return [];
+      return findingIfHosts([node], {
         kind: "note",
-        what: `changed after the join, and OVERWRITTEN by the first run: ${edited?.join(", ") ?? ""}`,
+        what: `changed after the join, and OVERWRITTEN by the first run: ${editedFiles.join(", ")}`,
         fix: "move your edits into the stack file first (kubeadm-ha/docs/operate/changing-settings.md)",
       });
     }),

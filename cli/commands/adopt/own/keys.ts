@@ -29,7 +29,7 @@ export interface Keys {
  * @param stackEntries the entries that the secret `pki` has already. They must be the same keys.
  */
 export function keysOf(spec: Spec, stackEntries: Files, hosts: readonly HostIdentity[]): Keys {
-  // `members` are the control plane nodes that have keys. A new or reinstalled node has none.
+  // A new or reinstalled control plane node has no keys.
   const nodesWithKeys = hosts.filter(({ texts }) => texts.has("pki/ca.key"));
   const names = nodesWithKeys.map(({ host }) => host.name);
   const isStacked = spec.etcd.topology === "stacked";
@@ -61,21 +61,23 @@ export function keysOf(spec: Spec, stackEntries: Files, hosts: readonly HostIden
     if (text !== undefined) filesOnHosts[file] = text;
     else reportObstacle(`no control plane has ${path}`, "put a copy of the file there");
   }
-  // A key that the stack lacks is added. A key that it has must be the hosts' key, which their public parts show.
+  // A key that the stack lacks is added. A key that it has must be the hosts' key, so their public parts are compared.
   const onHosts = parseOwnKeys(JSON.stringify(filesOnHosts));
   const inStack = parseOwnKeys(JSON.stringify(stackEntries));
   for (const name of keyNames) {
     const givenKey = inStack.get(name)?.publicPart;
-    if (givenKey === undefined)
+    if (givenKey === undefined) {
       for (const file of pkiFileNamesOf(name)) added[file] = filesOnHosts[file] ?? "";
-    else if (givenKey !== onHosts.get(name)?.publicPart) reportWrongEntry(`${name}.key`);
+    } else if (givenKey !== onHosts.get(name)?.publicPart) {
+      reportWrongEntry(`${name}.key`);
+    }
   }
-  // Of an external etcd's CA, the nodes have only the certificate, so the stack's CA must be in their ca.crt. If the stack has no such
-  // CA, or a node has no such file, there is no conflict.
+  // The nodes have only the certificate of an external etcd's CA, so the check is whether they trust the stack's CA.
   const etcdCa = isStacked ? undefined : inStack.get("etcd/ca")?.publicPart.trim();
-  const hasOtherEtcdCa = ({ texts }: HostIdentity): boolean =>
-    texts.get("pki/etcd/ca.crt")?.includes(etcdCa ?? "") === false;
-  if (nodesWithKeys.some(hasOtherEtcdCa)) reportWrongEntry("etcd/ca.key");
+  if (etcdCa !== undefined) {
+    const trustedBundles = nodesWithKeys.flatMap(({ texts }) => texts.get("pki/etcd/ca.crt") ?? []);
+    if (trustedBundles.some((bundle) => !bundle.includes(etcdCa))) reportWrongEntry("etcd/ca.key");
+  }
 
   // The key that encrypts Secrets is added or compared in the same way, if the cluster has one.
   const encryptionKey = commonText(

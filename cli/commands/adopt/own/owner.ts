@@ -105,25 +105,27 @@ function memberFindings(
   const entries = [...hostEntriesOf(spec), ...lostHosts].map(({ host }) => host);
   return [...recorded].flatMap(([name, { address, generation }]): Finding[] => {
     const entry = entries.find((host) => host.name === name);
-    if (entry !== undefined && entry.generation >= generation) return [];
-    const [what, fix] =
-      entry === undefined
-        ? [
-            `is missing in the stack file, so \`pulumi up\` would remove this ${kind} from the cluster`,
-            `add its entry, with the address ${address}; if the machine no longer exists, with \`gone: true\``,
-          ]
-        : [
-            "has a later generation than in the stack file, so `pulumi up` would take it for a replaced machine",
-            `set \`generation: ${generation}\` in its entry`,
-          ];
-    return [{ kind: "obstacle", hosts: [name], what, fix }];
+    const obstacle = (what: string, fix: string): Finding[] => [
+      { kind: "obstacle", hosts: [name], what, fix },
+    ];
+    if (entry === undefined) {
+      return obstacle(
+        `is missing in the stack file, so \`pulumi up\` would remove this ${kind} from the cluster`,
+        `add its entry, with the address ${address}; if the machine no longer exists, with \`gone: true\``,
+      );
+    }
+    if (entry.generation >= generation) return [];
+    return obstacle(
+      "has a later generation than in the stack file, so `pulumi up` would take it for a replaced machine",
+      `set \`generation: ${generation}\` in its entry`,
+    );
   });
 }
 
 /** The two member lists that hosts print: the nodes, from the cluster's record, and the members of an external etcd, from etcd. */
 type MemberRecord = "nodes" | "etcd-members";
 
-/** The members in a record of the cluster, by name. */
+/** The members in one of the two lists, by name. */
 function membersIn(
   hosts: readonly HostIdentity[],
   record: MemberRecord,

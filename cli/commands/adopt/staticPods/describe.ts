@@ -85,7 +85,7 @@ function onAllHosts<T>(
 /** Builds the entry of `staticPods` from the copies of a pod, one for each host. */
 function entryOf(context: Context, copies: readonly FoundPod[]): StaticPodSpec {
   const { hosts, secrets } = context;
-  // `template` fills `values` with the pod's defaults. A host that differs from a default gets `staticPodValues` in its entry.
+  // `template` adds to these defaults. A host that differs from a default gets `staticPodValues` in its entry.
   const podDefaults: Record<string, string> = {};
   const template = (texts: readonly string[]): string =>
     templateOf(texts, hosts, (word, variants) => context.values.add(word, variants, podDefaults));
@@ -130,21 +130,22 @@ function holdsVirtualIp({ manifest, files }: FoundPod, address: string): boolean
   );
 }
 
-/** Compares what each host will get with what it has. */
+/** Reports the restarts on hosts whose files will differ from the present ones, and what the user must know about the new entry. */
 function reportEffects(context: Context, pod: StaticPodSpec, copies: readonly FoundPod[]): void {
   const { hosts, findings, secrets, values } = context;
   for (const [i, host] of hosts.entries()) {
     const staticPodValues = values.ofHosts.get(host.name);
-    // `podFor` fills in the host's placeholders, and `withSecrets` the secrets. `running` is the manifest's text on the host.
+    // `podFor` fills in the host's placeholders, and `withSecrets` the secrets.
     const { manifest, files } = podFor(pod, { ...host, staticPodValues }, hosts);
     const current = copies[i];
-    const changed = [
-      ...(withSecrets(manifest.text, secrets.entries) === current?.running ? [] : [manifest]),
-      ...files.filter(({ path, text, mode }) => {
-        const file = current?.files.find((candidate) => candidate.path === path);
-        return file?.text !== withSecrets(text, secrets.entries) || file.mode !== mode;
-      }),
-    ].map(({ path }) => path);
+    const changed: string[] = [];
+    if (withSecrets(manifest.text, secrets.entries) !== current?.running)
+      changed.push(manifest.path);
+    for (const { path, text, mode } of files) {
+      const currentFile = current?.files.find((file) => file.path === path);
+      if (currentFile?.text !== withSecrets(text, secrets.entries) || currentFile.mode !== mode)
+        changed.push(path);
+    }
     if (changed.length > 0) {
       const what = `the static pod ${pod.name}, because ${changed.join(" and ")} will have the form that all control planes share`;
       findings.about(host.name)("restart", what);
@@ -164,7 +165,7 @@ function reportEffects(context: Context, pod: StaticPodSpec, copies: readonly Fo
       "note",
       `a new control plane needs staticPodValues in its entry: ${withoutDefault.join(", ")}`,
     );
-  // JSON's `\n` is replaced, because its "n" would join an address at the start of a line to a longer word.
+  // JSON writes a line break as `\n`. Its "n" would stick to an address at the start of a line, so a space takes its place.
   const everything = JSON.stringify([pod, ...values.ofHosts.values()]).replaceAll("\\n", " ");
   const hardCodedHosts = hosts.filter(({ address }) => wordPattern(address).test(everything));
   if (hardCodedHosts.length > 0) {

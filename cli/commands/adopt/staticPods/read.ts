@@ -64,7 +64,7 @@ export async function readPods(host: FoundHost, report: Report): Promise<FoundPo
   return pods;
 }
 
-/** The note for what the stack cannot take. */
+/** The text of the note about a pod or a file that the stack cannot take, and that the user keeps managing. */
 export function stillYours(what: string, reason: string): string {
   return `you still manage ${what}, because ${reason}: a control plane that is added or reset later does not get it`;
 }

@@ -20,8 +20,9 @@ export class PodSecrets {
     return text
       .split("\n")
       .map((line, i, lines) => {
-        const [start, end] = secretIn(line, [lines[i - 1], lines[i + 1]]) ?? [];
-        if (start === undefined) return line;
+        const range = secretIn(line, lines[i - 1] ?? "", lines[i + 1] ?? "");
+        if (range === undefined) return line;
+        const [start, end] = range;
         return (
           line.slice(0, start) + this.placeholder(path, line.slice(start, end)) + line.slice(end)
         );
@@ -50,16 +51,18 @@ export class PodSecrets {
   }
 }
 
-/** Where the secret in a line begins and ends. The neighboring lines are needed, because a variable's name is before or after its value. */
+/** Where the secret in a line begins and ends; `undefined` if the line has none. */
 function secretIn(
   line: string,
-  [before = "", after = ""]: readonly (string | undefined)[],
+  previousLine: string,
+  nextLine: string,
 ): readonly [number, number] | undefined {
-  // The first case is a variable's line `value: X`. If that line begins the item, as in `- value: X`, the name follows. Otherwise the
-  // name is in the line before.
-  const [, key, value = ""] = /^(\s*(?:- )?"?value"?: *["']?)(.*?)["']?,?\s*$/.exec(line) ?? [];
-  if (key !== undefined && value !== "" && secretVariable.test(key.includes("-") ? after : before))
-    return [key.length, key.length + value.length];
+  // A container's variable has the lines `name: X` and `value: Y`. The name is the second line if the item begins with `- value:`.
+  const [, prefix = "", value = ""] =
+    /^(\s*(?:- )?"?value"?: *["']?)(.*?)["']?,?\s*$/.exec(line) ?? [];
+  const nameLine = prefix.includes("-") ? nextLine : previousLine;
+  if (value !== "" && secretVariable.test(nameLine))
+    return [prefix.length, prefix.length + value.length];
   // An image's digest looks like a key.
   const redacted = /\bimage"?:/.test(line) ? line : redact(line);
   if (redacted === line) return undefined;

@@ -142,25 +142,26 @@ function withListsCollapsed(
   thisHost: HostAddress,
   hosts: readonly HostAddress[],
 ): string[] {
-  // Returns the common form of the lines from `n` on, if they are the same line once for each member.
+  // Returns the template's line if the lines from `n` on are the same line once for each member; otherwise `undefined`.
   const listLineAt = (
     n: number,
     kind: string,
     members: readonly HostAddress[],
   ): string | undefined => {
-    // For each member, the line that names it is turned into placeholders. The lines are a list if all members give the same form.
     const nextLines = lines.slice(n, n + members.length);
     const forms = members.map((member) => {
-      const line =
-        nextLines.find(
-          (candidate) => withHostPlaceholders(candidate, member, kind) !== candidate,
-        ) ?? "";
-      return withHostPlaceholders(line, member, kind).replace(serverLine, `$1{{${kind}.name}}`);
+      const namesMember = (line: string): boolean =>
+        withHostPlaceholders(line, member, kind) !== line;
+      const memberLine = nextLines.find(namesMember) ?? "";
+      return withHostPlaceholders(memberLine, member, kind).replace(
+        serverLine,
+        `$1{{${kind}.name}}`,
+      );
     });
     const [form = ""] = forms;
-    // With a single control plane, only a server's line is known to be a list.
-    const isList = hosts.length > 1 || serverLine.test(form);
-    return form !== "" && isList && forms.every((other) => other === form) ? form : undefined;
+    if (form === "" || forms.some((other) => other !== form)) return undefined;
+    // With a single control plane node, only HAProxy's line `server` is known to be a list.
+    return hosts.length > 1 || serverLine.test(form) ? form : undefined;
   };
   const peers = hosts.filter((host) => host !== thisHost);
   const result: string[] = [];
