@@ -51,7 +51,7 @@ export function viewAfter(plan: ConversionPlan): View {
     return {
       ...host,
       readFiles: async (patterns) => {
-        const files = new Map(await readWithKeys(host, patterns, plan));
+        const files = new Map(await readWithCopiedKeys(host, patterns, plan));
         // The conversion removes this file, by which `adopt` recognizes and refuses a host of kubespray.
         files.delete(kubesprayVariables);
         if (parts.includes("kubernetes") && patterns.includes(kubeletFile)) {
@@ -62,7 +62,7 @@ export function viewAfter(plan: ConversionPlan): View {
         return new Map([...files].map(([path, text]) => [path, textAfter(path, text, plan)]));
       },
       inspect: async (step, parameters) => {
-        if (step === "read-node") return nodeAfter(await readNode(), parts, plan);
+        if (step === "read-node") return nodeOutputAfter(await readNode(), parts, plan);
         const printed = await host.inspect(step, parameters);
         // Only the step that reads an object of the API has this parameter. It prints nothing if the object does not exist.
         if (!("API_PATH" in parameters) || printed === "") return printed;
@@ -74,7 +74,7 @@ export function viewAfter(plan: ConversionPlan): View {
 
 /** Reads the file that the running kubelet names with `--config`. The conversion puts that text at kubeadm's usual path. */
 async function presentKubeletConfig(host: FoundHost, nodeOutput: string): Promise<string> {
-  const command = partOf(nodeOutput, "kubelet-command");
+  const command = sectionOf(nodeOutput, "kubelet-command");
   // The command has one word in each line, so the path follows `--config` after `=` or after a line break.
   const path = /^--config[=\n](.+)/m.exec(command)?.[1] ?? "";
   const files = await host.readFiles([path]);
@@ -82,7 +82,7 @@ async function presentKubeletConfig(host: FoundHost, nodeOutput: string): Promis
 }
 
 /** Reads files as if the keys had been copied to /etc/kubernetes/pki. That directory keeps its other files. */
-async function readWithKeys(
+async function readWithCopiedKeys(
   host: FoundHost,
   patterns: readonly string[],
   { keysFolder }: ConversionPlan,
@@ -138,7 +138,7 @@ function objectAfter(path: string, json: string, plan: ConversionPlan): string {
   return path.endsWith("/configmaps/kube-proxy") ? withServer(json, plan) : json;
 }
 
-function partOf(printed: string, name: string): string {
+function sectionOf(printed: string, name: string): string {
   return sectionsIn(printed).get(name) ?? "";
 }
 
@@ -147,13 +147,13 @@ function partOf(printed: string, name: string): string {
  *
  * @param parts what the conversion replaces on this node, such as `containerd` or `kubernetes`.
  */
-function nodeAfter(printed: string, parts: readonly string[], plan: ConversionPlan): string {
+function nodeOutputAfter(printed: string, parts: readonly string[], plan: ConversionPlan): string {
   const packages: string[] = [];
   if (parts.includes("containerd")) packages.push(plan.containerdPackage);
   if (parts.includes("kubernetes")) packages.push("kubeadm", "kubelet", "kubectl");
   // A package has the name of its program, except for containerd.io. So /usr/local/bin/kubelet becomes /usr/bin/kubelet.
   const programs = packages.map((name) => name.replace(/\.io$/, ""));
-  const packaged = (path: string): string =>
+  const packagedPathOf = (path: string): string =>
     programs.includes(basename(path)) ? `/usr/bin/${basename(path)}` : path;
 
   // Each function rewrites one section of the output. A command has its program in the first line, and then an argument in each line.
@@ -161,13 +161,13 @@ function nodeAfter(printed: string, parts: readonly string[], plan: ConversionPl
     facts: (text) => {
       // This section has lines such as "package kubelet", "program /usr/local/bin/kubelet" and "timer NAME". The timer is
       // kubespray's for certificates, which the conversion disables.
-      const kept = parts.includes("kubernetes") ? text.replace(/^timer .*\n?/m, "") : text;
+      const withoutTimer = parts.includes("kubernetes") ? text.replace(/^timer .*\n?/m, "") : text;
       const installed = packages.map((name) => `package ${name}\n`).join("");
-      return installed + kept.replace(/(?<=^program ).+/gm, packaged);
+      return installed + withoutTimer.replace(/(?<=^program ).+/gm, packagedPathOf);
     },
-    "containerd-command": (text) => text.replace(/.+/, packaged),
+    "containerd-command": (text) => text.replace(/.+/, packagedPathOf),
     "kubelet-command": (text) => {
-      const command = withUsualKeys(text.replace(/.+/, packaged), plan);
+      const command = withUsualKeys(text.replace(/.+/, packagedPathOf), plan);
       if (!parts.includes("kubernetes")) return command;
       // Afterwards the kubelet has kubeadm's paths in these two arguments.
       const others = command.replace(/^--(config|bootstrap-kubeconfig)[=\n].+\n?/gm, "");

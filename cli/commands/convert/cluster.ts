@@ -69,15 +69,15 @@ export async function openCluster(
   const overrides = overridesOf(options);
   const logins = await Logins.open(target, jump, targets, { connections, questions, overrides });
 
-  const forLock = (name: string, login: SshLogin): LockHost =>
+  const lockHostOf = (name: string, login: SshLogin): LockHost =>
     lockHost({ name, isControlPlane: true }, login.user, () => ({
       args: connections.loginArguments(logins.access, login),
     }));
   // The lock is kept on the control plane nodes. Only the first host is known yet, and `reach` replaces this list with all of them.
-  let lockHosts = [forLock(logins.first.name, logins.firstLogin)];
+  let lockHosts = [lockHostOf(logins.first.name, logins.firstLogin)];
   let lock: ClusterLock | undefined;
 
-  const runner =
+  const stepRunnerFor =
     (name: string, login: SshLogin): RunStep =>
     async (step, parameters) => {
       // `confirm(true)` throws if another operation has taken the lock, which stops a turn before its drain. `confirm(false)` only
@@ -100,7 +100,7 @@ export async function openCluster(
     async lock() {
       lock = await lockForCommand("kubeadm-ha convert", () => lockHosts);
     },
-    onFirst: (name = logins.first.name) => runner(name, logins.firstLogin),
+    onFirst: (name = logins.first.name) => stepRunnerFor(name, logins.firstLogin),
     async read() {
       const get = apiOf(logins.first);
       return {
@@ -122,8 +122,8 @@ export async function openCluster(
       const isDirect = isWithoutLoadBalancer(configuration, controlPlanes);
       if (first) logins.identifyFirst(first, isDirect ? "" : endpointIn(configuration).host);
       const hosts = await logins.reach(nodes);
-      const known = others.flatMap(({ name, address }) => [name, address]);
-      const unknown = logins.unusedNames.filter((name) => !known.includes(name));
+      const otherNodesNames = others.flatMap(({ name, address }) => [name, address]);
+      const unknown = logins.unusedNames.filter((name) => !otherNodesNames.includes(name));
       if (unknown.length > 0) {
         throw new Failure(
           `--ssh names ${unknown.join(", ")}, which is no Node or address of this cluster`,
@@ -132,10 +132,10 @@ export async function openCluster(
       }
       lockHosts = hosts
         .filter((_, i) => nodes[i]?.role === "control-plane")
-        .map((host) => forLock(host.name, logins.loginOf(host)));
+        .map((host) => lockHostOf(host.name, logins.loginOf(host)));
       return hosts.map((host, i) => ({
         ...(nodes[i] as NodeFacts),
-        run: runner(host.name, logins.loginOf(host)),
+        run: stepRunnerFor(host.name, logins.loginOf(host)),
         isItself: (name) => leadsToItself(host, name),
       }));
     },

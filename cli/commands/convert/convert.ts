@@ -35,12 +35,15 @@ export async function convert(
   if (options.dryRun !== true) await cluster.lock();
   // An interrupted conversion of the first host is finished before the planning, because the API may be down until then. `begun` is
   // the name of that host's Node. The directory of the keys is "", because only the API could tell it.
-  const { begun } = await layoutOf(cluster.onFirst(), "");
-  if (begun !== undefined) {
-    say(`The conversion of ${begun} was interrupted, and must be finished first.`);
+  const { begun: interruptedNode } = await layoutOf(cluster.onFirst(), "");
+  if (interruptedNode !== undefined) {
+    say(`The conversion of ${interruptedNode} was interrupted, and must be finished first.`);
     if (options.dryRun === true) return;
-    await confirm(`Finish ${begun}?`);
-    await withProgress(`${begun}: converting`, cluster.onFirst(begun)("convert-node", {}));
+    await confirm(`Finish ${interruptedNode}?`);
+    await withProgress(
+      `${interruptedNode}: converting`,
+      cluster.onFirst(interruptedNode)("convert-node", {}),
+    );
   }
 
   const plan = await planConversion(cluster, options);
@@ -55,19 +58,19 @@ export async function convert(
   const turns = turnsOf(plan, options, say);
   // "returned" means that a node takes pods again, but an earlier call has stopped while it waited for the node's applications.
   // That wait is finished first.
-  const awaited = plan.nodes.filter((node) => unfinishedTurnOf(node) === "returned");
-  for (const node of awaited) await turns.end(node, "drain");
+  const stillWaiting = plan.nodes.filter((node) => unfinishedTurnOf(node) === "returned");
+  for (const node of stillWaiting) await turns.end(node, "drain");
   if (lines.length === 0) return say(nothingToConvert);
   say(...lines);
   await confirm("Convert this cluster?");
 
   // Packages are downloaded everywhere before any drain. A node that is not converted itself may lack programs too, which it needs to
   // run the scripts for the turns of other nodes.
-  const lacking = plan.nodes.filter(({ missingPrograms }) => missingPrograms.length > 0);
-  const toStage = [...new Set([...plan.turns, ...lacking])];
+  const lackingPrograms = plan.nodes.filter(({ missingPrograms }) => missingPrograms.length > 0);
+  const nodesToPrepare = [...new Set([...plan.turns, ...lackingPrograms])];
   await withProgress(
     "downloading the packages",
-    forAllHosts(toStage, (node) => stage(plan, node)),
+    forAllHosts(nodesToPrepare, (node) => downloadPackages(plan, node)),
   );
   for (const node of plan.turns) {
     await turns.take(node, "drain", "converting", () => node.run("convert-node", {}));
@@ -91,7 +94,7 @@ export async function convert(
 }
 
 /** Downloads a node's packages, and installs the programs that the conversion needs there. */
-function stage(plan: ConversionPlan, { run, version }: ReachedNode): Promise<string> {
+function downloadPackages(plan: ConversionPlan, { run, version }: ReachedNode): Promise<string> {
   return run("stage-conversion", {
     KEYS_FOLDER: plan.keysFolder,
     CONTAINERD_PACKAGE: plan.containerdPackage,

@@ -55,11 +55,11 @@ export interface ConversionPlan {
 /**
  * Asks a node what it needs. The script prints a line `KIND VALUE` for each thing, such as "part containerd".
  *
- * @param keysFolder the directory from which the keys are to be copied; empty if they stay.
+ * @param keysDirectory the directory from which the keys are to be copied; empty if they stay.
  * @throws Failure if a stack manages the node.
  */
-export async function layoutOf(run: RunStep, keysFolder: string): Promise<Layout> {
-  const printed = await run("read-layout", { KEYS_FOLDER: keysFolder });
+export async function layoutOf(run: RunStep, keysDirectory: string): Promise<Layout> {
+  const printed = await run("read-layout", { KEYS_FOLDER: keysDirectory });
   const values = (kind: string): string[] =>
     printed.match(new RegExp(`(?<=^${kind} ).+`, "gm")) ?? [];
   return {
@@ -80,16 +80,16 @@ export async function planConversion(
 ): Promise<ConversionPlan> {
   const { configuration, nodes: listed, calicoHost } = await cluster.read();
   // `directory` is empty if the keys are in /etc/kubernetes/pki. One that cannot be copied becomes an obstacle below.
-  const directory = otherKeysDirectory(configuration);
-  const keysFolder = canCopy(directory) ? directory : "";
+  const certificatesDir = otherKeysDirectory(configuration);
+  const keysDirectory = canCopy(certificatesDir) ? certificatesDir : "";
   // An unfit node is one that `adopt` refuses, for example because it is not Ready. A node whose turn was interrupted may be without
   // its kubelet or containerd, and must not count as unfit for that.
-  const unfit = listed.filter((node) => !isUnderWay(node) && unfitNode(node).length > 0);
+  const unfit = listed.filter((node) => !hasInterruptedDrain(node) && unfitNode(node).length > 0);
   const clusterObstacles = [
     ...unfit
       .flatMap(unfitNode)
       .map(({ hosts, what, fix = "" }) => failureText(what, fix, hosts.join())),
-    ...(keysFolder === directory ? [] : [uncopiedKeys(directory)]),
+    ...(keysDirectory === certificatesDir ? [] : [uncopiedKeys(certificatesDir)]),
   ];
   const fit = listed.filter((node) => !unfit.includes(node));
   const reached = await cluster.reach(fit, configuration, unfit).catch((error: unknown) => {
@@ -98,7 +98,7 @@ export async function planConversion(
   });
   const nodes = await forAllHosts(reached, async (node) => ({
     ...node,
-    ...(await layoutOf(node.run, keysFolder)),
+    ...(await layoutOf(node.run, keysDirectory)),
   }));
   const [first, ...others] = nodes.filter(({ role }) => role === "control-plane");
   if (first === undefined) {
@@ -107,18 +107,21 @@ export async function planConversion(
     throw new Failure("no Node has the label of a control plane", fix);
   }
   // An interrupted node comes first. Then come the workers, so that a fault shows there before it can harm the API.
-  const rank = (node: NodeFacts): number => (isUnderWay(node) ? 0 : node.role === "worker" ? 1 : 2);
+  const rank = (node: NodeFacts): number =>
+    hasInterruptedDrain(node) ? 0 : node.role === "worker" ? 1 : 2;
   const endpoint = options.endpoint ?? "";
   const plan: ConversionPlan = {
     nodes,
-    keysFolder,
+    keysFolder: keysDirectory,
     endpoint,
     configuration,
     // The obstacles are filled in at the end, because their checks need the rest of the plan.
     obstacles: [],
     controlPlanes: [first, ...others],
     turns: nodes
-      .filter((node) => node.parts.length > 0 || node.begun !== undefined || isUnderWay(node))
+      .filter(
+        (node) => node.parts.length > 0 || node.begun !== undefined || hasInterruptedDrain(node),
+      )
       .sort((node, other) => rank(node) - rank(other)),
     // The user's choice wins, then a package that a node has already. Otherwise it is the distribution's, unless that is too old.
     containerdPackage:
@@ -180,7 +183,7 @@ export function unfinishedTurnOf({ node }: NodeFacts): string | undefined {
 }
 
 /** Whether an earlier conversion has begun to drain the node, and has not let it take pods again. */
-function isUnderWay(node: NodeFacts): boolean {
+function hasInterruptedDrain(node: NodeFacts): boolean {
   return unfinishedTurnOf(node) === "drain";
 }
 
@@ -203,12 +206,12 @@ function uncopiedKeys(directory: string): string {
 async function checkEndpoint(plan: ConversionPlan): Promise<void> {
   const record = { controlPlaneEndpoint: plan.endpoint };
   const { host } = endpointIn(record);
-  const isDirect = isWithoutLoadBalancer(record, plan.controlPlanes);
+  const isOnlyControlPlane = isWithoutLoadBalancer(record, plan.controlPlanes);
   await forAllHosts(plan.nodes, async (node) => {
     // A node's own name or address is only allowed if that node is the only control plane node (`isDirect`). Any other name must not
     // resolve to localhost on the node.
     const isNodesAddress = [node.name, ...node.addresses].includes(host);
-    if (isNodesAddress ? !isDirect : await node.isItself(host)) {
+    if (isNodesAddress ? !isOnlyControlPlane : await node.isItself(host)) {
       throw new Failure(
         `${node.name}: --endpoint ${host} leads to this node itself, and so to no load balancer that a new node could use`,
         "name a load balancer in front of the API servers (kubeadm-ha/docs/start/adopting.md#a-proxy-on-localhost)",

@@ -30,29 +30,35 @@ export function turnsOf(
   const alone = nodes.filter(takesPods).length <= 1 || undefined;
   // This is the scripts' parameter with the rules, to which --may-interrupt and --emergency are added.
   const rules = rulesParameter(withOverrides({ alone }, options));
-  const addresses = (some: readonly ReachedNode[]): string =>
-    some.map(({ address }) => address).join(" ");
-  const othersOf = ({ name }: ReachedNode): ReachedNode[] =>
+  const addresses = (servers: readonly ReachedNode[]): string =>
+    servers.map(({ address }) => address).join(" ");
+  const otherControlPlanes = ({ name }: ReachedNode): ReachedNode[] =>
     controlPlanes.filter((controlPlane) => controlPlane.name !== name);
   // Another control plane node runs the turn's steps if possible, because after an interruption the node's own API server may be down.
-  const runFor = (node: ReachedNode): ReachedNode["run"] => (othersOf(node)[0] ?? node).run;
+  const stepRunnerFor = (node: ReachedNode): ReachedNode["run"] =>
+    (otherControlPlanes(node)[0] ?? node).run;
   // The scripts wait until the API_SERVERS are ready: before a turn those of the other nodes, and after it all.
-  const end: ConversionTurns["end"] = async (node, KIND) => {
-    const turn = { NODE: node.name, KIND, ...rules, API_SERVERS: addresses(controlPlanes) };
-    await withProgress(`${node.name}: returning`, runFor(node)("end-conversion-turn", turn));
+  const end: ConversionTurns["end"] = async (node, kind) => {
+    const turn = { NODE: node.name, KIND: kind, ...rules, API_SERVERS: addresses(controlPlanes) };
+    await withProgress(`${node.name}: returning`, stepRunnerFor(node)("end-conversion-turn", turn));
   };
-  const take: ConversionTurns["take"] = async (node, KIND, what, work) => {
-    const turn = { NODE: node.name, KIND, ...rules, API_SERVERS: addresses(othersOf(node)) };
+  const take: ConversionTurns["take"] = async (node, kind, what, work) => {
+    const turn = {
+      NODE: node.name,
+      KIND: kind,
+      ...rules,
+      API_SERVERS: addresses(otherControlPlanes(node)),
+    };
     const printed = await withProgress(
-      `${node.name}: ${KIND === "drain" ? "draining" : "looking at its pods"}`,
-      runFor(node)("begin-conversion-turn", {
+      `${node.name}: ${kind === "drain" ? "draining" : "looking at its pods"}`,
+      stepRunnerFor(node)("begin-conversion-turn", {
         ...turn,
         DRAIN_SECONDS: String(options.drainSeconds),
       }),
     );
     for (const warning of warningsIn(printed)) say(`warning: ${warning}`);
     await withProgress(`${node.name}: ${what}`, work());
-    await end(node, KIND);
+    await end(node, kind);
   };
   return { take, end };
 }

@@ -85,32 +85,35 @@ async function askForControlPlanes(questions: Questions, hosts: number): Promise
 /**
  * Asks how clients reach the API, if several hosts would run the load balancer and nothing says which address they share.
  *
- * @param given the dedicated load balancer hosts that the user has named.
+ * @param dedicatedHosts the dedicated load balancer hosts that the user has named.
  * @returns those hosts, or the host that the user names in the answer.
  */
 export async function chooseLoadBalancer(
   questions: Questions,
   overrides: Overrides,
   controlPlanes: number,
-  given: readonly Target[],
+  dedicatedHosts: readonly Target[],
 ): Promise<readonly Target[]> {
   const isDecided = ["endpoint", "loadBalancer.endpoint", "loadBalancer.virtualIp"].some((path) =>
     overrides.has(path),
   );
   // The load balancer runs on the dedicated hosts, or else on the control plane nodes. A single such host is itself the endpoint.
-  if (isDecided || (given.length || controlPlanes) === 1) return given;
+  if (isDecided || (dedicatedHosts.length || controlPlanes) === 1) return dedicatedHosts;
   const flag = "--virtual-ip ADDRESS";
   const kinds = {
     virtual: "a virtual IP that moves between the control planes (not in most clouds)",
     existing: "a load balancer that you already have",
     host: "HAProxy on a further host; the API is down when that host is",
   };
-  const allFlags = `${flag}, --existing-load-balancer ADDRESS or --load-balancer-host HOST`;
+  const anyOfTheFlags = `${flag}, --existing-load-balancer ADDRESS or --load-balancer-host HOST`;
   // Several dedicated hosts leave only a virtual IP, so the choice is skipped.
   const kind =
-    given.length > 0
+    dedicatedHosts.length > 0
       ? "virtual"
-      : await questions.select({ message: "How do clients reach the API?", flag: allFlags }, kinds);
+      : await questions.select(
+          { message: "How do clients reach the API?", flag: anyOfTheFlags },
+          kinds,
+        );
   const isTarget: AnswerCheck = (answer) => (targetIn(answer) ? undefined : "not a host");
   if (kind === "virtual") {
     const message = "Which free address in the hosts' network is the virtual IP?";
@@ -119,14 +122,14 @@ export async function chooseLoadBalancer(
   } else if (kind === "existing") {
     const message = "What is its ADDRESS[:PORT]?";
     setExistingLoadBalancer(
-      (await questions.text({ message, flag: allFlags }, isTarget)) ?? "",
+      (await questions.text({ message, flag: anyOfTheFlags }, isTarget)) ?? "",
       overrides,
     );
   } else if (kind === "host") {
     const message = "Which host, as [USER@]ADDRESS[:PORT]?";
-    return [parseTarget((await questions.text({ message, flag: allFlags }, isTarget)) ?? "")];
+    return [parseTarget((await questions.text({ message, flag: anyOfTheFlags }, isTarget)) ?? "")];
   }
-  return given;
+  return dedicatedHosts;
 }
 
 function setVersion(version: string, overrides: Overrides): void {

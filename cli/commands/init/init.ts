@@ -83,17 +83,17 @@ async function chooseHosts(
       "either name the hosts, as in `kubeadm-ha init admin@192.168.1.11`, or use --from FILE",
     );
   }
-  const given = loadBalancerHost.map(parseTarget);
+  const dedicatedBalancers = loadBalancerHost.map(parseTarget);
   const hosts =
     from === undefined
       ? await chooseRoles(questions, addresses.map(parseTarget), controlPlanes)
-      : imported(from);
+      : importAndReport(from);
   const count = hosts.filter(({ role }) => role === "control-plane").length;
-  const balancers = await chooseLoadBalancer(questions, overrides, count, given);
+  const balancers = await chooseLoadBalancer(questions, overrides, count, dedicatedBalancers);
   return [...hosts, ...balancers.map((target) => ({ target, role: "load-balancer" as const }))];
 }
 
-function imported(file: string): readonly WantedHost[] {
+function importAndReport(file: string): readonly WantedHost[] {
   const { hosts, left, warnings = [] } = importHosts(file);
   if (warnings.length > 0) say(...warnings.map((text) => `warning: ${text}`));
   if (left.length > 0) say(`Not taken over from ${file}:`, ...left.map((line) => `  - ${line}`));

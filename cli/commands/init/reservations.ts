@@ -32,17 +32,21 @@ export function reservationsFor(
   const hasChosen = (...keys: string[]): boolean =>
     keys.some((key) => overrides.has(`kubernetes.${key}`));
   const nodes = hosts.filter(({ role }) => isKubernetesNode(role));
-  const reserves = !hasChosen("kubelet.systemReserved", "kubeletArguments.system-reserved");
+  const reservesMemory = !hasChosen("kubelet.systemReserved", "kubeletArguments.system-reserved");
   const smallestReservation = systemReservation(smallestOf(nodes));
   const delaysShutdown = !hasChosen(
     "kubelet.shutdownGracePeriod",
     "kubelet.shutdownGracePeriodByPodPriority",
   );
-  const kubelet = { ...(reserves && smallestReservation), ...(delaysShutdown && gracefulShutdown) };
+  const kubelet = {
+    ...(reservesMemory && smallestReservation),
+    ...(delaysShutdown && gracefulShutdown),
+  };
   const schedulableControlPlanes = nodes.filter(({ schedulable }) => schedulable === true);
   // `hasEtcd` means that etcd is stacked: there are no dedicated etcd hosts, and the user has named no existing etcd.
-  const hasEtcd = !hosts.some(({ role }) => role === "etcd") && !overrides.has("etcd.endpoints");
-  const patches = controlPlaneRequests(smallestOf(schedulableControlPlanes), hasEtcd);
+  const isEtcdStacked =
+    !hosts.some(({ role }) => role === "etcd") && !overrides.has("etcd.endpoints");
+  const patches = controlPlaneRequests(smallestOf(schedulableControlPlanes), isEtcdStacked);
   return {
     shared: {
       kubelet,
@@ -52,7 +56,7 @@ export function reservationsFor(
       const reservation = systemReservation(facts);
       const differs =
         reservation.systemReserved.memory !== smallestReservation.systemReserved.memory;
-      return reserves && differs ? { kubelet: reservation } : {};
+      return reservesMemory && differs ? { kubelet: reservation } : {};
     },
   };
 }
@@ -73,22 +77,22 @@ export const gracefulShutdown = {
 /** The kubelet's setting that keeps memory for everything outside of pods: the kernel, the kubelet, containerd and its shims, and SSH. */
 export function systemReservation(size: Size): { readonly systemReserved: { memory: string } } {
   // The system gets 256 MiB and 5 % of the memory, but at least 384 MiB and at most 2 GiB.
-  return { systemReserved: { memory: mebibytes(256 + shareOf(size, 0.05), 384, 2048) } };
+  return { systemReserved: { memory: clampedQuantity(256 + shareOf(size, 0.05), 384, 2048) } };
 }
 
 /**
  * The patches with which the API server and a stacked etcd request their share. They are pods, so no reservation covers them. kubeadm
  * requests 100 MiB for etcd and no memory for the API server, so the scheduler would give their memory to other pods.
  */
-export function controlPlaneRequests(size: Size, hasEtcd: boolean): Tree {
+export function controlPlaneRequests(size: Size, isEtcdStacked: boolean): Tree {
   const cpu = size.cpus < 4 ? "250m" : "500m";
   const patch = (name: string, memory: string): Tree => ({
     [name]: { spec: { containers: [{ name, resources: { requests: { cpu, memory } } }] } },
   });
   // The API server requests 10 % of the memory, and etcd 5 %. The two numbers after each share are its limits in MiB.
   return {
-    ...patch("kube-apiserver", mebibytes(shareOf(size, 0.1), 512, 2048)),
-    ...(hasEtcd && patch("etcd", mebibytes(shareOf(size, 0.05), 128, 1024))),
+    ...patch("kube-apiserver", clampedQuantity(shareOf(size, 0.1), 512, 2048)),
+    ...(isEtcdStacked && patch("etcd", clampedQuantity(shareOf(size, 0.05), 128, 1024))),
   };
 }
 
@@ -98,6 +102,6 @@ function shareOf({ memoryMib }: Size, share: number): number {
 }
 
 /** Rounds to a multiple of 64 MiB within the limits, and writes the result as a quantity, such as "448Mi". */
-function mebibytes(wanted: number, least: number, most: number): string {
+function clampedQuantity(wanted: number, least: number, most: number): string {
   return `${Math.min(most, Math.max(least, Math.round(wanted / 64) * 64))}Mi`;
 }

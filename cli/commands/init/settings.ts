@@ -46,7 +46,7 @@ export function settingsOf(
       };
     });
   const balancers = entriesOf("load-balancer");
-  const members = entriesOf("etcd");
+  const etcdHosts = entriesOf("etcd");
   const kind = overrides.get("loadBalancer.kind", z.string());
   // Without dedicated hosts, HAProxy runs on the control plane nodes, unless the user has an own load balancer, or wants none.
   const placement =
@@ -75,7 +75,7 @@ export function settingsOf(
     ...(hasContainerdIo && { containerd: { package: "containerd.io" } }),
     ssh: commonLogin(hosts.map(({ login }) => login)),
     loadBalancer: { kind: "haproxy", ...(balancers.length > 0 ? { hosts: balancers } : placement) },
-    ...(members.length > 0 && { etcd: { topology: "external", hosts: members } }),
+    ...(etcdHosts.length > 0 && { etcd: { topology: "external", hosts: etcdHosts } }),
     controlPlanes,
     workers: entriesOf("worker"),
     network: {
@@ -112,14 +112,14 @@ function freeSubnets(
 ): Subnets {
   const defaults = network.parse({});
   // Returns the first free network with a prefix of at most `bits`, the default first. `other` is the cluster's other network.
-  const pick = (key: keyof Subnets, bits: number, other: string | undefined): string => {
+  const pick = (key: keyof Subnets, prefixLength: number, other: string | undefined): string => {
     const taken = other === undefined ? used : [...used, new Netmask(other)];
     const candidates = [
       new Netmask(defaults[key]),
-      ...pools.flatMap((pool) => partsOf(pool, bits)),
+      ...pools.flatMap((pool) => subnetsOf(pool, prefixLength)),
     ];
     const free = candidates.find(
-      (candidate) => candidate.bitmask <= bits && !taken.some(overlaps(candidate)),
+      (candidate) => candidate.bitmask <= prefixLength && !taken.some(overlaps(candidate)),
     );
     if (free !== undefined) return free.toString();
     throw new Failure(
@@ -128,17 +128,17 @@ function freeSubnets(
     );
   };
   // Each node gets a /24, and the cluster should be able to double, so one node needs a /23. The network is at least a /16.
-  const podBits = Math.min(16, 23 - Math.ceil(Math.log2(nodes)));
-  const podSubnet = chosen.podSubnet ?? pick("podSubnet", podBits, chosen.serviceSubnet);
+  const podPrefixLength = Math.min(16, 23 - Math.ceil(Math.log2(nodes)));
+  const podSubnet = chosen.podSubnet ?? pick("podSubnet", podPrefixLength, chosen.serviceSubnet);
   return { podSubnet, serviceSubnet: chosen.serviceSubnet ?? pick("serviceSubnet", 16, podSubnet) };
 }
 
 /** Divides a pool into all its networks with this prefix length. */
-function partsOf(pool: Netmask, bits: number): Netmask[] {
-  const size = 2 ** (32 - bits);
+function subnetsOf(pool: Netmask, prefixLength: number): Netmask[] {
+  const size = 2 ** (32 - prefixLength);
   return Array.from(
     { length: Math.floor(pool.size / size) },
-    (_, i) => new Netmask(`${long2ip(pool.netLong + i * size)}/${bits}`),
+    (_, i) => new Netmask(`${long2ip(pool.netLong + i * size)}/${prefixLength}`),
   );
 }
 

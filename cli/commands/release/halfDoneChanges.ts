@@ -37,8 +37,10 @@ export function refuseHalfDoneChange(cluster: ClusterState): void {
   // Moves are numbered in MOVE, and `leave-endpoint` is the step that ends one. Each node's step is checked too, because a worker that
   // was in maintenance moves in a later run than the others.
   const nodeSteps = steps.filter((step) => step.endsWith("-use-endpoint"));
-  const move = highest("MOVE");
-  if (["leave-endpoint" as const, ...nodeSteps].some((step) => counterOf(step, "MOVE") < move)) {
+  const latestMove = highest("MOVE");
+  if (
+    ["leave-endpoint" as const, ...nodeSteps].some((step) => counterOf(step, "MOVE") < latestMove)
+  ) {
     refuse("a move of the endpoint has not ended", "finish it with `pulumi up`");
   }
 }

@@ -35,15 +35,17 @@ export function hostsToRelease(
     .map(({ inputs }) => String(inputs["stdin"]));
   // `lostHosts` have `gone: true`. Such a host keeps its teardown in the state, but that teardown no longer runs once a run has dropped
   // the host's other steps. The host is then not among the `prepared` ones, and is left out of the comparison.
-  const prepared = appliedHosts(state);
-  const dropped = lostHosts.map(({ host }) => host.name).filter((name) => !prepared.has(name));
+  const activeHosts = appliedHosts(state);
+  const retiredNames = lostHosts
+    .map(({ host }) => host.name)
+    .filter((name) => !activeHosts.has(name));
   const inState = teardowns
     .map((stdin) => stepParameter(stdin, "HOST_NAME"))
-    .filter((name) => !dropped.includes(name));
-  const wanted = entries.map(({ host }) => host.name);
+    .filter((name) => !retiredNames.includes(name));
+  const inSettings = entries.map(({ host }) => host.name);
   const differing = [
-    ...inState.filter((name) => !wanted.includes(name)),
-    ...wanted.filter((name) => !inState.includes(name)),
+    ...inState.filter((name) => !inSettings.includes(name)),
+    ...inSettings.filter((name) => !inState.includes(name)),
   ];
   if (differing.length > 0) {
     throw new Failure(

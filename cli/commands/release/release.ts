@@ -31,7 +31,7 @@ export class Release {
   /** Releases the cluster, or continues an interrupted release. @throws Failure with the problems of all hosts. */
   async run(): Promise<void> {
     const { entries } = this.released;
-    const members = entries.filter(({ role }) => hasEtcd(role, this.spec));
+    const etcdMembers = entries.filter(({ role }) => hasEtcd(role, this.spec));
     // `mark` changes a host's marker, so that its teardown spares it. That cannot happen on all hosts at once, and a `pulumi destroy`
     // in between would erase the rest. So `hold` first makes `pulumi destroy` fail on every host.
     await this.runAction(entries, "hold");
@@ -39,7 +39,7 @@ export class Release {
     this.print("Pulumi no longer changes the hosts, and the timers are removed");
     // The cluster and etcd are each cleaned through one host. `members` is empty if the user manages etcd.
     await this.runAction(this.firstControlPlane, "clean-cluster");
-    await this.runAction(members.slice(0, 1), "clean-etcd");
+    await this.runAction(etcdMembers.slice(0, 1), "clean-etcd");
     this.print("the roles, records and annotations are removed");
     await this.runAction(entries, "clean-host");
     this.print("the scripts and files are removed");

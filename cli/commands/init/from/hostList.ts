@@ -94,11 +94,11 @@ export class Section {
 
   /** The keys that have a value and were not read, here and in the maps below. */
   get unread(): string[] {
-    const unreadKeys = Object.keys(this.tree).filter(
+    const keysOfThisMap = Object.keys(this.tree).filter(
       (key) => !this.read.has(key) && (this.peek(key) ?? "") !== "",
     );
     const all = [
-      ...unreadKeys.map((key) => this.prefix + key),
+      ...keysOfThisMap.map((key) => this.prefix + key),
       ...this.children.flatMap((child) => child.unread),
     ];
     return [...new Set(all)];

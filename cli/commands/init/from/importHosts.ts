@@ -28,8 +28,10 @@ function withUsableRoles({ hosts, left }: HostList, file: string): HostList {
     return withOddControlPlanes({ hosts, left }, count);
   }
   // Without a worker, pods would have no node.
-  const hasPlace = hosts.some(({ role, schedulable }) => role === "worker" || schedulable === true);
-  if (hasPlace) return { hosts, left };
+  const hasNodeForPods = hosts.some(
+    ({ role, schedulable }) => role === "worker" || schedulable === true,
+  );
+  if (hasNodeForPods) return { hosts, left };
   return {
     hosts: hosts.map((host) => ({ ...host, schedulable: host.role === "control-plane" })),
     left: [...left, "the control planes' taints: there is no worker, so they will run your pods"],

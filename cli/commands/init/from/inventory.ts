@@ -59,11 +59,11 @@ export class Inventory {
 
   /** The hosts of some groups and of all groups below them. */
   membersOf(...names: readonly string[]): Set<string> {
-    const below = new Set(names);
+    const groupNames = new Set(names);
     // The loop also visits the groups that it adds, and so reaches all descendants.
-    for (const name of below)
-      for (const child of this.groups.get(name)?.children ?? []) below.add(child);
-    return new Set([...below].flatMap((name) => [...(this.groups.get(name)?.hosts ?? [])]));
+    for (const name of groupNames)
+      for (const child of this.groups.get(name)?.children ?? []) groupNames.add(child);
+    return new Set([...groupNames].flatMap((name) => [...(this.groups.get(name)?.hosts ?? [])]));
   }
 
   /** The variables of each host. As in Ansible, a host overrides its groups, a child its parent, and a group `b` its sibling `a`. */
@@ -110,12 +110,15 @@ export class Inventory {
     ]);
   }
 
-  /** A group's longest distance from the group `all`. @param below the groups that the recursion has come from, to detect a cycle. */
-  private depthOf(name: string, below: readonly string[]): number {
-    if (below.includes(name)) throw new Failure(`the inventory's group ${name} contains itself`);
+  /** A group's longest distance from the group `all`. @param descendants the groups that the recursion has come from, to detect a cycle. */
+  private depthOf(name: string, descendants: readonly string[]): number {
+    if (descendants.includes(name))
+      throw new Failure(`the inventory's group ${name} contains itself`);
     if (name === "all") return 0;
     const parents = [...this.groups].filter(([, { children }]) => children.has(name));
-    return 1 + Math.max(0, ...parents.map(([parent]) => this.depthOf(parent, [...below, name])));
+    return (
+      1 + Math.max(0, ...parents.map(([parent]) => this.depthOf(parent, [...descendants, name])))
+    );
   }
 
   /** Returns a group, and creates it if it is new. */

@@ -7,22 +7,24 @@ export function k0sctlHosts(manifest: unknown, file: string): HostList {
   // A `Section` remembers which keys were read, and `unread` lists the others. `use` counts a key as read, and `peek` does not.
   const top = new Section(manifest, file);
   top.use("apiVersion", "kind");
-  const left: string[] = [];
+  const skippedHosts: string[] = [];
   const entries = top.section("spec").list("hosts");
   const hosts = entries.flatMap((entry, i): WantedHost[] => {
-    const kind = ["ssh", "openSSH"].find((key) => entry.peek(key) !== undefined);
-    if (entry.peek("reset") === true || kind === undefined) {
-      left.push(`spec.hosts[${i}], which ${kind ? "has reset: true" : "is not reached by SSH"}`);
+    const sshClient = ["ssh", "openSSH"].find((key) => entry.peek(key) !== undefined);
+    if (entry.peek("reset") === true || sshClient === undefined) {
+      skippedHosts.push(
+        `spec.hosts[${i}], which ${sshClient ? "has reset: true" : "is not reached by SSH"}`,
+      );
       // The host is reported as a whole, so its keys are not listed again.
       entry.use(...entry.unread);
       return [];
     }
-    const ssh = entry.section(kind);
+    const ssh = entry.section(sshClient);
     // k0sctl's built-in client (`ssh`) logs in as root by default. With `openSSH`, the user's SSH configuration decides.
     const loginOf = (section: Section): Target =>
       section.target(
         section.text("address"),
-        section.text("user") ?? (kind === "ssh" ? "root" : undefined),
+        section.text("user") ?? (sshClient === "ssh" ? "root" : undefined),
         section.text("port"),
       );
     return [
@@ -37,7 +39,7 @@ export function k0sctlHosts(manifest: unknown, file: string): HostList {
       },
     ];
   });
-  return { hosts, left: [...left, ...lineAbout("settings", top.unread)] };
+  return { hosts, left: [...skippedHosts, ...lineAbout("settings", top.unread)] };
 }
 
 /** k0s taints a controller that is also a worker, unless it has `noTaints`, or the flag for which that key stands. */

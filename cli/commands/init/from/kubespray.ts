@@ -21,7 +21,7 @@ export function kubesprayHosts(inventory: Inventory, file: string): HostList {
   );
   const nodes = inventory.membersOf("kube_node", "kube-node");
   const etcd = inventory.membersOf("etcd");
-  const warnings = misplacedNames(inventory, file);
+  const warnings = misplacedNameWarnings(inventory, file);
   if (controlPlanes.size === 0) {
     const problem = `${file} has no hosts in the group kube_control_plane`;
     throw new Failure(
@@ -43,7 +43,7 @@ export function kubesprayHosts(inventory: Inventory, file: string): HostList {
   const isExternal = etcd.size > 0 && ![...etcd].some(isInCluster);
   const isStacked =
     etcd.size === controlPlanes.size && [...etcd].every((name) => controlPlanes.has(name));
-  const used = new Set([...controlPlanes, ...(isExternal ? etcd : []), ...nodes]);
+  const importedNames = new Set([...controlPlanes, ...(isExternal ? etcd : []), ...nodes]);
   // kubespray's jump host is the first host in the group `bastion`, or the host with that name.
   const bastionName = [
     ...inventory.membersOf("bastion"),
@@ -52,7 +52,7 @@ export function kubesprayHosts(inventory: Inventory, file: string): HostList {
   const bastion =
     bastionName === undefined ? undefined : loginOf(bastionName, sectionOf(bastionName));
 
-  const hosts = [...used].map((name): WantedHost => {
+  const hosts = [...importedNames].map((name): WantedHost => {
     const host = sectionOf(name);
     sections.push(host);
     // The first of these variables that has a value wins. An `access_ip` that only repeats the address is not reported as left out.
@@ -78,12 +78,14 @@ export function kubesprayHosts(inventory: Inventory, file: string): HostList {
   const variableDirectories = ["group_vars", "host_vars"].filter((name) =>
     existsSync(path.join(directory, name)),
   );
-  const others = inventory.hosts.filter((name) => !used.has(name) && name !== bastionName);
+  const skippedNames = inventory.hosts.filter(
+    (name) => !importedNames.has(name) && name !== bastionName,
+  );
   return {
     hosts,
     warnings,
     left: [
-      ...lineAbout("hosts that are no nodes", others),
+      ...lineAbout("hosts that are no nodes", skippedNames),
       ...(isExternal || isStacked || etcd.size === 0
         ? []
         : [`the group etcd (${[...etcd].join(", ")}): etcd will run on the control planes`]),
@@ -97,7 +99,7 @@ export function kubesprayHosts(inventory: Inventory, file: string): HostList {
 }
 
 /** Warns of groups and hosts that are mixed up. Ansible accepts such an inventory too, so it is no error. */
-function misplacedNames(inventory: Inventory, file: string): string[] {
+function misplacedNameWarnings(inventory: Inventory, file: string): string[] {
   return inventory
     .misplacedNames()
     .map(({ group, name, is }) =>
