@@ -87,9 +87,9 @@ async function readWithCopiedKeys(
   patterns: readonly string[],
   { keysFolder }: ConversionPlan,
 ): Promise<(readonly [string, string])[]> {
-  // `keysFolder` is the directory in which the keys are now. It is empty if that is /etc/kubernetes/pki already.
+  // If the keys are in /etc/kubernetes/pki already, the plan's directory is "", and nothing is copied.
   const keyPatterns = patterns.filter(
-    (pattern) => keysFolder && pattern.startsWith(`${usualKeysDirectory}/`),
+    (pattern) => keysFolder !== "" && pattern.startsWith(`${usualKeysDirectory}/`),
   );
   const copied = await host.readFiles(
     keyPatterns.map((pattern) => pattern.replace(usualKeysDirectory, keysFolder)),
@@ -155,8 +155,10 @@ function nodeOutputAfter(printed: string, parts: readonly string[], plan: Conver
   const programs = packages.map((name) => name.replace(/\.io$/, ""));
   const packagedPathOf = (path: string): string =>
     programs.includes(basename(path)) ? `/usr/bin/${basename(path)}` : path;
+  // A command has its program in the first line, and then an argument in each line.
+  const withPackagedProgram = (command: string): string => command.replace(/.+/, packagedPathOf);
 
-  // Each function rewrites one section of the output. A command has its program in the first line, and then an argument in each line.
+  // Each function rewrites one section of the output.
   const edits: Readonly<Record<string, (text: string) => string>> = {
     facts: (text) => {
       // This section has lines such as "package kubelet", "program /usr/local/bin/kubelet" and "timer NAME". The timer is
@@ -165,9 +167,9 @@ function nodeOutputAfter(printed: string, parts: readonly string[], plan: Conver
       const installed = packages.map((name) => `package ${name}\n`).join("");
       return installed + withoutTimer.replace(/(?<=^program ).+/gm, packagedPathOf);
     },
-    "containerd-command": (text) => text.replace(/.+/, packagedPathOf),
+    "containerd-command": withPackagedProgram,
     "kubelet-command": (text) => {
-      const command = withUsualKeys(text.replace(/.+/, packagedPathOf), plan);
+      const command = withUsualKeys(withPackagedProgram(text), plan);
       if (!parts.includes("kubernetes")) return command;
       // Afterwards the kubelet has kubeadm's paths in these two arguments.
       const others = command.replace(/^--(config|bootstrap-kubeconfig)[=\n].+\n?/gm, "");

@@ -80,10 +80,10 @@ export async function openCluster(
   const stepRunnerFor =
     (name: string, login: SshLogin): RunStep =>
     async (step, parameters) => {
-      // `confirm(true)` throws if another operation has taken the lock, which stops a turn before its drain. `confirm(false)` only
-      // records that work has begun: a node that has been drained is converted, whoever has the lock by then.
-      if (step === "begin-conversion-turn" || step === "convert-node")
-        await lock?.confirm(step === "begin-conversion-turn");
+      // Before a drain, `confirm(true)` throws if another operation has taken the lock.
+      if (step === "begin-conversion-turn") await lock?.confirm(true);
+      // A drained node is converted whoever has the lock by then, so `confirm(false)` only records that work has begun.
+      if (step === "convert-node") await lock?.confirm(false);
       const run = async (script: string): Promise<SshResult> => {
         // The extra minute lets the host's own time limit end the step first, with a better message.
         const milliseconds = (timeLimit(step) + 60) * 1000;
@@ -117,10 +117,10 @@ export async function openCluster(
     async reach(nodes, configuration, others) {
       const controlPlanes = nodes.filter(({ role }) => role === "control-plane");
       const first = controlPlanes.find((node) => logins.firstAddresses.includes(node.address));
-      // The login to the first host is reused for its Node, unless the user has named the endpoint, which may lead to any node.
-      // Without a load balancer the endpoint is this very node, so "" turns that exception off.
+      // A login to the endpoint may lead to any node, and so is not reused. That risk does not exist without a load balancer.
       const isDirect = isWithoutLoadBalancer(configuration, controlPlanes);
-      if (first) logins.identifyFirst(first, isDirect ? "" : endpointIn(configuration).host);
+      const balancedEndpoint = isDirect ? "" : endpointIn(configuration).host;
+      if (first) logins.identifyFirst(first, balancedEndpoint);
       const hosts = await logins.reach(nodes);
       const otherNodesNames = others.flatMap(({ name, address }) => [name, address]);
       const unknown = logins.unusedNames.filter((name) => !otherNodesNames.includes(name));

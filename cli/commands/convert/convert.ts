@@ -33,8 +33,8 @@ export async function convert(
   { say, confirm }: User,
 ): Promise<void> {
   if (options.dryRun !== true) await cluster.lock();
-  // An interrupted conversion of the first host is finished before the planning, because the API may be down until then. `begun` is
-  // the name of that host's Node. The directory of the keys is "", because only the API could tell it.
+  // An interrupted conversion of the first host is finished before the planning, because the API may be down until then.
+  // The second argument, the directory of the keys, stays empty, because only the API could tell it.
   const { begun: interruptedNode } = await layoutOf(cluster.onFirst(), "");
   if (interruptedNode !== undefined) {
     say(`The conversion of ${interruptedNode} was interrupted, and must be finished first.`);
@@ -64,8 +64,7 @@ export async function convert(
   say(...lines);
   await confirm("Convert this cluster?");
 
-  // Packages are downloaded everywhere before any drain. A node that is not converted itself may lack programs too, which it needs to
-  // run the scripts for the turns of other nodes.
+  // Packages are downloaded everywhere before any drain. A node without a turn may also need programs, to run the other nodes' turns.
   const lackingPrograms = plan.nodes.filter(({ missingPrograms }) => missingPrograms.length > 0);
   const nodesToPrepare = [...new Set([...plan.turns, ...lackingPrograms])];
   await withProgress(

@@ -79,18 +79,17 @@ export async function planConversion(
   options: ConvertOptions,
 ): Promise<ConversionPlan> {
   const { configuration, nodes: listed, calicoHost } = await cluster.read();
-  // `directory` is empty if the keys are in /etc/kubernetes/pki. One that cannot be copied becomes an obstacle below.
+  // The directory is "" if the keys are in /etc/kubernetes/pki already.
   const certificatesDir = otherKeysDirectory(configuration);
   const keysDirectory = canCopy(certificatesDir) ? certificatesDir : "";
   // An unfit node is one that `adopt` refuses, for example because it is not Ready. A node whose turn was interrupted may be without
   // its kubelet or containerd, and must not count as unfit for that.
   const unfit = listed.filter((node) => !hasInterruptedDrain(node) && unfitNode(node).length > 0);
-  const clusterObstacles = [
-    ...unfit
-      .flatMap(unfitNode)
-      .map(({ hosts, what, fix = "" }) => failureText(what, fix, hosts.join())),
-    ...(keysDirectory === certificatesDir ? [] : [uncopiedKeys(certificatesDir)]),
-  ];
+  const clusterObstacles = unfit
+    .flatMap(unfitNode)
+    .map(({ hosts, what, fix = "" }) => failureText(what, fix, hosts.join()));
+  if (certificatesDir !== "" && !canCopy(certificatesDir))
+    clusterObstacles.push(uncopiedKeys(certificatesDir));
   const fit = listed.filter((node) => !unfit.includes(node));
   const reached = await cluster.reach(fit, configuration, unfit).catch((error: unknown) => {
     // The obstacles that are known so far are shown with the failed login, so that the user can correct all at once.
@@ -107,8 +106,10 @@ export async function planConversion(
     throw new Failure("no Node has the label of a control plane", fix);
   }
   // An interrupted node comes first. Then come the workers, so that a fault shows there before it can harm the API.
-  const rank = (node: NodeFacts): number =>
-    hasInterruptedDrain(node) ? 0 : node.role === "worker" ? 1 : 2;
+  const rank = (node: NodeFacts): number => {
+    if (hasInterruptedDrain(node)) return 0;
+    return node.role === "worker" ? 1 : 2;
+  };
   const endpoint = options.endpoint ?? "";
   const plan: ConversionPlan = {
     nodes,
@@ -131,13 +132,12 @@ export async function planConversion(
     movesCalico: endpoint !== "" && calicoHost !== "",
   };
   const nodeObstacles = nodes.flatMap((node) => obstaclesOf(node, plan.containerdPackage));
-  const endpointObstacles =
-    endpoint === ""
-      ? []
-      : await checkEndpoint(plan).then(
-          () => [],
-          (error: unknown) => [asFailure(error).message],
-        );
+  const endpointObstacles: string[] = [];
+  if (endpoint !== "") {
+    await checkEndpoint(plan).catch((error: unknown) =>
+      endpointObstacles.push(asFailure(error).message),
+    );
+  }
   return { ...plan, obstacles: [...clusterObstacles, ...nodeObstacles, ...endpointObstacles] };
 }
 
@@ -208,10 +208,10 @@ async function checkEndpoint(plan: ConversionPlan): Promise<void> {
   const { host } = endpointIn(record);
   const isOnlyControlPlane = isWithoutLoadBalancer(record, plan.controlPlanes);
   await forAllHosts(plan.nodes, async (node) => {
-    // A node's own name or address is only allowed if that node is the only control plane node (`isDirect`). Any other name must not
-    // resolve to localhost on the node.
+    // A node's own name or address is only allowed as the endpoint if that node is the only control plane node.
     const isNodesAddress = [node.name, ...node.addresses].includes(host);
-    if (isNodesAddress ? !isOnlyControlPlane : await node.isItself(host)) {
+    const isRefused = isNodesAddress ? !isOnlyControlPlane : await node.isItself(host);
+    if (isRefused) {
       throw new Failure(
         `${node.name}: --endpoint ${host} leads to this node itself, and so to no load balancer that a new node could use`,
         "name a load balancer in front of the API servers (kubeadm-ha/docs/start/adopting.md#a-proxy-on-localhost)",

@@ -9,7 +9,7 @@ export const nothingToConvert = `There is nothing to convert: all nodes have pac
 
 /** What a conversion will do, as lines. */
 export function planLines(plan: ConversionPlan): string[] {
-  // `turns` are the nodes that are drained. `keysFolder` and `endpoint` are empty if the keys' directory or the endpoint stays.
+  // The keys' directory and the endpoint are "" if they do not change.
   const { turns, keysFolder, endpoint, movesCalico } = plan;
   const changes = turns.length > 0 ? turnLines(plan) : [];
   changes.push(...timerLines(plan));

@@ -26,9 +26,9 @@ export function turnsOf(
   options: ConvertOptions,
   say: (line: string) => void,
 ): ConversionTurns {
-  // `alone` means that pods have no other node to go to, so an interrupted application is only reported, and does not stop the turn.
-  const alone = nodes.filter(takesPods).length <= 1 || undefined;
-  // This is the scripts' parameter with the rules, to which --may-interrupt and --emergency are added.
+  // If pods have no other node to go to, the rule `alone` lets a turn go on although it interrupts an application.
+  const alone = nodes.filter(takesPods).length <= 1 ? true : undefined;
+  // The options --may-interrupt and --emergency add further rules.
   const rules = rulesParameter(withOverrides({ alone }, options));
   const addresses = (servers: readonly ReachedNode[]): string =>
     servers.map(({ address }) => address).join(" ");
@@ -37,7 +37,7 @@ export function turnsOf(
   // Another control plane node runs the turn's steps if possible, because after an interruption the node's own API server may be down.
   const stepRunnerFor = (node: ReachedNode): ReachedNode["run"] =>
     (otherControlPlanes(node)[0] ?? node).run;
-  // The scripts wait until the API_SERVERS are ready: before a turn those of the other nodes, and after it all.
+  // The scripts wait until the API_SERVERS are ready. Before a turn, these are the other nodes' servers. After a turn, they are all.
   const end: ConversionTurns["end"] = async (node, kind) => {
     const turn = { NODE: node.name, KIND: kind, ...rules, API_SERVERS: addresses(controlPlanes) };
     await withProgress(`${node.name}: returning`, stepRunnerFor(node)("end-conversion-turn", turn));

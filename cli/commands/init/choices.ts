@@ -85,7 +85,7 @@ async function askForControlPlanes(questions: Questions, hosts: number): Promise
 /**
  * Asks how clients reach the API, if several hosts would run the load balancer and nothing says which address they share.
  *
- * @param dedicatedHosts the dedicated load balancer hosts that the user has named.
+ * @param dedicatedHosts the load balancer hosts that the user has named.
  * @returns those hosts, or the host that the user names in the answer.
  */
 export async function chooseLoadBalancer(
@@ -98,7 +98,8 @@ export async function chooseLoadBalancer(
     overrides.has(path),
   );
   // The load balancer runs on the dedicated hosts, or else on the control plane nodes. A single such host is itself the endpoint.
-  if (isDecided || (dedicatedHosts.length || controlPlanes) === 1) return dedicatedHosts;
+  const balancerCount = dedicatedHosts.length > 0 ? dedicatedHosts.length : controlPlanes;
+  if (isDecided || balancerCount === 1) return dedicatedHosts;
   const flag = "--virtual-ip ADDRESS";
   const kinds = {
     virtual: "a virtual IP that moves between the control planes (not in most clouds)",

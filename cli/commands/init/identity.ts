@@ -25,10 +25,9 @@ export function namesOf(hosts: readonly SurveyedHost[]): string[] {
   );
   const taken = new Set(unique);
   return hosts.map(({ role }, i) => {
-    let name = unique[i];
-    for (let number = 1; name === undefined; number += 1) {
-      if (!taken.has(`${prefixes[role]}${number}`)) name = `${prefixes[role]}${number}`;
-    }
+    let number = 1;
+    while (taken.has(`${prefixes[role]}${number}`)) number += 1;
+    const name = unique[i] ?? `${prefixes[role]}${number}`;
     taken.add(name);
     return name;
   });

@@ -76,8 +76,9 @@ async function chooseHosts(
   overrides: Overrides,
 ): Promise<WantedHost[]> {
   const hasAddresses = addresses.length > 0;
-  // Exactly one of the two must be given.
-  if (hasAddresses === (from !== undefined)) {
+  const hasFile = from !== undefined;
+  const hasExactlyOneSource = hasAddresses !== hasFile;
+  if (!hasExactlyOneSource) {
     throw new Failure(
       from === undefined ? "the hosts are missing" : "there are both hosts and --from",
       "either name the hosts, as in `kubeadm-ha init admin@192.168.1.11`, or use --from FILE",
@@ -130,7 +131,8 @@ async function checkRequirements(
   if (problems.length === 0) return say("All hosts meet the requirements.");
   say(...problems);
   const question = { message: "Write the files all the same?", flag: "--ignore-requirements" };
-  if (isIgnored || (questions.isInteractive && (await questions.confirm(question, false)))) return;
+  if (isIgnored) return;
+  if (questions.isInteractive && (await questions.confirm(question, false))) return;
   throw new Failure("the requirements are not met; nothing was written", {
     fix: "correct what is listed above, and run init again; --ignore-requirements writes the files now",
   });

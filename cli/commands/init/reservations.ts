@@ -43,7 +43,7 @@ export function reservationsFor(
     ...(delaysShutdown && gracefulShutdown),
   };
   const schedulableControlPlanes = nodes.filter(({ schedulable }) => schedulable === true);
-  // `hasEtcd` means that etcd is stacked: there are no dedicated etcd hosts, and the user has named no existing etcd.
+  // etcd is stacked unless there are dedicated etcd hosts, or the user has named an existing etcd.
   const isEtcdStacked =
     !hosts.some(({ role }) => role === "etcd") && !overrides.has("etcd.endpoints");
   const patches = controlPlaneRequests(smallestOf(schedulableControlPlanes), isEtcdStacked);

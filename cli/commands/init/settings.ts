@@ -34,13 +34,13 @@ export function settingsOf(
   const entriesOf = (role: Role): Tree[] =>
     hosts.flatMap((host, i) => {
       if (host.role !== role) return [];
-      const schedulable = host.schedulable === true && { schedulable: true };
-      const ipv6Address = isDualStack && isKubernetesNode(role) && ipv6AddressFor(host, overrides);
+      const ipv6Address =
+        isDualStack && isKubernetesNode(role) ? ipv6AddressFor(host, overrides) : undefined;
       return {
         name: names[i],
         address: addressOf(host, virtualIp),
         ...(ipv6Address && { ipv6Address }),
-        ...schedulable,
+        ...(host.schedulable === true && { schedulable: true }),
         ...(isKubernetesNode(role) && reservations.ofNode(host)),
         ssh: host.login,
       };
@@ -89,7 +89,7 @@ export function settingsOf(
   return withAccess(overrides.applyTo(proposed), access);
 }
 
-/** Where to look for free networks: private addresses, without those that Docker takes first, and then those of carriers' NAT. */
+/** Where to look for free networks, in this order: two private ranges that avoid Docker's first choices, and the range of carriers' NAT. */
 const pools = ["10.128.0.0/9", "172.24.0.0/13", "100.64.0.0/10"].map((pool) => new Netmask(pool));
 
 /** The cluster's networks. */
@@ -111,7 +111,7 @@ function freeSubnets(
   chosen: { readonly [K in keyof Subnets]?: string | undefined },
 ): Subnets {
   const defaults = network.parse({});
-  // Returns the first free network with a prefix of at most `bits`, the default first. `other` is the cluster's other network.
+  // Returns the first free network that is large enough, beginning with the default. `other` is the cluster's other network.
   const pick = (key: keyof Subnets, prefixLength: number, other: string | undefined): string => {
     const taken = other === undefined ? used : [...used, new Netmask(other)];
     const candidates = [

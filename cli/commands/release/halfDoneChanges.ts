@@ -1,6 +1,6 @@
 // A check of `kubeadm-ha release`, which hands a cluster over to plain kubeadm. A change of keys and a move of the endpoint go from host to
-// host. If a run stops between two hosts, or the change waits for its next run, no host has a marker of unfinished work
-// (components/scripts/host/unfinished-work.sh). Only Pulumi's state tells, in the parameters with which each step has last run.
+// host. When a run stops between two hosts, no host knows that the change is unfinished. So this check reads Pulumi's state, which has
+// the parameters with which each step has last run.
 import type { CommandName } from "../../../components/steps/steps";
 import { Failure } from "../../../config/common/failure";
 import { appliedIn, type ClusterState } from "../../shared/project/state";
@@ -11,8 +11,8 @@ import { appliedIn, type ClusterState } from "../../shared/project/state";
  * @throws Failure with the way to finish the change.
  */
 export function refuseHalfDoneChange(cluster: ClusterState): void {
-  // `state.applied(step)` gives the parameters of a step's last execution. A resource's name is the component's name, a dash, and the step.
   const state = appliedIn(cluster);
+  // A resource's name is the component's name, a dash, and the step.
   const steps = cluster.resources.map(
     ({ name }) => name.slice(cluster.component.length + 1) as CommandName,
   );
@@ -38,9 +38,8 @@ export function refuseHalfDoneChange(cluster: ClusterState): void {
   // was in maintenance moves in a later run than the others.
   const nodeSteps = steps.filter((step) => step.endsWith("-use-endpoint"));
   const latestMove = highest("MOVE");
-  if (
-    ["leave-endpoint" as const, ...nodeSteps].some((step) => counterOf(step, "MOVE") < latestMove)
-  ) {
+  const lagsBehind = (step: CommandName): boolean => counterOf(step, "MOVE") < latestMove;
+  if (lagsBehind("leave-endpoint") || nodeSteps.some(lagsBehind)) {
     refuse("a move of the endpoint has not ended", "finish it with `pulumi up`");
   }
 }

@@ -33,8 +33,8 @@ export function hostsToRelease(
   const teardowns = state.resources
     .filter(({ type, name }) => type === "command:remote:Command" && name.endsWith("-teardown"))
     .map(({ inputs }) => String(inputs["stdin"]));
-  // `lostHosts` have `gone: true`. Such a host keeps its teardown in the state, but that teardown no longer runs once a run has dropped
-  // the host's other steps. The host is then not among the `prepared` ones, and is left out of the comparison.
+  // A host with `gone: true` keeps its teardown in the state. Once a run has dropped the host's other steps, that teardown does nothing,
+  // so the host is left out of the comparison.
   const activeHosts = appliedHosts(state);
   const retiredNames = lostHosts
     .map(({ host }) => host.name)

@@ -32,12 +32,12 @@ export class Release {
   async run(): Promise<void> {
     const { entries } = this.released;
     const etcdMembers = entries.filter(({ role }) => hasEtcd(role, this.spec));
-    // `mark` changes a host's marker, so that its teardown spares it. That cannot happen on all hosts at once, and a `pulumi destroy`
-    // in between would erase the rest. So `hold` first makes `pulumi destroy` fail on every host.
+    // `mark` changes a host's marker, so that `pulumi destroy` spares the host. While only some hosts are marked, a destroy would erase
+    // the others. So `hold` first makes `pulumi destroy` fail on every host.
     await this.runAction(entries, "hold");
     await this.runAction(entries, "mark");
     this.print("Pulumi no longer changes the hosts, and the timers are removed");
-    // The cluster and etcd are each cleaned through one host. `members` is empty if the user manages etcd.
+    // The cluster and etcd are each cleaned through one host. There are no etcd members here if the user manages etcd.
     await this.runAction(this.firstControlPlane, "clean-cluster");
     await this.runAction(etcdMembers.slice(0, 1), "clean-etcd");
     this.print("the roles, records and annotations are removed");

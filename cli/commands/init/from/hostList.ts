@@ -107,7 +107,9 @@ export class Section {
   /** Builds an SSH target from values of this map. @throws Failure if they are not a valid user, host and port. */
   target(host: string | undefined, user: string | undefined, port: string | undefined): Target {
     if (host === undefined) throw new Failure(`${this.place} has no address`);
-    const text = `${user === undefined ? "" : `${user}@`}${host}${port === undefined ? "" : `:${port}`}`;
+    const userPrefix = user === undefined ? "" : `${user}@`;
+    const portSuffix = port === undefined ? "" : `:${port}`;
+    const text = userPrefix + host + portSuffix;
     const target = targetIn(text);
     if (target !== undefined) return target;
     throw new Failure(

@@ -1,7 +1,7 @@
 // The entry point of `kubeadm-ha init --from FILE`. It recognizes the file's format, reads its hosts, and corrects roles with which a
-// cluster could not work. Each correction adds a line to `left`, the list of what was not imported as it stood.
+// cluster could not work. Each correction adds a line to the list of what was not imported as it stood.
 import { Failure } from "../../../../config/common/failure";
-import { isTree } from "../../../../config/common/tree";
+import { isTree, type Tree } from "../../../../config/common/tree";
 import { parseYamlDocuments, readUsersFile } from "../../../shared/setup/usersFile";
 import type { HostList } from "./hostList";
 import { iniInventory } from "./iniInventory";
@@ -43,9 +43,10 @@ function withUsableRoles({ hosts, left }: HostList, file: string): HostList {
  * worker is promoted if there is one. Otherwise the last control plane node becomes a worker.
  */
 function withOddControlPlanes({ hosts, left }: HostList, count: number): HostList {
-  const last = hosts.filter(({ role }) => role === "control-plane").at(-1);
-  const changed = count === 2 ? (hosts.find(({ role }) => role === "worker") ?? last) : last;
-  const isPromoted = changed !== last;
+  const firstWorker = hosts.find(({ role }) => role === "worker");
+  const lastControlPlane = hosts.findLast(({ role }) => role === "control-plane");
+  const isPromoted = count === 2 && firstWorker !== undefined;
+  const changed = isPromoted ? firstWorker : lastControlPlane;
   const role = isPromoted ? "control-plane" : "worker";
   const name = changed?.name ?? changed?.target.host ?? "";
   return {
@@ -70,22 +71,23 @@ function parseHostList(text: string, file: string): HostList {
     /\.(ya?ml|json)$/i.test(file) || /^(---|%YAML|\{|["']?[\w-]+["']?\s*:(\s|$))/.test(first);
   if (!isYaml) return kubesprayHosts(iniInventory(text, file), file);
   const documents = parseYamlDocuments(text, file).filter(isTree);
-  // The first document that k0sctl or KubeOne has marked with its `apiVersion` is read. If there is none, the first document is taken
-  // for an inventory, unless it has another `apiVersion`.
-  const readers = documents.map(({ apiVersion: version }) => {
-    if (typeof version !== "string") return undefined;
-    if (version.startsWith("k0sctl.")) return k0sctlHosts;
-    return version.startsWith("kubeone.") ? kubeOneHosts : undefined;
-  });
-  const index = readers.findIndex((reader) => reader !== undefined);
-  const document = documents[Math.max(index, 0)] ?? {};
-  if (index === -1 && "apiVersion" in document) {
+  const list = hostsInDocuments(documents, file);
+  return documents.length > 1
+    ? { ...list, left: [...list.left, "its other YAML documents"] }
+    : list;
+}
+
+/** Reads the first document that is k0sctl's or KubeOne's. Without one, the first document is taken for an inventory. */
+function hostsInDocuments(documents: readonly Tree[], file: string): HostList {
+  for (const document of documents) {
+    const { apiVersion } = document;
+    if (typeof apiVersion !== "string") continue;
+    if (apiVersion.startsWith("k0sctl.")) return k0sctlHosts(document, file);
+    if (apiVersion.startsWith("kubeone.")) return kubeOneHosts(document, file);
+  }
+  const [first = {}] = documents;
+  if ("apiVersion" in first) {
     throw new Failure(`${file} is not a kubespray inventory, a k0sctl.yaml or a KubeOne manifest`);
   }
-  const { left, ...list } =
-    readers[index]?.(document, file) ?? kubesprayHosts(yamlInventory(document, file), file);
-  return {
-    ...list,
-    left: [...left, ...(documents.length > 1 ? ["its other YAML documents"] : [])],
-  };
+  return kubesprayHosts(yamlInventory(first, file), file);
 }

@@ -80,13 +80,8 @@ export class Inventory {
     return new Map(
       [...this.hostVariables].map(([host, ofHost]) => {
         const groups = ordered.filter(({ name, members }) => name === "all" || members.has(host));
-        return [
-          host,
-          [...groups.map(({ variables }) => variables), ofHost].reduce((all, layer) => ({
-            ...all,
-            ...layer,
-          })),
-        ];
+        const layers = [...groups.map(({ variables }) => variables), ofHost];
+        return [host, layers.reduce((merged, layer) => ({ ...merged, ...layer }))];
       }),
     );
   }
@@ -134,18 +129,16 @@ function expand(pattern: string, place: string): string[] {
   // This splits the name at its first range. The ranges in `after` are expanded by recursion.
   const [, before, range = "", after = ""] = /^([^[]*)\[([^\]]*)\](.*)$/.exec(pattern) ?? [];
   if (before === undefined) return [pattern];
-  const [, first = "", last = "", step = "1"] =
-    /^(\d*):(\d+)(?::([1-9]\d*))?$/.exec(range) ??
-    /^([a-z]):([a-z])(?::([1-9]\d*))?$/i.exec(range) ??
-    [];
-  const isLetters = /\D/.test(last);
-  const [from = 0, to = 0] = [first, last].map((end) =>
-    isLetters ? end.charCodeAt(0) : Number(end),
-  );
+  const numberRange = /^(\d*):(\d+)(?::([1-9]\d*))?$/.exec(range);
+  const letterRange = /^([a-z]):([a-z])(?::([1-9]\d*))?$/i.exec(range);
+  const [, first = "", last = "", step = "1"] = numberRange ?? letterRange ?? [];
+  const isLetters = letterRange !== null;
+  const from = isLetters ? first.charCodeAt(0) : Number(first);
+  const to = isLetters ? last.charCodeAt(0) : Number(last);
   const endings = expand(after, place);
   const length = Math.floor((to - from) / Number(step)) + 1;
-  // `last` is empty if the range has neither of the two forms.
-  if (last === "" || length < 1 || length * endings.length > mostHosts) {
+  const isRange = numberRange !== null || letterRange !== null;
+  if (!isRange || length < 1 || length * endings.length > mostHosts) {
     throw new Failure(`${place}: [${range}] is not a range of hosts`, "write it like node[1:3]");
   }
   return Array.from({ length }, (_, i) => from + i * Number(step))

@@ -2,9 +2,9 @@ import { Failure } from "../../../../config/common/failure";
 import type { Target, WantedHost } from "../../../shared/setup/target";
 import { keyFileFrom, lineAbout, Section, type HostList } from "./hostList";
 
-/** Reads the hosts of a k0sctl.yaml for `kubeadm-ha init --from`. `left` lists the hosts and settings that are not imported. */
+/** Reads the hosts of a k0sctl.yaml for `kubeadm-ha init --from`, and lists the hosts and settings that are not imported. */
 export function k0sctlHosts(manifest: unknown, file: string): HostList {
-  // A `Section` remembers which keys were read, and `unread` lists the others. `use` counts a key as read, and `peek` does not.
+  // A `Section` remembers which keys were read, so that the others can be listed. `peek` does not count a key as read.
   const top = new Section(manifest, file);
   top.use("apiVersion", "kind");
   const skippedHosts: string[] = [];

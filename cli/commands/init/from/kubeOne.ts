@@ -2,9 +2,9 @@ import { Failure } from "../../../../config/common/failure";
 import type { WantedHost } from "../../../shared/setup/target";
 import { keyFileFrom, lineAbout, Section, type HostList } from "./hostList";
 
-/** Reads the hosts of a KubeOne manifest for `kubeadm-ha init --from`. `left` lists the settings that are not imported. */
+/** Reads the hosts of a KubeOne manifest for `kubeadm-ha init --from`, and lists the settings that are not imported. */
 export function kubeOneHosts(manifest: unknown, file: string): HostList {
-  // A `Section` remembers which keys were read, and `unread` lists the others. `use` counts a key as read, and `peek` does not.
+  // A `Section` remembers which keys were read, so that the others can be listed. `peek` does not count a key as read.
   const top = new Section(manifest, file);
   top.use("apiVersion", "kind");
   const controlPlanes = top.section("controlPlane").list("hosts");

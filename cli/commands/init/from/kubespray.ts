@@ -1,4 +1,4 @@
-// Turns a kubespray inventory into hosts with roles and SSH logins, for `kubeadm-ha init --from`. The result's `left` lists what is not
+// Turns a kubespray inventory into hosts with roles and SSH logins, for `kubeadm-ha init --from`. The result also lists what is not
 // imported, such as other variables.
 import { existsSync } from "node:fs";
 import path from "node:path";
@@ -32,17 +32,18 @@ export function kubesprayHosts(inventory: Inventory, file: string): HostList {
   }
   const variables = inventory.variables();
   const directory = path.dirname(absolutePath(file));
-  // A `Section` has one host's variables, and remembers which were read. The `unread` ones of all `sections` are reported at the end.
+  // A `Section` has one host's variables, and remembers which were read. The other variables are reported at the end.
   const sections: Section[] = [];
   const sectionOf = (name: string): Section => {
     const builtIn = { inventory_hostname: name, inventory_dir: directory };
     return new Section(withReferences(variables.get(name) ?? {}, builtIn), `${file}: ${name}`);
   };
   const isInCluster = (name: string): boolean => controlPlanes.has(name) || nodes.has(name);
-  // kubeadm-ha runs etcd on exactly the control plane nodes, or on dedicated hosts. Any other layout becomes the first of these.
+  // kubeadm-ha runs etcd on exactly the control plane nodes (stacked), or on dedicated hosts. Any other layout becomes stacked.
   const isExternal = etcd.size > 0 && ![...etcd].some(isInCluster);
   const isStacked =
     etcd.size === controlPlanes.size && [...etcd].every((name) => controlPlanes.has(name));
+  const etcdMoves = etcd.size > 0 && !isExternal && !isStacked;
   const importedNames = new Set([...controlPlanes, ...(isExternal ? etcd : []), ...nodes]);
   // kubespray's jump host is the first host in the group `bastion`, or the host with that name.
   const bastionName = [
@@ -59,10 +60,10 @@ export function kubesprayHosts(inventory: Inventory, file: string): HostList {
     const address = host.address("ip", "access_ip");
     if (host.peek("access_ip") === address) host.use("access_ip");
     // A key whose path is a template is skipped. `init` looks for a key anyway, so that is no reason to stop.
-    const keys = ["ansible_ssh_private_key_file", "ansible_private_key_file"];
-    const key = host.text(
-      ...keys.filter((variable) => !/\{\{/.test(JSON.stringify(host.peek(variable) ?? ""))),
-    );
+    const isTemplate = (variable: string): boolean =>
+      JSON.stringify(host.peek(variable) ?? "").includes("{{");
+    const keyVariables = ["ansible_ssh_private_key_file", "ansible_private_key_file"];
+    const key = host.text(...keyVariables.filter((variable) => !isTemplate(variable)));
     return {
       name,
       address,
@@ -86,9 +87,9 @@ export function kubesprayHosts(inventory: Inventory, file: string): HostList {
     warnings,
     left: [
       ...lineAbout("hosts that are no nodes", skippedNames),
-      ...(isExternal || isStacked || etcd.size === 0
-        ? []
-        : [`the group etcd (${[...etcd].join(", ")}): etcd will run on the control planes`]),
+      ...(etcdMoves
+        ? [`the group etcd (${[...etcd].join(", ")}): etcd will run on the control planes`]
+        : []),
       ...lineAbout(
         "variables",
         sections.flatMap(({ unread }) => unread),
