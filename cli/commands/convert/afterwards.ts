@@ -85,19 +85,19 @@ async function presentKubeletConfig(host: FoundHost, nodeOutput: string): Promis
 async function readWithCopiedKeys(
   host: FoundHost,
   patterns: readonly string[],
-  { keysFolder }: ConversionPlan,
+  { keysFolder: keysDirectory }: ConversionPlan,
 ): Promise<(readonly [string, string])[]> {
   // If the keys are in /etc/kubernetes/pki already, the plan's directory is "", and nothing is copied.
   const keyPatterns = patterns.filter(
-    (pattern) => keysFolder !== "" && pattern.startsWith(`${usualKeysDirectory}/`),
+    (pattern) => keysDirectory !== "" && pattern.startsWith(`${usualKeysDirectory}/`),
   );
   const copied = await host.readFiles(
-    keyPatterns.map((pattern) => pattern.replace(usualKeysDirectory, keysFolder)),
+    keyPatterns.map((pattern) => pattern.replace(usualKeysDirectory, keysDirectory)),
   );
   return [
     ...(await host.readFiles(patterns)),
     ...[...copied].map(
-      ([path, text]) => [path.replace(keysFolder, usualKeysDirectory), text] as const,
+      ([path, text]) => [path.replace(keysDirectory, usualKeysDirectory), text] as const,
     ),
   ];
 }
@@ -110,10 +110,13 @@ function textAfter(path: string, text: string, plan: ConversionPlan): string {
 }
 
 /** Replaces the previous directory of the keys in a text, as `with_usual_keys` in conversion.sh does. */
-function withUsualKeys(text: string, { keysFolder }: ConversionPlan): string {
-  if (keysFolder === "") return text;
+function withUsualKeys(text: string, { keysFolder: keysDirectory }: ConversionPlan): string {
+  if (keysDirectory === "") return text;
   // The directory must begin a path, and end at a slash or at the end of the path: /etc/ssl does not match in /etc/ssl2.
-  const paths = new RegExp(`(?<=^|[ ="'])${keysFolder.replaceAll(".", "\\.")}(?=[/ "']|$)`, "gm");
+  const paths = new RegExp(
+    `(?<=^|[ ="'])${keysDirectory.replaceAll(".", "\\.")}(?=[/ "']|$)`,
+    "gm",
+  );
   return text.replace(paths, usualKeysDirectory);
 }
 

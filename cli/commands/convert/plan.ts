@@ -128,7 +128,9 @@ export async function planConversion(
     containerdPackage:
       options.containerdPackage ??
       nodes.flatMap(({ packages }) => packages)[0] ??
-      (nodes.some(({ outdated }) => outdated) ? "containerd.io" : "containerd"),
+      (nodes.some(({ outdated: whyPackageIsTooOld }) => whyPackageIsTooOld)
+        ? "containerd.io"
+        : "containerd"),
     movesCalico: endpoint !== "" && calicoHost !== "",
   };
   const nodeObstacles = nodes.flatMap((node) => obstaclesOf(node, plan.containerdPackage));

@@ -10,11 +10,11 @@ export const nothingToConvert = `There is nothing to convert: all nodes have pac
 /** What a conversion will do, as lines. */
 export function planLines(plan: ConversionPlan): string[] {
   // The keys' directory and the endpoint are "" if they do not change.
-  const { turns, keysFolder, endpoint, movesCalico } = plan;
-  const changes = turns.length > 0 ? turnLines(plan) : [];
+  const { turns: nodesToDrain, keysFolder: keysDirectory, endpoint, movesCalico } = plan;
+  const changes = nodesToDrain.length > 0 ? turnLines(plan) : [];
   changes.push(...timerLines(plan));
-  if (keysFolder) {
-    changes.push(`kubeadm's ConfigMaps get ${usualKeysDirectory} in place of ${keysFolder}.`);
+  if (keysDirectory) {
+    changes.push(`kubeadm's ConfigMaps get ${usualKeysDirectory} in place of ${keysDirectory}.`);
   }
   if (endpoint) {
     changes.push(
@@ -38,8 +38,8 @@ function programLines({ nodes }: ConversionPlan): string[] {
   });
 }
 
-function timerLines({ turns }: ConversionPlan): string[] {
-  const withTimer = turns.filter(({ timer }) => timer !== undefined);
+function timerLines({ turns: nodesToDrain }: ConversionPlan): string[] {
+  const withTimer = nodesToDrain.filter(({ timer }) => timer !== undefined);
   const timer = withTimer[0]?.timer;
   if (timer === undefined) return [];
   return [
@@ -69,8 +69,12 @@ export function adoptionLines({ findings, isChecked }: Examination): string[] {
     : ["After the conversion, nothing stands in the way of `kubeadm-ha adopt`."];
 }
 
-function turnLines({ turns, controlPlanes, containerdPackage }: ConversionPlan): string[] {
-  const rows = turns.map(({ name, parts, version }) => {
+function turnLines({
+  turns: nodesToDrain,
+  controlPlanes,
+  containerdPackage,
+}: ConversionPlan): string[] {
+  const rows = nodesToDrain.map(({ name, parts, version }) => {
     const gets: Readonly<Record<string, string>> = {
       containerd: `the package ${containerdPackage}`,
       kubernetes: `the packages of Kubernetes ${version}`,
@@ -78,7 +82,8 @@ function turnLines({ turns, controlPlanes, containerdPackage }: ConversionPlan):
     };
     return `  ${name} gets ${parts.map((part) => gets[part]).join(", ") || "the rest of an interrupted conversion"}`;
   });
-  const hasOutage = controlPlanes.length < 3 && turns.some(({ role }) => role === "control-plane");
+  const hasOutage =
+    controlPlanes.length < 3 && nodesToDrain.some(({ role }) => role === "control-plane");
   return [
     "One node at a time is drained, and all its containers restart:",
     ...rows,
@@ -92,7 +97,7 @@ function turnLines({ turns, controlPlanes, containerdPackage }: ConversionPlan):
 }
 
 /** What is left for the user after a conversion, as lines. */
-export function nextLines({ keysFolder, endpoint }: ConversionPlan): string[] {
+export function nextLines({ keysFolder: keysDirectory, endpoint }: ConversionPlan): string[] {
   return [
     "The cluster is converted. What is left for you (kubeadm-ha/docs/start/adopting.md#convert-a-cluster-before-you-adopt-it):",
     "  - Run `kubeadm-ha adopt`. It names the DaemonSets that still ask the API at localhost.",
@@ -101,9 +106,9 @@ export function nextLines({ keysFolder, endpoint }: ConversionPlan): string[] {
           `  - Give ${endpoint} to whatever else uses the previous address. Keep a node's proxy on localhost until the manual's checks find no client of it there.`,
         ]
       : []),
-    ...(keysFolder
+    ...(keysDirectory
       ? [
-          `  - Keep ${keysFolder} as long as a file or a pod of yours names that directory. Nothing renews its certificates.`,
+          `  - Keep ${keysDirectory} as long as a file or a pod of yours names that directory. Nothing renews its certificates.`,
         ]
       : []),
   ];

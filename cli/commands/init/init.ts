@@ -95,9 +95,10 @@ async function chooseHosts(
 }
 
 function importAndReport(file: string): readonly WantedHost[] {
-  const { hosts, left, warnings = [] } = importHosts(file);
+  const { hosts, left: notImported, warnings = [] } = importHosts(file);
   if (warnings.length > 0) say(...warnings.map((text) => `warning: ${text}`));
-  if (left.length > 0) say(`Not taken over from ${file}:`, ...left.map((line) => `  - ${line}`));
+  if (notImported.length > 0)
+    say(`Not taken over from ${file}:`, ...notImported.map((line) => `  - ${line}`));
   return hosts;
 }
 

@@ -44,11 +44,11 @@ export async function describeKubeProxy(cluster: FoundCluster): Promise<Descript
   // A "leaf" is one setting: its keys and its value. The leaves that a stack file would refuse are dropped, and reported in `remarks`.
   const defaults = leavesOf(kubeadmDefaults(cluster));
   const custom = leavesOf(proxyConfig).filter((leaf) => !isUnset(leaf) && !isAmong(leaf, defaults));
-  const { leaves, remarks, unknown } = accepted(
-    "kubernetes.kubeProxy",
-    { leaves: custom, remarks: [] },
-    cluster.version,
-  );
+  const {
+    leaves,
+    remarks,
+    unknown: unknownKeys,
+  } = accepted("kubernetes.kubeProxy", { leaves: custom, remarks: [] }, cluster.version);
   // kube-proxy's image is the fourth in the list, after those of the three control plane components.
   const image = kubeadmImages(cluster.version, cluster.configuration, false)[3] ?? "";
   const losses = [
@@ -72,7 +72,7 @@ export async function describeKubeProxy(cluster: FoundCluster): Promise<Descript
     settings: {
       kubernetes: {
         ...(leaves.length > 0 && { kubeProxy: treeOf(leaves) }),
-        ...(unknown.length > 0 && { allowUnknownKeys: unknown }),
+        ...(unknownKeys.length > 0 && { allowUnknownKeys: unknownKeys }),
       },
     },
     findings: [...losses, ...(isEdited ? [restarted] : [])],

@@ -223,9 +223,9 @@ function sourcesInFiles(inventory: Inventory): RegistrySource[] {
 /** Reads the sections `registry.mirrors`, `configs` and `auths`. Each has one table for each registry. */
 async function sourcesInSections(
   inventory: Inventory,
-  { ofRegistries }: Containerd,
+  { ofRegistries: registryLeaves }: Containerd,
 ): Promise<RegistrySource[]> {
-  const tree = treeOf(ofRegistries);
+  const tree = treeOf(registryLeaves);
   const tables = (section: string): [string, Tree][] => {
     const all = valueAt(tree, `registry.${section}`);
     return Object.entries(asTree(all)).filter((entry): entry is [string, Tree] => isTree(entry[1]));

@@ -24,8 +24,9 @@ export function effectsOf(
   hosts: readonly HostIdentity[],
 ): Finding[] {
   // Each host has printed sections (read-identity.sh). "api-server" has that manifest's lines with the image and the encryption flag.
-  const controlPlanes = hosts.filter(({ texts }) => texts.has("api-server"));
-  const sectionOf = ({ texts }: HostIdentity, name: string): string => texts.get(name) ?? "";
+  const controlPlanes = hosts.filter(({ texts: sections }) => sections.has("api-server"));
+  const sectionOf = ({ texts: sections }: HostIdentity, name: string): string =>
+    sections.get(name) ?? "";
   const controlPlanesWhere = (test: (node: HostIdentity) => boolean): string[] =>
     controlPlanes.filter(test).map(({ host }) => host.name);
   const { version } = spec.kubernetes;

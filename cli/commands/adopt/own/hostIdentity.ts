@@ -50,8 +50,8 @@ export function readIdentities(
           fix: "start the host, or correct its entry; if it is lost for good, set `gone: true` there",
         });
       });
-    const texts = sectionsIn(printed);
-    return { ...entry, marker: markerIn(texts.get("marker")), texts };
+    const sections = sectionsIn(printed);
+    return { ...entry, marker: markerIn(sections.get("marker")), texts: sections };
   });
 }
 

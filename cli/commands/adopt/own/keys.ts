@@ -30,7 +30,7 @@ export interface Keys {
  */
 export function keysOf(spec: Spec, stackEntries: Files, hosts: readonly HostIdentity[]): Keys {
   // A new or reinstalled control plane node has no keys.
-  const nodesWithKeys = hosts.filter(({ texts }) => texts.has("pki/ca.key"));
+  const nodesWithKeys = hosts.filter(({ texts: sections }) => sections.has("pki/ca.key"));
   const names = nodesWithKeys.map(({ host }) => host.name);
   const isStacked = spec.etcd.topology === "stacked";
   const keyNames = ownKeyNames.filter((name) => isStacked || name !== "etcd/ca");
@@ -56,8 +56,8 @@ export function keysOf(spec: Spec, stackEntries: Files, hosts: readonly HostIden
   const filesOnHosts: Record<string, string> = {};
   for (const file of keyNames.flatMap(pkiFileNamesOf)) {
     const path = `/etc/kubernetes/pki/${file}`;
-    const texts = nodesWithKeys.map(({ texts }) => texts.get(`pki/${file}`));
-    const text = commonText(path, texts);
+    const sections = nodesWithKeys.map(({ texts: sections }) => sections.get(`pki/${file}`));
+    const text = commonText(path, sections);
     if (text !== undefined) filesOnHosts[file] = text;
     else reportObstacle(`no control plane has ${path}`, "put a copy of the file there");
   }
@@ -75,14 +75,16 @@ export function keysOf(spec: Spec, stackEntries: Files, hosts: readonly HostIden
   // The nodes have only the certificate of an external etcd's CA, so the check is whether they trust the stack's CA.
   const etcdCa = isStacked ? undefined : inStack.get("etcd/ca")?.publicPart.trim();
   if (etcdCa !== undefined) {
-    const trustedBundles = nodesWithKeys.flatMap(({ texts }) => texts.get("pki/etcd/ca.crt") ?? []);
+    const trustedBundles = nodesWithKeys.flatMap(
+      ({ texts: sections }) => sections.get("pki/etcd/ca.crt") ?? [],
+    );
     if (trustedBundles.some((bundle) => !bundle.includes(etcdCa))) reportWrongEntry("etcd/ca.key");
   }
 
   // The key that encrypts Secrets is added or compared in the same way, if the cluster has one.
   const encryptionKey = commonText(
     "the key for Secrets",
-    nodesWithKeys.map(({ texts }) => encryptionKeysIn(texts.get("encryption") ?? "")),
+    nodesWithKeys.map(({ texts: sections }) => encryptionKeysIn(sections.get("encryption") ?? "")),
   );
   if (encryptionKey !== undefined) {
     if (!(encryptionKeyFile in stackEntries)) added[encryptionKeyFile] = encryptionKey;

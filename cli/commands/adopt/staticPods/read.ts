@@ -37,14 +37,14 @@ const mostFiles = 20;
 /** Returns the pods that a stack file can hold. Each other pod gets a note. */
 export async function readPods(host: FoundHost, report: Report): Promise<FoundPod[]> {
   const pods: FoundPod[] = [];
-  for (const [path, running] of await host.readFiles([`${manifestsDirectory}/*`])) {
-    const podName = valueAt(podIn(running), "metadata.name");
+  for (const [path, textOnHost] of await host.readFiles([`${manifestsDirectory}/*`])) {
+    const podName = valueAt(podIn(textOnHost), "metadata.name");
     // kubeadm's own pods are described in ../controlPlanes/, and those named kubeadm-ha-* are not the user's.
     if (typeof podName !== "string" || Object.hasOwn(components, podName)) continue;
     if (podName.startsWith("kubeadm-ha-")) continue;
     // Guides for kube-vip mount super-admin.conf, because admin.conf has no rights yet during `kubeadm init`. Only the first node has
     // that file, so the stack's copy of the manifest mounts admin.conf.
-    const text = running.replace(
+    const text = textOnHost.replace(
       /(\bpath"?: *["']?\/etc\/kubernetes\/)super-(admin\.conf)/g,
       "$1$2",
     );
@@ -59,7 +59,7 @@ export async function readPods(host: FoundHost, report: Report): Promise<FoundPo
       const found = await mountedFiles(host, posix.resolve("/", mounted), report);
       files.push(...found.filter((file) => !files.some((other) => other.path === file.path)));
     }
-    pods.push({ name, running, manifest: { path, text, mode: "0600" }, files });
+    pods.push({ name, running: textOnHost, manifest: { path, text, mode: "0600" }, files });
   }
   return pods;
 }

@@ -20,21 +20,24 @@ export function importHosts(file: string): HostList {
   return { ...list, ...withUsableRoles(list, file) };
 }
 
-function withUsableRoles({ hosts, left }: HostList, file: string): HostList {
+function withUsableRoles({ hosts, left: notImported }: HostList, file: string): HostList {
   const count = hosts.filter(({ role }) => role === "control-plane").length;
   if (count === 0) throw new Failure(`${file} has no control plane`);
   // With dedicated etcd hosts, the number of control plane nodes need not be odd.
   if (count % 2 === 0 && !hosts.some(({ role }) => role === "etcd")) {
-    return withOddControlPlanes({ hosts, left }, count);
+    return withOddControlPlanes({ hosts, left: notImported }, count);
   }
   // Without a worker, pods would have no node.
   const hasNodeForPods = hosts.some(
     ({ role, schedulable }) => role === "worker" || schedulable === true,
   );
-  if (hasNodeForPods) return { hosts, left };
+  if (hasNodeForPods) return { hosts, left: notImported };
   return {
     hosts: hosts.map((host) => ({ ...host, schedulable: host.role === "control-plane" })),
-    left: [...left, "the control planes' taints: there is no worker, so they will run your pods"],
+    left: [
+      ...notImported,
+      "the control planes' taints: there is no worker, so they will run your pods",
+    ],
   };
 }
 
@@ -42,7 +45,7 @@ function withUsableRoles({ hosts, left }: HostList, file: string): HostList {
  * Makes the number of control plane nodes odd, because each has an etcd member. With two, as is common in kubespray's inventories, a
  * worker is promoted if there is one. Otherwise the last control plane node becomes a worker.
  */
-function withOddControlPlanes({ hosts, left }: HostList, count: number): HostList {
+function withOddControlPlanes({ hosts, left: notImported }: HostList, count: number): HostList {
   const firstWorker = hosts.find(({ role }) => role === "worker");
   const lastControlPlane = hosts.findLast(({ role }) => role === "control-plane");
   const isPromoted = count === 2 && firstWorker !== undefined;
@@ -55,7 +58,7 @@ function withOddControlPlanes({ hosts, left }: HostList, count: number): HostLis
       host === changed ? { ...host, role, schedulable: isPromoted } : host,
     ),
     left: [
-      ...left,
+      ...notImported,
       `the role of ${name}: etcd needs an odd number of control planes, so it will ${isPromoted ? "also be one" : "be a worker"}`,
     ],
   };

@@ -92,7 +92,7 @@ export function kubesprayHosts(inventory: Inventory, file: string): HostList {
         : []),
       ...lineAbout(
         "variables",
-        sections.flatMap(({ unread }) => unread),
+        sections.flatMap(({ unread: unreadKeys }) => unreadKeys),
       ),
       ...lineAbout("the directories beside it", variableDirectories),
     ],
