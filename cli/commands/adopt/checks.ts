@@ -69,7 +69,7 @@ function validationProblems(file: StackFile, { files }: WholeDescription): reado
   const problems = validate({ checksLocalFiles: true }).filter(
     (problem) => !isAboutFileToWrite(problem),
   );
-  // A file that is still to be written may have ended the validation early, so it runs again without local files.
+  // If nothing is wrong but the files that are still to be written, a second validation runs without any local files.
   return problems.length > 0 ? problems : validate({ checksLocalFiles: false });
 }
 
