@@ -18,7 +18,7 @@ export interface ValueGuess {
 }
 
 /** Helm's functions whose result differs each time. */
-const generators =
+const generatorName =
   /^(rand[A-Z]\w*|uuidv4|now|shuffle|htpasswd|bcrypt|encryptAES|gen(CA|PrivateKey|SelfSignedCert|SignedCert)\w*)$/;
 
 /** How charts usually name their values. A switch such as `auth.enabled` is left out: turning it off would remove the protection, too. */
@@ -38,14 +38,14 @@ export function candidatesOf(
 ): (sources: readonly string[]) => ValueGuess[][] {
   const { files } = subject.archive;
   // `actions` has the `{{ }}` actions of each template, split into tokens. `comparisons` has them all as plain texts again.
-  const actions = new Map(
+  const actionsByFile = new Map(
     [...files]
       .filter(([path]) => /(^|\/)templates\//.test(path))
       .map(([path, text]) => [path, actionsIn(text).map(tokensOf)]),
   );
-  const helpers = helpersIn([...actions.values()]);
+  const helpers = helpersIn([...actionsByFile.values()]);
   const usersValues = [subject.call.values, yamlIn(valuesFileOf(subject.entry))];
-  const comparisons = [...actions.values()].flat().map((tokens) => tokens.join(""));
+  const actionTexts = [...actionsByFile.values()].flat().map((tokens) => tokens.join(""));
 
   const guessesOfTemplate = (source: string): RankedGuess[] => {
     // `charts` leads from the top chart down to the subchart that has the template, and `keys` is that subchart's place in the values.
@@ -53,21 +53,21 @@ export function candidatesOf(
     const { keys } = charts.at(-1) as ChartDirectory;
     const defaults = charts.map((chart) => yamlIn(files.get(`${chart.folder}values.yaml`)));
     const knownPaths = leafPathsIn(defaults.at(-1));
-    const mentions = mentionsIn(actions.get(file) ?? [], helpers, knownPaths);
-    return mentions.flatMap(([ownPath, distance]) => {
+    const mentions = mentionsIn(actionsByFile.get(file) ?? [], helpers, knownPaths);
+    return mentions.flatMap(([pathInSubchart, distance]) => {
       // What the subchart `db` calls `auth.password` is `db.auth.password` in the top chart (depth 0). A global value has only one path.
-      const isGlobal = ownPath.startsWith("global.");
-      const pathFrom = (depth: number): string =>
-        [...(isGlobal ? [] : keys.slice(depth)), ownPath].join(".");
+      const isGlobal = pathInSubchart.startsWith("global.");
+      const pathAtDepth = (depth: number): string =>
+        [...(isGlobal ? [] : keys.slice(depth)), pathInSubchart].join(".");
       // The user's values win over the top chart's defaults, and those over a subchart's.
       const valuesByPrecedence = [
-        ...usersValues.map((values) => valueAt(values, pathFrom(0))),
-        ...defaults.map((values, depth) => valueAt(values, pathFrom(depth))),
+        ...usersValues.map((values) => valueAt(values, pathAtDepth(0))),
+        ...defaults.map((values, depth) => valueAt(values, pathAtDepth(depth))),
       ];
-      const present = valuesByPrecedence.find((value) => value !== undefined);
+      const currentValue = valuesByPrecedence.find((value) => value !== undefined);
       const rank = isGlobal ? distance + 0.5 : distance;
-      return guessesFor(ownPath, present, distance, comparisons).map((guess) => ({
-        guess: { ...guess, path: pathFrom(0) },
+      return guessesFor(pathInSubchart, currentValue, distance, actionTexts).map((guess) => ({
+        guess: { ...guess, path: pathAtDepth(0) },
         rank,
       }));
     });
@@ -116,23 +116,23 @@ function uniqueOfKind(ranked: readonly RankedGuess[], kind: ValueGuess["kind"]):
 /** What to try for a value, given its present setting: turn a switch off, fill an empty value, or pick another choice. */
 function guessesFor(
   path: string,
-  present: unknown,
+  currentValue: unknown,
   distance: number,
-  actions: readonly string[],
+  actionTexts: readonly string[],
 ): Omit<ValueGuess, "path">[] {
-  if (present === true)
+  if (currentValue === true)
     return usualNames.switch.test(path) ? [{ kind: "choice", value: false }] : [];
-  if (present === undefined || present === null || present === "") {
+  if (currentValue === undefined || currentValue === null || currentValue === "") {
     if (usualNames.name.test(path)) return [{ kind: "name" }];
     // An empty value is worth filling if its name suggests a secret, or if it is in the very action that generates something.
     return distance === 0 || usualNames.secret.test(path) ? [{ kind: "secret" }] : [];
   }
-  if (typeof present !== "string" || !usualNames.choice.test(path)) return [];
+  if (typeof currentValue !== "string" || !usualNames.choice.test(path)) return [];
   // The other choices are the texts with which the templates compare the value, as in `eq .Values.tls.method "cronJob"`.
   const compared = new RegExp(`\\.Values\\.${path.replace(/\W/g, "\\$&")} +"([\\w-]+)"`, "g");
-  return actions
+  return actionTexts
     .flatMap((action) => [...action.matchAll(compared)].map(([, value = ""]) => value))
-    .filter((value) => value !== present && value !== "none")
+    .filter((value) => value !== currentValue && value !== "none")
     .map((value) => ({ kind: "choice", value }));
 }
 
@@ -173,14 +173,14 @@ function mentionsIn(
     }
     return [...bodies];
   };
-  const generates = (actions: Actions): boolean =>
-    withHelpers(actions).some((body) => body.flat().some((word) => generators.test(word)));
+  const callsGenerator = (actions: Actions): boolean =>
+    withHelpers(actions).some((body) => body.flat().some((word) => generatorName.test(word)));
   // Distances are counted within one template or helper, so those that generate nothing give no mentions.
   return withHelpers(template)
-    .filter(generates)
+    .filter(callsGenerator)
     .flatMap((actions) => {
       const generatorIndexes = actions.flatMap((tokens, index) =>
-        generates([tokens]) ? index : [],
+        callsGenerator([tokens]) ? index : [],
       );
       return actions.flatMap((tokens, index) => {
         const distance = Math.min(

@@ -33,22 +33,23 @@ export function renderingOf(
 ): Rendering {
   const runningEvents = runsUninstallHooks ? /install|upgrade|delete/i : /install|upgrade/i;
   const documents = documentsIn(installed, runningEvents);
-  const ofUpgrade = upgraded === installed ? documents : documentsIn(upgraded, runningEvents);
-  const ofUninstall = (event: HookEvent): ChartDocument[] =>
-    hooksOf(event, documents).map((hook) => (runsUninstallHooks ? hook : outlineOf(hook)));
+  const upgradeDocuments =
+    upgraded === installed ? documents : documentsIn(upgraded, runningEvents);
+  const uninstallHooksOf = (event: HookEvent): ChartDocument[] =>
+    hooksOf(event, documents).map((hook) => (runsUninstallHooks ? hook : kindsAndNamesOf(hook)));
   // Helm's order of the subcharts' directories crds/ can change from one call to the next.
-  const definitions = documents.filter(isFromCrds).sort((a, b) => compare(a.source, b.source));
-  const others = documents.filter(
+  const crds = documents.filter(isFromCrds).sort((a, b) => compare(a.source, b.source));
+  const ordinaryObjects = documents.filter(
     (document) => !isFromCrds(document) && eventsOf(document).length === 0,
   );
   return {
-    objects: [...definitions, ...others],
+    objects: [...crds, ...ordinaryObjects],
     "pre-install": hooksOf("pre-install", documents),
     "post-install": hooksOf("post-install", documents),
-    "pre-upgrade": hooksOf("pre-upgrade", ofUpgrade),
-    "post-upgrade": hooksOf("post-upgrade", ofUpgrade),
-    "pre-delete": ofUninstall("pre-delete"),
-    "post-delete": ofUninstall("post-delete"),
+    "pre-upgrade": hooksOf("pre-upgrade", upgradeDocuments),
+    "post-upgrade": hooksOf("post-upgrade", upgradeDocuments),
+    "pre-delete": uninstallHooksOf("pre-delete"),
+    "post-delete": uninstallHooksOf("post-delete"),
   };
 }
 
@@ -65,7 +66,7 @@ export function skippedHooksOf(first: Rendering, second: Rendering): Partial<Ren
       .map((hook) =>
         second[event].some(({ text }) => text === hook.text)
           ? hook
-          : outlineOf(hook, parse(hook.source).name),
+          : kindsAndNamesOf(hook, parse(hook.source).name),
       )
       .sort((a, b) => compare(a.text, b.text));
   return Object.fromEntries(uninstallEvents.map((event) => [event, withStableNames(event)]));
@@ -85,7 +86,7 @@ export function titleOf({ objects }: ChartDocument): string {
 function documentsIn(printed: string, runningEvents: RegExp): ChartDocument[] {
   let source = "";
   return printed.split(/(?<=\n)(?=---)/).flatMap((chunk) => {
-    const text = withName(chunk);
+    const text = withFixedHookName(chunk);
     // Helm names a document's file in a comment. Of a file in crds/, only the first document has it, and the others keep that source.
     source = /^---\n# Source: [^/\n]*\/(.*)/.exec(text)?.[1] ?? source;
     const { objects, faults } = readManifest(text);
@@ -104,7 +105,7 @@ function documentsIn(printed: string, runningEvents: RegExp): ChartDocument[] {
 }
 
 /** Gives a hook that has only a `generateName` a fixed name, by which a later run finds the object that the hook has left behind. */
-function withName(text: string): string {
+function withFixedHookName(text: string): string {
   if (!text.includes("generateName") || !text.includes("helm.sh/hook")) return text;
   // An object without a name cannot be read, so a document that has objects needs no name.
   if (readManifest(text).objects.length > 0) return text;
@@ -114,7 +115,7 @@ function withName(text: string): string {
 }
 
 /** Reduces a document to the kinds and names of its objects. @param name replaces the objects' own names. */
-function outlineOf({ source, objects }: ChartDocument, name?: string): ChartDocument {
+function kindsAndNamesOf({ source, objects }: ChartDocument, name?: string): ChartDocument {
   const text = objects
     .map(({ kind, value: { apiVersion }, name: objectName }) => {
       return `---\n${JSON.stringify({ apiVersion, kind, metadata: { name: name ?? objectName } })}\n`;

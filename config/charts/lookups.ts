@@ -30,7 +30,7 @@ export interface Lookups {
   readonly gap?: string;
 }
 
-const probe = "kubeadm-ha.lookup";
+const stubName = "kubeadm-ha.lookup";
 
 /** Each template with a `lookup` costs one more rendering. */
 const maxTemplates = 12;
@@ -49,10 +49,10 @@ export function lookupsOf(
   shown: Rendering,
   modes: readonly boolean[],
 ): Lookups {
-  const copy = new ChartCopy(subject, redirectToProbe);
-  const ownByArguments = ownObjects(shown, subject.entry.namespace);
+  const copy = new ChartCopy(subject, redirectToStub);
+  const ownByArguments = madeUpOwnObjects(shown, subject.entry.namespace);
   const render = (isUpgrade: boolean, findsOwn: boolean): Rendering | string => {
-    copy.write(`templates/_${probe}.tpl`, probeText(ownByArguments, findsOwn));
+    copy.write(`templates/_${stubName}.tpl`, stubTemplate(ownByArguments, findsOwn));
     return copy.render(isUpgrade);
   };
   const foreign: Lookup[] = [];
@@ -61,13 +61,13 @@ export function lookupsOf(
     // First the chart's own objects are not found, as on a new cluster. A rendering that fails is a string: Helm's error.
     let withNothingFound = render(isUpgrade, false);
     while (typeof withNothingFound === "string") {
-      const lookup = lookupIn(withNothingFound);
+      const lookup = lookupReportedIn(withNothingFound);
       if (lookup === undefined) return { foreign, kept, gap: withNothingFound };
       if (foreign.length === maxTemplates) {
         return { foreign, kept, gap: `the search ends after ${maxTemplates} templates` };
       }
       foreign.push(lookup);
-      silenceProbeIn(lookup.source, copy, subject);
+      silenceStubIn(lookup.source, copy, subject);
       withNothingFound = render(isUpgrade, false);
     }
     // Then the probe finds the chart's own objects with other contents. What changes is what the chart would keep from the cluster.
@@ -80,18 +80,20 @@ export function lookupsOf(
     // The template has failed to parse the made-up contents, or they have led it to another call.
     const source = failedTemplateIn(withOwnFound);
     if (source === undefined) return { foreign, kept, gap: withOwnFound };
-    foreign.push(lookupIn(withOwnFound) ?? { source, wanted: "an object of the chart itself" });
+    foreign.push(
+      lookupReportedIn(withOwnFound) ?? { source, wanted: "an object of the chart itself" },
+    );
     return { foreign, kept, gap: `${source} ends the search` };
   }
   return { foreign, kept };
 }
 
 /** Turns `lookup A B C D` into `list A B C D | include PROBE | fromJson`. */
-function redirectToProbe(action: string): string {
+function redirectToStub(action: string): string {
   // Helm's error only names the outermost template if all calls on the way are `include`, so `template "a" .` becomes `include "a" (.)`.
   const [, name, context] = /^\s*template\s+("[^"]*")(.*)$/s.exec(action) ?? [];
   const text = name === undefined ? action : `include ${name} (${context?.trim() || '""'})`;
-  const ending = ` | include \`${probe}\` | fromJson `;
+  const ending = ` | include \`${stubName}\` | fromJson `;
   // A call ends at the next `)` or `|` with the call's own depth of parentheses, or else at the end of the action.
   const openCallDepths: number[] = [];
   let depth = 0;
@@ -111,21 +113,24 @@ function redirectToProbe(action: string): string {
 
 /**
  * The probe's template. It gets the arguments of `lookup` as a list, and looks them up in a table of the chart's own objects. If they are
- * not there, it fails with its name and the arguments in base64, which {@link lookupIn} decodes.
+ * not there, it fails with its name and the arguments in base64, which {@link lookupReportedIn} decodes.
  *
  * @param findsOwn whether it returns the chart's own objects, or an empty result as on a new cluster.
  */
-function probeText(ownByArguments: Readonly<Record<string, unknown>>, findsOwn: boolean): string {
+function stubTemplate(
+  ownByArguments: Readonly<Record<string, unknown>>,
+  findsOwn: boolean,
+): string {
   const table = Buffer.from(JSON.stringify(ownByArguments)).toString("base64");
-  return `{{ define "${probe}" }}
+  return `{{ define "${stubName}" }}
     {{- $own := get (b64dec "${table}" | fromJson) (join "/" .) }}
-    {{- if not $own }}{{ fail (print "${probe} " (toJson . | b64enc)) }}{{ end }}
+    {{- if not $own }}{{ fail (print "${stubName} " (toJson . | b64enc)) }}{{ end }}
     {{- ${findsOwn ? "$own" : "dict"} | toJson }}
   {{- end }}`;
 }
 
 /** The chart's Secrets and ConfigMaps with made-up values, by the arguments with which `lookup` finds them: "v1/Secret/shop/login". */
-function ownObjects({ objects }: Rendering, namespace: string): Record<string, unknown> {
+function madeUpOwnObjects({ objects }: Rendering, namespace: string): Record<string, unknown> {
   const otherValue = Buffer.from("other").toString("base64");
   const entries = objects
     .flatMap((document) => document.objects)
@@ -144,9 +149,9 @@ function ownObjects({ objects }: Rendering, namespace: string): Record<string, u
 }
 
 /** Decodes the call that the probe has reported in Helm's error; `undefined` if the error has another cause. */
-function lookupIn(error: string): Lookup | undefined {
+function lookupReportedIn(error: string): Lookup | undefined {
   const source = failedTemplateIn(error);
-  const [, encoded] = new RegExp(`${probe} ([\\w+/=]+)`).exec(error) ?? [];
+  const [, encoded] = new RegExp(`${stubName} ([\\w+/=]+)`).exec(error) ?? [];
   if (source === undefined || encoded === undefined) return undefined;
   const argumentsJson = Buffer.from(encoded, "base64").toString();
   const [, kind, namespace, name] = JSON.parse(argumentsJson) as string[];
@@ -159,17 +164,20 @@ function lookupIn(error: string): Lookup | undefined {
  * Lets the probe return an empty result in one template. The template moves into a helper file, and is included through `tpl` with a
  * second definition of the probe. A definition in a text of `tpl` only holds for that text and for what it includes.
  */
-function silenceProbeIn(
+function silenceStubIn(
   source: string,
   copy: ChartCopy,
   { archive: { files } }: ChartWithValues,
 ): void {
   const { file } = templateOriginOf(source, files);
-  const text = withActions(files.get(file) ?? "", redirectToProbe);
+  const text = withActions(files.get(file) ?? "", redirectToStub);
   // Helm renders no file whose name begins with an underscore: templates/a.yaml becomes templates/_kubeadm-ha.lookup.a.yaml.
-  const helperPathOf = (path: string): string => path.replace(/[^/]*$/, `_${probe}.$&`);
+  const helperPathOf = (path: string): string => path.replace(/[^/]*$/, `_${stubName}.$&`);
   // `include` knows a file by the chart's name and the file's path.
   const name = `${String(valueAt(yamlIn(files.get("Chart.yaml")), "name"))}/${helperPathOf(source)}`;
   copy.write(helperPathOf(file), text);
-  copy.write(file, `{{ tpl \`{{ define "${probe}" }}{}{{ end }}{{ include "${name}" . }}\` . }}`);
+  copy.write(
+    file,
+    `{{ tpl \`{{ define "${stubName}" }}{}{{ end }}{{ include "${name}" . }}\` . }}`,
+  );
 }

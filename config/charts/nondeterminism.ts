@@ -73,7 +73,7 @@ function adviceFor(changing: readonly ChangingObject[], subject: ChartWithValues
     if (nextGuess === undefined) break;
     tried.add(describeValues(nextGuess));
     const withGuess = [...helpfulValues, ...nextGuess];
-    const result = changingWith(withGuess, subject);
+    const result = objectsChangingWith(withGuess, subject);
     if (result === undefined || countFields(result) >= countFields(stillChanging)) continue;
     helpfulValues = withGuess;
     stillChanging = result;
@@ -91,18 +91,18 @@ function adviceFor(changing: readonly ChangingObject[], subject: ChartWithValues
     .filter(([setting]) => setting?.kind === "name" || typeof setting?.value === "string")
     .filter((guess) => !tried.has(describeValues(guess)))
     .slice(0, 3)
-    .filter((guess) => changingWith(guess, subject)?.length === 0);
+    .filter((guess) => objectsChangingWith(guess, subject)?.length === 0);
   return `it renders the same each time if you set ${[helpfulValues, ...alternatives].map(describeValues).join(", or else ")}`;
 }
 
 /** Renders the chart twice with these values. @returns the objects that still change, or `undefined` if the chart rejects the values. */
-function changingWith(
-  settings: readonly ValueGuess[],
+function objectsChangingWith(
+  guess: readonly ValueGuess[],
   subject: ChartWithValues,
 ): ChangingObject[] | undefined {
   const { helm, entry, archive, call } = subject;
   // A guessed secret is tried with `standIn`, a fixed text, and the name of an existing Secret with any name.
-  const values = settings.reduce(
+  const values = guess.reduce(
     (merged, { path, kind, value }) =>
       withValue(
         merged,
@@ -112,7 +112,7 @@ function changingWith(
     call.values,
   );
   // The chart's schema may refuse that text where it would accept a real secret.
-  const skipsSchema = call.skipsSchema === true || settings.some(({ kind }) => kind === "secret");
+  const skipsSchema = call.skipsSchema === true || guess.some(({ kind }) => kind === "secret");
   const render = (zone: string): Rendering | string =>
     renderWithHelm(helm, entry, archive, { ...call, values, skipsSchema, zone });
   const first = render(firstZone);
@@ -148,8 +148,8 @@ function describeObjects(changing: readonly ChangingObject[]): string {
   return abbreviatedList([...new Set(changing.map(describePlace))], 3).join(", ");
 }
 
-function describeValues(settings: readonly ValueGuess[]): string {
-  const texts = settings.map(({ path, kind, value }) => {
+function describeValues(guess: readonly ValueGuess[]): string {
+  const texts = guess.map(({ path, kind, value }) => {
     const wordsByKind = {
       secret: '"{{secret.NAME}}"',
       name: "the name of an existing Secret",

@@ -31,7 +31,7 @@ export interface RenderedChart {
   readonly cautions: readonly string[];
 }
 
-const ownSecretAdvice =
+const separateSecretAdvice =
   "put the value into a Secret in the `file` of an earlier add-on, and let the chart use that Secret";
 
 /**
@@ -69,7 +69,7 @@ export function renderChart(
   const applied = { ...renderer.applied(firstZone), ...skippedHooks };
   requireSameNames(shown, applied, placeholders);
   const secondApplied = { ...renderer.applied(secondZone), ...skippedHooks };
-  requireSameTexts(applied, secondApplied, placeholders);
+  requireDeterministic(applied, secondApplied, placeholders);
   const usedSecrets = secretNames.flatMap((name) => secrets?.[name] ?? []);
   return { applied: addonOf(entry, applied, usedSecrets), ...visible };
 }
@@ -119,7 +119,7 @@ class ChartRenderer {
     const onlyStandInsFail =
       this.realValues !== undefined && typeof this.render({ values: this.realValues }) !== "string";
     if (!onlyStandInsFail) throw new ChartFault(`cannot be rendered: ${result}`);
-    const message = `the chart refuses a stand-in for ${this.placeholders}, so a preview could not hide the secret: ${result}; ${ownSecretAdvice}`;
+    const message = `the chart refuses a stand-in for ${this.placeholders}, so a preview could not hide the secret: ${result}; ${separateSecretAdvice}`;
     throw new ChartFault(message, "values");
   }
 
@@ -150,15 +150,15 @@ function requireSameNames(shown: Rendering, applied: Rendering, placeholders: st
   // An object that only the secrets bring about has no name to show.
   const isShown = Object.values(shown).flat().includes(document);
   const what = isShown ? `${titleOf(document)} (${document.source})` : "an object";
-  const message = `the name or the existence of ${what} depends on ${placeholders}, and names cannot be hidden; ${ownSecretAdvice}`;
+  const message = `the name or the existence of ${what} depends on ${placeholders}, and names cannot be hidden; ${separateSecretAdvice}`;
   throw new ChartFault(message, "values");
 }
 
-function requireSameTexts(first: Rendering, second: Rendering, placeholders: string): void {
+function requireDeterministic(first: Rendering, second: Rendering, placeholders: string): void {
   const [difference] = differingDocuments(first, second, ({ text }) => text);
   if (difference === undefined) return;
   const [{ source }] = difference;
-  const message = `renders differently each time with ${placeholders}, in ${source}; ${ownSecretAdvice}`;
+  const message = `renders differently each time with ${placeholders}, in ${source}; ${separateSecretAdvice}`;
   throw new ChartFault(message, "values");
 }
 
