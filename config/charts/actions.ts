@@ -28,11 +28,12 @@ export function tokensOf(text: string): string[] {
 
 /** Whether an action of one of the templates has a word that matches. */
 export function usesWord(templates: Iterable<string>, word: RegExp): boolean {
-  // The first test of `word`, on the whole text, only saves parsing a template that cannot match. A quoted text is not a word.
-  const isWord = (token: string): boolean => /^[\w$.]/.test(token) && word.test(token);
+  // A quoted text is not a word. Testing the whole template first only saves parsing a template that cannot match.
+  const isMatchingWord = (token: string): boolean => /^[\w$.]/.test(token) && word.test(token);
   return [...templates].some(
     (text) =>
-      word.test(text) && actionsIn(text).some((actionText) => tokensOf(actionText).some(isWord)),
+      word.test(text) &&
+      actionsIn(text).some((actionText) => tokensOf(actionText).some(isMatchingWord)),
   );
 }
 
@@ -47,10 +48,11 @@ export function withActions(template: string, rewrite: (text: string) => string)
   ): string => {
     // A template's comment has no text.
     if (text === undefined) return wholeAction;
-    const isInComment = /^\s*#/.test(template.slice(template.lastIndexOf("\n", at) + 1, at));
-    // Even after a `#`, an action counts if it steers the template, assigns something, or may print further lines.
-    const onlyWrites = !/^\s*(if|else|with|range|template)\b|=|\b(set|n?indent)\b/.test(text);
-    return isInComment && onlyWrites ? wholeAction : open + rewrite(text) + close;
+    const lineBeforeAction = template.slice(template.lastIndexOf("\n", at) + 1, at);
+    const isInYamlComment = /^\s*#/.test(lineBeforeAction);
+    // Even after a `#`, an action matters if it steers the template, assigns something, or may print further lines.
+    const actsBeyondLine = /^\s*(if|else|with|range|template)\b|=|\b(set|n?indent)\b/.test(text);
+    return isInYamlComment && !actsBeyondLine ? wholeAction : open + rewrite(text) + close;
   };
   return template.replace(actionPattern, rewriteMatch);
 }

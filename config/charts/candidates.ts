@@ -21,7 +21,7 @@ export interface ValueGuess {
 const generatorName =
   /^(rand[A-Z]\w*|uuidv4|now|shuffle|htpasswd|bcrypt|encryptAES|gen(CA|PrivateKey|SelfSignedCert|SignedCert)\w*)$/;
 
-/** How charts usually name their values. A switch such as `auth.enabled` is left out: turning it off would remove the protection, too. */
+/** How charts usually name their values. `switch` does not match `auth.enabled`: turning that off would remove the protection, too. */
 const usualNames = {
   secret: /(pass\w*|secret|key|token|cert\w*|crt|pem|cookie|salt|\bca\w*)$/i,
   name: /(existing\w*secret|secret\.?name|existing\w*\.name)$/i,
@@ -32,12 +32,11 @@ const usualNames = {
 /** A value that a template reads, and its distance, counted in `{{ }}` actions, from the nearest action that generates something. */
 type Mention = readonly [path: string, distance: number];
 
-/** Returns a function that takes the paths of templates, and gives the sets of values to try for them, the likeliest set first. */
+/** Parses a chart once. The returned function takes the paths of templates, and gives the sets of values to try, the likeliest first. */
 export function candidatesOf(
   subject: ChartWithValues,
 ): (sources: readonly string[]) => ValueGuess[][] {
   const { files } = subject.archive;
-  // `actions` has the `{{ }}` actions of each template, split into tokens. `comparisons` has them all as plain texts again.
   const actionsByFile = new Map(
     [...files]
       .filter(([path]) => /(^|\/)templates\//.test(path))
@@ -48,17 +47,17 @@ export function candidatesOf(
   const actionTexts = [...actionsByFile.values()].flat().map((tokens) => tokens.join(""));
 
   const guessesOfTemplate = (source: string): RankedGuess[] => {
-    // `charts` leads from the top chart down to the subchart that has the template, and `keys` is that subchart's place in the values.
+    // `charts` leads from the top chart (depth 0) down to the subchart that has the template.
     const { file, charts } = templateOriginOf(source, files);
-    const { keys } = charts.at(-1) as ChartDirectory;
+    const subchartKeys = (charts.at(-1) as ChartDirectory).keys;
     const defaults = charts.map((chart) => yamlIn(files.get(`${chart.folder}values.yaml`)));
     const knownPaths = leafPathsIn(defaults.at(-1));
     const mentions = mentionsIn(actionsByFile.get(file) ?? [], helpers, knownPaths);
     return mentions.flatMap(([pathInSubchart, distance]) => {
-      // What the subchart `db` calls `auth.password` is `db.auth.password` in the top chart (depth 0). A global value has only one path.
+      // What the subchart `db` calls `auth.password` is `db.auth.password` at depth 0. A global value has the same path at each depth.
       const isGlobal = pathInSubchart.startsWith("global.");
       const pathAtDepth = (depth: number): string =>
-        [...(isGlobal ? [] : keys.slice(depth)), pathInSubchart].join(".");
+        isGlobal ? pathInSubchart : [...subchartKeys.slice(depth), pathInSubchart].join(".");
       // The user's values win over the top chart's defaults, and those over a subchart's.
       const valuesByPrecedence = [
         ...usersValues.map((values) => valueAt(values, pathAtDepth(0))),
@@ -96,14 +95,15 @@ function setsToTry(guesses: readonly RankedGuess[]): ValueGuess[][] {
     secrets.filter((other) => parentOf(other) === parentOf(secret)),
   );
   const inGeneratingActions = ranked.filter(({ rank }) => rank === 0);
-  const sets = [...siblingSets, uniqueOfKind(inGeneratingActions, "secret")];
+  const secretsTogether = [...siblingSets, uniqueOfKind(inGeneratingActions, "secret")];
+  const turnsSwitchOff = ({ value }: ValueGuess): boolean => value === false;
   const eachAlone = (some: readonly ValueGuess[]): ValueGuess[][] => some.map((guess) => [guess]);
   return [
     ...eachAlone(secrets.slice(0, 8)),
-    ...sets.filter((set) => set.length > 1),
+    ...secretsTogether.filter((set) => set.length > 1),
     ...eachAlone(uniqueOfKind(ranked, "name")),
-    ...eachAlone(choices.filter(({ value }) => value !== false)),
-    ...eachAlone(choices.filter(({ value }) => value === false)),
+    ...eachAlone(choices.filter((choice) => !turnsSwitchOff(choice))),
+    ...eachAlone(choices.filter(turnsSwitchOff)),
     ...eachAlone(secrets.slice(8)),
   ];
 }
@@ -156,43 +156,44 @@ function helpersIn(templates: readonly Actions[]): Map<string, Actions> {
   return helpers;
 }
 
-/** The values that a template and its helpers read. An action that includes a generating helper counts as generating, too. */
+/** Returns these actions, and the actions of every helper that they include, directly or not. */
+function withHelpers(actions: Actions, helpers: ReadonlyMap<string, Actions>): Actions[] {
+  const bodies = new Set([actions]);
+  // A loop over a Set also visits what is added meanwhile.
+  for (const body of bodies) {
+    for (const word of body.flat()) {
+      const helper = helpers.get(word);
+      if (helper !== undefined) bodies.add(helper);
+    }
+  }
+  return [...bodies];
+}
+
+/** The values that a template and its helpers read. Distances are counted within one template or helper. */
 function mentionsIn(
   template: Actions,
   helpers: ReadonlyMap<string, Actions>,
   knownPaths: readonly string[],
 ): Mention[] {
-  // Returns these actions, and those of every helper that they reach. The loop over a Set also visits what is added meanwhile.
-  const withHelpers = (actions: Actions): Actions[] => {
-    const bodies = new Set([actions]);
-    for (const body of bodies) {
-      for (const word of body.flat()) {
-        const helper = helpers.get(word);
-        if (helper !== undefined) bodies.add(helper);
-      }
-    }
-    return [...bodies];
-  };
-  const callsGenerator = (actions: Actions): boolean =>
-    withHelpers(actions).some((body) => body.flat().some((word) => generatorName.test(word)));
-  // Distances are counted within one template or helper, so those that generate nothing give no mentions.
-  return withHelpers(template)
-    .filter(callsGenerator)
-    .flatMap((actions) => {
-      const generatorIndexes = actions.flatMap((tokens, index) =>
-        callsGenerator([tokens]) ? index : [],
+  const wordsReachedBy = (action: readonly string[]): string[] =>
+    withHelpers([action], helpers).flat(2);
+  const generates = (action: readonly string[]): boolean =>
+    wordsReachedBy(action).some((word) => generatorName.test(word));
+
+  return withHelpers(template, helpers).flatMap((body) => {
+    const generatorIndexes = body.flatMap((action, index) => (generates(action) ? index : []));
+    if (generatorIndexes.length === 0) return [];
+    return body.flatMap((action, index) => {
+      const distance = Math.min(
+        ...generatorIndexes.map((generatorIndex) => Math.abs(generatorIndex - index)),
       );
-      return actions.flatMap((tokens, index) => {
-        const distance = Math.min(
-          ...generatorIndexes.map((generatorIndex) => Math.abs(generatorIndex - index)),
-        );
-        // An `if` often asks a helper, as in `if include "createSecret" .`, so the values that this helper reads count for the `if`.
-        const words = tokens[0] === "if" && distance > 0 ? withHelpers([tokens]).flat(2) : tokens;
-        return words
-          .flatMap((word) => valuePathsOf(word, knownPaths))
-          .map((path): Mention => [path, distance]);
-      });
+      // An `if` often asks a helper, as in `if include "createSecret" .`, so the values that this helper reads count for the `if`.
+      const words = action[0] === "if" && distance > 0 ? wordsReachedBy(action) : action;
+      return words
+        .flatMap((word) => valuePathsOf(word, knownPaths))
+        .map((path): Mention => [path, distance]);
     });
+  });
 }
 
 /**

@@ -7,9 +7,13 @@ import { changesBetween, abbreviatedList, describePlace, type Change } from "./d
 import { renderingOf, titleOf, type Rendering } from "./documents";
 import { lookupsOf, type Lookup } from "./lookups";
 import { templateOriginOf } from "./subcharts";
-import { runHelmTemplate } from "./template";
+import { isHelmError, runHelmTemplate, type HelmError } from "./template";
 
-const revision = /\.Release\.Revision\b/;
+/** Matches the function `lookup`, but not a value or a variable such as `.Values.lookup`. */
+const lookupWord = /(?<![\w$.])lookup\b/;
+const upgradeWord = /\bIs(Upgrade|Install)\b/;
+const revisionWord = /\.Release\.Revision\b/;
+
 const checkAdvice = "check these objects in `pulumi preview --diff`";
 const helmAdvice = "or install the chart with Helm itself";
 
@@ -18,53 +22,25 @@ const helmAdvice = "or install the chart with Helm itself";
  *
  * @param shown the rendering that users see: it has stand-ins for the chart's secrets, and is known to be the same each time.
  */
-export function cautionsOf(subject: ChartWithValues, shown: Rendering): string[] {
-  const templates = templatesOf(subject);
-  const asksForUpgrade = usesWord(templates, /\bIs(Upgrade|Install)\b/);
-  // Here and below, a string in place of a rendering is Helm's error.
-  const upgraded = asksForUpgrade ? renderUpgrade(subject) : shown;
-  // The further checks only render an upgrade if that can differ from an installation, and works without the cluster.
-  const isUpgrade = asksForUpgrade && typeof upgraded !== "string";
+export function cautionsOf(chart: ChartWithValues, shown: Rendering): string[] {
+  const templates = templatesOf(chart);
+  const upgrade = usesWord(templates, upgradeWord) ? renderUpgrade(chart) : undefined;
+  const canCheckUpgrade = upgrade !== undefined && !isHelmError(upgrade);
 
   const cautions: string[] = [];
-  // The pattern matches the function `lookup`, but not a value or a variable such as `.Values.lookup`.
-  if (usesWord(templates, /(?<![\w$.])lookup\b/)) {
-    cautions.push(...lookupCautions(subject, shown, isUpgrade ? [false, true] : [false]));
-  }
-  // For a chart that does not ask for an upgrade, `upgraded` is `shown` itself, and this adds nothing.
-  cautions.push(
-    ...upgradeCautions(
-      "is always rendered as for an installation",
-      shown,
-      upgraded,
-      "set values with which the chart does not ask for `.Release.IsUpgrade` or `.Release.IsInstall`",
-    ),
-  );
-  if (usesWord(templates, revision)) cautions.push(...revisionCautions(subject, shown, isUpgrade));
+  if (usesWord(templates, lookupWord))
+    cautions.push(...lookupCautions(chart, shown, canCheckUpgrade));
+  if (upgrade !== undefined) cautions.push(...upgradeCautions(shown, upgrade));
+  if (usesWord(templates, revisionWord))
+    cautions.push(...revisionCautions(chart, shown, canCheckUpgrade));
 
-  const { addon } = subject.entry;
+  // Each caution is the rest of a sentence, such as "is always rendered as for an installation. ...".
+  const { addon } = chart.entry;
   const owner = addon ? `add-on ${addon}` : "pod network";
   return cautions.map((caution) => `The chart of the ${owner} ${caution}`);
 }
 
-/** Warns of the objects that change if `.Release.Revision` is 2 instead of 1. */
-function revisionCautions(
-  subject: ChartWithValues,
-  shown: Rendering,
-  isUpgrade: boolean,
-): string[] {
-  // A copy lacks some of the archive's files, so the changed copy is compared with an unchanged copy.
-  const firstRevision = new ChartCopy(subject, (action) => action).render(isUpgrade);
-  const secondRevision = new ChartCopy(subject, withSecondRevision).render(isUpgrade);
-  return upgradeCautions(
-    "is always rendered with `.Release.Revision` 1",
-    renderingOr(firstRevision, shown),
-    secondRevision,
-    "if one must change with each upgrade, change it through the chart's values",
-  );
-}
-
-function renderUpgrade({ helm, entry, archive, call }: ChartWithValues): Rendering | string {
+function renderUpgrade({ helm, entry, archive, call }: ChartWithValues): Rendering | HelmError {
   const { stdout, error } = runHelmTemplate(helm, entry, archive.path, {
     ...call,
     isUpgrade: true,
@@ -72,25 +48,39 @@ function renderUpgrade({ helm, entry, archive, call }: ChartWithValues): Renderi
   return error ?? renderingOf(stdout, stdout);
 }
 
-function renderingOr(rendering: Rendering | string, fallback: Rendering): Rendering {
-  return typeof rendering === "string" ? fallback : rendering;
+/** Warns of the objects that change if `.Release.IsUpgrade` is true. */
+function upgradeCautions(installation: Rendering, upgrade: Rendering | HelmError): string[] {
+  return differenceCautions(installation, upgrade, {
+    limitation: "is always rendered as for an installation",
+    fix: "set values with which the chart does not ask for `.Release.IsUpgrade` or `.Release.IsInstall`",
+  });
 }
 
-/** Replaces `.Release.Revision` with 2 in the text of one `{{ }}` action. */
+/** Warns of the objects that change if `.Release.Revision` is 2 instead of 1. */
+function revisionCautions(chart: ChartWithValues, shown: Rendering, isUpgrade: boolean): string[] {
+  // Helm has no flag for the revision, so a copy of the chart is edited. A copy lacks some files, so the comparison is with another copy.
+  const firstRevision = new ChartCopy(chart, (action) => action).render(isUpgrade);
+  const secondRevision = new ChartCopy(chart, withSecondRevision).render(isUpgrade);
+  return differenceCautions(isHelmError(firstRevision) ? shown : firstRevision, secondRevision, {
+    limitation: "is always rendered with `.Release.Revision` 1",
+    fix: "if one must change with each upgrade, change it through the chart's values",
+  });
+}
+
+/** Replaces `.Release.Revision` with 2 in the text of one `{{ }}` action, but not inside quotes. */
 function withSecondRevision(action: string): string {
   return tokensOf(action)
-    .map((token) => (/^[\w$.]/.test(token) && revision.test(token) ? "2" : token))
+    .map((token) => (/^[\w$.]/.test(token) && revisionWord.test(token) ? "2" : token))
     .join("");
 }
 
-/** Warns if Helm's upgrade would differ from our rendering. @param limitation continues the words "The chart of the add-on X". */
-function upgradeCautions(
-  limitation: string,
+/** Warns if Helm's upgrade would differ from our rendering, or cannot be rendered. */
+function differenceCautions(
   ourRendering: Rendering,
-  helmsRendering: Rendering | string,
-  fix: string,
+  helmsRendering: Rendering | HelmError,
+  { limitation, fix }: { readonly limitation: string; readonly fix: string },
 ): string[] {
-  if (typeof helmsRendering === "string") {
+  if (isHelmError(helmsRendering)) {
     return [
       `${limitation}. Helm's upgrade may have other objects and hooks, and cannot be rendered without the cluster: ${helmsRendering}\n  fix: ${fix}, ${helmAdvice}`,
     ];
@@ -106,57 +96,76 @@ function upgradeCautions(
   ];
 }
 
-/** Warns of calls of `lookup` whose result could matter. @param modes the values of `.Release.IsUpgrade` to try. */
+/** Warns of calls of `lookup` whose result could matter. */
 function lookupCautions(
-  subject: ChartWithValues,
+  chart: ChartWithValues,
   shown: Rendering,
-  modes: readonly boolean[],
+  checksUpgrade: boolean,
 ): string[] {
-  // `foreign` has the calls for objects that are not the chart's own. `kept` has what the chart would take over from its own Secrets and
-  // ConfigMaps in the cluster. `gap` says why the search is incomplete.
-  const { foreign, kept, gap } = lookupsOf(subject, shown, modes);
-  const sentences = foreign.flatMap((lookup) => effectsOfLookup(lookup, subject, shown));
-  if (kept.length > 0) {
+  const { outsideLookups, changesFromOwnObjects, whyIncomplete } = lookupsOf(
+    chart,
+    shown,
+    checksUpgrade,
+  );
+  const sentences = outsideLookups.flatMap((lookup) => describeLookup(lookup, chart, shown) ?? []);
+  if (changesFromOwnObjects.length > 0) {
     sentences.push(
-      `If the chart's own Secrets or ConfigMaps exist with other contents, Helm would ${describeChanges(kept)}.`,
+      `If the chart's own Secrets or ConfigMaps exist with other contents, Helm would ${describeChanges(changesFromOwnObjects)}.`,
     );
   }
-  if (gap !== undefined) sentences.push(`Not all of its calls were checked: ${gap}.`);
+  if (whyIncomplete !== undefined)
+    sentences.push(`Not all of its calls were checked: ${whyIncomplete}.`);
   if (sentences.length === 0) return [];
   return [
     `reads the cluster with \`lookup\`, which finds nothing here. ${sentences.join(" ")}\n  fix: ${checkAdvice}; give the chart what it looks for in its values, ${helmAdvice}`,
   ];
 }
 
-/** Says which objects a template could change or add if its `lookup` found something. Returns no sentence for a hook that never runs. */
-function effectsOfLookup(
+/** Says which objects a template could change or add if its `lookup` found something; `undefined` for a hook that never runs. */
+function describeLookup(
   { source, wanted }: Lookup,
+  chart: ChartWithValues,
+  shown: Rendering,
+): string | undefined {
+  const opening = `${source} looks for ${wanted}, so Helm could`;
+  const titles = titlesRenderedFrom(source, chart, shown);
+  if (titles.length > 0) return `${opening} change ${abbreviatedList(titles, 8).join(", ")}.`;
+
+  // The template has rendered no object, so only its text shows what it could add.
+  const { files } = chart.archive;
+  const templateText = files.get(templateOriginOf(source, files).file) ?? "";
+  if (isOnlyUnusedHook(templateText, chart)) return undefined;
+  const kinds = new Set([...templateText.matchAll(/^kind: *(\w+)/gm)].map(([, kind]) => kind));
+  if (kinds.size === 0) return `${opening} add an object or fail.`;
+  return `${opening} add its ${[...kinds].join(" and ")}.`;
+}
+
+/** Names the objects that a template has rendered, such as "the Secret login". */
+function titlesRenderedFrom(
+  source: string,
   { archive, entry }: ChartWithValues,
   shown: Rendering,
 ): string[] {
-  const { file } = templateOriginOf(source, archive.files);
   // A subchart can appear under several aliases, so documents are matched by their file in the archive.
-  const titles = Object.values(withRunningHooks(shown, entry))
+  const fileOf = (template: string): string => templateOriginOf(template, archive.files).file;
+  const file = fileOf(source);
+  const pathInSubchart = source.replace(/^(charts\/[^/]+\/)*/, "");
+  const documents = Object.values(withRunningHooks(shown, entry))
     .flat()
-    .filter((document) => document.source.endsWith(source.replace(/^(charts\/[^/]+\/)*/, "")))
-    .filter((document) => templateOriginOf(document.source, archive.files).file === file)
-    .map(titleOf);
-  const looks = `${source} looks for ${wanted}, so Helm could`;
-  if (titles.length > 0)
-    return [`${looks} change ${abbreviatedList([...new Set(titles)], 8).join(", ")}.`];
-  // The template has rendered no object, so only its text shows what it could add.
-  const text = archive.files.get(file) ?? "";
-  // A template that is not a hook counts as `install`. Events that an action computes (`{{`) are unknown, and count as running.
-  const [, events = "install"] = /helm\.sh\/hook"?: (.*)/.exec(text) ?? [];
-  const runningEvents = entry.chart.uninstallHooks
-    ? /install|upgrade|delete|\{\{/
-    : /install|upgrade|\{\{/;
-  // A file with several documents may also have an object that is not a hook.
-  if (!runningEvents.test(events) && (text.match(/^kind:/gm) ?? []).length <= 1) return [];
-  const kinds = new Set([...text.matchAll(/^kind: *(\w+)/gm)].map(([, kind]) => kind));
-  return [
-    `${looks} ${kinds.size > 0 ? `add its ${[...kinds].join(" and ")}` : "add an object or fail"}.`,
-  ];
+    .filter(
+      (document) => document.source.endsWith(pathInSubchart) && fileOf(document.source) === file,
+    );
+  return [...new Set(documents.map(titleOf))];
+}
+
+/** Whether a template has nothing but a hook that kubeadm-ha never runs, such as a test. */
+function isOnlyUnusedHook(templateText: string, { entry }: ChartWithValues): boolean {
+  const events = /helm\.sh\/hook"?: (.*)/.exec(templateText)?.[1];
+  const objectCount = (templateText.match(/^kind:/gm) ?? []).length;
+  if (events === undefined || objectCount > 1) return false;
+  const hasComputedEvents = events.includes("{{");
+  const runningEvents = entry.chart.uninstallHooks ? /install|upgrade|delete/ : /install|upgrade/;
+  return !hasComputedEvents && !runningEvents.test(events);
 }
 
 function describeChanges(changes: readonly Change[]): string {

@@ -9,7 +9,7 @@ import { withActions } from "./actions";
 import type { Archive } from "./archive";
 import { renderingOf, type Rendering } from "./documents";
 import type { Helm } from "./helm";
-import { runHelmTemplate, valuesFileOf, type TemplateCall } from "./template";
+import { runHelmTemplate, valuesFileOf, type HelmError, type TemplateCall } from "./template";
 
 /** A chart with the values that it is rendered with. */
 export interface ChartWithValues {
@@ -54,8 +54,8 @@ export class ChartCopy {
     writeFileSync(file, text);
   }
 
-  /** Renders the copy. @returns the documents without the directory `crds/`, or Helm's error. */
-  render(isUpgrade: boolean): Rendering | string {
+  /** Renders the copy, without the directory `crds/`. */
+  render(isUpgrade: boolean): Rendering | HelmError {
     const { helm, entry, call } = this.subject;
     const { stdout, error } = runHelmTemplate(helm, entry, this.directory, {
       ...call,

@@ -37,7 +37,7 @@ export function renderingOf(
     upgraded === installed ? documents : documentsIn(upgraded, runningEvents);
   const uninstallHooksOf = (event: HookEvent): ChartDocument[] =>
     hooksOf(event, documents).map((hook) => (runsUninstallHooks ? hook : kindsAndNamesOf(hook)));
-  // Helm's order of the subcharts' directories crds/ can change from one call to the next.
+  // The CRDs are sorted, because Helm's order of the subcharts' directories crds/ can change from one call to the next.
   const crds = documents.filter(isFromCrds).sort((a, b) => compare(a.source, b.source));
   const ordinaryObjects = documents.filter(
     (document) => !isFromCrds(document) && eventsOf(document).length === 0,
@@ -61,14 +61,13 @@ export function renderingOf(
  * @param second another rendering with the same values.
  */
 export function skippedHooksOf(first: Rendering, second: Rendering): Partial<Rendering> {
-  const withStableNames = (event: HookEvent): ChartDocument[] =>
-    first[event]
-      .map((hook) =>
-        second[event].some(({ text }) => text === hook.text)
-          ? hook
-          : kindsAndNamesOf(hook, parse(hook.source).name),
-      )
+  const withStableNames = (event: HookEvent): ChartDocument[] => {
+    const isStable = (hook: ChartDocument): boolean =>
+      second[event].some(({ text }) => text === hook.text);
+    return first[event]
+      .map((hook) => (isStable(hook) ? hook : kindsAndNamesOf(hook, parse(hook.source).name)))
       .sort((a, b) => compare(a.text, b.text));
+  };
   return Object.fromEntries(uninstallEvents.map((event) => [event, withStableNames(event)]));
 }
 
@@ -90,25 +89,26 @@ function documentsIn(printed: string, runningEvents: RegExp): ChartDocument[] {
     // Helm names a document's file in a comment. Of a file in crds/, only the first document has it, and the others keep that source.
     source = /^---\n# Source: [^/\n]*\/(.*)/.exec(text)?.[1] ?? source;
     const { objects, faults } = readManifest(text);
-    if (objects.length + faults.length === 0) return [];
-    // A document without objects has only faults here. It is dropped if it is a hook that never runs. Any other counts as `install`.
-    const [, events = "install"] = /^ +"?helm\.sh\/hook"?: (.*)/m.exec(text) ?? [];
-    if (objects.length === 0 && !runningEvents.test(events)) return [];
-    return {
-      source,
-      objects,
-      faults: faults.map(({ message }) => message),
-      // The text gets `---` at its start and a line break at its end if it lacks them, so that documents can be joined.
-      text: text.replace(/^(?!---)/, "---\n").replace(/(?<!\n)$/, "\n"),
-    };
+    const isEmpty = objects.length + faults.length === 0;
+    // A hook that never runs may be unreadable. Its events are taken from its text, since it has no object.
+    const events = /^ +"?helm\.sh\/hook"?: (.*)/m.exec(text)?.[1];
+    const isUnusedHook = events !== undefined && !runningEvents.test(events);
+    if (isEmpty || (objects.length === 0 && isUnusedHook)) return [];
+    return { source, objects, faults: faults.map(({ message }) => message), text: joinable(text) };
   });
+}
+
+/** Adds `---` at the start and a line break at the end if they are missing, so that documents can be concatenated. */
+function joinable(text: string): string {
+  return text.replace(/^(?!---)/, "---\n").replace(/(?<!\n)$/, "\n");
 }
 
 /** Gives a hook that has only a `generateName` a fixed name, by which a later run finds the object that the hook has left behind. */
 function withFixedHookName(text: string): string {
   if (!text.includes("generateName") || !text.includes("helm.sh/hook")) return text;
-  // An object without a name cannot be read, so a document that has objects needs no name.
-  if (readManifest(text).objects.length > 0) return text;
+  // Only an object with a name can be read.
+  const hasName = readManifest(text).objects.length > 0;
+  if (hasName) return text;
   // `generateName: migrate-` becomes `name: migrate-hook`. The prefix is cut at 58 characters, so that the name fits the limit of 63.
   const prefix = /^([^#\n]*)generateName("?: *["']?)([a-z0-9.-]{1,58})[a-z0-9.-]*/m;
   return text.replace(prefix, "$1name$2$3hook");

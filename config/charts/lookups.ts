@@ -1,5 +1,5 @@
 // Finds out which calls of Helm's `lookup` really run in a chart, so that cautions.ts can warn of them: `lookup` reads the cluster, and
-// finds nothing under `helm template`. In a copy of the chart, each call is redirected to a template of ours, the "probe". The probe
+// finds nothing under `helm template`. In a copy of the chart, each call is redirected to a stub, which is a template of ours. The stub
 // answers a call for one of the chart's own Secrets or ConfigMaps. For any other object it fails, with the call's arguments in its error.
 //
 // A search for the word would not do: it would warn of nearly every chart that includes Bitnami's library.
@@ -10,7 +10,7 @@ import { ChartCopy, type ChartWithValues } from "./chartCopy";
 import { changesBetween, type Change } from "./differences";
 import type { Rendering } from "./documents";
 import { templateOriginOf, yamlIn } from "./subcharts";
-import { failedTemplateIn } from "./template";
+import { failedTemplateIn, isHelmError, type HelmError } from "./template";
 
 /** A template's first call of `lookup` for something other than the chart's own Secrets and ConfigMaps. */
 export interface Lookup {
@@ -22,12 +22,12 @@ export interface Lookup {
 
 /** What `lookup` does in a chart. */
 export interface Lookups {
-  /** The calls for objects that are not the chart's own. */
-  readonly foreign: readonly Lookup[];
+  /** The calls for objects outside of the chart. */
+  readonly outsideLookups: readonly Lookup[];
   /** What changes if the chart finds its own Secrets and ConfigMaps with other contents. */
-  readonly kept: readonly Change[];
-  /** Why the search is incomplete; `undefined` if it is complete. */
-  readonly gap?: string;
+  readonly changesFromOwnObjects: readonly Change[];
+  /** `undefined` if the search is complete. */
+  readonly whyIncomplete?: string;
 }
 
 const stubName = "kubeadm-ha.lookup";
@@ -36,69 +36,78 @@ const stubName = "kubeadm-ha.lookup";
 const maxTemplates = 12;
 
 /**
- * Searches a chart for calls of `lookup`. A helper may have no access to the chart's context, so the probe can only report by failing.
- * Helm's error names the template. The probe is then silenced in that template, so the next rendering gets as far as the next call.
- *
- * If one template hands the result of a call to another template, only the first template is reported.
+ * Searches a chart for calls of `lookup`. A helper template may have no access to the chart's context, so the stub can only report a call
+ * by failing. If one template hands the result of a call to another template, only the first template is reported.
  *
  * @param shown the chart's ordinary rendering, which tells which Secrets and ConfigMaps are the chart's own.
- * @param modes the values of `.Release.IsUpgrade` to try, because an upgrade can take other branches.
+ * @param checksUpgrade whether the chart is also rendered as an upgrade, which can take other branches.
  */
 export function lookupsOf(
   subject: ChartWithValues,
   shown: Rendering,
-  modes: readonly boolean[],
+  checksUpgrade: boolean,
 ): Lookups {
   const copy = new ChartCopy(subject, redirectToStub);
   const ownByArguments = madeUpOwnObjects(shown, subject.entry.namespace);
-  const render = (isUpgrade: boolean, findsOwn: boolean): Rendering | string => {
-    copy.write(`templates/_${stubName}.tpl`, stubTemplate(ownByArguments, findsOwn));
-    return copy.render(isUpgrade);
-  };
-  const foreign: Lookup[] = [];
-  const kept: Change[] = [];
-  for (const isUpgrade of modes) {
-    // First the chart's own objects are not found, as on a new cluster. A rendering that fails is a string: Helm's error.
-    let withNothingFound = render(isUpgrade, false);
-    while (typeof withNothingFound === "string") {
+  const hasOwnObjects = Object.keys(ownByArguments).length > 0;
+  const outsideLookups: Lookup[] = [];
+  const changesFromOwnObjects: Change[] = [];
+  const incomplete = (whyIncomplete: string): Lookups => ({
+    outsideLookups,
+    changesFromOwnObjects,
+    whyIncomplete,
+  });
+
+  for (const isUpgrade of checksUpgrade ? [false, true] : [false]) {
+    const render = ({ findsOwn }: { findsOwn: boolean }): Rendering | HelmError => {
+      copy.write(`templates/_${stubName}.tpl`, stubTemplate(ownByArguments, findsOwn));
+      return copy.render(isUpgrade);
+    };
+
+    // First nothing is found, as on a new cluster. Each error reports one call. The stub is then silenced in that call's template, so that
+    // the next rendering gets further.
+    let withNothingFound = render({ findsOwn: false });
+    while (isHelmError(withNothingFound)) {
       const lookup = lookupReportedIn(withNothingFound);
-      if (lookup === undefined) return { foreign, kept, gap: withNothingFound };
-      if (foreign.length === maxTemplates) {
-        return { foreign, kept, gap: `the search ends after ${maxTemplates} templates` };
-      }
-      foreign.push(lookup);
+      if (lookup === undefined) return incomplete(withNothingFound);
+      if (outsideLookups.length === maxTemplates)
+        return incomplete(`the search ends after ${maxTemplates} templates`);
+      outsideLookups.push(lookup);
       silenceStubIn(lookup.source, copy, subject);
-      withNothingFound = render(isUpgrade, false);
+      withNothingFound = render({ findsOwn: false });
     }
-    // Then the probe finds the chart's own objects with other contents. What changes is what the chart would keep from the cluster.
-    const hasOwnObjects = Object.keys(ownByArguments).length > 0;
-    const withOwnFound = hasOwnObjects ? render(isUpgrade, true) : withNothingFound;
-    if (typeof withOwnFound !== "string") {
-      kept.push(...changesBetween(withNothingFound, withOwnFound));
-      continue;
+    if (!hasOwnObjects) continue;
+
+    // Then the chart's own objects are found, with made-up contents. Whatever changes is something that the chart takes from the cluster.
+    const withOwnFound = render({ findsOwn: true });
+    if (isHelmError(withOwnFound)) {
+      // A template has failed to parse the made-up contents, or they have led it to another call.
+      const source = failedTemplateIn(withOwnFound);
+      if (source === undefined) return incomplete(withOwnFound);
+      outsideLookups.push(
+        lookupReportedIn(withOwnFound) ?? { source, wanted: "an object of the chart itself" },
+      );
+      return incomplete(`${source} ends the search`);
     }
-    // The template has failed to parse the made-up contents, or they have led it to another call.
-    const source = failedTemplateIn(withOwnFound);
-    if (source === undefined) return { foreign, kept, gap: withOwnFound };
-    foreign.push(
-      lookupReportedIn(withOwnFound) ?? { source, wanted: "an object of the chart itself" },
-    );
-    return { foreign, kept, gap: `${source} ends the search` };
+    changesFromOwnObjects.push(...changesBetween(withNothingFound, withOwnFound));
   }
-  return { foreign, kept };
+  return { outsideLookups, changesFromOwnObjects };
 }
 
-/** Turns `lookup A B C D` into `list A B C D | include PROBE | fromJson`. */
-function redirectToStub(action: string): string {
-  // Helm's error only names the outermost template if all calls on the way are `include`, so `template "a" .` becomes `include "a" (.)`.
+/** Turns `template "a" .` into `include "a" (.)`. Helm's error only names the outermost template if all calls on the way are `include`. */
+function templateToInclude(action: string): string {
   const [, name, context] = /^\s*template\s+("[^"]*")(.*)$/s.exec(action) ?? [];
-  const text = name === undefined ? action : `include ${name} (${context?.trim() || '""'})`;
+  return name === undefined ? action : `include ${name} (${context?.trim() || '""'})`;
+}
+
+/** Turns `lookup A B C D` into `list A B C D | include STUB | fromJson`. */
+function redirectToStub(action: string): string {
   const ending = ` | include \`${stubName}\` | fromJson `;
   // A call ends at the next `)` or `|` with the call's own depth of parentheses, or else at the end of the action.
   const openCallDepths: number[] = [];
   let depth = 0;
   let result = "";
-  for (const token of tokensOf(text)) {
+  for (const token of tokensOf(templateToInclude(action))) {
     if ((token === ")" || token === "|") && openCallDepths.at(-1) === depth) {
       openCallDepths.pop();
       result += ending;
@@ -112,8 +121,8 @@ function redirectToStub(action: string): string {
 }
 
 /**
- * The probe's template. It gets the arguments of `lookup` as a list, and looks them up in a table of the chart's own objects. If they are
- * not there, it fails with its name and the arguments in base64, which {@link lookupReportedIn} decodes.
+ * The stub gets the arguments of `lookup` as a list, and looks them up in a table of the chart's own objects. If they are not there, it
+ * fails with its name and the arguments in base64, which {@link lookupReportedIn} decodes.
  *
  * @param findsOwn whether it returns the chart's own objects, or an empty result as on a new cluster.
  */
@@ -148,7 +157,7 @@ function madeUpOwnObjects({ objects }: Rendering, namespace: string): Record<str
   return Object.fromEntries(entries);
 }
 
-/** Decodes the call that the probe has reported in Helm's error; `undefined` if the error has another cause. */
+/** Decodes the call that the stub has reported in Helm's error; `undefined` if the error has another cause. */
 function lookupReportedIn(error: string): Lookup | undefined {
   const source = failedTemplateIn(error);
   const [, encoded] = new RegExp(`${stubName} ([\\w+/=]+)`).exec(error) ?? [];
@@ -161,8 +170,8 @@ function lookupReportedIn(error: string): Lookup | undefined {
 }
 
 /**
- * Lets the probe return an empty result in one template. The template moves into a helper file, and is included through `tpl` with a
- * second definition of the probe. A definition in a text of `tpl` only holds for that text and for what it includes.
+ * Makes the stub return an empty result in one template. The template's text moves into a helper file. The original file then redefines
+ * the stub, and includes the helper. It does both inside `tpl`, so that the new definition does not reach other templates.
  */
 function silenceStubIn(
   source: string,

@@ -14,7 +14,7 @@ import {
   type Change,
 } from "./differences";
 import { titleOf, type Rendering } from "./documents";
-import { renderWithHelm } from "./template";
+import { isHelmError, renderWithHelm, type HelmError } from "./template";
 
 /** The time zone of the first rendering. It is 26 hours behind {@link secondZone}, so even a chart that prints only the day differs. */
 export const firstZone = "Etc/GMT+12";
@@ -27,6 +27,9 @@ const maxTrials = 24;
 
 /** An object that differs between two renderings, with its template and the fields that differ. */
 type ChangingObject = Omit<Change, "verb">;
+
+/** Values that are tried together, such as a certificate and its key. */
+type Guess = readonly ValueGuess[];
 
 /** Sleeps until the next second if the chart reads the clock, because two renderings within one second would agree on a timestamp. */
 export function awaitNextSecond(subject: ChartWithValues): void {
@@ -52,33 +55,11 @@ export function nondeterminismMessage(
   return `renders differently each time, so every run would change ${describeObjects(changing)}; ${adviceFor(changing, subject)}`;
 }
 
-/**
- * Searches greedily for values that make the chart deterministic: a guess is kept if it leaves fewer fields changing. A guess is a set of
- * values that are tried together, such as a certificate and its key.
- */
 function adviceFor(changing: readonly ChangingObject[], subject: ChartWithValues): string {
   const guessesForTemplates = candidatesOf(subject);
-  const guessesFor = (objects: readonly ChangingObject[]): ValueGuess[][] =>
+  const guessesFor = (objects: readonly ChangingObject[]): Guess[] =>
     guessesForTemplates(objects.map(({ source }) => source));
-  const tried = new Set<string>();
-  let helpfulValues: ValueGuess[] = [];
-  let stillChanging = changing;
-  let guesses = guessesFor(stillChanging);
-  while (stillChanging.length > 0 && tried.size < maxTrials) {
-    const isNew = ({ path }: ValueGuess): boolean =>
-      !helpfulValues.some((kept) => kept.path === path);
-    const nextGuess = guesses
-      .map((guess) => guess.filter(isNew))
-      .find((guess) => guess.length > 0 && !tried.has(describeValues(guess)));
-    if (nextGuess === undefined) break;
-    tried.add(describeValues(nextGuess));
-    const withGuess = [...helpfulValues, ...nextGuess];
-    const result = objectsChangingWith(withGuess, subject);
-    if (result === undefined || countFields(result) >= countFields(stillChanging)) continue;
-    helpfulValues = withGuess;
-    stillChanging = result;
-    guesses = guessesFor(result);
-  }
+  const { helpfulValues, stillChanging, tried } = searchValues(changing, subject, guessesFor);
   if (stillChanging.length > 0) {
     const partialAdvice =
       helpfulValues.length > 0
@@ -87,48 +68,71 @@ function adviceFor(changing: readonly ChangingObject[], subject: ChartWithValues
     return `${partialAdvice}no value was found that stops this: look for one in \`helm show values\`, such as a password or an existing Secret, or install the chart with Helm itself`;
   }
   // The chart is deterministic now. But an existing Secret, or another of the chart's ways to get a certificate, may suit the user better.
+  const isSecretNameOrMethod = ([first]: Guess): boolean =>
+    first?.kind === "name" || typeof first?.value === "string";
   const alternatives = guessesFor(changing)
-    .filter(([setting]) => setting?.kind === "name" || typeof setting?.value === "string")
-    .filter((guess) => !tried.has(describeValues(guess)))
+    .filter((guess) => isSecretNameOrMethod(guess) && !tried.has(describeValues(guess)))
     .slice(0, 3)
     .filter((guess) => objectsChangingWith(guess, subject)?.length === 0);
   return `it renders the same each time if you set ${[helpfulValues, ...alternatives].map(describeValues).join(", or else ")}`;
 }
 
-/** Renders the chart twice with these values. @returns the objects that still change, or `undefined` if the chart rejects the values. */
-function objectsChangingWith(
-  guess: readonly ValueGuess[],
+/** Searches greedily for values that make the chart deterministic: a guess is kept if it leaves fewer fields changing. */
+function searchValues(
+  changing: readonly ChangingObject[],
   subject: ChartWithValues,
-): ChangingObject[] | undefined {
+  guessesFor: (objects: readonly ChangingObject[]) => Guess[],
+): { helpfulValues: Guess; stillChanging: readonly ChangingObject[]; tried: ReadonlySet<string> } {
+  const tried = new Set<string>();
+  let helpfulValues: Guess = [];
+  let stillChanging = changing;
+  let guesses = guessesFor(stillChanging);
+  const isUnset = ({ path }: ValueGuess): boolean =>
+    !helpfulValues.some((value) => value.path === path);
+  while (stillChanging.length > 0 && tried.size < maxTrials) {
+    const nextGuess = guesses
+      .map((guess) => guess.filter(isUnset))
+      .find((guess) => guess.length > 0 && !tried.has(describeValues(guess)));
+    if (nextGuess === undefined) break;
+    tried.add(describeValues(nextGuess));
+    const trialValues = [...helpfulValues, ...nextGuess];
+    const changingInTrial = objectsChangingWith(trialValues, subject);
+    const hasHelped =
+      changingInTrial !== undefined && countFields(changingInTrial) < countFields(stillChanging);
+    if (!hasHelped) continue;
+    helpfulValues = trialValues;
+    stillChanging = changingInTrial;
+    guesses = guessesFor(stillChanging);
+  }
+  return { helpfulValues, stillChanging, tried };
+}
+
+/** Renders the chart twice with a guess. Returns the objects that still change, or `undefined` if the guess makes the chart unusable. */
+function objectsChangingWith(guess: Guess, subject: ChartWithValues): ChangingObject[] | undefined {
   const { helm, entry, archive, call } = subject;
-  // A guessed secret is tried with `standIn`, a fixed text, and the name of an existing Secret with any name.
-  const values = guess.reduce(
-    (merged, { path, kind, value }) =>
-      withValue(
-        merged,
-        path.split("."),
-        { secret: standIn, name: "existing", choice: value }[kind],
-      ),
-    call.values,
-  );
-  // The chart's schema may refuse that text where it would accept a real secret.
+  let { values } = call;
+  for (const { path, kind, value } of guess) {
+    const trialValueByKind = { secret: standIn, name: "existing", choice: value };
+    values = withValue(values, path.split("."), trialValueByKind[kind]);
+  }
+  // The chart's schema may refuse the fixed text `standIn` where it would accept a real secret.
   const skipsSchema = call.skipsSchema === true || guess.some(({ kind }) => kind === "secret");
-  const render = (zone: string): Rendering | string =>
+  const render = (zone: string): Rendering | HelmError =>
     renderWithHelm(helm, entry, archive, { ...call, values, skipsSchema, zone });
   const first = render(firstZone);
-  // A string is Helm's error. A chart without objects would be deterministic, but useless.
-  if (typeof first === "string" || first.objects.length === 0) return undefined;
-  const documents = Object.values(first).flat();
-  // An object's name must not depend on a secret, because names cannot be hidden.
-  if (
-    documents.some((document) => document.faults.length > 0 || titleOf(document).includes(standIn))
-  ) {
-    return undefined;
-  }
+  if (isHelmError(first) || !isUsable(first)) return undefined;
   awaitNextSecond(subject);
   const second = render(secondZone);
-  if (typeof second === "string") return undefined;
+  if (isHelmError(second)) return undefined;
   return changingBetween(withRunningHooks(first, entry), withRunningHooks(second, entry));
+}
+
+function isUsable(rendering: Rendering): boolean {
+  const documents = Object.values(rendering).flat();
+  const hasFaults = documents.some(({ faults }) => faults.length > 0);
+  // An object's name must not depend on a secret, because names cannot be hidden.
+  const hasSecretName = documents.some((document) => titleOf(document).includes(standIn));
+  return rendering.objects.length > 0 && !hasFaults && !hasSecretName;
 }
 
 function changingBetween(first: Rendering, second: Rendering): ChangingObject[] {
@@ -148,7 +152,7 @@ function describeObjects(changing: readonly ChangingObject[]): string {
   return abbreviatedList([...new Set(changing.map(describePlace))], 3).join(", ");
 }
 
-function describeValues(guess: readonly ValueGuess[]): string {
+function describeValues(guess: Guess): string {
   const texts = guess.map(({ path, kind, value }) => {
     const wordsByKind = {
       secret: '"{{secret.NAME}}"',

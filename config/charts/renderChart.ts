@@ -19,7 +19,13 @@ import {
 import { ChartFault } from "./fault";
 import type { Helm } from "./helm";
 import { awaitNextSecond, firstZone, secondZone, nondeterminismMessage } from "./nondeterminism";
-import { renderWithHelm, type Capabilities, type TemplateCall } from "./template";
+import {
+  isHelmError,
+  renderWithHelm,
+  type Capabilities,
+  type HelmError,
+  type TemplateCall,
+} from "./template";
 
 /** A chart as an add-on. */
 export interface RenderedChart {
@@ -48,30 +54,32 @@ export function renderChart(
   secrets: ChartSecrets | undefined,
 ): RenderedChart {
   const renderer = new ChartRenderer(helm, entry, archive, cluster, secrets);
-  const firstShown = renderer.shownWithOwnApis();
+  const firstShown = renderer.renderAndLearnApis();
 
-  // A second rendering, at a later time and in another time zone, shows random values and timestamps.
+  // A second rendering, at a later time and in another time zone, reveals random values and timestamps.
   const subject = { helm, entry, archive, call: { ...renderer.call, zone: firstZone } };
   awaitNextSecond(subject);
-  const secondShown = renderer.shown(secondZone);
-  // Uninstall hooks that never run are replaced with the same outlines in every rendering, so a random name in them refuses no chart.
+  const secondShown = renderer.renderWithStandIns(secondZone);
+  // Uninstall hooks that never run may have random names. Every rendering gets the same fixed version of them, so they never differ.
   const skippedHooks =
     entry.chart.uninstallHooks === true ? {} : skippedHooksOf(firstShown, secondShown);
   const shown = { ...firstShown, ...skippedHooks };
   const refusal = nondeterminismMessage(shown, { ...secondShown, ...skippedHooks }, subject);
   if (refusal !== undefined) throw new ChartFault(refusal, "values");
-  const visible = { shown: addonOf(entry, shown), cautions: cautionsOf(subject, shown) };
+  const shownAddon = addonOf(entry, shown);
+  const cautions = cautionsOf(subject, shown);
   // Without real secrets, the hosts get the same rendering that users see.
-  if (renderer.realValues === undefined) return { applied: visible.shown, ...visible };
+  if (renderer.realValues === undefined)
+    return { applied: shownAddon, shown: shownAddon, cautions };
 
   // The real secrets may neither change a name, nor make the chart render differently each time.
   const { secretNames, placeholders } = renderer;
-  const applied = { ...renderer.applied(firstZone), ...skippedHooks };
+  const applied = { ...renderer.renderWithSecrets(firstZone), ...skippedHooks };
   requireSameNames(shown, applied, placeholders);
-  const secondApplied = { ...renderer.applied(secondZone), ...skippedHooks };
+  const secondApplied = { ...renderer.renderWithSecrets(secondZone), ...skippedHooks };
   requireDeterministic(applied, secondApplied, placeholders);
   const usedSecrets = secretNames.flatMap((name) => secrets?.[name] ?? []);
-  return { applied: addonOf(entry, applied, usedSecrets), ...visible };
+  return { applied: addonOf(entry, applied, usedSecrets), shown: shownAddon, cautions };
 }
 
 /** Runs `helm template` for one chart, and turns Helm's errors into faults that quote no secret. */
@@ -101,42 +109,42 @@ class ChartRenderer {
     this.realValues = secrets && names.length > 0 ? valuesWith(values, secrets) : undefined;
   }
 
-  /** The first rendering. Helm installs `crds/` before it renders the templates, so the templates must see the APIs of those CRDs. */
-  shownWithOwnApis(): Rendering {
-    const rendering = this.shown(firstZone);
+  /**
+   * Renders with stand-ins, and adds the APIs of the chart's directory `crds/` to this and all later renderings. Helm installs those CRDs
+   * before it renders the templates, so the templates must see them.
+   */
+  renderAndLearnApis(): Rendering {
+    const rendering = this.renderWithStandIns(firstZone);
     const crds = rendering.objects.filter(isFromCrds).flatMap((document) => document.objects);
-    const ownApis = apisDefinedBy(crds);
-    if (ownApis.every((api) => this.call.apis.includes(api))) return rendering;
-    this.call = { ...this.call, apis: [...this.call.apis, ...ownApis] };
-    return this.shown(firstZone);
+    const chartApis = apisDefinedBy(crds);
+    if (chartApis.every((api) => this.call.apis.includes(api))) return rendering;
+    this.call = { ...this.call, apis: [...this.call.apis, ...chartApis] };
+    return this.renderWithStandIns(firstZone);
   }
 
-  /** Renders the chart with stand-ins, in a time zone. */
-  shown(zone: string): Rendering {
+  renderWithStandIns(zone: string): Rendering {
     const result = this.render({ zone });
-    if (typeof result !== "string") return requireApplicable(result);
-    // Helm has failed. If it succeeds with the real secrets, the stand-ins are the cause, and the message says so.
-    const onlyStandInsFail =
-      this.realValues !== undefined && typeof this.render({ values: this.realValues }) !== "string";
-    if (!onlyStandInsFail) throw new ChartFault(`cannot be rendered: ${result}`);
+    if (!isHelmError(result)) return requireApplicable(result);
+    const worksWithSecrets =
+      this.realValues !== undefined && !isHelmError(this.render({ values: this.realValues }));
+    if (!worksWithSecrets) throw new ChartFault(`cannot be rendered: ${result}`);
     const message = `the chart refuses a stand-in for ${this.placeholders}, so a preview could not hide the secret: ${result}; ${separateSecretAdvice}`;
     throw new ChartFault(message, "values");
   }
 
-  /** Renders the chart with the real secrets, in a time zone. */
-  applied(zone: string): Rendering {
+  renderWithSecrets(zone: string): Rendering {
     const result = this.render({ values: this.realValues, skipsSchema: false, zone });
-    if (typeof result !== "string" && faultsOf(result).length === 0) return result;
-    // This error cannot be shown. With stand-ins, the chart's schema may give a similar error that can.
+    if (!isHelmError(result) && faultsOf(result).length === 0) return result;
+    // The error may quote a secret. With stand-ins, the chart's schema may give a similar error, which is safe to show.
     const withStandIns = this.render({ skipsSchema: false });
-    const hint =
-      typeof withStandIns === "string" ? `; with ${standIn} as each secret, ${withStandIns}` : "";
+    const hint = isHelmError(withStandIns)
+      ? `; with ${standIn} as each secret, ${withStandIns}`
+      : "";
     const message = `cannot be rendered with ${this.placeholders}. The error may quote a secret, so it is not shown; check that the chart accepts these values, and that it quotes them${hint}`;
     throw new ChartFault(message, "values");
   }
 
-  /** Returns the rendering, or Helm's error as a string. */
-  private render(overrides: Partial<TemplateCall>): Rendering | string {
+  private render(overrides: Partial<TemplateCall>): Rendering | HelmError {
     const call = { ...this.call, zone: firstZone, ...overrides };
     return renderWithHelm(this.helm, this.entry, this.archive, call);
   }
@@ -147,7 +155,7 @@ function requireSameNames(shown: Rendering, applied: Rendering, placeholders: st
   const [difference] = differingDocuments(shown, applied, identityOf);
   if (difference === undefined) return;
   const [document] = difference;
-  // An object that only the secrets bring about has no name to show.
+  // An object that only exists with the real secrets must not be named.
   const isShown = Object.values(shown).flat().includes(document);
   const what = isShown ? `${titleOf(document)} (${document.source})` : "an object";
   const message = `the name or the existence of ${what} depends on ${placeholders}, and names cannot be hidden; ${separateSecretAdvice}`;

@@ -50,56 +50,72 @@ export interface ChartAccess {
  */
 export function renderCharts(spec: Spec, access: ChartAccess): RenderedCharts {
   const entries = chartsOf(spec);
-  const rendered = new Map<string | undefined, KnownChart>();
-  const problems = entries.length === 0 ? [] : renderAll(entries, spec, access, rendered);
-  if (problems.length > 0) {
-    throw new InvalidStackFile(problemsText(access.fileName, problems), problems);
-  }
-  const addons = [...rendered].filter(
-    (pair): pair is [string, KnownChart] => pair[0] !== undefined,
-  );
-  return { network: rendered.get(undefined), addons: new Map(addons) };
-}
-
-/** Fills `rendered`, in which the pod network's key is `undefined`. Each chart sees the CRDs of everything that is applied before it. */
-function renderAll(
-  entries: readonly ChartEntry[],
-  spec: Spec,
-  access: ChartAccess,
-  rendered: Map<string | undefined, KnownChart>,
-): Problem[] {
-  const { cni } = spec.network;
-  const network = cni.plugin === "manifest" ? readLocalFile(cni.file) : undefined;
-  // This list has the pod network, under an empty name, and then the add-ons, in the order in which they are applied. `contents` gets the
-  // objects and APIs of each in the same order.
-  const manifests: Addon[] = [{ name: "", manifest: network ?? "" }, ...addonsOf(spec)];
-  const contents: AddonContents[] = [];
+  if (entries[0] === undefined) return { network: undefined, addons: new Map() };
+  const throwIfAny = (problems: Problem[]): void => {
+    if (problems.length > 0)
+      throw new InvalidStackFile(problemsText(access.fileName, problems), problems);
+  };
+  const addons = addonsOf(spec);
   const helm = new Helm();
   try {
-    const helmProblems = catchChartFault(entries[0]?.path ?? "", () => helm.requireVersion());
-    if (helmProblems.length > 0) return helmProblems;
-    const problems = manifests.flatMap((addon) => {
-      // A plain manifest has no entry and is not rendered, but later charts must see the APIs of its CRDs.
-      const entry = entries.find((chartEntry) => (chartEntry.addon ?? "") === addon.name);
-      const apis = [...stableApis, ...contents.flatMap((earlier) => earlier.apis)];
-      const cluster = { kubernetes: spec.kubernetes.version, apis };
-      return catchChartFault(entry?.path ?? "", () => {
-        const chart = entry && knownChart(helm, entry, cluster, spec, access);
-        if (chart) rendered.set(entry.addon, chart);
-        contents.push(chart?.contents ?? knownContents(addon));
-      });
-    });
-    // The remaining checks compare add-ons, so `slice(1)` leaves the pod network out.
-    const addons = manifests.slice(1).map((addon) => rendered.get(addon.name)?.shown ?? addon);
-    const objects = contents.slice(1).map((addonContents) => addonContents.objects);
-    if (problems.length > 0) return problems;
-    return [
-      ...renderedChartProblems(spec, addons, objects),
-      ...builtInAddonProblems(spec, contents.slice(1)),
-    ];
+    throwIfAny(catchChartFault(entries[0].path, () => helm.requireVersion()));
+    const { charts, addonContents, problems } = renderInOrder(helm, addons, spec, access);
+    throwIfAny(problems);
+
+    const shownAddons = addons.map((addon) => charts.addons.get(addon.name)?.shown ?? addon);
+    const objects = addonContents.map((contents) => contents.objects);
+    throwIfAny([
+      ...renderedChartProblems(spec, shownAddons, objects),
+      ...builtInAddonProblems(spec, addonContents),
+    ]);
+    return charts;
   } finally {
     helm.remove();
   }
+}
+
+/** Goes through the pod network and the add-ons in the order in which they are applied, so that each chart sees all earlier CRDs. */
+function renderInOrder(
+  helm: Helm,
+  addons: readonly Addon[],
+  spec: Spec,
+  access: ChartAccess,
+): { charts: RenderedCharts; addonContents: AddonContents[]; problems: Problem[] } {
+  const { cni } = spec.network;
+  const networkManifest = cni.plugin === "manifest" ? readLocalFile(cni.file) : undefined;
+  const networkAsAddon: Addon = { name: "", manifest: networkManifest ?? "" };
+  const entries = chartsOf(spec);
+
+  let networkChart: KnownChart | undefined;
+  const addonCharts = new Map<string, KnownChart>();
+  const contents: AddonContents[] = [];
+  const problems: Problem[] = [];
+  for (const addon of [networkAsAddon, ...addons]) {
+    const entry = entries.find(
+      (candidate) => (candidate.addon ?? networkAsAddon.name) === addon.name,
+    );
+    if (entry === undefined) {
+      // A plain manifest is not rendered, but later charts must see the APIs of its CRDs.
+      contents.push(knownContents(addon));
+      continue;
+    }
+    const apis = [...stableApis, ...contents.flatMap((earlier) => earlier.apis)];
+    const render = (): void => {
+      const chart = knownChart(
+        helm,
+        entry,
+        { kubernetes: spec.kubernetes.version, apis },
+        spec,
+        access,
+      );
+      if (addon === networkAsAddon) networkChart = chart;
+      else addonCharts.set(addon.name, chart);
+      contents.push(chart.contents);
+    };
+    problems.push(...catchChartFault(entry.path, render));
+  }
+  const [, ...addonContents] = contents;
+  return { charts: { network: networkChart, addons: addonCharts }, addonContents, problems };
 }
 
 /** Takes a chart from the cache, or renders it. @throws ChartFault */
@@ -118,19 +134,14 @@ function knownChart(
   const usedSecrets = secretNamesIn(chart.values).flatMap((name) => secrets?.[name] ?? []);
   // The entry's path, such as `addons[2].chart`, is left out, so that reordering the add-ons does not by itself render a chart again.
   const inputs = [helm.version, { ...entry, path: undefined }, fileDigests, cluster];
-  const known = cachedRendering(inputs, usedSecrets, () => {
+  const cached = cachedRendering(inputs, usedSecrets, () => {
     const archive = archiveOf(helm, chart, { registries, passwords });
-    const { shown, ...rest } = renderChart(helm, entry, archive, cluster, secrets);
-    // Without secrets both renderings are the same, and the cache needs only one.
-    const shownToCache = usedSecrets.length > 0 ? shown : undefined;
-    return {
-      ...rest,
-      ...(shownToCache && { shown: shownToCache }),
-      contents: readContents(rest.applied, shownToCache),
-    };
+    const { applied, shown, cautions } = renderChart(helm, entry, archive, cluster, secrets);
+    // Without secrets, `shown` is the same as `applied`, and is not cached a second time.
+    if (usedSecrets.length === 0) return { applied, cautions, contents: readContents(applied) };
+    return { applied, cautions, shown, contents: readContents(applied, shown) };
   });
-  // A cached `shown` overrides this default.
-  return { shown: known.applied, ...known };
+  return { ...cached, shown: cached.shown ?? cached.applied };
 }
 
 function catchChartFault(path: string, act: () => void): Problem[] {

@@ -32,13 +32,21 @@ export interface PrintCall extends TemplateCall {
   readonly valuesFile?: string;
 }
 
-/** Renders a chart. @returns its documents, or Helm's error, which may quote the values. */
+/** Helm's error message, which takes the place of a rendering that has failed. It may quote the chart's values. */
+export type HelmError = string;
+
+/** Whether a rendering has failed. */
+export function isHelmError(result: Rendering | HelmError): result is HelmError {
+  return typeof result === "string";
+}
+
+/** Renders a chart into its objects and hooks. */
 export function renderWithHelm(
   helm: Helm,
   entry: ChartEntry,
   archive: Archive,
   call: TemplateCall,
-): Rendering | string {
+): Rendering | HelmError {
   const run = (overrides: Partial<PrintCall>): HelmResult =>
     runHelmTemplate(helm, entry, archive.path, { ...call, ...overrides });
   const installed = run({ includesCrds: entry.chart.skipCrds !== true });
