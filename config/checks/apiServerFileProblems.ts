@@ -53,11 +53,13 @@ function problemsOnNode(spec: Spec, secretFiles: ControlPlaneFiles): Problem[] {
     const file = server.args.get(argument);
     // The API server reads some files only if a second argument, `readWith`, is set too.
     if (!file || !server.args.get(format.readWith ?? argument)) continue;
-    const excluded = [...server.args.keys()].filter((name) => format.excludes?.test(name));
-    if (excluded.length > 0 && hasKnownFormats(version)) {
+    const conflictingArguments = [...server.args.keys()].filter((name) =>
+      format.excludes?.test(name),
+    );
+    if (conflictingArguments.length > 0 && hasKnownFormats(version)) {
       problems.push({
         path: "kubernetes.cluster.apiServer",
-        message: `the API server does not start with ${excluded.join(", ")} beside ${argument}; move those settings into the file`,
+        message: `the API server does not start with ${conflictingArguments.join(", ")} beside ${argument}; move those settings into the file`,
       });
     }
     const [name = "", text] =
@@ -117,11 +119,11 @@ function faultsIn(
   if (!hasKnownFormats(server.version)) return [];
 
   const faults: string[] = [];
-  const usable = namesFor(format.apiVersions, server);
+  const usableApiVersions = namesInVersion(format.apiVersions, server);
   const isVersioned = minorOf(server.version) >= (format.versionedFrom ?? 0);
-  if (isVersioned && !usable.some((name) => name === apiVersion)) {
+  if (isVersioned && !usableApiVersions.some((name) => name === apiVersion)) {
     faults.push(
-      `Kubernetes ${server.version} does not know its apiVersion; write \`apiVersion: ${usable[0] ?? ""}\``,
+      `Kubernetes ${server.version} does not know its apiVersion; write \`apiVersion: ${usableApiVersions[0] ?? ""}\``,
     );
   }
   for (const field of fieldsIn(content, format, "")) {
@@ -144,7 +146,7 @@ function firstDocument(text: string): string {
 }
 
 /** Picks the names that exist in the server's version. `names` maps each name to the first minor version that has it. */
-function namesFor(names: FirstMinors = {}, { version }: ApiServer): string[] {
+function namesInVersion(names: FirstMinors = {}, { version }: ApiServer): string[] {
   return Object.keys(names).filter((name) => (names[name] ?? 0) <= minorOf(version));
 }
 
@@ -180,7 +182,7 @@ function unknownFieldFault(
   isSecret: boolean,
 ): string | undefined {
   const { parent, name, value } = field;
-  const known = [...namesFor(fields, server), "apiVersion", "kind"];
+  const known = [...namesInVersion(fields, server), "apiVersion", "kind"];
   if (known.includes(name)) return undefined;
   if (Object.hasOwn(fields, name)) {
     const first = fields[name] ?? 0;

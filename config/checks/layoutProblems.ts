@@ -79,8 +79,10 @@ function prefixProblems(text: StackText): Problem[] {
  * colon, it makes the next word a part of the key, which Pulumi then takes for a key of another project.
  */
 function invisibleKeyProblems(text: StackText): Problem[] {
-  const foreign = Object.keys(text.config).filter((key) => !settingOf(key, text.project));
-  return [...ignoredKeys(text), ...foreign].flatMap((key) => {
+  const keysOfOtherProjects = Object.keys(text.config).filter(
+    (key) => !settingOf(key, text.project),
+  );
+  return [...ignoredKeys(text), ...keysOfOtherProjects].flatMap((key) => {
     const character = invisibleIn(key);
     // `path` is the setting that the user meant: the key without the character, the project's prefix, and anything after a colon.
     const [path = ""] = withoutInvisible(key).replace(`${text.project}:`, "").trim().split(":");
@@ -100,7 +102,7 @@ function ignoredKeys(text: StackText): string[] {
     (key) =>
       !keysOfPulumi.includes(key) &&
       !key.startsWith("x-") &&
-      !/:\s+&\S/.test(text.lines[lineOf(key, text, "top") ?? -1] ?? ""),
+      !/:\s+&\S/.test(text.lines[lineIndexOf(key, text, "top") ?? -1] ?? ""),
   );
 }
 
@@ -108,12 +110,12 @@ type Level = "top" | "config";
 
 /** Says where a key is, for a message. A key that begins no line is taken to be in YAML's flow style, `{ key: value }`. */
 function placeOf(key: string, text: StackText, level: Level): string {
-  const line = lineOf(key, text, level);
+  const line = lineIndexOf(key, text, level);
   return line === undefined ? "inside { }" : `line ${line + 1}`;
 }
 
 /** The index of the line that begins with a key. Nested sections may have a key of the same name, so the least indented line counts. */
-function lineOf(key: string, { lines }: StackText, level: Level): number | undefined {
+function lineIndexOf(key: string, { lines }: StackText, level: Level): number | undefined {
   const candidates = lines.flatMap((line, index) => {
     // The pattern takes a line apart into its indentation, an optional quote, and the key before the colon.
     const [, indentation, , name] = /^( *)(["']?)([^ \t"']+)\2 *:(?:\s|$)/.exec(line) ?? [];

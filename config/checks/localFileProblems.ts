@@ -82,10 +82,10 @@ function privateKeyFileProblems(file: string): Problem[] {
   const path = "ssh.privateKeyFile";
   const text = readLocalFile(file);
   if (text === undefined) {
-    const remedy = `to create a new key, run \`ssh-keygen -t ed25519 -f ${shellPath(file)}\` and add the public key to the login user's authorized_keys on every host`;
+    const fix = `to create a new key, run \`ssh-keygen -t ed25519 -f ${shellPath(file)}\` and add the public key to the login user's authorized_keys on every host`;
     return unreadableProblems(path, file).map(({ message }) => ({
       path,
-      message: `${message}; ${remedy}`,
+      message: `${message}; ${fix}`,
     }));
   }
   switch (privateKeyFault(text)) {
@@ -112,20 +112,19 @@ function checksumProblems({ etcd, kubernetes }: Settings<"etcd" | "kubernetes">)
   const version = etcdVersionOf({ kubernetes }, etcd);
   const { checksumsFile: file } = etcd;
   const url = `https://github.com/etcd-io/etcd/releases/download/v${version}/SHA256SUMS`;
-  const remedy = `download etcd's own file with \`curl -fLo etcd-SHA256SUMS ${url}\`, and set this to etcd-SHA256SUMS`;
-  if (file === undefined) return [{ path, message: `is missing; ${remedy}` }];
+  const fix = `download etcd's own file with \`curl -fLo etcd-SHA256SUMS ${url}\`, and set this to etcd-SHA256SUMS`;
+  if (file === undefined) return [{ path, message: `is missing; ${fix}` }];
   const text = readLocalFile(file);
   if (text === undefined) return unreadableProblems(path, file);
   if (Object.keys(parseChecksums(text, version)).length > 0) return [];
   // A user who rolls Kubernetes back and forgets `rollback` gets this problem first, because the default etcd release goes back too. A
   // file with checksums of etcd's next minor version is a sign of that.
-  const mayGoBack = etcd.version === undefined && text.includes(`etcd-v3.${minor(version) + 1}.`);
-  const rollbackHint = mayGoBack
+  const looksLikeRollback =
+    etcd.version === undefined && text.includes(`etcd-v3.${minor(version) + 1}.`);
+  const rollbackHint = looksLikeRollback
     ? "; but if you are rolling an upgrade back, etcd keeps its release: add `rollback: { from: VERSION }` below `kubernetes`, with the version that you leave"
     : "";
-  return [
-    { path, message: `${file} has no checksums for etcd ${version}; ${remedy}${rollbackHint}` },
-  ];
+  return [{ path, message: `${file} has no checksums for etcd ${version}; ${fix}${rollbackHint}` }];
 }
 
 function caProblems({ registries }: Settings<"registries">): Problem[] {

@@ -12,7 +12,7 @@ import type { Settings } from "./rules/rule";
  * This host takes the place of an invalid entry. Dropping the entry would mislead the rules that count hosts: three control plane nodes
  * with one typo would look like two, and the user would also be told that etcd needs an odd number of members.
  */
-const placeholder = { name: "x", address: "192.0.2.1" };
+const placeholderHost = { name: "x", address: "192.0.2.1" };
 
 /** The lists of hosts in a stack file. A list without `key` is a setting itself (`workers`), and the others are nested (`etcd.hosts`). */
 const hostLists: readonly {
@@ -52,7 +52,7 @@ export function validPartOf(input: unknown): Partial<Settings> {
       ),
     );
     const withPlaceholders = Array.from(list as unknown[], (item, i) =>
-      parsed[i]?.success ? item : placeholder,
+      parsed[i]?.success ? item : placeholderHost,
     );
     // A nested list goes back into a copy of its section, so that the caller's input is not changed.
     values[setting] =

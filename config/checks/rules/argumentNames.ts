@@ -18,7 +18,7 @@ export function argumentNameProblems({ kubernetes }: Settings<"kubernetes">): Pr
   // `readKubernetes` drops the malformed arguments, which another rule reports.
   const { settings } = readKubernetes(kubernetes);
   const context = { version: kubernetes.version, allowed: kubernetes.allowUnknownKeys ?? [] };
-  const check = (list: NameList, parent: string, name: string): Problem[] => {
+  const unknownNameProblems = (list: NameList, parent: string, name: string): Problem[] => {
     const problem = nameProblem(list, name, `kubernetes.${parent}.${name}`, context);
     return problem === undefined ? [] : [problem];
   };
@@ -27,8 +27,10 @@ export function argumentNameProblems({ kubernetes }: Settings<"kubernetes">): Pr
       // etcd has gates of its own, which are not checked.
       const gates = name === "feature-gates" && list !== "etcd" ? gatesIn(String(value)) : [];
       return [
-        ...check(list, parent, String(name)),
-        ...gates.flatMap((gate) => check("featureGates", `${parent}.feature-gates`, gate)),
+        ...unknownNameProblems(list, parent, String(name)),
+        ...gates.flatMap((gate) =>
+          unknownNameProblems("featureGates", `${parent}.feature-gates`, gate),
+        ),
       ];
     });
   return [
@@ -40,7 +42,7 @@ export function argumentNameProblems({ kubernetes }: Settings<"kubernetes">): Pr
       const gates = valueAt(settings, path);
       return Object.entries(asTree(gates)).flatMap(([gate, isOn]) =>
         // `readKubernetes` leaves `undefined` for a gate with a wrong value, which another rule reports.
-        isOn === undefined ? [] : check("featureGates", path, gate),
+        isOn === undefined ? [] : unknownNameProblems("featureGates", path, gate),
       );
     }),
   ];

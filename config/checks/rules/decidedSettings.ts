@@ -37,7 +37,7 @@ const allowedValues: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** The keys that differ on each node, or replace a whole configuration, each with the setting to use instead. */
-const replacements: Readonly<Record<string, string>> = {
+const forbiddenKeys: Readonly<Record<string, string>> = {
   "kubeProxy.hostnameOverride": "the node's name",
   "kubeletArguments.config": "kubernetes.kubelet",
   "kubeletArguments.node-ip": "the node's address",
@@ -57,7 +57,7 @@ export function decidedSettingProblems({ kubernetes }: Settings<"kubernetes">): 
         `can only be ${values[0]}; remove this setting`,
       ),
     ),
-    ...Object.entries(replacements).flatMap(([path, instead]) =>
+    ...Object.entries(forbiddenKeys).flatMap(([path, instead]) =>
       refuseUnless(kubernetes, path, oneOf([]), `set ${instead} instead`),
     ),
     ...refuseUnless(

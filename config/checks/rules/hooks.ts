@@ -16,37 +16,39 @@ interface ScriptFinding {
 
 /** Refuses scripts that cannot work. A broken script of `afterNode` would otherwise be noticed after the first node was drained. */
 export function hookProblems(settings: Settings<"kubernetes">): Problem[] {
-  return findingsOf(settings)
+  return findingsOfAllHooks(settings)
     .filter(({ isCertain }) => isCertain)
     .map(({ path, what, fix }) => ({ path, message: `${what}; ${fix}` }));
 }
 
 /** Warns of scripts that probably do not check what they are meant to. */
 export function hookWarnings(settings: Settings<"kubernetes">): string[] {
-  return findingsOf(settings)
+  return findingsOfAllHooks(settings)
     .filter(({ isCertain }) => !isCertain)
     .map(({ path, what, fix }) => failureText(`${path}: ${what}.`, fix));
 }
 
 /** Caches the findings, because the rules run several times for one stack file, and each script costs a process. */
-const knownScripts = new Map<string, readonly ScriptFinding[]>();
+const findingsByScript = new Map<string, readonly ScriptFinding[]>();
 
-function findingsOf({ kubernetes }: Settings<"kubernetes">): (ScriptFinding & { path: string })[] {
+function findingsOfAllHooks({
+  kubernetes,
+}: Settings<"kubernetes">): (ScriptFinding & { path: string })[] {
   return (["beforeNode", "afterNode"] as const).flatMap((setting) =>
     (kubernetes.rollout[setting] ?? []).flatMap(({ run }, i) => {
-      const findings = knownScripts.get(run) ?? findingsIn(run);
-      knownScripts.set(run, findings);
+      const findings = findingsByScript.get(run) ?? checkScript(run);
+      findingsByScript.set(run, findings);
       const path = `kubernetes.rollout.${setting}[${i}].run`;
       return findings.map((finding) => ({ ...finding, path }));
     }),
   );
 }
 
-function findingsIn(script: string): ScriptFinding[] {
+function checkScript(script: string): ScriptFinding[] {
   const error = syntaxError(script);
   const invisible = invisibleFinding(script, error === undefined);
   if (error === undefined) {
-    return [invisible, ...doubtsAbout(script)].filter((finding) => finding !== undefined);
+    return [invisible, ...falsePassFindings(script)].filter((finding) => finding !== undefined);
   }
   // The script does not parse. One cause is that YAML ends an unquoted value at ` #`, so the fix for a single line mentions that. Such a
   // cut needs no check of its own: either it leaves a quote or a bracket open, or bash would have ignored the rest as a comment, too.
@@ -106,7 +108,7 @@ function invisibleFinding(script: string, isParsed: boolean): ScriptFinding | un
 }
 
 /** Finds valid scripts that pass when they should not. Indented lines are ignored, because they may be part of a condition. */
-function doubtsAbout(script: string): ScriptFinding[] {
+function falsePassFindings(script: string): ScriptFinding[] {
   // A line that ends with a backslash, `&&` or `|` is joined with the next line. Comments and blank lines are dropped.
   const lines = script
     .replace(/(\\|&&|\|)[ \t]*\n/g, "$1 ")

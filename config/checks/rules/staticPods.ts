@@ -25,7 +25,7 @@ import type { Settings } from "./rule";
 
 type StaticPodSettings = Settings<"staticPods" | "hosts" | "loadBalancer">;
 
-const balancerFiles =
+const loadBalancerConfigPath =
   /^\/etc\/(haproxy\/haproxy\.cfg|nginx\/nginx\.conf|keepalived\/keepalived\.conf)$/;
 
 /** Whether a name belongs to one of kubeadm's static pods, such as `etcd`, or has kubeadm-ha's prefix. */
@@ -124,7 +124,7 @@ function ownershipProblems(settings: StaticPodSettings, pod: StaticPodSpec, i: n
         `files[${j}].path`,
         "must be below /etc, /opt, /srv, /usr/local, /home or /root, and no file of the system or of Kubernetes; choose another path",
       );
-    } else if (balancerFiles.test(path) && loadBalancerOnControlPlanes(settings)) {
+    } else if (loadBalancerConfigPath.test(path) && loadBalancerOnControlPlanes(settings)) {
       add(`files[${j}].path`, "is a file of loadBalancer.onControlPlanes; choose another path");
     } else if (firstAtPath?.text !== text || firstAtPath.mode !== mode) {
       add(`files[${j}].path`, "is already the path of another file; choose another one");
