@@ -90,12 +90,13 @@ function poolAdvice(spec: Spec): readonly string[] {
 function kubeadmLeftoverAdvice({ name, kubernetes }: Spec): readonly string[] {
   // `kubeadm config print init-defaults` prints placeholders, such as `clusterName: kubernetes`. Validation has refused every other value
   // that differs from our setting, so a value that differs here is such a placeholder.
-  const placeholder = (key: string, setting: string, value: unknown): readonly string[] =>
-    [undefined, value].includes(kubernetes.cluster[key])
-      ? []
-      : [
-          `kubernetes.cluster.${key} has kubeadm's placeholder, and is not used: the setting ${setting} decides.\n  fix: remove kubernetes.cluster.${key}`,
-        ];
+  const placeholder = (key: string, setting: string, settingValue: unknown): readonly string[] => {
+    const pastedValue = kubernetes.cluster[key];
+    if (pastedValue === undefined || pastedValue === settingValue) return [];
+    return [
+      `kubernetes.cluster.${key} has kubeadm's placeholder, and is not used: the setting ${setting} decides.\n  fix: remove kubernetes.cluster.${key}`,
+    ];
+  };
   const advice = [
     ...placeholder("clusterName", "name", name),
     ...placeholder("kubernetesVersion", "kubernetes.version", kubernetes.version),

@@ -51,8 +51,9 @@ function problemsOnNode(spec: Spec, secretFiles: ControlPlaneFiles): Problem[] {
   // `argument` is a flag that names a file, such as `authentication-config`, and `format` says what the API server demands of that file.
   for (const [argument, format] of Object.entries(apiServerFiles)) {
     const file = server.args.get(argument);
-    // The API server reads some files only if a second argument, `readWith`, is set too.
-    if (!file || !server.args.get(format.readWith ?? argument)) continue;
+    // The API server reads some files only if a second argument is set too.
+    const lacksSecondArgument = format.readWith !== undefined && !server.args.get(format.readWith);
+    if (!file || lacksSecondArgument) continue;
     const conflictingArguments = [...server.args.keys()].filter((name) =>
       format.excludes?.test(name),
     );
@@ -62,11 +63,13 @@ function problemsOnNode(spec: Spec, secretFiles: ControlPlaneFiles): Problem[] {
         message: `the API server does not start with ${conflictingArguments.join(", ")} beside ${argument}; move those settings into the file`,
       });
     }
-    const [name = "", text] =
-      Object.entries({ ...files, ...secretFiles }).find(
-        ([candidate]) => file === `${controlPlaneFilesPath}/${candidate}`,
-      ) ?? [];
-    // The text is unknown if the stack does not provide the file, or if the secret has not been decrypted.
+    const providedFiles = { ...files, ...secretFiles };
+    const name = Object.keys(providedFiles).find(
+      (key) => file === `${controlPlaneFilesPath}/${key}`,
+    );
+    if (name === undefined) continue;
+    const text = providedFiles[name];
+    // The text is unknown if the secret has not been decrypted.
     if (text === undefined || text === sealedValue) continue;
     // The user can switch the check of a file off.
     if (allowUnknownKeys.includes(`kubernetes.files.${name}`)) continue;
@@ -120,16 +123,15 @@ function faultsIn(
 
   const faults: string[] = [];
   const usableApiVersions = namesInVersion(format.apiVersions, server);
-  const isVersioned = minorOf(server.version) >= (format.versionedFrom ?? 0);
-  if (isVersioned && !usableApiVersions.some((name) => name === apiVersion)) {
+  const checksApiVersion = minorOf(server.version) >= (format.versionedFrom ?? 0);
+  if (checksApiVersion && !usableApiVersions.some((name) => name === apiVersion)) {
     faults.push(
       `Kubernetes ${server.version} does not know its apiVersion; write \`apiVersion: ${usableApiVersions[0] ?? ""}\``,
     );
   }
   for (const field of fieldsIn(content, format, "")) {
-    const fault =
-      (isStrict ? unknownFieldFault(field, format, server, isSecret) : undefined) ??
-      valueFault(field, format, server);
+    const nameFault = isStrict ? unknownFieldFault(field, format, server, isSecret) : undefined;
+    const fault = nameFault ?? valueFault(field, format, server);
     if (fault !== undefined) faults.push(fault);
   }
   if (format.list !== undefined && listAt(content, format.list).length === 0) {
@@ -181,18 +183,13 @@ function unknownFieldFault(
   server: ApiServer,
   isSecret: boolean,
 ): string | undefined {
-  const { parent, name, value } = field;
+  const { parent, name } = field;
   const known = [...namesInVersion(fields, server), "apiVersion", "kind"];
   if (known.includes(name)) return undefined;
   if (Object.hasOwn(fields, name)) {
-    const first = fields[name] ?? 0;
-    // One minor version before `first`, a field may be in alpha. It then passes if it is empty, or if its feature gate is on. The pattern
-    // matches `Gate=true`, `Gate=t`, `Gate=1` and `AllAlpha=true`.
-    const gate = alphaGates[name];
-    const isAlpha = gate !== undefined && minorOf(server.version) === first - 1;
-    const isOn = new RegExp(`(${gate ?? ""}|AllAlpha) *= *(1|t)`, "i").test(server.gates);
-    if (isAlpha && (isOn || value === null)) return undefined;
-    return `Kubernetes has ${fieldPathOf(field)} only from 1.${first} on, and not in ${server.version}; remove that field`;
+    const firstMinor = fields[name] ?? 0;
+    if (passesAsAlpha(field, firstMinor, server)) return undefined;
+    return `Kubernetes has ${fieldPathOf(field)} only from 1.${firstMinor} on, and not in ${server.version}; remove that field`;
   }
   // After a typo in a secret file, a key can be a part of the secret.
   const shownName = isSecret || !/^[A-Za-z]{1,50}$/.test(name) ? "" : ` ${name}`;
@@ -201,15 +198,25 @@ function unknownFieldFault(
   return `it has an unknown field${shownName} ${parent === "" ? "at the top" : `in ${parent}`}; ${advice}`;
 }
 
+/** One minor version before its `firstMinor`, a field may be in alpha. It then passes if it is empty, or if its feature gate is on. */
+function passesAsAlpha({ name, value }: Field, firstMinor: number, server: ApiServer): boolean {
+  const gate = alphaGates[name];
+  if (gate === undefined || minorOf(server.version) !== firstMinor - 1) return false;
+  // The pattern matches `Gate=true`, `Gate=t`, `Gate=1` and `AllAlpha=true`.
+  return value === null || new RegExp(`(${gate}|AllAlpha) *= *(1|t)`, "i").test(server.gates);
+}
+
 /** Says why a field's value would be refused: it is a URL without HTTPS, or an argument of the API server sets the same thing. */
 function valueFault(field: Field, format: ApiServerFile, { args }: ApiServer): string | undefined {
   const { value } = field;
   const path = fieldPathOf(field);
   const isUrl = format.httpsUrls?.includes(path.replace(/\[\d+\]/g, "")) === true;
-  if (isUrl && typeof value === "string" && !/^(https:|$)/i.test(value)) {
+  const isHttpsOrEmpty = (url: string): boolean => /^(https:|$)/i.test(url);
+  if (isUrl && typeof value === "string" && !isHttpsOrEmpty(value)) {
     return `${path} must begin with https://`;
   }
-  const [, excluded] = Object.entries(format.excludesWith ?? {}).find(([at]) => at === path) ?? [];
-  if (excluded === undefined || value === null || !args.has(excluded)) return undefined;
-  return `it has ${path}, and the argument ${excluded} is set too; remove the argument`;
+  const conflictingArgument = new Map(Object.entries(format.excludesWith ?? {})).get(path);
+  if (conflictingArgument === undefined || value === null || !args.has(conflictingArgument))
+    return undefined;
+  return `it has ${path}, and the argument ${conflictingArgument} is set too; remove the argument`;
 }

@@ -23,10 +23,10 @@ export function chartFileProblems(settings: Partial<Settings>): Problem[] {
 }
 
 /**
- * Checks that no object of a chart is also in another add-on with different contents, as `addonProblems` does for manifests.
+ * Checks that no object of a chart is also in another add-on with different contents. addonProblems.ts checks that among plain manifests.
  * It also refuses a chart that competes with the setting `metricsServer`.
  *
- * @param addons all add-ons of the settings. An add-on with a `release` is a chart, and the others are plain manifests.
+ * @param addons all add-ons of the settings.
  * @param objects the objects of each add-on, in the same order.
  */
 export function renderedChartProblems(
@@ -34,41 +34,47 @@ export function renderedChartProblems(
   addons: readonly Addon[],
   objects: readonly (readonly ListedObject[])[],
 ): Problem[] {
-  const seen = new Map<string, { readonly index: number; readonly digest: string }>();
-  const problems = addons.flatMap((addon, index) =>
-    (objects[index] ?? []).flatMap(([version, kind, namespace, name, digest, traits]) => {
-      // A cluster-scoped object gets `true` in place of a namespace, so that it has the same key in add-ons with different namespaces.
-      const key = [groupOf(version), kind, clusterScopedKinds.includes(kind) || namespace, name];
-      const first = seen.get(key.join("/")) ?? { index, digest };
-      seen.set(key.join("/"), first);
-      // The problem is reported at a chart: at this add-on if it is a chart, and otherwise at the add-on that had the object first.
-      const path = `addons[${addon.release === undefined ? first.index : index}].chart`;
-      if (addon.release !== undefined && metricsServer && traits?.takesMetricsApi) {
+  const firstAppearances = new Map<string, { readonly index: number; readonly digest: string }>();
+  const problems: Problem[] = [];
+  for (const [index, addon] of addons.entries()) {
+    const isChart = addon.release !== undefined;
+    for (const [apiVersion, kind, namespace, name, digest, traits] of objects[index] ?? []) {
+      // A cluster-scoped object must have the same key in add-ons with different namespaces.
+      const scope = clusterScopedKinds.includes(kind) ? "true" : namespace;
+      const key = [groupOf(apiVersion), kind, scope, name].join("/");
+      const first = firstAppearances.get(key) ?? { index, digest };
+      firstAppearances.set(key, first);
+      // The problem is reported at a chart: at this add-on, or else at the add-on that had the object first.
+      const path = `addons[${isChart ? index : first.index}].chart`;
+      if (isChart && metricsServer && traits?.takesMetricsApi) {
         const message = `this chart and metricsServer both provide the APIService ${name}; set metricsServer: false`;
-        return [{ path, message }];
+        problems.push({ path, message });
+      } else if (first.digest !== digest) {
+        problems.push({
+          path,
+          message: duplicateMessage(kind, name, addons[first.index] ?? addon, addon),
+        });
       }
-      if (first.digest === digest) return [];
-      const owners = [...new Set([addons[first.index]?.name, addon.name])].join(" and ");
-      const withCrdDirectory = [addon, addons[first.index]].find(
-        (owner) => owner && isInCrds(kind, name, owner),
-      );
-      const fix = withCrdDirectory
-        ? `, or set \`skipCrds: true\` in the chart of ${withCrdDirectory.name}`
-        : "";
-      const message = `the ${kind} ${name} is twice in ${owners}, with different contents; turn one of them off with the chart's values${fix}`;
-      return [{ path, message }];
-    }),
-  );
+    }
+  }
   // Only the first problem of each chart is reported.
   return problems.filter(
     (problem, i) => problems.findIndex(({ path }) => path === problem.path) === i,
   );
 }
 
+function duplicateMessage(kind: string, name: string, first: Addon, second: Addon): string {
+  const owners = [...new Set([first.name, second.name])].join(" and ");
+  const crdOwner = [second, first].find((owner) => isInCrds(kind, name, owner));
+  const crdFix = crdOwner ? `, or set \`skipCrds: true\` in the chart of ${crdOwner.name}` : "";
+  return `the ${kind} ${name} is twice in ${owners}, with different contents; turn one of them off with the chart's values${crdFix}`;
+}
+
 /** Whether `skipCrds` would leave an object out. It only skips the directories `crds/`, whose documents come before all templates. */
 function isInCrds(kind: string, name: string, { manifest, release }: Addon): boolean {
+  if (release === undefined) return false;
   // Helm begins each document with a comment such as `# Source: shop/templates/web.yaml`. The text is cut at the first template.
   const [crds = ""] = manifest.split(/^# Source: [^/\n]*\/(?:charts\/[^/\n]+\/)*templates\//m, 1);
-  const { objects } = readManifest(release === undefined ? "" : crds);
+  const { objects } = readManifest(crds);
   return objects.some((object) => object.kind === kind && object.name === name);
 }

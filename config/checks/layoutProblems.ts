@@ -98,14 +98,16 @@ function invisibleKeyProblems(text: StackText): Problem[] {
  * with a YAML anchor (`key: &name`), because its aliases give it an effect.
  */
 function ignoredKeys(text: StackText): string[] {
+  const hasAnchor = (key: string): boolean => {
+    const index = lineIndexOf(key, text, "top");
+    return index !== undefined && /:\s+&\S/.test(text.lines[index] ?? "");
+  };
   return Object.keys(text.top).filter(
-    (key) =>
-      !keysOfPulumi.includes(key) &&
-      !key.startsWith("x-") &&
-      !/:\s+&\S/.test(text.lines[lineIndexOf(key, text, "top") ?? -1] ?? ""),
+    (key) => !keysOfPulumi.includes(key) && !key.startsWith("x-") && !hasAnchor(key),
   );
 }
 
+/** Where a key is: in column 0, or directly below `config:`. */
 type Level = "top" | "config";
 
 /** Says where a key is, for a message. A key that begins no line is taken to be in YAML's flow style, `{ key: value }`. */
@@ -119,8 +121,10 @@ function lineIndexOf(key: string, { lines }: StackText, level: Level): number | 
   const candidates = lines.flatMap((line, index) => {
     // The pattern takes a line apart into its indentation, an optional quote, and the key before the colon.
     const [, indentation, , name] = /^( *)(["']?)([^ \t"']+)\2 *:(?:\s|$)/.exec(line) ?? [];
-    const isHere = name === key && (indentation === "") === (level === "top");
-    return isHere ? [{ index, depth: indentation?.length ?? 0 }] : [];
+    const levelOfLine = indentation === "" ? "top" : "config";
+    return name === key && levelOfLine === level
+      ? [{ index, depth: indentation?.length ?? 0 }]
+      : [];
   });
   return candidates.sort((a, b) => a.depth - b.depth)[0]?.index;
 }

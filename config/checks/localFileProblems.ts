@@ -62,20 +62,23 @@ function sshKeyProblems(
   { agent, privateKeyFile }: Spec["ssh"],
   secretKey: string | null | undefined,
 ): Problem[] {
-  // The agent is not checked here, because only commands that connect to a host need it. `null` is a secret whose value is not known.
-  if (agent || secretKey === null) return [];
-  if (secretKey !== undefined) {
-    const fault = privateKeyFault(secretKey);
-    if (fault === undefined) return [];
-    const message =
-      fault === "damaged"
-        ? `is cut off or damaged; set it again with ${setSecretCommand("sshPrivateKey < FILE")}`
-        : "is no private key without a passphrase; choose another one, or set ssh.agent: true";
-    return [{ path: "sshPrivateKey", message }];
-  }
+  // The agent is not checked here, because only commands that connect to a host need it.
+  const isSecretUnknown = secretKey === null;
+  if (agent || isSecretUnknown) return [];
+  if (secretKey !== undefined) return secretKeyProblems(secretKey);
   if (privateKeyFile !== undefined) return privateKeyFileProblems(privateKeyFile);
   const message = `there is no SSH key; set ssh.privateKeyFile or ssh.agent, or run ${setSecretCommand("sshPrivateKey < FILE")}`;
   return [{ path: "ssh", message }];
+}
+
+function secretKeyProblems(secretKey: string): Problem[] {
+  const fault = privateKeyFault(secretKey);
+  if (fault === undefined) return [];
+  const message =
+    fault === "damaged"
+      ? `is cut off or damaged; set it again with ${setSecretCommand("sshPrivateKey < FILE")}`
+      : "is no private key without a passphrase; choose another one, or set ssh.agent: true";
+  return [{ path: "sshPrivateKey", message }];
 }
 
 function privateKeyFileProblems(file: string): Problem[] {

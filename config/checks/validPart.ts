@@ -40,20 +40,16 @@ export function validPartOf(input: unknown): Partial<Settings> {
   // The first pass does two things with each list: it collects the valid entries in `hosts`, and puts placeholders into `values`.
   for (const { role, setting, key, entry } of hostLists) {
     const section = values[setting];
-    const list = key === undefined ? section : isTree(section) ? section[key] : undefined;
-    // A list that is missing, is no list, or is not allowed here gives no hosts. Its section stays as it is, for the schema to judge.
-    if (!Array.isArray(list) || (key !== undefined && isUnknownKey(setting, key, section)))
-      continue;
-    const parsed = Array.from(list as unknown[], (item) => entry.safeParse(item));
+    const list = hostListIn(section, setting, key);
+    // Without a usable list, the section stays as it is, for the schema to judge.
+    if (list === undefined) continue;
     const path = key === undefined ? setting : `${setting}.${key}`;
-    hosts.push(
-      ...parsed.flatMap(({ data }, i) =>
-        data ? [{ role, path: `${path}[${i}]`, host: data }] : [],
-      ),
-    );
-    const withPlaceholders = Array.from(list as unknown[], (item, i) =>
-      parsed[i]?.success ? item : placeholderHost,
-    );
+    const withPlaceholders: unknown[] = [];
+    for (const [i, item] of list.entries()) {
+      const parsed = entry.safeParse(item);
+      if (parsed.success) hosts.push({ role, path: `${path}[${i}]`, host: parsed.data });
+      withPlaceholders.push(parsed.success ? item : placeholderHost);
+    }
     // A nested list goes back into a copy of its section, so that the caller's input is not changed.
     values[setting] =
       key === undefined ? withPlaceholders : { ...(section as object), [key]: withPlaceholders };
@@ -64,6 +60,17 @@ export function validPartOf(input: unknown): Partial<Settings> {
     return parsed.success ? [[setting, parsed.data] as const] : [];
   });
   return { ...(Object.fromEntries(valid) as Partial<Settings>), hosts };
+}
+
+/** Returns a section's list of hosts; `undefined` if it is missing, is no list, or is not allowed there. */
+function hostListIn(
+  section: unknown,
+  setting: keyof Settings,
+  key?: string,
+): unknown[] | undefined {
+  if (key === undefined) return Array.isArray(section) ? section : undefined;
+  const list = isTree(section) ? section[key] : undefined;
+  return Array.isArray(list) && !isUnknownKey(setting, key, section) ? list : undefined;
 }
 
 /** Whether the schema refuses this key in the section. For example, `loadBalancer` cannot have `hosts` with `kind: existing`. */

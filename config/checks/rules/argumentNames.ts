@@ -5,7 +5,7 @@ import { readKubernetes } from "../../schema/fragments/fragments";
 import { nameProblem, type NameList } from "../../schema/fragments/knownNames";
 import type { Settings } from "./rule";
 
-/** kubeadm's components with arguments: for each, the list of names that it knows, and its path below `kubernetes`. */
+/** kubeadm's components with arguments. Each has the key of its list of known names (knownNames.ts), and its path below `kubernetes`. */
 const components: readonly (readonly [NameList, path: string])[] = [
   ["apiServer", "cluster.apiServer"],
   ["controllerManager", "cluster.controllerManager"],
@@ -33,18 +33,18 @@ export function argumentNameProblems({ kubernetes }: Settings<"kubernetes">): Pr
         ),
       ];
     });
+  const checkFeatureGates = (path: string): Problem[] =>
+    Object.entries(asTree(valueAt(settings, path))).flatMap(([gate, isOn]) =>
+      // `readKubernetes` leaves `undefined` for a gate with a wrong value, which another rule reports.
+      isOn === undefined ? [] : unknownNameProblems("featureGates", path, gate),
+    );
   return [
     ...components.flatMap(([list, path]) =>
       checkArguments(list, `${path}.extraArgs`, valueAt(settings, path)),
     ),
     ...checkArguments("kubelet", "kubeletArguments", { extraArgs: settings.kubeletArguments }),
-    ...["kubelet.featureGates", "kubeProxy.featureGates"].flatMap((path) => {
-      const gates = valueAt(settings, path);
-      return Object.entries(asTree(gates)).flatMap(([gate, isOn]) =>
-        // `readKubernetes` leaves `undefined` for a gate with a wrong value, which another rule reports.
-        isOn === undefined ? [] : unknownNameProblems("featureGates", path, gate),
-      );
-    }),
+    ...checkFeatureGates("kubelet.featureGates"),
+    ...checkFeatureGates("kubeProxy.featureGates"),
   ];
 }
 

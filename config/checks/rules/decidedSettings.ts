@@ -36,7 +36,7 @@ const allowedValues: Readonly<Record<string, readonly string[]>> = {
   "kubeletArguments.pod-manifest-path": ["/etc/kubernetes/manifests", "/etc/kubernetes/manifests/"],
 };
 
-/** The keys that differ on each node, or replace a whole configuration, each with the setting to use instead. */
+/** The keys that allow no value, since they differ on each node or replace a whole configuration. Each has the setting to use instead. */
 const forbiddenKeys: Readonly<Record<string, string>> = {
   "kubeProxy.hostnameOverride": "the node's name",
   "kubeletArguments.config": "kubernetes.kubelet",
@@ -48,6 +48,8 @@ const forbiddenKeys: Readonly<Record<string, string>> = {
 export function decidedSettingProblems({ kubernetes }: Settings<"kubernetes">): Problem[] {
   const { version, certificates } = kubernetes;
   const isHours = (count: number) => (value: unknown) => secondsOf(value) === count * 3600;
+  const noValue = (): boolean => false;
+  const tenYearsInHours = 87_600;
   return [
     ...Object.entries(allowedValues).flatMap(([path, values]) =>
       refuseUnless(
@@ -58,7 +60,7 @@ export function decidedSettingProblems({ kubernetes }: Settings<"kubernetes">): 
       ),
     ),
     ...Object.entries(forbiddenKeys).flatMap(([path, instead]) =>
-      refuseUnless(kubernetes, path, oneOf([]), `set ${instead} instead`),
+      refuseUnless(kubernetes, path, noValue, `set ${instead} instead`),
     ),
     ...refuseUnless(
       kubernetes,
@@ -75,8 +77,7 @@ export function decidedSettingProblems({ kubernetes }: Settings<"kubernetes">): 
     ...refuseUnless(
       kubernetes,
       "cluster.caCertificateValidityPeriod",
-      // These hours are ten years.
-      isHours(87_600),
+      isHours(tenYearsInHours),
       "has no effect: Pulumi creates the CAs, which are valid for ten years; remove this setting",
     ),
   ];
@@ -112,8 +113,9 @@ export function controlPlaneEndpointProblems(
   settings: Settings<"kubernetes" | "endpoint" | "loadBalancer" | "controlPlanes">,
 ): Problem[] {
   const { kubernetes, loadBalancer } = settings;
-  // A load balancer of ours without any host has no endpoint to compare with. Another rule reports that.
-  if ("hosts" in loadBalancer && loadBalancerHostsOf(settings).length === 0) return [];
+  // A load balancer that kubeadm-ha installs has no endpoint while it has no host. Another rule reports that.
+  const isInstalledByUs = "hosts" in loadBalancer;
+  if (isInstalledByUs && loadBalancerHostsOf(settings).length === 0) return [];
   const { host, port } = endpointOf(settings);
   const values = [`${host}:${port}`, ...(port === apiServerPort ? [host] : [])];
   const setting = loadBalancer.kind === "existing" ? "loadBalancer.endpoint" : "endpoint";
@@ -158,9 +160,10 @@ function refuseUnless(
   isAllowed: (value: unknown) => boolean,
   message: string,
 ): Problem[] {
-  const value = valueAt(kubernetes, path) ?? undefined;
-  // An empty key counts as unset, but an empty argument replaces the generated argument.
-  const isUnset = value === undefined || (value === "" && !path.startsWith("kubeletArguments."));
+  const value = valueAt(kubernetes, path);
+  // An empty text counts as unset, except in an argument of the kubelet, where it replaces the generated argument.
+  const isKubeletArgument = path.startsWith("kubeletArguments.");
+  const isUnset = value === undefined || value === null || (value === "" && !isKubeletArgument);
   if (isUnset || isAllowed(value) || isPlaceholder(kubernetes, path)) return [];
   return [{ path: `kubernetes.${path}`, message }];
 }

@@ -18,13 +18,14 @@ export function ipv6AddressProblems({ network, hosts }: Settings<"network" | "ho
   const message = isDual
     ? "is missing; with network.ipv6, every control plane and worker needs its IPv6 address"
     : "has no effect without network.ipv6; remove it, or give a new cluster that section (kubeadm-ha/docs/configure/pod-networks.md#dual-stack)";
-  return hosts
-    .filter(({ role, host }) => isKubernetesNode(role) && !host.gone)
-    .filter(({ host }) => (ipv6AddressOf(host) !== undefined) !== isDual)
-    .map(({ path }) => ({ path: `${path}.ipv6Address`, message }));
+  const nodes = hosts.filter(({ role, host }) => isKubernetesNode(role) && !host.gone);
+  return nodes.flatMap(({ path, host }) => {
+    const hasIpv6Address = ipv6AddressOf(host) !== undefined;
+    return hasIpv6Address === isDual ? [] : [{ path: `${path}.ipv6Address`, message }];
+  });
 }
 
-/** Checks that kubeadm and the controller manager accept the sizes of the IPv6 networks, as `subnetSizeProblems` does for IPv4. */
+/** Checks that kubeadm and the controller manager accept the sizes of the IPv6 networks. network.ts checks those of IPv4. */
 export function ipv6SizeProblems({
   network: { ipv6 },
   kubernetes,

@@ -34,15 +34,11 @@ export function containerdProblems({ containerd }: Settings<"containerd">): Prob
       "is for an old runtime, and runc uses systemd already; remove it",
     ]);
   }
-  // kubeadm-ha generates `config_path`, so it is set unless the user removes it with `null` or an empty text.
-  const mirrors = settingAt("registry.mirrors");
+  const hasMirrors = Object.keys(asTree(settingAt("registry.mirrors"))).length > 0;
+  // kubeadm-ha generates `config_path`, so it is set unless the user removes it.
   const configPath = settingAt("registry.config_path");
-  if (
-    isTree(mirrors) &&
-    Object.keys(mirrors).length > 0 &&
-    configPath !== null &&
-    configPath !== ""
-  ) {
+  const removesConfigPath = configPath === null || configPath === "";
+  if (hasMirrors && !removesConfigPath) {
     const message =
       "containerd refuses it together with registry.config_path; set registries or mirror.images instead";
     findings.push(["registry.mirrors", message]);

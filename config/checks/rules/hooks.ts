@@ -50,8 +50,7 @@ function checkScript(script: string): ScriptFinding[] {
   if (error === undefined) {
     return [invisible, ...falsePassFindings(script)].filter((finding) => finding !== undefined);
   }
-  // The script does not parse. One cause is that YAML ends an unquoted value at ` #`, so the fix for a single line mentions that. Such a
-  // cut needs no check of its own: either it leaves a quote or a bracket open, or bash would have ignored the rest as a comment, too.
+  // YAML cuts an unquoted value at ` #`, which can leave a quote open. So the fix for a script of one line mentions that.
   const fix = script.trim().includes("\n")
     ? "correct the script"
     : "correct the command, and write it as a block after `run: |` if it has ` #`, where YAML ends a value without quotes";
@@ -61,9 +60,13 @@ function checkScript(script: string): ScriptFinding[] {
       fix: invisible === undefined ? fix : `${invisible.what}; ${invisible.fix}`,
       // The bash 3.2 of macOS lacks syntax that the hosts know, so its complaint is only a warning. A control plane node parses the script
       // again before a node is updated.
-      isCertain: Number(bash(["-c", "echo $BASH_VERSINFO"]).stdout) >= 4,
+      isCertain: bashMajorVersion() >= 4,
     },
   ];
+}
+
+function bashMajorVersion(): number {
+  return Number(bash(["-c", "echo $BASH_VERSINFO"]).stdout);
 }
 
 /** What bash says of a script that it cannot parse; `undefined` if it can, or if this machine has no bash. */
@@ -71,7 +74,8 @@ function syntaxError(script: string): string | undefined {
   // `bash -n` only parses, so it does not run a `shopt -s extglob` in the script, and would refuse the patterns that follow.
   const options = script.includes("extglob") ? ["-O", "extglob"] : [];
   const { error, stderr } = bash([...options, "-n"], `${script}\n`);
-  if (error !== undefined && !stderr) return undefined;
+  const cannotRunBash = error !== undefined && !stderr;
+  if (cannotRunBash) return undefined;
   // The exit code does not tell: it is 0 after an error inside [[ ]]. So the first message that is not a warning counts.
   const complaint = stderr.split("\n").find((line) => /^bash: (?!.*\bwarning: )/.test(line));
   return complaint?.replace(/^bash: /, "").replace(/\p{Cc}/gu, "?");
@@ -84,8 +88,8 @@ function bash(args: readonly string[], input = ""): SpawnSyncReturns<string> {
 }
 
 /**
- * Finds a character that looks like a space or like nothing, and that bash takes for a letter. Outside of quotes, comments and
- * here-documents it is certainly a mistake. To test for that, the character is replaced with `;;;`, which bash refuses only there.
+ * Finds an invisible character, such as a no-break space, which bash takes for a letter. It is certainly a mistake outside of quotes,
+ * comments and here-documents. To find out where it is, it is replaced with `;;;`, which is a syntax error anywhere but in those.
  *
  * @param isParsed whether bash can parse the script as it is. If not, that test shows nothing.
  */
@@ -94,27 +98,27 @@ function invisibleFinding(script: string, isParsed: boolean): ScriptFinding | un
   const findings = lines.flatMap((line, index): ScriptFinding[] => {
     const character = line.includes("\r") ? "a carriage return (U+000D)" : invisibleIn(line);
     // Texts in other alphabets, comments and the messages of `echo` have such characters for good reasons.
-    const isText =
-      !/^[\t\r -~]*$/.test(withoutInvisible(line)) || /^\s*(#|echo [^;&|]*$)/.test(line);
-    if (character === undefined || isText) return [];
+    const hasOtherAlphabet = !/^[\t\r -~]*$/.test(withoutInvisible(line));
+    const isCommentOrEcho = /^\s*(#|echo [^;&|]*$)/.test(line);
+    if (character === undefined || hasOtherAlphabet || isCommentOrEcho) return [];
     const testScript = lines.with(index, line.replace(/[^\t -~]/gu, " ;;; ")).join("\n");
     const isCertain = isParsed && syntaxError(testScript) !== undefined;
     return [{ what: `its line ${index + 1} has ${character}`, fix: retype, isCertain }];
   });
+  const certainFinding = findings.find(({ isCertain }) => isCertain);
+  if (certainFinding !== undefined) return certainFinding;
   // A script of one line needs no warning here, because invisibleProblems.ts warns of every such setting.
-  return (
-    findings.find(({ isCertain }) => isCertain) ?? (lines.length > 1 ? findings[0] : undefined)
-  );
+  return lines.length > 1 ? findings[0] : undefined;
 }
 
-/** Finds valid scripts that pass when they should not. Indented lines are ignored, because they may be part of a condition. */
+/** Finds reasons why a valid script would pass when it should fail. */
 function falsePassFindings(script: string): ScriptFinding[] {
   // A line that ends with a backslash, `&&` or `|` is joined with the next line. Comments and blank lines are dropped.
   const lines = script
     .replace(/(\\|&&|\|)[ \t]*\n/g, "$1 ")
     .split("\n")
     .filter((line) => !/^\s*(#|$)/.test(line));
-  // These commands begin with `!`, and have no `&&` or `||` that acts on their result.
+  // These commands begin with `!`, and have no `&&` or `||` that acts on their result. An indented `!` may be part of a condition.
   const negated = lines.filter((line) => /^! /.test(line) && !/&&|\|\|/.test(line));
   const doubts: ScriptFinding[] = [];
   const doubt = (what: string, fix: string): void =>

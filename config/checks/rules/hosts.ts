@@ -5,47 +5,51 @@ import type { HostSpec } from "../../schema/spec";
 import { sshServerOf } from "../../sources/logins";
 import type { Settings } from "./rule";
 
-const onlyOneEntry = "each machine must have exactly one entry";
-
 /** Checks that no two hosts have the same name or address. The address of a host with `gone: true` is free again. */
 export function duplicateHostProblems({ hosts }: Settings<"hosts">): Problem[] {
-  return (["name", "address", "ipv6Address"] as const).flatMap((field) =>
-    duplicatesOf(field === "name" ? hosts : withoutLostHosts(hosts), (host) =>
-      field === "ipv6Address" ? ipv6AddressOf(host) : host[field],
-    ).map(({ path, first, value }) => ({
-      path: `${path}.${field}`,
-      message: `${value} is already used by ${first}; ${onlyOneEntry}`,
-    })),
-  );
+  const liveHosts = withoutLostHosts(hosts);
+  return [
+    ...duplicatesOf(hosts, ({ name }) => name).map(problemAt("name")),
+    ...duplicatesOf(liveHosts, ({ address }) => address).map(problemAt("address")),
+    ...duplicatesOf(liveHosts, ipv6AddressOf).map(problemAt("ipv6Address")),
+  ];
 }
 
 /** Checks that no two hosts have the same SSH address and port. {@link duplicateHostProblems} reports hosts with the same `address`. */
 export function duplicateLoginProblems({ hosts, ssh }: Settings<"hosts" | "ssh">): Problem[] {
-  const reported = new Set(
-    duplicatesOf(withoutLostHosts(hosts), ({ address }) => address).map(
-      ({ path, first }) => `${path} ${first}`,
-    ),
-  );
-  return duplicatesOf(withoutLostHosts(hosts), (entry) => {
+  const liveHosts = withoutLostHosts(hosts);
+  const sameAddress = duplicatesOf(liveHosts, ({ address }) => address);
+  const sameLogin = duplicatesOf(liveHosts, (entry) => {
     const { host, port } = sshServerOf(ssh, entry);
     return `${host}:${port}`;
-  })
-    .filter(({ path, first }) => !reported.has(`${path} ${first}`))
-    .map(({ path, first, value }) => ({
-      path: `${path}.ssh`,
-      message: `${value} is already used by ${first}; ${onlyOneEntry}`,
-    }));
+  });
+  const isReported = ({ path, first }: Duplicate): boolean =>
+    sameAddress.some((duplicate) => duplicate.path === path && duplicate.first === first);
+  return sameLogin.filter((duplicate) => !isReported(duplicate)).map(problemAt("ssh"));
+}
+
+/** A host that has the same value as an earlier host. `path` is the host's entry, and `first` the earlier host's. */
+interface Duplicate {
+  readonly path: string;
+  readonly first: string;
+  readonly value: string;
+}
+
+function problemAt(key: string): (duplicate: Duplicate) => Problem {
+  return ({ path, first, value }) => ({
+    path: `${path}.${key}`,
+    message: `${value} is already used by ${first}; each machine must have exactly one entry`,
+  });
 }
 
 function withoutLostHosts(hosts: Settings<"hosts">["hosts"]): Settings<"hosts">["hosts"] {
   return hosts.filter(({ host }) => !host.gone);
 }
 
-/** The hosts that have the same value as an earlier host. `first` is the path of that earlier host. */
 function duplicatesOf(
   hosts: Settings<"hosts">["hosts"],
   valueOf: (host: HostSpec) => string | undefined,
-): readonly { readonly path: string; readonly first: string; readonly value: string }[] {
+): Duplicate[] {
   const seen = new Map<string, string>();
   return hosts.flatMap(({ path, host }) => {
     const value = valueOf(host);

@@ -3,7 +3,7 @@ import { gt, minor } from "semver";
 
 import type { Problem } from "../../common/problem";
 import { kubeletSkew, supportedMinors } from "../../constants/versions";
-import { specOfHost } from "../../facts/ownSettings";
+import { specOfHost as withOverrides } from "../../facts/ownSettings";
 import { poolEntriesOf } from "../../facts/pools";
 import { argumentNameProblems } from "./argumentNames";
 import { kubernetesFragmentProblems } from "./fragments";
@@ -33,15 +33,15 @@ function skewProblem(kubelet: string, cluster: string): string | undefined {
 export function heldKubeletProblems(
   settings: Settings<"kubernetes" | "containerd" | "pools">,
 ): Problem[] {
-  // The kubelet's settings are checked twice: for the cluster's version, and for the pool's. Other rules report the first kind of problem.
-  const reported = new Set(kubeletProblems(settings).map(({ path }) => path));
+  // Other rules report what is wrong for the cluster's own version already.
+  const reportedPaths = new Set(kubeletProblems(settings).map(({ path }) => path));
   return poolEntriesOf(settings).flatMap(({ pool: { name, kubeletVersion } }) => {
     if (kubeletVersion === undefined) return [];
     // `kubeletVersionProblems` reports a version that is not allowed at all.
     if (skewProblem(kubeletVersion, settings.kubernetes.version) !== undefined) return [];
-    // `specOfHost` returns the settings with the pool's version as `kubernetes.version`.
-    return kubeletProblems(specOfHost(settings, { kubeletVersion }))
-      .filter(({ path }) => !reported.has(path))
+    const settingsAtPoolVersion = withOverrides(settings, { kubeletVersion });
+    return kubeletProblems(settingsAtPoolVersion)
+      .filter(({ path }) => !reportedPaths.has(path))
       .map(({ path, message }) => ({
         path,
         message: `the pool ${name} holds its kubelets back, and ${message} until that pool has followed, or set it only for other pools and nodes`,

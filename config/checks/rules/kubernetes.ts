@@ -19,23 +19,23 @@ export function localEtcdProblems({
   etcd,
   kubernetes,
 }: Settings<"etcd" | "kubernetes">): Problem[] {
-  // With an etcd that is not stacked, an empty `cluster.etcd:` is refused too: it would remove that etcd from the API servers' settings.
-  const isEmpty = valueAt(kubernetes, "cluster.etcd") === null;
-  const path = isEmpty ? "cluster.etcd" : "cluster.etcd.local";
-  if (etcd.topology === "stacked") {
-    return (
-      argumentsOf(valueAt(kubernetes, "cluster.etcd.local"))
-        .filter(([name]) => fixedEtcdArguments.includes(String(name)))
-        // kubeadm-ha generates this value itself, so repeating it does no harm.
-        .filter(([name, value]) => !(name === "initial-cluster-state" && value === "existing"))
-        .map(([name]) => ({
-          path: "kubernetes.cluster.etcd.local.extraArgs",
-          message: `${String(name)} must keep its default; remove this argument`,
-        }))
-    );
-  }
-  if (valueAt(kubernetes, path) === undefined) return [];
-  return [{ path: `kubernetes.${path}`, message: "is only for stacked etcd; set etcd instead" }];
+  if (etcd.topology === "stacked")
+    return fixedArgumentProblems(valueAt(kubernetes, "cluster.etcd.local"));
+  const message = "is only for stacked etcd; set etcd instead";
+  // An empty `cluster.etcd:` is refused too, because it would remove the external etcd from the API servers' settings.
+  if (valueAt(kubernetes, "cluster.etcd") === null)
+    return [{ path: "kubernetes.cluster.etcd", message }];
+  if (valueAt(kubernetes, "cluster.etcd.local") === undefined) return [];
+  return [{ path: "kubernetes.cluster.etcd.local", message }];
+}
+
+function fixedArgumentProblems(localEtcd: unknown): Problem[] {
+  return argumentsOf(localEtcd).flatMap(([name, value]) => {
+    const repeatsOurValue = name === "initial-cluster-state" && value === "existing";
+    if (!fixedEtcdArguments.includes(String(name)) || repeatsOurValue) return [];
+    const message = `${String(name)} must keep its default; remove this argument`;
+    return [{ path: "kubernetes.cluster.etcd.local.extraArgs", message }];
+  });
 }
 
 /** Checks that certificates are renewed before they expire, and that this kubeadm can set their validity. */

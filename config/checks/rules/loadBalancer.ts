@@ -78,8 +78,8 @@ export function loadBalancerHostProblems({ loadBalancer }: Settings<"loadBalance
   const hosts = managedLoadBalancerOf({ loadBalancer })?.hosts;
   if (hosts === undefined) return [];
   const hasHosts = hosts.length > 0;
-  // Exactly one of the two must be set.
-  if (hasHosts !== loadBalancerOnControlPlanes({ loadBalancer })) return [];
+  const hasExactlyOnePlace = hasHosts !== loadBalancerOnControlPlanes({ loadBalancer });
+  if (hasExactlyOnePlace) return [];
   const message = hasHosts
     ? "cannot be used with loadBalancer.onControlPlanes: true; remove one of them"
     : "is missing; add a host, or set loadBalancer.onControlPlanes: true";
@@ -91,9 +91,9 @@ export function missingLoadBalancerProblems({
   loadBalancer,
   hosts,
 }: Settings<"loadBalancer" | "hosts">): Problem[] {
-  const { length } = hosts.filter(({ role, host }) => role === "control-plane" && !host.gone);
-  if (loadBalancer.kind !== "none" || length < 2) return [];
-  const message = `is none, but ${length} control planes need a load balancer, such as { kind: haproxy, onControlPlanes: true, port: 8443, virtualIp: a free address }; see kubeadm-ha/docs/operate/endpoint.md`;
+  const count = hosts.filter(({ role, host }) => role === "control-plane" && !host.gone).length;
+  if (loadBalancer.kind !== "none" || count < 2) return [];
+  const message = `is none, but ${count} control planes need a load balancer, such as { kind: haproxy, onControlPlanes: true, port: 8443, virtualIp: a free address }; see kubeadm-ha/docs/operate/endpoint.md`;
   return [{ path: "loadBalancer.kind", message }];
 }
 
@@ -135,12 +135,9 @@ export function endpointProblems({
       "cannot be used with an existing load balancer; remove it and use loadBalancer.endpoint";
     problems.push({ path: "endpoint", message });
   }
-  if (
-    "hosts" in loadBalancer &&
-    endpoint === undefined &&
-    loadBalancer.virtualIp === undefined &&
-    hosts.filter((entry) => servesEndpoint(entry, loadBalancer)).length > 1
-  ) {
+  const lacksVirtualIp = "hosts" in loadBalancer && loadBalancer.virtualIp === undefined;
+  const endpointHosts = hosts.filter((entry) => servesEndpoint(entry, loadBalancer));
+  if (endpoint === undefined && lacksVirtualIp && endpointHosts.length > 1) {
     const message =
       "is missing; with several load balancers set loadBalancer.virtualIp, or set this to a DNS name for all of them";
     problems.push({ path: "endpoint", message });

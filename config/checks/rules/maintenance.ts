@@ -32,31 +32,31 @@ export function maintenanceProblems(
   settings: Settings<"hosts" | "loadBalancer" | "etcd" | "controlPlanes">,
 ): Problem[] {
   const { hosts, controlPlanes, etcd } = settings;
-  // For each role, `needs` gives the number of hosts that must stay available, out of `count`.
-  const lists = [
+  const roles = [
     {
       role: "load-balancer",
       path: "loadBalancer.hosts",
       count: loadBalancerHostsOf(settings).length,
-      needs: () => 1,
+      needsQuorum: false,
     },
     {
       role: "control-plane",
       path: "controlPlanes",
       count: controlPlanes.length,
-      needs: etcd.topology === "stacked" ? quorumOf : () => 1,
+      needsQuorum: etcd.topology === "stacked",
     },
-    { role: "etcd", path: "etcd.hosts", count: etcdHostsOf(settings).length, needs: quorumOf },
+    { role: "etcd", path: "etcd.hosts", count: etcdHostsOf(settings).length, needsQuorum: true },
   ];
-  const problems = lists.flatMap(({ role, path, count, needs }) => {
-    const entries = hosts
+  const problems = roles.flatMap(({ role, path, count, needsQuorum }) => {
+    const hostsOfRole = hosts
       .filter((entry) => entry.role === role && !isOfFormerLoadBalancer(entry))
       .map(({ host }) => host);
-    const unavailable = entries.filter(({ gone, maintenance }) => gone || maintenance).length;
-    const hasMaintenance = entries.some(({ maintenance }) => maintenance);
-    if (!hasMaintenance || count - unavailable >= needs(count)) return [];
-    const why = needs === quorumOf ? "etcd needs quorum" : "the cluster needs at least one";
-    const message = `only ${count - unavailable} of ${count} hosts would be available, but ${why}; end the maintenance of another host first`;
+    if (!hostsOfRole.some(({ maintenance }) => maintenance)) return [];
+    const available =
+      count - hostsOfRole.filter(({ gone, maintenance }) => gone || maintenance).length;
+    if (available >= (needsQuorum ? quorumOf(count) : 1)) return [];
+    const why = needsQuorum ? "etcd needs quorum" : "the cluster needs at least one";
+    const message = `only ${available} of ${count} hosts would be available, but ${why}; end the maintenance of another host first`;
     return [{ path, message }];
   });
   return [...problems, ...existingEtcdProblems(settings)];

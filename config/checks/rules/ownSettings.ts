@@ -9,7 +9,7 @@ import {
   ownClusterPaths,
   ownComponentKeys,
   pathInEntry,
-  specOfHost,
+  specOfHost as withOverrides,
   staticPods,
   type Entry,
 } from "../../facts/ownSettings";
@@ -28,103 +28,121 @@ import type { Settings } from "./rule";
 type SharedSettings = Settings<"kubernetes" | "containerd" | "etcd" | "network">;
 
 const componentRules = [decidedSettingProblems, kubernetesFragmentProblems, argumentNameProblems];
-const nodeRules = [...componentRules, podAddressProblems, containerdProblems];
+const kubeletAndContainerdRules = [...componentRules, podAddressProblems, containerdProblems];
 const controlPlaneRules = [...componentRules, anonymousAccessProblems, localEtcdProblems];
 
-/** Checks each node's own settings by the rules for the shared settings. For workers in pools, see {@link poolSettingProblems}. */
+/** Checks the own settings of each node that is in no pool. */
 export function ownSettingProblems(settings: SharedSettings & Settings<"hosts">): Problem[] {
   return settings.hosts.flatMap(({ path, host }) => {
     if (poolNameOf(host) !== undefined) return [];
     const entry: Entry = host;
     return [
-      ...nodeProblems(settings, path, entry),
-      ...(entry.cluster ? clusterProblems(settings, path, entry.cluster) : []),
+      ...kubeletAndContainerdProblems(settings, path, entry),
+      ...(entry.cluster ? controlPlaneProblems(settings, path, entry.cluster) : []),
       ...patchProblems(path, entry.patches, settings.etcd, settings.kubernetes.patches),
     ];
   });
 }
 
-/**
- * Checks each pool by the same rules. A worker in a pool is only blamed for what its own settings add to the pool's. `specOfHost(a, b)`
- * merges `b` into the settings `a`, and here builds the base on which a pool's or a worker's settings are checked.
- */
+/** Checks each pool's settings on top of the shared settings, and the own settings of each worker in a pool on top of its pool's. */
 export function poolSettingProblems(
   settings: SharedSettings & Settings<"hosts" | "pools">,
 ): Problem[] {
-  return [
-    ...poolEntriesOf(settings).flatMap(({ path, pool }) =>
-      // `heldKubeletProblems` reports the shared settings that the pool's older kubelet does not know.
-      nodeProblems(specOfHost(settings, { kubeletVersion: pool.kubeletVersion }), path, pool),
-    ),
-    ...settings.hosts.flatMap(({ path, host }) => {
-      if (poolNameOf(host) === undefined) return [];
-      const entry: Entry = host;
-      return nodeProblems(specOfHost(settings, poolOf(settings, host) ?? {}), path, entry);
-    }),
-  ];
+  const ofPools = poolEntriesOf(settings).flatMap(({ path, pool }) => {
+    // The base already has the pool's kubelet version, because kubeletVersions.ts reports what that version alone breaks.
+    const base = withOverrides(settings, { kubeletVersion: pool.kubeletVersion });
+    return kubeletAndContainerdProblems(base, path, pool);
+  });
+  const ofWorkers = settings.hosts.flatMap(({ path, host }) => {
+    if (poolNameOf(host) === undefined) return [];
+    const entry: Entry = host;
+    const base = withOverrides(settings, poolOf(settings, host) ?? {});
+    return kubeletAndContainerdProblems(base, path, entry);
+  });
+  return [...ofPools, ...ofWorkers];
 }
 
-/** Checks an entry's settings for the kubelet and containerd. Its `cluster` is left out, because {@link clusterProblems} checks that. */
-function nodeProblems(shared: SharedSettings, path: string, entry: OwnSettings): Problem[] {
-  if (!(entry.kubelet ?? entry.kubeletArguments ?? entry.containerdSettings)) return [];
-  return addedProblems(nodeRules, shared, specOfHost(shared, { ...entry, cluster: {} }), path);
-}
-
-/**
- * Checks the `cluster` of a control plane node's entry. It replaces the shared `cluster` here instead of being merged into it, so that an
- * index in a message counts in the entry's own list.
- */
-function clusterProblems(shared: SharedSettings, path: string, ownCluster: Tree): Problem[] {
-  const foreign = foreignPaths(ownCluster, "").map(
-    (foreignPath) => `${path}.cluster.${foreignPath}`,
+function kubeletAndContainerdProblems(
+  base: SharedSettings,
+  entryPath: string,
+  entry: OwnSettings,
+): Problem[] {
+  const hasSuchSettings = Boolean(
+    entry.kubelet ?? entry.kubeletArguments ?? entry.containerdSettings,
   );
-  const kubernetes = { ...shared.kubernetes, cluster: ownCluster };
-  const setsEncryption = argumentsOf(readKubernetes(kubernetes).settings.cluster["apiServer"]).some(
+  if (!hasSuchSettings) return [];
+  const entryWithoutCluster = { ...entry, cluster: {} };
+  return newProblems(
+    kubeletAndContainerdRules,
+    base,
+    withOverrides(base, entryWithoutCluster),
+    entryPath,
+  );
+}
+
+/** Checks the key `cluster` of a control plane node's entry, which overrides parts of kubeadm's ClusterConfiguration. */
+function controlPlaneProblems(
+  shared: SharedSettings,
+  entryPath: string,
+  ownCluster: Tree,
+): Problem[] {
+  // The entry's `cluster` replaces the shared one here. After a merge, a path such as `extraArgs[2]` would have the wrong index.
+  const withOwnCluster = { ...shared, kubernetes: { ...shared.kubernetes, cluster: ownCluster } };
+  const refusedPaths = pathsNotAllowedPerNode(ownCluster, "").map(
+    (path) => `${entryPath}.cluster.${path}`,
+  );
+  const problems = refusedPaths.map((path) => ({
+    path,
+    message: `one control plane can only have ${ownComponentKeys.join(", ")} of ${Object.values(staticPods).join(", ")}; set anything else in kubernetes.cluster`,
+  }));
+  if (setsEncryption(withOwnCluster)) {
+    problems.push({
+      path: `${entryPath}.cluster.apiServer.extraArgs.encryption-provider-config`,
+      message:
+        "the other API servers could not read what this one writes; set it in kubernetes.cluster instead",
+    });
+  }
+  const isInRefusedKey = ({ path }: Problem): boolean =>
+    refusedPaths.some((refusedPath) => path.startsWith(refusedPath));
+  const ruleProblems = newProblems(controlPlaneRules, shared, withOwnCluster, entryPath);
+  return [...problems, ...ruleProblems.filter((problem) => !isInRefusedKey(problem))];
+}
+
+function setsEncryption({ kubernetes }: SharedSettings): boolean {
+  const { apiServer } = readKubernetes(kubernetes).settings.cluster;
+  return argumentsOf(apiServer).some(
     ([name]) => String(name).replaceAll("_", "-") === "encryption-provider-config",
   );
-  const encryption = {
-    path: `${path}.cluster.apiServer.extraArgs.encryption-provider-config`,
-    message:
-      "the other API servers could not read what this one writes; set it in kubernetes.cluster instead",
-  };
-  return [
-    ...foreign.map((foreignPath) => ({
-      path: foreignPath,
-      message: `one control plane can only have ${ownComponentKeys.join(", ")} of ${Object.values(staticPods).join(", ")}; set anything else in kubernetes.cluster`,
-    })),
-    ...(setsEncryption ? [encryption] : []),
-    // A key that is refused as a whole gets no further problems about its contents.
-    ...addedProblems(controlPlaneRules, shared, { ...shared, kubernetes }, path).filter(
-      (problem) => !foreign.some((foreignPath) => problem.path.startsWith(foreignPath)),
-    ),
-  ];
 }
 
-/** The paths in a control plane node's `cluster` that only `kubernetes.cluster` can have. */
-function foreignPaths(tree: Tree, parent: string): string[] {
+/** Lists the paths in a node's `cluster` that are not among the allowed `ownClusterPaths`, such as `apiServer.extraArgs`. */
+function pathsNotAllowedPerNode(tree: Tree, parent: string): string[] {
   return Object.entries(tree).flatMap(([key, value]) => {
     const path = parent + key;
     if (ownClusterPaths.includes(path)) return [];
-    // A key on the way to an allowed path, such as `apiServer` for `apiServer.extraArgs`, is entered. Any other key is refused.
-    if (!ownClusterPaths.some((ownPath) => ownPath.startsWith(`${path}.`))) return [path];
-    return isTree(value) ? foreignPaths(value, `${path}.`) : [];
+    const leadsToAllowedPath = ownClusterPaths.some((allowed) => allowed.startsWith(`${path}.`));
+    if (!leadsToAllowedPath) return [path];
+    return isTree(value) ? pathsNotAllowedPerNode(value, `${path}.`) : [];
   });
 }
 
-/** The problems that the rules find only with a node's settings merged in. Their paths are translated into the node's entry. */
-function addedProblems(
+/**
+ * Returns the problems that the rules find in `overridden`, but not in `base`. Their paths then point into the entry:
+ * `kubernetes.kubelet.maxPods` becomes `workers[0].kubelet.maxPods`.
+ */
+function newProblems(
   rules: readonly ((settings: SharedSettings) => readonly Problem[])[],
-  shared: SharedSettings,
-  merged: SharedSettings,
+  base: SharedSettings,
+  overridden: SharedSettings,
   entryPath: string,
 ): Problem[] {
-  const reported = rules.flatMap((find) => find(shared));
+  const baseProblems = rules.flatMap((check) => check(base));
   return rules
-    .flatMap((find) => find(merged))
-    .filter((problem) => !reported.some((earlier) => isDeepStrictEqual(earlier, problem)))
-    .map(({ path, message }) => ({
-      path: pathInEntry(entryPath, path) ?? path,
-      // A message may advise to "add its path" to `allowUnknownKeys`. That list takes the shared setting's path, so the message names it.
-      message: message.replace("add its path", () => `add ${path}`),
+    .flatMap((check) => check(overridden))
+    .filter((problem) => !baseProblems.some((known) => isDeepStrictEqual(known, problem)))
+    .map(({ path: sharedPath, message }) => ({
+      path: pathInEntry(entryPath, sharedPath) ?? sharedPath,
+      // The message for an unknown key advises to "add its path" to `allowUnknownKeys`. That list only takes the shared path.
+      message: message.replace("add its path", () => `add ${sharedPath}`),
     }));
 }

@@ -4,7 +4,7 @@ import { isTree, valueAt, type Tree } from "../../common/tree";
 import { staticPods } from "../../facts/ownSettings";
 import type { Settings } from "./rule";
 
-/** A problem whose path is relative to one pod's patch. */
+/** A problem whose path is relative to one pod's patch: `.spec.containers`, or empty for the whole patch. */
 type PatchProblem = readonly [path: string, message: string];
 
 /** Checks the patches that all control plane nodes share. */
@@ -54,28 +54,27 @@ export function patchProblems(
 
 /** Checks a patch's top level. The steps on hosts find a static pod by its name, and reach it at the host's address. */
 function podProblems(pod: string, patch: Tree): PatchProblem[] {
-  const fixed = {
+  const fixedValues = {
     apiVersion: "v1",
     kind: "Pod",
     "metadata.name": pod,
     "metadata.namespace": "kube-system",
     "spec.hostNetwork": true,
   };
-  return [
-    ...Object.entries(patch).flatMap(([key, value]): PatchProblem[] => {
-      // `apiVersion` and `kind` are allowed, and their values are checked below.
-      if (key in fixed) return [];
-      if (key !== "metadata" && key !== "spec")
-        return [[`.${key}`, "unknown key; a patch is a part of a Pod, with metadata or spec"]];
-      return isTree(value) ? [] : [[`.${key}`, "must be a map"]];
-    }),
-    ...Object.entries(fixed)
-      .filter(([path, value]) => ![undefined, value].includes(valueAt(patch, path) as string))
-      .map(([path, value]): PatchProblem => [
-        `.${path}`,
-        `can only be ${value}; remove this setting`,
-      ]),
-  ];
+  const problems: PatchProblem[] = [];
+  for (const [key, value] of Object.entries(patch)) {
+    if (key === "metadata" || key === "spec") {
+      if (!isTree(value)) problems.push([`.${key}`, "must be a map"]);
+    } else if (!(key in fixedValues)) {
+      problems.push([`.${key}`, "unknown key; a patch is a part of a Pod, with metadata or spec"]);
+    }
+  }
+  for (const [path, fixedValue] of Object.entries(fixedValues)) {
+    const value = valueAt(patch, path);
+    if (value !== undefined && value !== fixedValue)
+      problems.push([`.${path}`, `can only be ${fixedValue}; remove this setting`]);
+  }
+  return problems;
 }
 
 /** Checks a patch's containers. A patched image would outlast an upgrade, and a patched command would replace all other arguments. */

@@ -39,8 +39,8 @@ export function kubeProxyProblems({
   }
   if (cni.plugin !== "cilium") return [];
   const problems: Problem[] = [];
-  // kube-proxy is disabled and not replaced, or enabled and replaced. If the user has not set `disabled`, neither is the case.
-  if (isDisabled === !cni.replaceKubeProxy) {
+  // `proxy.disabled` may be left out. If it is set, it must have the same value as `replaceKubeProxy`.
+  if (typeof isDisabled === "boolean" && isDisabled !== cni.replaceKubeProxy) {
     const message = `contradicts network.cni.replaceKubeProxy, which is ${cni.replaceKubeProxy}; remove it, and set only that`;
     problems.push({ path, message });
   }

@@ -5,7 +5,7 @@ import { YAMLException } from "js-yaml";
 import type { Problem } from "../../common/problem";
 import { setSecretCommand } from "../../common/setSecret";
 import { valueAt } from "../../common/tree";
-import { staticPods as components } from "../../facts/ownSettings";
+import { staticPods as kubeadmStaticPods } from "../../facts/ownSettings";
 import {
   fullNameOf,
   hostPathsIn,
@@ -30,7 +30,7 @@ const loadBalancerConfigPath =
 
 /** Whether a name belongs to one of kubeadm's static pods, such as `etcd`, or has kubeadm-ha's prefix. */
 function isReserved(name: string): boolean {
-  return Object.hasOwn(components, name) || name.startsWith("kubeadm-ha-");
+  return Object.hasOwn(kubeadmStaticPods, name) || name.startsWith("kubeadm-ha-");
 }
 
 function controlPlanesIn({ hosts }: Settings<"hosts">): (PodHost & { readonly path: string })[] {
@@ -39,8 +39,11 @@ function controlPlanesIn({ hosts }: Settings<"hosts">): (PodHost & { readonly pa
     .map(({ host, path }) => ({ ...host, path }));
 }
 
-/** A pod's texts, each with the path of its setting. */
-function textsOf({ manifest, files }: HostPod, i: number): (readonly [string, string])[] {
+/** The texts of the pod `staticPods[i]`, each with the path of its setting. */
+function textsOf(
+  { manifest, files }: HostPod,
+  i: number,
+): (readonly [path: string, text: string])[] {
   return [
     [`staticPods[${i}].manifest`, manifest.text],
     ...files.map(({ text }, j) => [`staticPods[${i}].files[${j}].text`, text] as const),
@@ -62,11 +65,13 @@ export function staticPodProblems(settings: StaticPodSettings): Problem[] {
     ...staticPods.flatMap((pod, i) => ownershipProblems(settings, pod, i)),
     ...hosts.flatMap((host) => {
       const pods = staticPods.map((pod) => podFor(pod, host, hosts));
-      const unfilled = pods.flatMap(textsOf).flatMap((text) => placeholderProblems(host, ...text));
+      const placeholderErrors = pods
+        .flatMap(textsOf)
+        .flatMap(([path, text]) => placeholderProblems(host, path, text));
       return [
         ...unusedValueProblems(staticPods, host),
         // A manifest with an unfilled placeholder is not parsed, because it is not yet the text that the node would get.
-        ...(unfilled.length > 0 ? unfilled : manifestProblems(pods)),
+        ...(placeholderErrors.length > 0 ? placeholderErrors : manifestProblems(pods)),
       ];
     }),
   ]);
@@ -95,7 +100,7 @@ export function staticPodSecretProblems(
 
 /** Checks that a pod's name, virtual IP and files belong to nothing else. */
 function ownershipProblems(settings: StaticPodSettings, pod: StaticPodSpec, i: number): Problem[] {
-  const { staticPods = [], hosts } = settings;
+  const { staticPods = [] } = settings;
   const problems: Problem[] = [];
   const add = (key: string, message: string): void =>
     void problems.push({ path: `staticPods[${i}].${key}`, message });
@@ -107,11 +112,7 @@ function ownershipProblems(settings: StaticPodSettings, pod: StaticPodSpec, i: n
   if (isReserved(pod.name.replace(/\.(ya?ml|json)$/, "")))
     add("name", "is the name of one of the cluster's own static pods; choose another one");
 
-  const owner =
-    hosts.find(({ host }) => host.address === pod.virtualIp)?.path ??
-    (pod.virtualIp && managedLoadBalancerOf(settings)?.virtualIp === pod.virtualIp
-      ? "loadBalancer.virtualIp"
-      : undefined);
+  const owner = pod.virtualIp === undefined ? undefined : ownerOfAddress(pod.virtualIp, settings);
   if (owner !== undefined)
     add("virtualIp", `is already the address of ${owner}; choose a free address`);
 
@@ -133,18 +134,28 @@ function ownershipProblems(settings: StaticPodSettings, pod: StaticPodSpec, i: n
   return problems;
 }
 
+/** Returns the path of the setting that already uses an address. */
+function ownerOfAddress(address: string, settings: StaticPodSettings): string | undefined {
+  const entry = settings.hosts.find(({ host }) => host.address === address);
+  if (entry !== undefined) return entry.path;
+  return managedLoadBalancerOf(settings)?.virtualIp === address
+    ? "loadBalancer.virtualIp"
+    : undefined;
+}
+
 /** Reports the placeholders that are left in a filled text. Secrets are filled later, and {@link staticPodSecretProblems} checks them. */
 function placeholderProblems(
   host: PodHost & { readonly path: string },
   path: string,
   text: string,
 ): Problem[] {
-  return [...text.matchAll(placeholders)].flatMap(([whole, kind, name = ""]) => {
+  // `{{values.zone}}` has the kind `values` and the name `zone`. The kinds `host`, `each` and `peer` stand for control plane nodes.
+  return [...text.matchAll(placeholders)].flatMap(([placeholder, kind, name = ""]) => {
     if (kind === "secret") return [];
     const message =
       kind === "values"
-        ? `${whole} has no value for ${host.name}; set ${host.path}.staticPodValues.${name}, or ${name} in this pod's \`values\``
-        : `${whole} is not known; host, each and peer have a name and an address, and a line can have only one of each and peer`;
+        ? `${placeholder} has no value for ${host.name}; set ${host.path}.staticPodValues.${name}, or ${name} in this pod's \`values\``
+        : `${placeholder} is not known; host, each and peer have a name and an address, and a line can have only one of each and peer`;
     return [{ path, message }];
   });
 }
