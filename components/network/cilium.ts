@@ -48,7 +48,7 @@ export function ciliumManifest(cilium: CiliumSpec, spec: Spec): string {
   );
   // Cilium reads its ConfigMap only at its start. The pods get a digest of it as an annotation, so that a change replaces them.
   const annotated = { metadata: { annotations: configurationAnnotation(JSON.stringify(data)) } };
-  const workload = (object: ChartObject, image: string): Tree =>
+  const configuredWorkload = (object: ChartObject, image: string): Tree =>
     merge(object, {
       spec: { template: { ...annotated, spec: containersOf(object, image, spec) } },
     });
@@ -58,9 +58,12 @@ export function ciliumManifest(cilium: CiliumSpec, spec: Spec): string {
         case "ConfigMap":
           return { ...object, data };
         case "DaemonSet":
-          return workload(object, cilium.image);
+          return configuredWorkload(object, cilium.image);
         case "Deployment":
-          return merge(workload(object, cilium.operatorImage), placementOf(object, spec));
+          return merge(
+            configuredWorkload(object, cilium.operatorImage),
+            operatorPlacement(object, spec),
+          );
         default:
           return object;
       }
@@ -127,7 +130,7 @@ function containersOf(object: ChartObject, image: string, spec: Spec): Tree {
  * Places Cilium's operator. It may create DaemonSets and read all Secrets, so it runs only on control plane nodes. No agent starts without
  * the operator, so it tolerates those nodes' taints. Its two replicas need two nodes.
  */
-function placementOf(operator: ChartObject, spec: Spec): Tree {
+function operatorPlacement(operator: ChartObject, spec: Spec): Tree {
   const chartTolerations = operator.spec?.template.spec.tolerations ?? [];
   const tolerations = [...chartTolerations, ...ownTaintTolerations(spec)];
   // With one control plane node, a new pod has no second node to start on, so the old pod must be allowed to stop first.

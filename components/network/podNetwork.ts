@@ -10,9 +10,9 @@ export interface PodNetwork {
   /**
    * Returns the network's manifest; `undefined` if the user installs the network later.
    *
-   * @param own the text of `network.cni.file`, or the objects of `network.cni.chart`.
+   * @param userManifest the text of `network.cni.file`, or the objects of `network.cni.chart`.
    */
-  readonly manifest: (own: string | undefined) => string | undefined;
+  readonly manifest: (userManifest: string | undefined) => string | undefined;
   /** Whether the smoke test starts pods, and tests the network between them. */
   readonly isVerified: boolean;
   /** Whether the smoke test also checks that a NetworkPolicy is enforced. */
@@ -113,8 +113,20 @@ const plugins: { readonly [P in Plugin]: PluginRecord<P> } = {
       help: `check that the hosts reach each other as Cilium needs it: ${ciliumNeeds}`,
     }),
   },
-  manifest: { network: () => ({ ...userProvided, manifest: (own) => own, isVerified: true }) },
-  chart: { network: () => ({ ...userProvided, manifest: (own) => own, isVerified: true }) },
+  manifest: {
+    network: () => ({
+      ...userProvided,
+      manifest: (userManifest) => userManifest,
+      isVerified: true,
+    }),
+  },
+  chart: {
+    network: () => ({
+      ...userProvided,
+      manifest: (userManifest) => userManifest,
+      isVerified: true,
+    }),
+  },
   none: { network: () => ({ ...userProvided, manifest: () => undefined, isVerified: false }) },
 };
 

@@ -43,8 +43,8 @@ export interface IngressRules {
 
 // `\A` and `\z` are the start and the end of a text. As a rule's `value`, `anything` matches every value that is not blank. As its
 // `unless`, `nothing` matches only the empty value, and so makes no exception.
-const anything = String.raw`\S`;
-const nothing = String.raw`\A\z`;
+const anyValue = String.raw`\S`;
+const noException = String.raw`\A\z`;
 
 /** The prefixes of the annotations of Traefik 1, and of the controllers of HAProxy and F5. */
 const otherControllers = String.raw`(haproxy\.)?ingress\.kubernetes\.io|haproxy\.org|haproxy-ingress\.github\.io|nginx\.(org|com)`;
@@ -56,7 +56,7 @@ const allControllers = String.raw`([a-z]+\.)?ingress\.kubernetes\.io|haproxy\.or
 const routerAnnotation = (name: string): string =>
   String.raw`(?i)\Atraefik\.ingress\.kubernetes\.io/router\.${name}`;
 
-const ignored = "which Traefik ignores, so it serves the Ingress to everybody";
+const ignoredByTraefik = "which Traefik ignores, so it serves the Ingress to everybody";
 const removalAdvice =
   "and remove the annotation, or set spec.ingressClassName to another controller";
 
@@ -66,31 +66,31 @@ function ignoredProtections(prefixes: string): AnnotationRule[] {
   const protections = [
     {
       key: keyOf("auth-(type|url|secret|tls-[a-z-]+)|basic-auth-secret|jwt-key|oauth"),
-      value: anything,
+      value: anyValue,
       unless: String.raw`\A(none|off|false)\z`,
-      problem: `asks for a login or a client certificate, ${ignored}`,
+      problem: `asks for a login or a client certificate, ${ignoredByTraefik}`,
       fix: `let the application or a proxy such as oauth2-proxy check its clients ${removalAdvice}`,
     },
     {
       key: keyOf("(white|allow)list-source-range|whitelist|allow-list"),
-      value: anything,
+      value: anyValue,
       // The load balancers have only IPv4, so this list allows everybody. The Ingresses of cert-manager's solver have it.
       unless: String.raw`(\A|,)\s*0\.0\.0\.0/0\s*(,|\z)`,
-      problem: `asks for an allow list, ${ignored}`,
+      problem: `asks for an allow list, ${ignoredByTraefik}`,
       fix: `let the application check the header X-Real-Ip ${removalAdvice}`,
     },
     {
       key: keyOf("(black|deny)list-source-range|blacklist|deny-list"),
-      value: anything,
-      unless: nothing,
-      problem: `asks for a deny list, ${ignored}`,
+      value: anyValue,
+      unless: noException,
+      problem: `asks for a deny list, ${ignoredByTraefik}`,
       fix: `let the application check the header X-Real-Ip ${removalAdvice}`,
     },
     {
       key: keyOf("[a-z-]+-snippets?"),
       value: String.raw`\b(deny\s|auth_(basic|request|jwt)\s|ssl_verify_client\s|return\s+40[13]\b)`,
-      unless: nothing,
-      problem: `restricts access with a snippet, ${ignored}`,
+      unless: noException,
+      problem: `restricts access with a snippet, ${ignoredByTraefik}`,
       fix: `let the application check its clients ${removalAdvice}`,
     },
   ];
@@ -102,9 +102,9 @@ const nginxAnnotation = (names: string): string =>
 
 /** The rules for the class of ingress-nginx. Traefik's provider for that class honors logins and allow lists, under their usual names. */
 function nginxRules({ trustedNamespaces = [] }: IngressSpec): AnnotationRule[] {
-  const rule = { value: anything, unless: nothing, exempt: [] };
+  const defaults = { value: anyValue, unless: noException, exempt: [] };
   // These annotations ask for a login or an allow list. Traefik honors them, but for the two cases with `onlyWith` below.
-  const protection = nginxAnnotation("auth-(type|url)|(white|allow)list-source-range");
+  const loginOrAllowList = nginxAnnotation("auth-(type|url)|(white|allow)list-source-range");
   const outranking = {
     exempt: trustedNamespaces,
     problem: "can outrank the routes of all hosts",
@@ -113,13 +113,13 @@ function nginxRules({ trustedNamespaces = [] }: IngressSpec): AnnotationRule[] {
   return [
     ...ignoredProtections(otherControllers),
     {
-      ...rule,
+      ...defaults,
       key: nginxAnnotation("denylist-source-range"),
-      problem: `asks for a deny list, ${ignored}`,
+      problem: `asks for a deny list, ${ignoredByTraefik}`,
       fix: `let the application check the header X-Real-Ip ${removalAdvice}`,
     },
     {
-      ...rule,
+      ...defaults,
       key: nginxAnnotation("auth-tls-[a-z-]+"),
       unless: String.raw`\A(off|false)\z`,
       problem:
@@ -127,38 +127,38 @@ function nginxRules({ trustedNamespaces = [] }: IngressSpec): AnnotationRule[] {
       fix: `let the application check its clients behind ssl-passthrough ${removalAdvice}`,
     },
     {
-      ...rule,
+      ...defaults,
       key: nginxAnnotation("enable-modsecurity|enable-owasp-core-rules"),
       unless: String.raw`\Afalse\z`,
-      problem: `asks for a web application firewall, ${ignored}`,
+      problem: `asks for a web application firewall, ${ignoredByTraefik}`,
       fix: `put such a firewall in front of the application ${removalAdvice}`,
     },
     {
-      ...rule,
+      ...defaults,
       key: nginxAnnotation("[a-z]+-snippet"),
       problem:
         "has a snippet, for which Traefik leaves the Ingress out, so another route could get its requests",
       fix: `do the snippet's work with other annotations or in the application ${removalAdvice}`,
     },
     {
-      ...rule,
-      key: protection,
+      ...defaults,
+      key: loginOrAllowList,
       onlyWith: "default-backend",
       problem: "may not protect the Ingress's spec.defaultBackend",
       fix: "make that backend a rule with the path /",
     },
     {
-      ...rule,
-      key: protection,
+      ...defaults,
+      key: loginOrAllowList,
       onlyWith: "passthrough",
       problem:
         "protects nothing beside ssl-passthrough, because Traefik then passes each connection on",
       fix: "replace ssl-passthrough with backend-protocol: HTTPS",
     },
     // An alias with `*` is a wildcard, and an alias with `~` is a regular expression.
-    { ...rule, ...outranking, key: nginxAnnotation("server-alias"), value: "[*~]" },
+    { ...defaults, ...outranking, key: nginxAnnotation("server-alias"), value: "[*~]" },
     {
-      ...rule,
+      ...defaults,
       ...outranking,
       key: nginxAnnotation("use-regex|rewrite-target|server-alias|canary-by-[a-z-]+"),
       unless: String.raw`\Afalse\z`,
@@ -183,14 +183,14 @@ export function ingressRulesOf(settings: IngressSpec): IngressRules {
   const healthCheck = {
     key: routerAnnotation("entrypoints"),
     value: "health",
-    unless: nothing,
+    unless: noException,
     exempt: [],
     problem: "would replace the health check of the load balancers",
     fix: "name only web and websecure",
   };
   const outranking = rankAnnotations.map((rank) => ({
     ...rank,
-    value: anything,
+    value: anyValue,
     exempt: settings.trustedNamespaces ?? [],
     problem: "can outrank the routes of other namespaces",
     fix: "remove it, since the longer path wins anyway, or add the namespace to ingress.trustedNamespaces",

@@ -17,10 +17,10 @@ export const nginxController = "k8s.io/ingress-nginx";
 /** The first release of Traefik that serves no route without its login if the login's Secret is missing. */
 export const firstSafeRelease = "3.7.5";
 
-/** The provider's options, by their names without its prefix. @param published the address for the status of Ingresses. */
+/** The provider's options, by their names without its prefix. @param statusAddress the address for the status of Ingresses. */
 export function nginxProviderOptions(
   settings: IngressSpec,
-  published: string,
+  statusAddress: string,
 ): Record<string, string | number | boolean> {
   return {
     // A second class of ingress-nginx may be for an internal network. So the provider selects by class name, and matches no controller.
@@ -41,7 +41,7 @@ export function nginxProviderOptions(
     // Strict validation would skip an Ingress with a dot in a path, and a shorter path without that Ingress's login would get the requests.
     strictvalidatepathtype: false,
     // With `nginxClass: beside`, ingress-nginx still runs, and writes the Ingresses' status itself.
-    ...(settings.nginxClass === "instead" && { publishstatusaddress: published }),
+    ...(settings.nginxClass === "instead" && { publishstatusaddress: statusAddress }),
   };
 }
 
@@ -71,7 +71,7 @@ const asDocumented = `affinity affinity-canary-behavior app-root auth-method aut
   session-cookie-name session-cookie-path session-cookie-samesite session-cookie-secure ssl-redirect temporal-redirect
   temporal-redirect-code upstream-hash-by upstream-vhost use-regex x-forwarded-prefix`;
 
-const ownSecret: AnnotationCheck = (value, { namespace }) =>
+const secretInSameNamespace: AnnotationCheck = (value, { namespace }) =>
   value.includes("/") && !value.startsWith(`${namespace}/`)
     ? "names a Secret of another namespace, which Traefik does not read, so the Ingress does not work"
     : undefined;
@@ -89,7 +89,7 @@ const checksByAnnotation = new Map<string, AnnotationCheck>([
   ...Object.entries<AnnotationCheck>({
     "allowlist-source-range": allowList,
     "whitelist-source-range": allowList,
-    "auth-secret": ownSecret,
+    "auth-secret": secretInSameNamespace,
     "proxy-ssl-secret": (value, { namespace }) =>
       value.startsWith(`${namespace}/`)
         ? undefined

@@ -20,10 +20,10 @@ export function dueAddons(
   spec: Spec,
   wanted: readonly AddonSummary[],
 ): DueAddons {
-  const allBecause = reasonForAll(state, spec);
-  const known = appliedAddons(state).summaries.filter(({ bootstrap }) => !bootstrap);
+  const allBecause = reasonToApplyAll(state, spec);
+  const previousAddons = appliedAddons(state).summaries.filter(({ bootstrap }) => !bootstrap);
   const isDue = ({ digest }: AddonSummary): boolean =>
-    allBecause !== undefined || !known.some((addon) => addon.digest === digest);
+    allBecause !== undefined || !previousAddons.some((addon) => addon.digest === digest);
   return { addons: wanted.filter((addon) => !addon.bootstrap && isDue(addon)), allBecause };
 }
 
@@ -34,15 +34,15 @@ export function mustApplyManifests(
   wanted: readonly AddonSummary[],
 ): boolean {
   // `before` has the parameters with which the step last ran.
-  const before = state.applied("apply-manifests");
-  if (before === undefined) return spec.metricsServer || wanted.length > 0;
+  const lastParameters = state.applied("apply-manifests");
+  if (lastParameters === undefined) return spec.metricsServer || wanted.length > 0;
   // metrics-server's manifest depends on its keys, so it is not rendered here. Only whether it is switched on is compared.
   const { ADDONS, MAY_DELETE } = manifestParameters(spec, wanted, () => "");
   return (
-    before.ADDONS !== ADDONS ||
-    before.MAY_DELETE !== MAY_DELETE ||
-    Boolean(before.METRICS_SERVER) !== spec.metricsServer ||
-    reasonForAll(state, spec) !== undefined
+    lastParameters.ADDONS !== ADDONS ||
+    lastParameters.MAY_DELETE !== MAY_DELETE ||
+    Boolean(lastParameters.METRICS_SERVER) !== spec.metricsServer ||
+    reasonToApplyAll(state, spec) !== undefined
   );
 }
 
@@ -70,13 +70,13 @@ export function removedReleases(
   );
 }
 
-function reasonForAll(state: StackState, spec: Spec): DueAddons["allBecause"] {
-  const before = state.applied("apply-manifests");
-  if (before === undefined) return undefined;
+function reasonToApplyAll(state: StackState, spec: Spec): DueAddons["allBecause"] {
+  const lastParameters = state.applied("apply-manifests");
+  if (lastParameters === undefined) return undefined;
   // The stack file asks for a restore that the step has not seen yet. Without a restore, the id is empty.
-  if (![before.RESTORED, ""].includes(restoreId(spec.restore))) return "restore";
+  if (![lastParameters.RESTORED, ""].includes(restoreId(spec.restore))) return "restore";
   // An upgrade replaces kubeadm's own objects, which an add-on may have patched.
-  if (before.KUBERNETES_VERSION !== spec.kubernetes.version) return "upgrade";
+  if (lastParameters.KUBERNETES_VERSION !== spec.kubernetes.version) return "upgrade";
   // Older versions of kubeadm-ha (state formats up to 12) kept the manifests in the state (`inState`), and a failed run left no trace of
   // how far it got. The last run has failed to apply a change if it began with other add-ons than the last run that ended.
   const { begun, ended } = state.runs;

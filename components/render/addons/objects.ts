@@ -90,28 +90,31 @@ export interface PruningFacts {
  */
 export function pruningOf(
   object: AppliedObject,
-  { applied, wanted, mayDelete }: PruningFacts,
+  { applied: previousObjects, wanted, mayDelete }: PruningFacts,
 ): "deleted" | "kept" | "needed" {
   const isNeeded = (outer: AppliedObject): boolean =>
-    wanted.some((other) => other.title === outer.title || holds(outer, other));
+    wanted.some((other) => other.title === outer.title || contains(outer, other));
   // `isKept` stands for the annotation `helm.sh/resource-policy: keep`.
   const isRetained = ({ isKept, title }: AppliedObject): boolean =>
     isKept === true && !mayDelete.includes(title);
   if (isNeeded(object)) return "needed";
   if (isRetained(object)) return "kept";
   // A Namespace or a CRD stays if a retained object would be deleted with it.
-  if (applied.some((inner) => holds(object, inner) && isRetained(inner))) return "kept";
+  if (previousObjects.some((inner) => contains(object, inner) && isRetained(inner))) return "kept";
   // Built-in kinds without data are always pruned, and so is the GatewayClass of the setting `ingress`.
   if (!isCustom(object) && !dataKinds.includes(object.kind)) return "deleted";
   if (isSameKind(object, gatewayClass) && object.name === "traefik") return "deleted";
   // What is left may hold data. It only goes if the user allows that, or if its Namespace or its CRD goes.
   const isDeletedWith = (outer: AppliedObject): boolean =>
-    holds(outer, object) && pruningOf(outer, { applied, wanted, mayDelete }) === "deleted";
-  return mayDelete.includes(object.title) || applied.some(isDeletedWith) ? "deleted" : "kept";
+    contains(outer, object) &&
+    pruningOf(outer, { applied: previousObjects, wanted, mayDelete }) === "deleted";
+  return mayDelete.includes(object.title) || previousObjects.some(isDeletedWith)
+    ? "deleted"
+    : "kept";
 }
 
 /** Whether the first object is the Namespace or the CRD of `inner`, so that deleting it would delete `inner` too. */
-function holds({ kind, group, name, defines }: AppliedObject, inner: AppliedObject): boolean {
+function contains({ kind, group, name, defines }: AppliedObject, inner: AppliedObject): boolean {
   if (kind === "Namespace" && group === "") return name === inner.namespace;
   return defines !== undefined && isSameKind(defines, inner);
 }

@@ -31,7 +31,7 @@ const firewalls: Readonly<Record<string, readonly [string, (needs: FirewallNeeds
   firewalld: ["the firewall firewalld is active", firewalldCommands],
   rules: [
     "there are firewall rules that refuse whatever no other rule accepts (nft list ruleset)",
-    inWords,
+    instructionsInWords,
   ],
 };
 
@@ -87,7 +87,10 @@ function ufwCommands({ open, limited, podSubnets, hasVrrp }: FirewallNeeds): str
   const commands = [
     ...open.map((port) => `ufw allow ${port}`),
     // In the printed loop, `$port` is a text such as 6443/tcp. `${port%/*}` is its number, and `${port#*/}` its protocol.
-    ...forEachPair(limited, "ufw allow from $from to any port ${port%/*} proto ${port#*/}"),
+    ...loopsOverSourcesAndPorts(
+      limited,
+      "ufw allow from $from to any port ${port%/*} proto ${port#*/}",
+    ),
     ...podSubnets.flatMap((subnet) => [
       `ufw allow from ${subnet}`,
       `ufw route allow from ${subnet}`,
@@ -112,15 +115,15 @@ function firewalldCommands({ open, limited, podSubnets, hasVrrp }: FirewallNeeds
       .filter(({ from }) => from.length > 0);
   const commands = [
     ...open.map((port) => `${command} --add-port=${port}`),
-    ...forEachPair(ofFamily(false), richRule("ipv4")),
-    ...forEachPair(ofFamily(true), richRule("ipv6")),
+    ...loopsOverSourcesAndPorts(ofFamily(false), richRule("ipv4")),
+    ...loopsOverSourcesAndPorts(ofFamily(true), richRule("ipv6")),
     ...podSubnets.map((subnet) => `${command} --zone=trusted --add-source=${subnet}`),
   ];
   if (hasVrrp) commands.push(`${command} --add-protocol=vrrp`);
   return [...commands, "firewall-cmd --reload"];
 }
 
-function inWords({ open, limited, podSubnets, hasVrrp }: FirewallNeeds): string[] {
+function instructionsInWords({ open, limited, podSubnets, hasVrrp }: FirewallNeeds): string[] {
   const steps = limited.map(
     ({ ports, from }) => `accept ${ports.join(" ")} from ${from.join(" ")}`,
   );
@@ -132,7 +135,7 @@ function inWords({ open, limited, podSubnets, hasVrrp }: FirewallNeeds): string[
 }
 
 /** Builds shell loops that run a command with each `$from` and each `$port` of a rule. */
-function forEachPair(limited: FirewallNeeds["limited"], command: string): string[] {
+function loopsOverSourcesAndPorts(limited: FirewallNeeds["limited"], command: string): string[] {
   return limited.map(
     ({ ports, from }) =>
       `for from in ${from.join(" ")}; do for port in ${ports.join(" ")}; do ${command}; done; done`,

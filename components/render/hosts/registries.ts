@@ -35,7 +35,7 @@ export interface RegistryFile {
 }
 
 /** `scripts/host/registry-files.sh` recognizes our files by these words. */
-const mark = "Written by kubeadm-ha for the setting registries.";
+const ownershipMark = "Written by kubeadm-ha for the setting registries.";
 
 /**
  * The kubelet's file with logins. It also reads /var/lib/kubelet/config.json, but `kubeadm reset` deletes that before a node joins again.
@@ -55,7 +55,7 @@ export function registryFiles(settings: Registries): RegistryFile[] {
   const { registries, mirror, cas } = settings;
   const files: RegistryFile[] = [];
   for (const [host, pem] of cas) {
-    files.push({ path: caPath(host), mode: "0644", text: `# ${mark}\n${pem}` });
+    files.push({ path: caPath(host), mode: "0644", text: `# ${ownershipMark}\n${pem}` });
   }
   for (const { host } of registries) files.push(hostsFile(host, hostsToml(host, settings)));
   if (coversDefaultMirror(settings)) {
@@ -68,7 +68,7 @@ export function registryFiles(settings: Registries): RegistryFile[] {
 
 /** Only root can read a `hosts.toml`, because it may have a login. */
 function hostsFile(host: string, content: object): RegistryFile {
-  const text = `# ${mark}\n${stringify(content)}`;
+  const text = `# ${ownershipMark}\n${stringify(content)}`;
   return { path: `${directoryOf(host)}/hosts.toml`, mode: "0600", text };
 }
 
@@ -78,10 +78,10 @@ function hostsFile(host: string, content: object): RegistryFile {
  */
 function kubeletLoginFiles(settings: Registries): RegistryFile[] {
   const auths = settings.registries
-    .filter((entry) => entry.username !== undefined && isAskedAlone(entry, settings))
+    .filter((entry) => entry.username !== undefined && isOnlySourceOfItsImages(entry, settings))
     .map((entry) => [entry.host, { auth: encodedLogin(entry, settings) }] as const);
   if (auths.length === 0) return [];
-  const json = JSON.stringify({ comment: mark, auths: Object.fromEntries(auths) });
+  const json = JSON.stringify({ comment: ownershipMark, auths: Object.fromEntries(auths) });
   return [{ path: kubeletLogins, mode: "0600", text: `${json}\n` }];
 }
 
@@ -94,24 +94,24 @@ export function fileLines(files: readonly RegistryFile[]): string {
 export function serverLines(settings: Registries): string {
   // The step tests each of these servers from a node.
   const { registries, mirror, cas } = settings;
-  const mirrors = [
+  const mirrorApis = [
     ...registries.flatMap(({ mirrors = [] }) => mirrors.map(registryApiOf)),
     // A mirror with a path has two possible API roots, and it is not known here which one it serves. Only the last one is tested.
     ...(coversDefaultMirror(settings) ? defaultMirrorApis(mirror.images).slice(-1) : []),
   ].filter((api) => api.startsWith("https:"));
   const isMirror = (entry: RegistrySpec): boolean =>
-    mirrors.some((api) => registryEntryFor(api, registries) === entry);
-  const origins = registries
+    mirrorApis.some((api) => registryEntryFor(api, registries) === entry);
+  const registryApis = registries
     .filter((entry) => (entry.caFile ?? entry.username) !== undefined && !isMirror(entry))
     .map(({ host }) => `${originOf(host)}/v2`);
   // A line is "HOST API_ROOT alone|mirrors LOGIN CA". The login and the CA are in base64, or "-". `alone` marks a registry that is
   // not a mirror, and for whose images containerd asks no other host.
-  const lines = [...mirrors, ...origins].map((api) => {
+  const lines = [...mirrorApis, ...registryApis].map((api) => {
     const entry = registryEntryFor(api, registries);
     const host = entry?.host ?? comparableHostOf(api);
     // For example, https://harbor.example.org/v2/library becomes https://harbor.example.org/v2.
     const rootWithoutProject = api.replace(/^(https:\/\/.+?\/v2)\/.*$/, "$1");
-    const isAlone = entry && !mirrors.includes(api) && isAskedAlone(entry, settings);
+    const isAlone = entry && !mirrorApis.includes(api) && isOnlySourceOfItsImages(entry, settings);
     const login = entry?.username === undefined ? "-" : encodedLogin(entry, settings);
     const pem = entry && cas.get(entry.host);
     const ca = pem === undefined ? "-" : base64(pem);
@@ -124,7 +124,7 @@ export function serverLines(settings: Registries): string {
  * Whether containerd asks no other host for this registry's images. Only then may the kubelet get the registry's login, because containerd
  * offers a login from the kubelet to every host that it asks.
  */
-function isAskedAlone(entry: RegistrySpec, settings: Registries): boolean {
+function isOnlySourceOfItsImages(entry: RegistrySpec, settings: Registries): boolean {
   return mirrorApisOf(entry.host, settings).every(
     (api) => registryEntryFor(api, settings.registries) === entry,
   );
@@ -135,7 +135,7 @@ function hostsToml(host: string, settings: Registries): object {
   const mirrors = mirrorApisOf(host, settings);
   return {
     server,
-    ...accessTo(server, settings),
+    ...caAndLoginOf(server, settings),
     // containerd 1.6 ignores a file without this table.
     host: hostTables(mirrors.length > 0 ? mirrors : [`${server}/v2`], settings),
   };
@@ -144,14 +144,16 @@ function hostsToml(host: string, settings: Registries): object {
 function hostTables(apis: readonly string[], settings: Registries): object {
   // `override_path` tells containerd that the URL is the API's root already, so that it adds no `/v2`.
   const common = { capabilities: ["pull", "resolve"], override_path: true };
-  return Object.fromEntries(apis.map((api) => [api, { ...common, ...accessTo(api, settings) }]));
+  return Object.fromEntries(
+    apis.map((api) => [api, { ...common, ...caAndLoginOf(api, settings) }]),
+  );
 }
 
 /**
  * Returns a host's CA and login. The login is an HTTP header, which containerd sends only to this host. containerd's own settings for
  * logins would need a restart for each change, and `ctr` ignores them.
  */
-function accessTo(url: string, settings: Registries): object {
+function caAndLoginOf(url: string, settings: Registries): object {
   const entry = registryEntryFor(url, settings.registries);
   return {
     ...(entry?.caFile !== undefined && { ca: caPath(entry.host) }),

@@ -126,7 +126,7 @@ export function clusterConfiguration(cluster: KubeadmCluster): Tree {
       }),
     },
     // This is the user's part, with one more argument while the CA is rotated.
-    cluster.hasTwoCas ? withSignerFile(cluster) : cluster.fragments.cluster,
+    cluster.hasTwoCas ? userSettingsWithSignerFile(cluster) : cluster.fragments.cluster,
   );
   // The sections below are built after the merge, because they add to the user's lists of arguments and names, which a merge would replace.
   const { apiServer } = configuration;
@@ -135,7 +135,7 @@ export function clusterConfiguration(cluster: KubeadmCluster): Tree {
     // These two are set again, because the user may have pasted kubeadm's placeholders for them, such as `clusterName: kubernetes`.
     clusterName: cluster.clusterName,
     kubernetesVersion: `v${cluster.kubernetesVersion}`,
-    ...(cluster.isMonitored && readableComponents(cluster, configuration)),
+    ...(cluster.isMonitored && componentsWithOpenMetrics(cluster, configuration)),
     ...(cluster.etcdEndpoints === undefined && { etcd: stackedEtcd(cluster, configuration) }),
     apiServer: {
       ...(isTree(apiServer) && apiServer),
@@ -153,7 +153,7 @@ export function apiServerNames(cluster: KubeadmCluster): readonly string[] {
 }
 
 function apiServerArguments(cluster: KubeadmCluster): unknown {
-  return withArguments(cluster.api, userApiServer(cluster)["extraArgs"], {
+  return withDefaultArguments(cluster.api, userApiServer(cluster)["extraArgs"], {
     // Without this argument an API server takes a minute to end, because it waits for its watches.
     "shutdown-watch-termination-grace-period": "3s",
     ...(cluster.verifiesKubelets && {
@@ -167,23 +167,26 @@ function apiServerArguments(cluster: KubeadmCluster): unknown {
  * Makes the controller manager and the scheduler serve their metrics on all addresses instead of the loopback address. A single address
  * is not possible, because kubeadm has one configuration for all control plane nodes.
  */
-function readableComponents({ api }: KubeadmCluster, configuration: Tree): Tree {
-  const readable = (component: unknown): Tree => {
+function componentsWithOpenMetrics({ api }: KubeadmCluster, configuration: Tree): Tree {
+  const withOpenMetrics = (component: unknown): Tree => {
     const settings = asTree(component);
     return {
       ...settings,
-      extraArgs: withArguments(api, settings["extraArgs"], { "bind-address": "0.0.0.0" }),
+      extraArgs: withDefaultArguments(api, settings["extraArgs"], { "bind-address": "0.0.0.0" }),
     };
   };
   const { controllerManager, scheduler } = configuration;
-  return { controllerManager: readable(controllerManager), scheduler: readable(scheduler) };
+  return {
+    controllerManager: withOpenMetrics(controllerManager),
+    scheduler: withOpenMetrics(scheduler),
+  };
 }
 
 /** Gives the controller manager's signer a file with only the signing CA, because it refuses a file with two certificates. */
-function withSignerFile({ api, fragments: { cluster } }: KubeadmCluster): Tree {
+function userSettingsWithSignerFile({ api, fragments: { cluster } }: KubeadmCluster): Tree {
   const settings = isTree(cluster["controllerManager"]) ? cluster["controllerManager"] : {};
   const signer = { "cluster-signing-cert-file": "/etc/kubernetes/pki/signer.crt" };
-  const extraArgs = withArguments(api, settings["extraArgs"], signer);
+  const extraArgs = withDefaultArguments(api, settings["extraArgs"], signer);
   return { ...cluster, controllerManager: { ...settings, extraArgs } };
 }
 
@@ -194,7 +197,7 @@ function withSignerFile({ api, fragments: { cluster } }: KubeadmCluster): Tree {
 function stackedEtcd({ api, isMonitored }: KubeadmCluster, configuration: Tree): Tree {
   const etcd = isTree(configuration["etcd"]) ? configuration["etcd"] : {};
   const local = isTree(etcd["local"]) ? etcd["local"] : {};
-  const extraArgs = withArguments(api, local["extraArgs"], {
+  const extraArgs = withDefaultArguments(api, local["extraArgs"], {
     "initial-cluster-state": "existing",
     ...(isMonitored && { "listen-metrics-urls": `http://0.0.0.0:${etcdPorts.metrics}` }),
   });
@@ -202,7 +205,7 @@ function stackedEtcd({ api, isMonitored }: KubeadmCluster, configuration: Tree):
 }
 
 /** Adds default arguments to the user's arguments of a component. The user's value wins. v1beta3 has a map, and v1beta4 a list. */
-function withArguments(
+function withDefaultArguments(
   api: KubeadmApi,
   userArguments: unknown,
   defaults: Readonly<Record<string, string>>,

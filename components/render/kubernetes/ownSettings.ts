@@ -66,9 +66,9 @@ export function ownParameters(
 ): { readonly OWN_CONFIG?: string; readonly PATCHES?: string } {
   const staticPodPatches = podPatches(spec.kubernetes.patches, node.patches);
   const nodeCluster = withPatches(ownKubeadmCluster(shared, spec, node), staticPodPatches);
-  const differs = hasEntries(node.cluster) || hasEntries(staticPodPatches);
+  const needsOwnConfig = hasEntries(node.cluster) || hasEntries(staticPodPatches);
   return {
-    ...(differs && { OWN_CONFIG: initConfiguration(nodeCluster, node) }),
+    ...(needsOwnConfig && { OWN_CONFIG: initConfiguration(nodeCluster, node) }),
     ...patchesParameter({ ...staticPodPatches, ...kubeletPatch(node) }),
   };
 }

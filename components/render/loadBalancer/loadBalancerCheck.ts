@@ -28,11 +28,11 @@ export interface BalancerNetwork {
  * The script calls itself with the argument `once` for each attempt, so that `timeout` can end the attempt after 2 s (exit code 124), which
  * fails the check. If the connection is refused, it retries for half a second, in which the service may restart.
  *
- * @param surroundings only given if another load balancer can take the virtual IP. The script then also checks the host's network.
+ * @param network only given if another load balancer can take the virtual IP. The script then also checks the host's network.
  */
 export function loadBalancerCheck(
   loadBalancer: CheckedLoadBalancer,
-  surroundings?: BalancerNetwork,
+  network?: BalancerNetwork,
 ): string {
   const isHaproxy = loadBalancer.kind === "haproxy";
   const port = isHaproxy ? loadBalancer.metrics.port : nginxHealthPort;
@@ -45,11 +45,11 @@ if [[ \${1:-} == once ]]; then
 ${request}  while read -r -u 3 line; do [[ $line != ok ]] || exit 0; done
   exit 1
 fi
-${surroundings ? networkCheck(surroundings) : ""}
+${network ? networkCheck(network) : ""}
 for pause in 0.25 0.25 0; do
   timeout 2 "$0" once 2>/dev/null
   case $? in
-    0) ${surroundings ? "check_network" : "exit 0"} ;;
+    0) ${network ? "check_network" : "exit 0"} ;;
     124) exit 1 ;;
   esac
   sleep "$pause"

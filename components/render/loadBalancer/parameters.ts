@@ -50,9 +50,9 @@ export function balancerParameters<T>(
     CA_CERTIFICATE: keys.caCertificate,
     ...keys.droppedKeys,
     BALANCER_CONFIG: balancerConfig(balancer, spec, host, keys.hasOwnCa),
-    BALANCER_CHECK: loadBalancerCheck(balancer, surroundingsOf(balancer, spec, host)),
+    BALANCER_CHECK: loadBalancerCheck(balancer, networkToCheck(balancer, spec, host)),
     ...virtualIpParameters(balancer, spec),
-    KEEPALIVED_CONFIG: keepalivedOf(balancer, spec, host),
+    KEEPALIVED_CONFIG: keepalivedConfigOf(balancer, spec, host),
     FORWARDED_PORTS: forwardedPortsOf(spec)
       .map(({ name, port, nodes }) => [name, port, ...nodes.map((node) => node.name)].join(" "))
       .join("\n"),
@@ -65,7 +65,7 @@ export function balancerParameters<T>(
  * Returns the addresses with which a load balancer's health check finds out that its host is cut off, and gives the virtual IP up. There
  * are none without a second load balancer, because that would then help nobody.
  */
-function surroundingsOf(
+function networkToCheck(
   { virtualIp, port }: ManagedLoadBalancerSpec,
   spec: Spec,
   { address: own }: HostAddress,
@@ -83,7 +83,7 @@ function surroundingsOf(
   };
 }
 
-function keepalivedOf(
+function keepalivedConfigOf(
   { virtualIp, vrrp }: ManagedLoadBalancerSpec,
   spec: Spec,
   own: HostAddress,
