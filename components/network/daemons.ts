@@ -18,8 +18,8 @@ export interface NetworkDaemon {
     readonly selector: string;
   };
   /**
-   * Whether a DaemonSet without that annotation is neither patched, waited for nor refused. The user may manage it with Helm, or run it
-   * on top of another network.
+   * Whether steps ignore this network's DaemonSet if it lacks that annotation, and so is not ours. The user may manage it with Helm, or
+   * run it on top of another network.
    */
   readonly leftToUser: boolean;
   /** How a user removes the network from a cluster, in one line. */

@@ -48,6 +48,7 @@ interface PluginRecord<P extends Plugin> {
 }
 
 const vxlanPort = 8472;
+const wireguardPort = 51871;
 
 const flannelNeeds =
   "vxlan by UDP 8472; host-gw in one layer-2 network that forwards pods' addresses; on VMware: ethtool -K INTERFACE tx-checksum-ip-generic off";
@@ -104,7 +105,7 @@ const plugins: { readonly [P in Plugin]: PluginRecord<P> } = {
       innerPorts: [ciliumPorts.nodeHealth],
       overlayPorts: [
         ...(cni.routing === "tunnel" ? [vxlanPort] : []),
-        ...(cni.encryption === "wireguard" ? [51871] : []),
+        ...(cni.encryption === "wireguard" ? [wireguardPort] : []),
       ],
       podInterfaces: cni.routing === "tunnel" ? ["lxc*", "cilium_*"] : [],
       needsNetworkCard: false,

@@ -62,7 +62,8 @@ function annotationPolicy(
         },
       ],
       variables: [
-        // `all` has the Ingress's annotations, `kept` those that it may keep, and `changed` the keys of the others.
+        // `all` has the Ingress's annotations. `kept` has its stored annotations, which it may keep if its routes are unchanged. `changed`
+        // has the names of the annotations that are not in `kept`, or have another value there.
         { name: "all", expression: annotationsOf("object") },
         { name: "kept", expression: `${hasSameRoutes} ? ${annotationsOf("oldObject")} : {}` },
         {
@@ -78,8 +79,8 @@ function annotationPolicy(
 
 /** The conditions of {@link AnnotationRule.onlyWith}, in CEL. */
 const onlyWithConditions = {
-  // The Ingress has a rule whose host is missing or a wildcard.
   "default-backend": "has(object.spec.defaultBackend)",
+  // The Ingress has a rule whose host is missing or a wildcard.
   "any-host":
     'object.spec.?rules.orValue([]).exists(rule, rule.?host.orValue("*").startsWith("*"))',
   passthrough: `variables.all[?"${nginxAnnotationPrefix}ssl-passthrough"].orValue("false") != "false"`,
@@ -162,21 +163,21 @@ function pathPolicy(
 }
 
 /**
- * The {@link pathPolicy} for Secrets. A path begins with a slash, a dot or a small letter, and contains a slash. CEL cannot decode base64,
- * so the patterns match the encoded text, once for each of a byte's three positions. PEM may have a comment with a slash before its dashes.
+ * The {@link pathPolicy} for Secrets. A value counts as a path if it begins with a slash, a dot or a small letter, contains a slash, and is
+ * not PEM. CEL cannot decode base64, so the patterns match the encoded text.
  */
 function secretPolicy(): object[] {
   // For example, "/etc/key" is "L2V0Yy9rZXk=", in which "L2" shows the slash at the beginning.
   const beginsLikePath = "L[g-z0-9+/]|[YZa-e]";
-  // Four characters encode three bytes. After any number of such groups, the slash is the first, the second or the third byte.
+  // base64 encodes a byte in one of three ways, by its position in a group of three bytes. So the next two patterns have three branches.
   const hasSlash = "(....)*(L[w-z0-9+/]|.[CSiy][89+/]|..[AEIMQUYcgkosw048]v)";
-  // These are the three encodings of the "-----B" with which PEM begins.
-  const hasDashes = "LS0tLS1C|0tLS0tQk|tLS0tLUJ";
+  // This is the "-----B" of "-----BEGIN". It is searched anywhere, because PEM may begin with a comment that looks like a path.
+  const hasPemHeader = "LS0tLS1C|0tLS0tQk|tLS0tLUJ";
   return pathPolicy(
     "secrets",
     ["tls.crt", "tls.key", "ca.crt"],
     (value) =>
-      `${value}.matches("^(${beginsLikePath})") && ${value}.matches("^${hasSlash}") && !${value}.matches("${hasDashes}")`,
+      `${value}.matches("^(${beginsLikePath})") && ${value}.matches("^${hasSlash}") && !${value}.matches("${hasPemHeader}")`,
   );
 }
 

@@ -41,8 +41,8 @@ export interface IngressRules {
   };
 }
 
-// `\A` and `\z` are the start and the end of a text. As a rule's `value`, `anything` matches every value that is not blank. As its
-// `unless`, `nothing` matches only the empty value, and so makes no exception.
+// These are the usual patterns for a rule's `value` and `unless`. `\A` and `\z` are the start and the end of a text, so `noException` only
+// matches the empty value.
 const anyValue = String.raw`\S`;
 const noException = String.raw`\A\z`;
 
@@ -103,7 +103,7 @@ const nginxAnnotation = (names: string): string =>
 /** The rules for the class of ingress-nginx. Traefik's provider for that class honors logins and allow lists, under their usual names. */
 function nginxRules({ trustedNamespaces = [] }: IngressSpec): AnnotationRule[] {
   const defaults = { value: anyValue, unless: noException, exempt: [] };
-  // These annotations ask for a login or an allow list. Traefik honors them, but for the two cases with `onlyWith` below.
+  // Traefik honors these annotations, except in the two cases with `onlyWith` below.
   const loginOrAllowList = nginxAnnotation("auth-(type|url)|(white|allow)list-source-range");
   const outranking = {
     exempt: trustedNamespaces,

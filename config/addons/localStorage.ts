@@ -57,16 +57,16 @@ export function localStorageObjects(spec: Spec, directory: string): object[] {
 
 /**
  * The first lines of the helper pod's scripts, which get the volume's directory as `VOL_DIR`. They fail while the volumes' own disk is not
- * mounted. The marker file lies under the mount point, so it is only visible then (components/scripts/host/local-volumes.sh).
+ * mounted: only then is the marker file visible, because a mounted disk covers it (components/scripts/host/local-volumes.sh).
  */
 const requireDisk = `marker="\${VOL_DIR%/*}/.not-mounted"
 if [ -e "$marker" ]; then cat "$marker" >&2; exit 1; fi
 `;
 
 /**
- * Creates a volume's directory, writable for all, because a pod may run as any user. So only the parent directory can keep the host's other
- * accounts out, and the script closes it. The parent stays open if it has anything but volumes (`pvc-*`), because those accounts may need
- * that. The preflight then warns.
+ * Creates a volume's directory, writable for all, because a pod may run as any user. To keep the host's other accounts out, the script then
+ * closes the parent directory. It leaves a parent open that has anything but volumes (`pvc-*`), because those accounts may need the other
+ * contents. The preflight warns of such a parent.
  */
 const setupScript = `set -e
 ${requireDisk}mkdir -p -m 0777 "\${VOL_DIR:?}"

@@ -1,10 +1,10 @@
 // With `ingress.nginxClass`, Traefik also serves the Ingresses that were written for ingress-nginx. This file has the options of Traefik's
 // provider for them, and says for each annotation how Traefik's behavior differs (docs/start/ingress-nginx.md).
 //
-// A provider is the part of Traefik that turns Kubernetes objects into routes. The class `nginx` gets a second provider, because users
-// already rely on the annotations of our own class's provider. Snippets stay off: Traefik implements a part of nginx's directives, and
-// nobody could tell from an Ingress which part. The plan reports every annotation that this file does not list as ignored, even if a newer
-// Traefik has learned it.
+// A provider is the part of Traefik that turns Kubernetes objects into routes. Traefik has one provider for its own class, and another for
+// the class `nginx`. Snippets of nginx's configuration stay off, because Traefik implements only some of nginx's directives.
+//
+// An annotation that this file does not list is reported as ignored, even if a newer Traefik has learned it.
 import { idleSecondsOf } from "../facts/forwardedPorts";
 import type { IngressSpec } from "../schema/spec";
 
@@ -17,7 +17,7 @@ export const nginxController = "k8s.io/ingress-nginx";
 /** The first release of Traefik that serves no route without its login if the login's Secret is missing. */
 export const firstSafeRelease = "3.7.5";
 
-/** The provider's options, by their names without its prefix. @param statusAddress the address for the status of Ingresses. */
+/** The provider's options, by their names without its prefix. `statusAddress` is published in the status of Ingresses. */
 export function nginxProviderOptions(
   settings: IngressSpec,
   statusAddress: string,

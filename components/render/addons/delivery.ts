@@ -30,16 +30,15 @@ export function deliveryOf(
   { wanted, former, due, isMetricsDue, formerMetrics }: DeliveryFacts,
 ): string {
   const lines = addons.map(({ manifest, ...addon }, index) => {
-    // An add-on with `bootstrap: true` is only installed if it is missing, and then left to another owner, such as a GitOps program.
-    const before = addon.bootstrap && former.find(({ name }) => name === addon.name);
+    // An add-on with `bootstrap: true` is only installed if it is missing, and then left to another owner, such as a GitOps program. That
+    // owner also gets the objects and hooks of the add-on's previous manifest, so the step must not prune them.
+    const previous = addon.bootstrap ? former.find(({ name }) => name === addon.name) : undefined;
+    const previousHooks = Object.values(previous?.release?.hooks ?? {}).flat();
     return {
       addon,
       digest: wanted[index]?.digest,
       isDue: due.some(({ name }) => name === addon.name),
-      // That owner also gets the objects and hooks that only the add-on's previous manifest has, so they are not pruned.
-      formerObjects: before
-        ? [before.objects, ...Object.values(before.release?.hooks ?? {})].flat()
-        : [],
+      formerObjects: [...(previous?.objects ?? []), ...previousHooks],
       packed: gzipSync(manifest).toString("base64"),
     };
   });
@@ -47,7 +46,7 @@ export function deliveryOf(
   const uninstalls = removedReleases(former, wanted).flatMap(({ namespace, release }) =>
     release?.uninstallHooks ? `${namespace ?? ""} ${release.name}` : [],
   );
-  // The cluster records a "mark" of what was last applied. If it has none for metrics-server, the step assumes this one.
+  // The cluster records a digest (a "mark") of each manifest that was applied. If metrics-server has none yet, the step uses this digest.
   const formerMetricsMark = sha256Of(formerMetrics);
   return [{ isMetricsDue, formerMetricsMark, uninstalls }, ...lines]
     .map((line) => JSON.stringify(line))

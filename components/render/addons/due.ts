@@ -33,7 +33,6 @@ export function mustApplyManifests(
   spec: Spec,
   wanted: readonly AddonSummary[],
 ): boolean {
-  // `before` has the parameters with which the step last ran.
   const lastParameters = state.applied("apply-manifests");
   if (lastParameters === undefined) return spec.metricsServer || wanted.length > 0;
   // metrics-server's manifest depends on its keys, so it is not rendered here. Only whether it is switched on is compared.
@@ -53,18 +52,20 @@ export function removedReleases(
   previous: readonly AddonSummary[],
   wanted: readonly AddonSummary[],
 ): AddonSummary[] {
-  const isAmong = (
+  const hasRelease = (
     addons: readonly AddonSummary[],
     { release, namespace }: AddonSummary,
   ): boolean =>
     addons.some((addon) => addon.release?.name === release?.name && addon.namespace === namespace);
-  const stays = (chart: AddonSummary): boolean =>
-    isAmong(wanted, chart) ||
-    wanted.some((addon) => addon.bootstrap && addon.name === chart.name) ||
-    // The chart has moved if its release's name appears in a namespace in which the last run did not have it.
+  const becomesBootstrap = (chart: AddonSummary): boolean =>
+    wanted.some((addon) => addon.bootstrap && addon.name === chart.name);
+  // A chart has moved if its release's name appears in a namespace in which the last run did not have it.
+  const hasMoved = (chart: AddonSummary): boolean =>
     wanted.some(
-      (addon) => addon.release?.name === chart.release?.name && !isAmong(previous, addon),
+      (addon) => addon.release?.name === chart.release?.name && !hasRelease(previous, addon),
     );
+  const stays = (chart: AddonSummary): boolean =>
+    hasRelease(wanted, chart) || becomesBootstrap(chart) || hasMoved(chart);
   return previous.filter(
     (addon) => addon.release !== undefined && !addon.bootstrap && !stays(addon),
   );
@@ -73,13 +74,14 @@ export function removedReleases(
 function reasonToApplyAll(state: StackState, spec: Spec): DueAddons["allBecause"] {
   const lastParameters = state.applied("apply-manifests");
   if (lastParameters === undefined) return undefined;
-  // The stack file asks for a restore that the step has not seen yet. Without a restore, the id is empty.
-  if (![lastParameters.RESTORED, ""].includes(restoreId(spec.restore))) return "restore";
+  const wantedRestore = restoreId(spec.restore);
+  if (wantedRestore !== "" && wantedRestore !== lastParameters.RESTORED) return "restore";
   // An upgrade replaces kubeadm's own objects, which an add-on may have patched.
   if (lastParameters.KUBERNETES_VERSION !== spec.kubernetes.version) return "upgrade";
-  // Older versions of kubeadm-ha (state formats up to 12) kept the manifests in the state (`inState`), and a failed run left no trace of
-  // how far it got. The last run has failed to apply a change if it began with other add-ons than the last run that ended.
+  // Older versions of kubeadm-ha (state formats up to 12) kept the manifests in the state, and a failed run left no trace of how far it got.
+  const hasOldFormat = appliedAddons(state).inState.length > 0;
+  // A change of the add-ons has failed if the last run that began asked for other add-ons than the last run that ended.
   const { begun, ended } = state.runs;
   const hasFailed = begun?.asked[addonsPart] !== ended?.asked[addonsPart];
-  return hasFailed && appliedAddons(state).inState.length > 0 ? "failure" : undefined;
+  return hasOldFormat && hasFailed ? "failure" : undefined;
 }

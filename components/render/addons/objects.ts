@@ -49,19 +49,19 @@ export function manifestObjects(
     },
     ...addons,
   ];
-  // A listed object is a tuple whose sixth element has its traits. A CRD's traits say which kind it defines, and whether that kind has
-  // namespaces.
+  // Each of `objects` is a tuple, whose last element has the object's traits. A CRD's traits say which kind it defines.
   const definedKinds = sources.flatMap(({ objects }) =>
     objects.flatMap(([, , , , , traits]) => traits?.defines ?? []),
   );
+  const clusterScopedCustomKinds = [
+    gatewayClass,
+    ...definedKinds.filter((definition) => definition.isClusterScoped),
+  ];
   const described = sources.flatMap(({ name: addon, objects }) =>
     objects.map(([apiVersion, kind, givenNamespace, name, digest, traits]): AppliedObject => {
       const type = { kind, group: groupOf(apiVersion) };
       const isClusterScoped = isCustom(type)
-        ? isSameKind(type, gatewayClass) ||
-          definedKinds.some(
-            (definition) => definition.isClusterScoped && isSameKind(definition, type),
-          )
+        ? clusterScopedCustomKinds.some((customKind) => isSameKind(customKind, type))
         : clusterScopedKinds.includes(kind);
       const namespace = isClusterScoped ? "" : givenNamespace;
       const parts = [isCustom(type) ? `${kind}.${type.group}` : kind, namespace, name];
@@ -90,27 +90,26 @@ export interface PruningFacts {
  */
 export function pruningOf(
   object: AppliedObject,
-  { applied: previousObjects, wanted, mayDelete }: PruningFacts,
+  facts: PruningFacts,
 ): "deleted" | "kept" | "needed" {
-  const isNeeded = (outer: AppliedObject): boolean =>
-    wanted.some((other) => other.title === outer.title || contains(outer, other));
-  // `isKept` stands for the annotation `helm.sh/resource-policy: keep`.
-  const isRetained = ({ isKept, title }: AppliedObject): boolean =>
+  const { applied, wanted, mayDelete } = facts;
+  const isNeeded = wanted.some((other) => other.title === object.title || contains(object, other));
+  if (isNeeded) return "needed";
+
+  // `isKept` stands for the annotation `helm.sh/resource-policy: keep`. It also protects the object's Namespace and its CRD.
+  const isProtected = ({ isKept, title }: AppliedObject): boolean =>
     isKept === true && !mayDelete.includes(title);
-  if (isNeeded(object)) return "needed";
-  if (isRetained(object)) return "kept";
-  // A Namespace or a CRD stays if a retained object would be deleted with it.
-  if (previousObjects.some((inner) => contains(object, inner) && isRetained(inner))) return "kept";
-  // Built-in kinds without data are always pruned, and so is the GatewayClass of the setting `ingress`.
-  if (!isCustom(object) && !dataKinds.includes(object.kind)) return "deleted";
-  if (isSameKind(object, gatewayClass) && object.name === "traefik") return "deleted";
-  // What is left may hold data. It only goes if the user allows that, or if its Namespace or its CRD goes.
-  const isDeletedWith = (outer: AppliedObject): boolean =>
-    contains(outer, object) &&
-    pruningOf(outer, { applied: previousObjects, wanted, mayDelete }) === "deleted";
-  return mayDelete.includes(object.title) || previousObjects.some(isDeletedWith)
-    ? "deleted"
-    : "kept";
+  const containsProtected = applied.some((inner) => contains(object, inner) && isProtected(inner));
+  if (isProtected(object) || containsProtected) return "kept";
+
+  const isOurGatewayClass = isSameKind(object, gatewayClass) && object.name === "traefik";
+  const mayHoldData = (isCustom(object) || dataKinds.includes(object.kind)) && !isOurGatewayClass;
+  if (!mayHoldData || mayDelete.includes(object.title)) return "deleted";
+
+  const goesWithNamespaceOrCrd = applied.some(
+    (outer) => contains(outer, object) && pruningOf(outer, facts) === "deleted",
+  );
+  return goesWithNamespaceOrCrd ? "deleted" : "kept";
 }
 
 /** Whether the first object is the Namespace or the CRD of `inner`, so that deleting it would delete `inner` too. */

@@ -25,14 +25,17 @@ interface FirewallNeeds {
   readonly hasVrrp: boolean;
 }
 
-/** The firewalls that a preflight reports. Each has the words for the finding, and a function that says what to allow. */
-const firewalls: Readonly<Record<string, readonly [string, (needs: FirewallNeeds) => string[]]>> = {
-  ufw: ["the firewall ufw is active", ufwCommands],
-  firewalld: ["the firewall firewalld is active", firewalldCommands],
-  rules: [
-    "there are firewall rules that refuse whatever no other rule accepts (nft list ruleset)",
-    instructionsInWords,
-  ],
+/** The firewalls that a preflight reports. `rules` stands for plain nftables or iptables rules. */
+const firewalls: Readonly<
+  Record<string, { finding: string; stepsFor: (needs: FirewallNeeds) => string[] }>
+> = {
+  ufw: { finding: "the firewall ufw is active", stepsFor: ufwCommands },
+  firewalld: { finding: "the firewall firewalld is active", stepsFor: firewalldCommands },
+  rules: {
+    finding:
+      "there are firewall rules that refuse whatever no other rule accepts (nft list ruleset)",
+    stepsFor: instructionsInWords,
+  },
 };
 
 /**
@@ -44,9 +47,10 @@ export function firewallAdvice(
   { name, role, printed }: { readonly name: string; readonly role: Role; readonly printed: string },
   spec: Spec,
 ): string | undefined {
-  const firewall = firewalls[/^firewall (ufw|firewalld|rules)$/m.exec(printed)?.[1] ?? ""];
+  const [, firewallName = ""] = /^firewall (ufw|firewalld|rules)$/m.exec(printed) ?? [];
+  const firewall = firewalls[firewallName];
   if (firewall === undefined) return undefined;
-  const [finding, stepsFor] = firewall;
+  const { finding, stepsFor } = firewall;
   const needs = needsOf(name, role, spec);
   const ports = new Set([...needs.open, ...needs.limited.flatMap((rule) => rule.ports)]);
   if (needs.hasVrrp) ports.add("vrrp");
@@ -69,18 +73,17 @@ function needsOf(name: string, role: Role, spec: Spec): FirewallNeeds {
     },
     { ports: tcp(metrics), from: spec.monitoring?.scrapers ?? [] },
   ];
-  const podSubnets = familiesOf(spec.network).map(({ podSubnet }) => podSubnet);
-  return {
-    // kubeadm-ha's own firewall limits these ports, and also admits hosts that join later. The user's firewall can then open them to all.
-    ...(hasFirewall(spec)
-      ? { open: [...new Set([...open, ...limited.flatMap(({ ports }) => ports)])], limited: [] }
-      : {
-          open,
-          limited: limited.filter(({ ports, from }) => ports.length > 0 && from.length > 0),
-        }),
-    podSubnets: isKubernetesNode(role) ? podSubnets : [],
-    hasVrrp: loadBalancerOfRole(role, spec)?.virtualIp !== undefined,
-  };
+  const podSubnets = isKubernetesNode(role)
+    ? familiesOf(spec.network).map(({ podSubnet }) => podSubnet)
+    : [];
+  const hasVrrp = loadBalancerOfRole(role, spec)?.virtualIp !== undefined;
+  if (hasFirewall(spec)) {
+    // kubeadm-ha's own firewall limits the ports, and also admits hosts that join later. So the user's firewall can open them all.
+    const allPorts = new Set([...open, ...limited.flatMap(({ ports }) => ports)]);
+    return { open: [...allPorts], limited: [], podSubnets, hasVrrp };
+  }
+  const nonEmptyRules = limited.filter(({ ports, from }) => ports.length > 0 && from.length > 0);
+  return { open, limited: nonEmptyRules, podSubnets, hasVrrp };
 }
 
 function ufwCommands({ open, limited, podSubnets, hasVrrp }: FirewallNeeds): string[] {
@@ -109,14 +112,18 @@ function firewalldCommands({ open, limited, podSubnets, hasVrrp }: FirewallNeeds
   const command = "firewall-cmd --permanent";
   const richRule = (family: string): string =>
     `${command} --add-rich-rule="rule family=${family} source address=$from port port=\${port%/*} protocol=\${port#*/} accept"`;
-  const ofFamily = (isIpv6: boolean): FirewallNeeds["limited"] =>
-    limited
-      .map((rule) => ({ ...rule, from: rule.from.filter((from) => from.includes(":") === isIpv6) }))
+  const loopsOfFamily = (family: "ipv4" | "ipv6"): string[] => {
+    const isOfFamily = (source: string): boolean =>
+      (source.includes(":") ? "ipv6" : "ipv4") === family;
+    const rules = limited
+      .map(({ ports, from }) => ({ ports, from: from.filter(isOfFamily) }))
       .filter(({ from }) => from.length > 0);
+    return loopsOverSourcesAndPorts(rules, richRule(family));
+  };
   const commands = [
     ...open.map((port) => `${command} --add-port=${port}`),
-    ...loopsOverSourcesAndPorts(ofFamily(false), richRule("ipv4")),
-    ...loopsOverSourcesAndPorts(ofFamily(true), richRule("ipv6")),
+    ...loopsOfFamily("ipv4"),
+    ...loopsOfFamily("ipv6"),
     ...podSubnets.map((subnet) => `${command} --zone=trusted --add-source=${subnet}`),
   ];
   if (hasVrrp) commands.push(`${command} --add-protocol=vrrp`);

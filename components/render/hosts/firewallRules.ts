@@ -7,6 +7,7 @@ import { podNetworkOf } from "../../network/podNetwork";
 import { rolePortsOf } from "./ports";
 
 const table = "inet kubeadm-ha-firewall";
+const standardSshPort = 22;
 
 /**
  * Builds a host's nftables table for the setting `firewall`. Its policy accepts, and its rules only drop packets for the cluster's own
@@ -18,11 +19,12 @@ const table = "inet kubeadm-ha-firewall";
  * The sets have `typeof`, because the nft of older kube-proxy images crashes at a set with `type` that a newer nft has written
  * (kubernetes/kubernetes#136786).
  *
- * @param sshPort the port of the host's login, which stays open even if it is among the node ports.
+ * @param sshPort the port of the host's login. It and port 22 stay open even if they are in the range of node ports.
  */
 export function firewallRules(role: Role, spec: Spec, sshPort: number): string {
   const { trustedNetworks = [], apiFrom, nodePortsFrom } = spec.firewall ?? {};
-  const { listening, api, forwarded, inner, overlay, metrics } = rolePortsOf(role, spec);
+  const ports = rolePortsOf(role, spec);
+  const { api, forwarded, metrics } = ports;
   const isNode = isKubernetesNode(role);
   const { podInterfaces } = podNetworkOf(spec);
   const sets = ["ip", "ip6"].map(
@@ -63,17 +65,20 @@ export function firewallRules(role: Role, spec: Spec, sshPort: number): string {
   if (api.length > 0 && apiFrom !== undefined) admit("api", apiFrom, `tcp dport ${listOf(api)} `);
   const open = apiFrom === undefined ? [...api, ...forwarded] : forwarded;
   if (open.length > 0) rules.push(`tcp dport ${listOf(open)} accept`);
-  // Whoever has not been admitted above cannot reach the cluster's other ports, or the pod network's tunnels (`overlay`).
-  const closed = [...listening, ...api, ...inner, ...metrics];
-  // The user's own settings can open kube-proxy's metrics without `monitoring`.
-  if (isNode) closed.push(metricsPorts.kubeProxy);
-  rules.push(`tcp dport ${listOf(closed.filter((port) => !open.includes(port)))} drop`);
-  if (overlay.length > 0) rules.push(`udp dport ${listOf(overlay)} drop`);
+  // Whoever has not been admitted above cannot reach the cluster's other ports. Neither of the first two lists contains the other:
+  // `listening` has the ports of the host's own programs, and `inner` the ports that other hosts use, including the ingress's host ports.
+  const clusterPorts = [...ports.listening, ...api, ...ports.inner, ...metrics];
+  // The user's settings for kube-proxy can open its metrics even without `monitoring`.
+  if (isNode) clusterPorts.push(metricsPorts.kubeProxy);
+  const closed = clusterPorts.filter((port) => !open.includes(port));
+  rules.push(`tcp dport ${listOf(closed)} drop`);
+  const tunnelPorts = ports.overlay;
+  if (tunnelPorts.length > 0) rules.push(`udp dport ${listOf(tunnelPorts)} drop`);
 
   if (isNode && nodePortsFrom !== undefined) {
     // 6, 17 and 132 are TCP, UDP and SCTP. nft only knows their names if the host has /etc/protocols.
     const toNodePorts = `meta l4proto { 6, 17, 132 } th dport ${nodePortRangeOf(spec)} `;
-    rules.push(`tcp dport ${listOf([22, sshPort])} accept`);
+    rules.push(`tcp dport ${listOf([standardSshPort, sshPort])} accept`);
     admit("node_ports", nodePortsFrom, toNodePorts);
     rules.push(`${toNodePorts}drop`);
   }
@@ -96,7 +101,7 @@ function listOf(items: readonly (string | number)[]): string {
   return `{ ${[...new Set(items)].join(", ")} }`;
 }
 
-/** The API server takes its range as `FIRST-LAST`, as `FIRST+FURTHER`, or as a single port. Any other value keeps it from starting. */
+/** Returns the range of node ports for nft. The API server takes it as `FIRST-LAST`, as `FIRST+OFFSET`, or as a single port. */
 function nodePortRangeOf({ kubernetes }: Spec): string {
   const given = argumentValues(kubernetes.cluster["apiServer"], "service-node-port-range").at(-1);
   const [, first, sign, second] = /^\s*(\d+)(?:([-+])(\d+))?\s*$/.exec(String(given)) ?? [];

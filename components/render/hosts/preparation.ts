@@ -88,7 +88,7 @@ export function prepareParameters<T>(context: HostToPrepare<T>): PrepareParamete
         inputs: {
           ...base,
           ...nodeParameters(role, host, config.spec),
-          // Only a node that is taken over from an existing cluster (`ADOPT`) gets its address.
+          // `ADOPT` is set for a node that is taken over from an existing cluster. Only such a node gets its address.
           ADDRESS: base.ADOPT === undefined ? undefined : host.address,
           IPV6_ADDRESS: ipv6AddressOf(host),
           ...nodeNeedParameters(config.spec, host),
@@ -220,28 +220,27 @@ export function proxyExceptions(spec: Spec): string[] {
 
 /** Lists the entries for /etc/hosts: the endpoint's name, the former endpoint's name during a move, and each node. */
 function hostsFileEntries(spec: Spec): HostAddress[] {
-  const former = spec.formerLoadBalancer;
-  // During a move of the endpoint, a former load balancer of ours is in one of two places. On other hosts, `formerOnOtherHosts` has the
-  // whole settings as they were before the move. On the present load balancer's hosts, `formerOnSameHosts` has its section. If the user
-  // runs it, both are `undefined`, and its name gets no entry.
-  const formerOnOtherHosts = specOfSeparateFormer(spec);
-  const formerOnSameHosts = sharedFormerOf(spec);
   const present = endpointEntries(spec, endpointOf(spec).host, managedLoadBalancerOf(spec));
-  const formerEntries =
-    former && (formerOnOtherHosts ?? formerOnSameHosts)
-      ? endpointEntries(
-          formerOnOtherHosts ?? spec,
-          former.endpoint,
-          formerOnSameHosts ?? managedLoadBalancerOf(formerOnOtherHosts ?? spec),
-        )
-      : [];
   const isNew = (entry: HostAddress): boolean =>
     !present.some(({ name, address }) => name === entry.name && address === entry.address);
   return [
     ...present,
-    ...formerEntries.filter(isNew),
+    ...formerEndpointEntries(spec).filter(isNew),
     ...nodesOf(spec).map(({ name, address }) => ({ name, address })),
   ];
+}
+
+/** While the cluster moves to a new endpoint, maps the former endpoint's name. A load balancer that the user runs gets no entry. */
+function formerEndpointEntries(spec: Spec): HostAddress[] {
+  if (spec.formerLoadBalancer === undefined) return [];
+  const { endpoint } = spec.formerLoadBalancer;
+  const balancerOnSameHosts = sharedFormerOf(spec);
+  if (balancerOnSameHosts !== undefined)
+    return endpointEntries(spec, endpoint, balancerOnSameHosts);
+  // If the former load balancer has other hosts, only the settings from before the move list them.
+  const specBeforeMove = specOfSeparateFormer(spec);
+  if (specBeforeMove === undefined) return [];
+  return endpointEntries(specBeforeMove, endpoint, managedLoadBalancerOf(specBeforeMove));
 }
 
 /** Maps an endpoint's name to the virtual IP, or else to every load balancer's address. An endpoint that is an address needs no entry. */

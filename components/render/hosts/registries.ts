@@ -47,7 +47,11 @@ export const kubeletLogins = "/.docker/config.json";
  */
 export function coversDefaultMirror({ registries, mirror }: ImageSources): boolean {
   const entry = registryEntryFor(mirror.images ?? "", registries);
-  return (entry?.caFile ?? entry?.username) !== undefined;
+  return entry !== undefined && hasCaOrLogin(entry);
+}
+
+function hasCaOrLogin({ caFile, username }: RegistrySpec): boolean {
+  return caFile !== undefined || username !== undefined;
 }
 
 /** Builds the files with which containerd and the kubelet use the registries. A CA comes before the files that name it. */
@@ -90,10 +94,9 @@ export function fileLines(files: readonly RegistryFile[]): string {
   return files.map(({ path, mode, text }) => `${path} ${mode} ${base64(text)}`).join("\n");
 }
 
-/** Builds the parameter `SERVERS` of `check-registries`: a line for each mirror with TLS, and for each registry with a CA or a login. */
+/** Builds the parameter `SERVERS` of `check-registries`, which tests each mirror with TLS, and each registry with a CA or a login. */
 export function serverLines(settings: Registries): string {
-  // The step tests each of these servers from a node.
-  const { registries, mirror, cas } = settings;
+  const { registries, mirror } = settings;
   const mirrorApis = [
     ...registries.flatMap(({ mirrors = [] }) => mirrors.map(registryApiOf)),
     // A mirror with a path has two possible API roots, and it is not known here which one it serves. Only the last one is tested.
@@ -102,22 +105,25 @@ export function serverLines(settings: Registries): string {
   const isMirror = (entry: RegistrySpec): boolean =>
     mirrorApis.some((api) => registryEntryFor(api, registries) === entry);
   const registryApis = registries
-    .filter((entry) => (entry.caFile ?? entry.username) !== undefined && !isMirror(entry))
+    .filter((entry) => hasCaOrLogin(entry) && !isMirror(entry))
     .map(({ host }) => `${originOf(host)}/v2`);
-  // A line is "HOST API_ROOT alone|mirrors LOGIN CA". The login and the CA are in base64, or "-". `alone` marks a registry that is
-  // not a mirror, and for whose images containerd asks no other host.
-  const lines = [...mirrorApis, ...registryApis].map((api) => {
-    const entry = registryEntryFor(api, registries);
-    const host = entry?.host ?? comparableHostOf(api);
-    // For example, https://harbor.example.org/v2/library becomes https://harbor.example.org/v2.
-    const rootWithoutProject = api.replace(/^(https:\/\/.+?\/v2)\/.*$/, "$1");
-    const isAlone = entry && !mirrorApis.includes(api) && isOnlySourceOfItsImages(entry, settings);
-    const login = entry?.username === undefined ? "-" : encodedLogin(entry, settings);
-    const pem = entry && cas.get(entry.host);
-    const ca = pem === undefined ? "-" : base64(pem);
-    return [host, rootWithoutProject, isAlone ? "alone" : "mirrors", login, ca].join(" ");
-  });
+  const lines = [...mirrorApis, ...registryApis].map((api) =>
+    serverLine(api, mirrorApis.includes(api), settings),
+  );
   return [...new Set(lines)].join("\n");
+}
+
+/** Builds the line "HOST API_ROOT alone|mirrors LOGIN CA". The login and the CA are in base64, or "-". */
+function serverLine(api: string, isMirror: boolean, settings: Registries): string {
+  const entry = registryEntryFor(api, settings.registries);
+  const host = entry?.host ?? comparableHostOf(api);
+  // For example, https://harbor.example.org/v2/library becomes https://harbor.example.org/v2.
+  const rootWithoutProject = api.replace(/^(https:\/\/.+?\/v2)\/.*$/, "$1");
+  const isAlone = entry !== undefined && !isMirror && isOnlySourceOfItsImages(entry, settings);
+  const login = entry?.username === undefined ? "-" : encodedLogin(entry, settings);
+  const pem = entry && settings.cas.get(entry.host);
+  const ca = pem === undefined ? "-" : base64(pem);
+  return [host, rootWithoutProject, isAlone ? "alone" : "mirrors", login, ca].join(" ");
 }
 
 /**

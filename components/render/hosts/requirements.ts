@@ -85,8 +85,8 @@ export function startsOnCgroupV1({ kubernetes }: Spec): boolean {
 }
 
 /**
- * Says how a node checks that it reaches the API's endpoint. `REACH` is an address and a port to connect to. A `peer` line in `SUSPECTED`
- * is an address that only needs a route. That must do for the virtual IP, because no host has it before the installation.
+ * Says how a node checks that it reaches the API's endpoint. The preflight connects to the address and the port in `REACH`. For a line
+ * `peer ADDRESS` in `SUSPECTED`, it only looks for a route. The virtual IP gets such a line, because no host has it before the installation.
  *
  * The routes to other hosts are compared when all preflights have passed (conflicts.ts). As parameters they would make all preflights
  * run again for each new host.

@@ -38,9 +38,15 @@ export function containerdConfig(settings: Tree): string {
 export function containerd2Config(settings: Tree): string {
   // containerd 2 has divided the CRI plugin's section among three plugins: the server, the images and the runtime.
   const { sandbox_image: sandboxImage, cni, containerd, ...topLevel } = criSettings(settings);
-  const [serverSettings, notForServer] = split(topLevel, serverKeys);
-  const [imageSettings, runtimeSettings] = split(notForServer, [...imageKeys, ...newImageKeys]);
-  const [snapshotSettings, { runtimes, ...runtimeDefaults }] = split(containerd, snapshotKeys);
+  const [serverSettings, notForServer] = splitByKeys(topLevel, serverKeys);
+  const [imageSettings, runtimeSettings] = splitByKeys(notForServer, [
+    ...imageKeys,
+    ...newImageKeys,
+  ]);
+  const [snapshotSettings, { runtimes, ...runtimeDefaults }] = splitByKeys(
+    containerd,
+    snapshotKeys,
+  );
 
   // `sandbox_image` becomes `pinned_images.sandbox`, and the snapshotter's settings move to the images.
   const pinned = sandboxImage === undefined ? {} : { pinned_images: { sandbox: sandboxImage } };
@@ -110,20 +116,22 @@ function configFile(version: number, plugins: Tree): string {
 }
 
 /** Splits a table into the entries that have one of these keys, and the others. */
-function split(table: unknown, keys: readonly string[]): [Tree, Tree] {
+function splitByKeys(table: unknown, keys: readonly string[]): [Tree, Tree] {
   const entries = Object.entries(asTree(table));
-  const part = (wanted: boolean): Tree =>
-    Object.fromEntries(entries.filter(([key]) => keys.includes(key) === wanted));
-  return [part(true), part(false)];
+  return [
+    Object.fromEntries(entries.filter(([key]) => keys.includes(key))),
+    Object.fromEntries(entries.filter(([key]) => !keys.includes(key))),
+  ];
 }
 
 /** Builds a `hosts.toml` that pulls the images of all registries from a mirror, which has them under their original paths. */
 export function registryMirror(url: string): string {
   const capabilities = ["pull", "resolve"];
-  // containerd adds `/v2` to a path that does not end with it, which suits a URL without a path. Any other path may be a prefix of the
-  // images' names (`/v2/PATH`) or the place of a whole registry (`/PATH/v2`). So both are listed, and `override_path` keeps them unchanged.
-  const isPlain = splitUrl(url)[1] === "" || url.endsWith("/v2");
-  const tables = isPlain
+  // containerd appends `/v2` to the URL unless it ends with that. This is right for a URL without a path. Any other path is ambiguous: it
+  // may be a prefix of the images' names (`/v2/PATH`), or the place of a whole registry (`/PATH/v2`). Both are then listed.
+  const [, path] = splitUrl(url);
+  const isUnambiguous = path === "" || url.endsWith("/v2");
+  const tables = isUnambiguous
     ? [[url, { capabilities }] as const]
     : defaultMirrorApis(url).map((api) => [api, { capabilities, override_path: true }] as const);
   return `# Written by kubeadm-ha.\n${stringify({ host: Object.fromEntries(tables) })}`;

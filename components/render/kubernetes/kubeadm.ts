@@ -1,6 +1,6 @@
 // Builds the configuration files for `kubeadm init` and `kubeadm join`, with those of the kubelet and kube-proxy. A fragment is the user's
 // part of such a configuration, which is merged over the generated part.
-import { isTree, type Tree } from "../../../config/common/tree";
+import { asTree, type Tree } from "../../../config/common/tree";
 import { kubeadmApi } from "../../../config/constants/versions";
 import { apiServerPort, metricsPorts } from "../../../config/facts/ports";
 import type { HostAddress, NodeSpec } from "../../../config/schema/spec";
@@ -75,13 +75,14 @@ export function imagesConfiguration(kubernetesVersion: string, fragment: Tree): 
 
 /** Picks the settings that name images, because a change of any other setting must not prepare every node again. */
 function imageSettings({ imageRepository, dns, proxy, etcd }: Tree): Tree {
-  const local = isTree(etcd) && isTree(etcd["local"]) ? etcd["local"] : {};
+  const { imageRepository: etcdRepository, imageTag: etcdTag } = asTree(asTree(etcd)["local"]);
+  const setsEtcdImage = (etcdRepository ?? etcdTag) !== undefined;
   const settings = {
     imageRepository,
     dns,
     proxy,
-    ...((local["imageRepository"] ?? local["imageTag"]) !== undefined && {
-      etcd: { local: { imageRepository: local["imageRepository"], imageTag: local["imageTag"] } },
+    ...(setsEtcdImage && {
+      etcd: { local: { imageRepository: etcdRepository, imageTag: etcdTag } },
     }),
   };
   // The round trip through JSON drops the settings that are `undefined`.
@@ -145,7 +146,7 @@ function nodeRegistration(cluster: KubeadmCluster, node: HostAddress): Record<st
 }
 
 /**
- * Returns the user's list, and one check of kubeadm that would fail. kubeadm-ha has its own checks in place of these.
+ * Returns the checks that kubeadm is to ignore: those that the user lists, and one that would fail. kubeadm-ha has its own check for that.
  *
  * - With stacked etcd, kubeadm wants /var/lib/etcd empty. But our step `init` has created the data, and a new file system has lost+found.
  * - With external etcd, kubeadm reads each member's version. If one member were down, no control plane node could join.

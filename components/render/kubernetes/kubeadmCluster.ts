@@ -63,7 +63,6 @@ export interface KubeadmCluster {
 /** Derives the kubeadm settings from a stack file. */
 export function kubeadmCluster(spec: NamedSpec): KubeadmCluster {
   const { kubernetes, network } = spec;
-  const replace = spec.keys?.replace;
   return {
     api: kubeadmApi(kubernetes.version),
     clusterName: spec.name,
@@ -82,10 +81,7 @@ export function kubeadmCluster(spec: NamedSpec): KubeadmCluster {
     certificateValidityHours: kubernetes.certificates.validityHours,
     ...(spec.etcd.topology !== "stacked" && { etcdEndpoints: etcdEndpointsOf(spec.etcd) }),
     isMonitored: spec.monitoring !== undefined,
-    // A rotation of keys includes the CA unless `only` leaves it out. The old CA stays in the file until the last phase, `drop`.
-    ...(replace &&
-      replace.phase !== "drop" &&
-      (replace.only?.includes("ca") ?? true) && { hasTwoCas: true }),
+    ...(hasTwoCas(spec) && { hasTwoCas: true }),
     verifiesKubelets: requestsServingCertificates(spec),
     ignorePreflightErrors: kubernetes.ignorePreflightErrors,
     fragments: {
@@ -96,9 +92,19 @@ export function kubeadmCluster(spec: NamedSpec): KubeadmCluster {
   };
 }
 
+/** A rotation of keys includes the CA unless `only` leaves it out. The old CA stays in the file until the last phase, `drop`. */
+function hasTwoCas({ keys }: NamedSpec): boolean {
+  const rotation = keys?.replace;
+  if (rotation === undefined || rotation.phase === "drop") return false;
+  return rotation.only === undefined || rotation.only.includes("ca");
+}
+
 /** Builds the ClusterConfiguration: the user's settings, merged over the generated ones. */
 export function clusterConfiguration(cluster: KubeadmCluster): Tree {
   const { api, certificateValidityHours } = cluster;
+  const userSettings = cluster.hasTwoCas
+    ? userSettingsWithSignerFile(cluster)
+    : cluster.fragments.cluster;
   const configuration = merge(
     {
       apiVersion: `kubeadm.k8s.io/${api}`,
@@ -119,14 +125,13 @@ export function clusterConfiguration(cluster: KubeadmCluster): Tree {
           },
         },
       }),
-      // The generated CAs have such keys too, and a user's CA with RSA can sign them. v1beta3 does not have this setting.
+      // The generated CAs have ECDSA keys too, and a user's CA with RSA can sign such keys. v1beta3 does not have this setting.
       ...(api === "v1beta4" && { encryptionAlgorithm: "ECDSA-P256" }),
       ...(certificateValidityHours !== kubeadmValidityHours && {
         certificateValidityPeriod: `${certificateValidityHours}h0m0s`,
       }),
     },
-    // This is the user's part, with one more argument while the CA is rotated.
-    cluster.hasTwoCas ? userSettingsWithSignerFile(cluster) : cluster.fragments.cluster,
+    userSettings,
   );
   // The sections below are built after the merge, because they add to the user's lists of arguments and names, which a merge would replace.
   const { apiServer } = configuration;

@@ -35,16 +35,14 @@ export function kubeletPatch({ kubelet }: Entry): Patches {
  * patch is `etcd1+strategic.json`, and so is applied later.
  */
 export function podPatches(shared: Tree = {}, own: Tree = {}): Patches {
-  return Object.fromEntries(
-    [shared, own].flatMap((patches, i) =>
-      Object.entries(patches).map(([pod, patch]) => [`${pod}${i}+strategic.json`, patch]),
-    ),
-  );
+  const patchFiles = (patches: Tree, order: number): [string, unknown][] =>
+    Object.entries(patches).map(([pod, patch]) => [`${pod}${order}+strategic.json`, patch]);
+  return Object.fromEntries([...patchFiles(shared, 0), ...patchFiles(own, 1)]);
 }
 
 /**
- * Builds the patches with which a node joins. Own settings of static pods only follow in an update, which can take them back if they fail.
- * The kubelet gets its own settings from the beginning, because some only count when it registers.
+ * Builds the patches with which a node joins. The kubelet gets the node's own settings at once, because some only count when it registers.
+ * The static pods only get the shared patches. Their own patches follow in the step `update`, which can roll them back if they fail.
  */
 export function firstPatches(spec: Spec, { name }: HostAddress): Patches {
   const isNamed = (node: Entry): boolean => node.name === name;

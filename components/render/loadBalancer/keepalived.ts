@@ -78,9 +78,10 @@ ${formerAddress(settings)}  track_script {
 }
 
 /**
- * Builds the block for the former virtual IP, which the hosts keep while the cluster moves to a new one. `excluded` leaves it out of the
- * advertisements. keepalived drops an advertisement with another list of addresses, so peers disagree while they get a new list one after
- * the other. This way the list changes only in the first run of a move, and not again when the former address goes.
+ * Builds the block for the former virtual IP, which the hosts keep while the cluster moves to a new one.
+ *
+ * keepalived drops an advertisement whose list of addresses differs from its own, so each change of that list briefly divides the peers.
+ * `excluded` keeps the former address out of the list. Removing that address at the end of the move then changes no list.
  */
 function formerAddress({ virtualIp, formerVirtualIp = virtualIp }: KeepalivedSettings): string {
   if (formerVirtualIp === virtualIp) return "";

@@ -59,13 +59,12 @@ exit 1
 }
 
 /**
- * Builds the shell function `check_network`, which ends the script (docs/develop/design.md#the-virtual-ip). It fails in two cases: the host
- * has the virtual IP and is cut off from the API servers while a peer is not, or the host has lost its own address. The first test runs in
- * the background while the second loops.
+ * Builds the shell function `check_network`, which ends the script (docs/develop/design.md#the-virtual-ip). It runs two tests at once:
  *
- * A standby that loses its own address no longer hears the master, and keepalived's `track_src_ip` does not notice that (keepalived#1847).
- * So each run of the check looks for the address four times in its second, and fails before the standby has missed three advertisements.
- * With an `advertIntervalMs` below 150, the standby can still have the virtual IP for a moment.
+ * 1. In the background, it fails if the host has the virtual IP, and is cut off from the API servers while a peer is not.
+ * 2. In a loop, it fails if the host has lost its own address. A standby would then no longer hear the master, and take the virtual IP
+ *    after three missed advertisements. keepalived's `track_src_ip` does not prevent that (keepalived#1847). The loop looks four times a
+ *    second, which is in time unless `advertIntervalMs` is below 150.
  */
 function networkCheck({ virtualIp, port, own, peers, apiServers }: BalancerNetwork): string {
   // curl expands `{a,b}` in a URL into one request for each address.

@@ -62,8 +62,8 @@ export function balancerParameters<T>(
 }
 
 /**
- * Returns the addresses with which a load balancer's health check finds out that its host is cut off, and gives the virtual IP up. There
- * are none without a second load balancer, because that would then help nobody.
+ * Returns the addresses with which a load balancer's health check finds out that its host is cut off, and gives the virtual IP up. The
+ * result is `undefined` if no other load balancer could take the virtual IP.
  */
 function networkToCheck(
   { virtualIp, port }: ManagedLoadBalancerSpec,

@@ -14,19 +14,17 @@ export function rolloutOrder(
 ): ReadonlyMap<string, readonly string[]> {
   const { workersAtOnce } = spec.kubernetes.rollout;
   const controlPlanes = new Set(spec.controlPlanes.map(({ name }) => name));
-  const lastControlPlane = nodes.findLastIndex(({ name }) => controlPlanes.has(name));
+  const lastControlPlaneIndex = nodes.findLastIndex(({ name }) => controlPlanes.has(name));
   // In a pool with a limit of its own, a worker also waits for an earlier worker of that pool.
   const predecessorInPool = turnsInPools(spec, nodes);
   return new Map(
     nodes.map(({ name }, i) => {
-      // A control plane node waits for the node before it, and the first for none. A worker waits for the node `workersAtOnce` places
-      // before it, or for the last control plane node if that is later.
-      const previous =
-        nodes[controlPlanes.has(name) ? i - 1 : Math.max(lastControlPlane, i - workersAtOnce)];
-      return [
-        name,
-        [previous?.name, predecessorInPool.get(name)].filter((earlier) => earlier !== undefined),
-      ];
+      // The index is negative for the first node, which waits for no other.
+      const predecessorIndex = controlPlanes.has(name)
+        ? i - 1
+        : Math.max(lastControlPlaneIndex, i - workersAtOnce);
+      const predecessors = [nodes[predecessorIndex]?.name, predecessorInPool.get(name)];
+      return [name, predecessors.filter((predecessor) => predecessor !== undefined)];
     }),
   );
 }

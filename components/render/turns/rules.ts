@@ -19,8 +19,9 @@ export interface TurnRules extends Pick<
 /** Returns the rules of a stack file. With `isRemoval`, they are for a node that has left the stack file, and so is not counted in it. */
 export function turnRulesOf(spec: Spec, isRemoval = false): TurnRules {
   const { readySeconds, mayInterrupt, mayLoseVolumes, emergency } = spec.kubernetes.rollout;
-  // A node is alone if it is the only one for pods, or if none is left after its removal. `false` becomes `undefined`, which JSON omits.
-  const alone = nodesForPods(spec).length <= (isRemoval ? 0 : 1) || undefined;
+  // The node whose turn it is does not count. A node that is removed is not in the stack file anyway.
+  const otherNodes = nodesForPods(spec).length - (isRemoval ? 0 : 1);
+  const alone = otherNodes <= 0 ? true : undefined;
   return { readySeconds, mayInterrupt, mayLoseVolumes, emergency, alone };
 }
 
