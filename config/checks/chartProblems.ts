@@ -40,7 +40,7 @@ export function renderedChartProblems(
     const isChart = addon.release !== undefined;
     for (const [apiVersion, kind, namespace, name, digest, traits] of objects[index] ?? []) {
       // A cluster-scoped object must have the same key in add-ons with different namespaces.
-      const scope = clusterScopedKinds.includes(kind) ? "true" : namespace;
+      const scope = clusterScopedKinds.includes(kind) ? "" : namespace;
       const key = [groupOf(apiVersion), kind, scope, name].join("/");
       const first = firstAppearances.get(key) ?? { index, digest };
       firstAppearances.set(key, first);

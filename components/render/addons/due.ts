@@ -78,7 +78,7 @@ function reasonToApplyAll(state: StackState, spec: Spec): DueAddons["allBecause"
   if (wantedRestore !== "" && wantedRestore !== lastParameters.RESTORED) return "restore";
   // An upgrade replaces kubeadm's own objects, which an add-on may have patched.
   if (lastParameters.KUBERNETES_VERSION !== spec.kubernetes.version) return "upgrade";
-  // Older versions of kubeadm-ha (state formats up to 12) kept the manifests in the state, and a failed run left no trace of how far it got.
+  // Older versions of kubeadm-ha (state formats up to 12) kept the manifests in the state, and did not record how far a failed run got.
   const hasOldFormat = appliedAddons(state).inState.length > 0;
   // A change of the add-ons has failed if the last run that began asked for other add-ons than the last run that ended.
   const { begun, ended } = state.runs;

@@ -86,7 +86,7 @@ export function startsOnCgroupV1({ kubernetes }: Spec): boolean {
 
 /**
  * Says how a node checks that it reaches the API's endpoint. The preflight connects to the address and the port in `REACH`. For a line
- * `peer ADDRESS` in `SUSPECTED`, it only looks for a route. The virtual IP gets such a line, because no host has it before the installation.
+ * `peer ADDRESS` in `SUSPECTED`, it only looks for a route. The virtual IP gets such a line, because no host has that address yet.
  *
  * The routes to other hosts are compared when all preflights have passed (conflicts.ts). As parameters they would make all preflights
  * run again for each new host.
