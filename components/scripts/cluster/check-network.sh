@@ -18,11 +18,12 @@ refuse_other_networks() {
   local name namespace daemon removal found
   while read -r name namespace daemon removal; do
     found=$(kube -n "$namespace" get daemonset "$daemon" --ignore-not-found -o 'jsonpath={.metadata.name} {.spec.template.metadata.annotations}')
-    # If the stack file has no pod network, only a network with our annotation is refused. The user has installed any other.
-    [[ -n $found && ($NETWORK_PLUGIN != none || $found == *kubeadm-ha/configuration*) ]] || continue
+    [[ -n $found ]] || continue
+    # If the stack file has no pod network, only a network that we have installed is refused. Such a network has our annotation.
+    if [[ $NETWORK_PLUGIN == none && $found != *kubeadm-ha/configuration* ]]; then continue; fi
     # For some networks, kubeadm-ha always leaves the user's own installation alone (network/pod-networks.sh).
-    ! is_left_to_user "$namespace/$daemon" || continue
-    [[ $NETWORK_PLUGIN != none ]] || ! network_came_with_cluster || continue
+    if is_left_to_user "$namespace/$daemon"; then continue; fi
+    if [[ $NETWORK_PLUGIN == none ]] && network_came_with_cluster; then continue; fi
     refuse_network "$name is the cluster's pod network, and the stack file has another one, or none" "$name" "$removal"
   done < <(pick pod-network 'name namespace daemon removal' <<<"$OTHER_NETWORKS")
 }

@@ -48,14 +48,16 @@ add_refused_pods() {
   # labels change what it enforces, so that check also names a version. The server takes a version that does not exist yet for the newest.
   [[ -z $ONLY_POD_SECURITY ]] || labels+=("$ENFORCING_LABEL-version=v1.999" --overwrite)
   if ! said=$(kube label namespace "$1" --dry-run=server "${labels[@]}" 2>&1); then
-    # A namespace that was deleted meanwhile is no error. Any other failure is a warning after a restore, and otherwise ends the step.
-    if [[ -n $ONLY_POD_SECURITY && $said != *NotFound* ]]; then
+    if [[ $said == *NotFound* ]]; then
+      : # The namespace was deleted meanwhile.
+    elif [[ -n $ONLY_POD_SECURITY ]]; then
       not_checked "the pods of the namespace $1: $(tail -n 1 <<<"$said")" \
         "\`kubectl label namespace $1 --dry-run=server ${labels[*]}\` names those that Pod Security refuses"
       return
+    else
+      die "the pods of the namespace $1 cannot be checked: $(tail -n 1 <<<"$said")" \
+        "solve that, or set kubernetes.ignorePreflightErrors: [PodSecurity], then $RUN_AGAIN; no node was changed"
     fi
-    [[ $said == *NotFound* ]] || die "the pods of the namespace $1 cannot be checked: $(tail -n 1 <<<"$said")" \
-      "solve that, or set kubernetes.ignorePreflightErrors: [PodSecurity], then $RUN_AGAIN; no node was changed"
   fi
   # Other admission plugins may warn too.
   [[ $said == *"new PodSecurity enforce level"* ]] || return 0

@@ -21,9 +21,10 @@ check_upgrade() {
     return
   fi
   kubelets=$(kubelet_versions)
-  # Nothing is left to check if all control plane nodes' kubelets have the version. An interrupted upgrade goes on without checks too,
-  # because an unhealthy node may be waiting for it. This host knows of such an upgrade, because an upgrade changes this host first.
-  if [[ -z $kubelets || $kubelets == "$KUBERNETES_VERSION" ]] || was_interrupted; then return; fi
+  # Nothing is left to check if all control plane nodes' kubelets have the version.
+  if [[ -z $kubelets || $kubelets == "$KUBERNETES_VERSION" ]]; then return; fi
+  # An interrupted upgrade goes on without checks, because an unhealthy node may be waiting for it. An upgrade begins on this host.
+  if was_interrupted; then return; fi
   require_kubelet_versions
   lowest=$(head -n 1 <<<"$kubelets")
   minor=$(minor_of "$KUBERNETES_VERSION")
@@ -188,8 +189,9 @@ control_planes_left_behind() {
     [[ -z $version ]] || (($(minor_of "$version") + 1 >= $(minor_of "$KUBERNETES_VERSION"))) ||
       problem "$name: is in maintenance with Kubernetes ${version#v}, and could not skip a minor version later: first remove\
  \`maintenance\` and upgrade it with the old kubernetes.version, or remove it from the cluster"
-    ! api_answers "$address:6443" /readyz ||
+    if api_answers "$address:6443" /readyz; then
       problem "$name: is in maintenance, but its API server runs, and kubelets must not be newer: remove \`maintenance\`"
+    fi
   done < <(pick member 'name address' role=control-plane identity=- <<<"$MEMBERS")
 }
 

@@ -18,8 +18,9 @@ ask_own_api() {
 
 # read_cluster_lock: sets LEASE to the Lease in JSON, or to nothing if there is none. After a failure, LEASE has the error.
 read_cluster_lock() {
-  LEASE=$(ask_own_api get --raw "$LEASES/kubeadm-ha") && return
-  [[ $LEASE == *'(NotFound)'* ]] && LEASE=''
+  if LEASE=$(ask_own_api get --raw "$LEASES/kubeadm-ha"); then return 0; fi
+  [[ $LEASE == *'(NotFound)'* ]] || return 1
+  LEASE=''
 }
 
 # lease_field NAME: prints the field of LEASE with this name, which must be a text or a number.
@@ -58,7 +59,10 @@ take_cluster_lock() {
   local LEASE said _
   # If another caller writes the Lease between the read and the write, the API refuses the write, and the next attempt reads again.
   for _ in 1 2 3; do
-    read_cluster_lock || { said=$LEASE && break; }
+    if ! read_cluster_lock; then
+      said=$LEASE
+      break
+    fi
     if [[ $(lease_field holderIdentity) != "$1" ]] && lease_holds; then
       describe_lease held
       return
@@ -86,10 +90,15 @@ end_cluster_lock() {
     [[ $(lease_field holderIdentity) == "$1" ]] || return 0
     if [[ -n ${2:-} ]]; then
       # A Lease that was renewed in 1970 (@0) has expired, but still names its holder.
-      write_cluster_lock "$1" 1 @0
+      write_cluster_lock "$1" 1 @0 >/dev/null && return
     else
-      ask_own_api delete --raw "$LEASES/kubeadm-ha" -f - <<<"{\"preconditions\":{\"resourceVersion\":\"$(lease_field resourceVersion)\"}}"
-    fi >/dev/null && return
+      delete_cluster_lock >/dev/null && return
+    fi
   done
   return 1
+}
+
+# delete_cluster_lock: deletes the Lease, unless another caller has written it since LEASE was read.
+delete_cluster_lock() {
+  ask_own_api delete --raw "$LEASES/kubeadm-ha" -f - <<<"{\"preconditions\":{\"resourceVersion\":\"$(lease_field resourceVersion)\"}}"
 }

@@ -11,8 +11,9 @@ ADMIN_CONF=/etc/kubernetes/admin.conf
 check_own_cluster() {
   local id
   id=$(recorded_id) || die "the Kubernetes API does not answer with $ADMIN_CONF" "repair the cluster (\`kubeadm-ha status\`), then $RUN_AGAIN"
-  [[ $id == "$CLUSTER_ID" ]] || { [[ -z $id ]] && { is_released || was_adopted; }; } ||
-    die "another cluster answers for $ADMIN_CONF (id ${id:-none})" "see that the endpoint leads to this stack's load balancer"
+  if [[ $id == "$CLUSTER_ID" ]]; then return 0; fi
+  if [[ -z $id ]] && { is_released || was_adopted; }; then return 0; fi
+  die "another cluster answers for $ADMIN_CONF (id ${id:-none})" "see that the endpoint leads to this stack's load balancer"
 }
 
 # refuse_open_turns: ends the step if kubeadm-ha still has a node cordoned. Only our annotation (turns/turn-record.sh) says that the cordon

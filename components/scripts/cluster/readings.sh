@@ -1,7 +1,8 @@
-# Reads the cluster's state from the API server on this host, for `kubeadm-ha status` and the metrics. Each function read_* prints a
-# reading: a line of JSON such as {"nodes": […]} (cli/commands/status/facts.ts). Without an answer within READ_SECONDS it prints {"slow":
-# […]}, and after an error nothing. Times are ages in seconds, by this host's clock. The requests use curl, which starts much faster than
-# kubectl.
+# Reads the cluster's state from the API server on this host, for `kubeadm-ha status` and the metrics. The requests use curl, which starts
+# much faster than kubectl. Each function read_* prints a "reading", a line of JSON (cli/commands/status/facts.ts):
+# - normally its result, such as {"nodes": […]}, in which times are ages in seconds, by this host's clock
+# - {"slow": ["nodes"]} if no answer comes within READ_SECONDS
+# - nothing after an error
 # Uses control-plane/serving-approval.sh (approves_kubelets), lib/ports.sh (tcp_open), network/pod-paths.sh (reach_pods, runs_flannel).
 # Uses node/node.sh (embedded).
 
@@ -10,10 +11,10 @@
 read_lists() {
   local input
   # Outside of read_together, READINGS is not set, and the function calls itself through read_together.
-  [[ -v READINGS ]] || {
+  if [[ ! -v READINGS ]]; then
     read_together read_lists "$@"
     return
-  }
+  fi
   # The answers arrive on a new file descriptor, which jq will read into a variable with the reading's name.
   exec {input}< <(fetch_lists "${@:3}")
   READ_INPUTS+=(--slurpfile "$1" "/dev/fd/$input")
@@ -107,21 +108,21 @@ read_system_pods() {
   local lists=('kube-system/pods?labelSelector='{'tier%3Dcontrol-plane','k8s-app+in+(kube-dns,kube-proxy)'}
     "${NETWORK_POD_LISTS[@]}" "$@")
   lists=("${lists[@]/#//api/v1/namespaces/}")
-  # $all has a pod's containers, with the init containers that have not succeeded, and $one is the container with the most restarts. `app`
-  # is kube-dns, the name of a DaemonSet, or a component of the control plane. `ranFor` is the length of the previous run.
+  # $containers leaves out the init containers that have succeeded. `app` is kube-dns, the name of a DaemonSet, or a component of the
+  # control plane. `ranFor` is the length of the previous run.
   # shellcheck disable=SC2016 # These variables are jq's.
   read_lists pods "$JQ_COLUMNS"'{pods: map(select(.metadata.deletionTimestamp == null and .status.phase != "Failed" and .status.phase != "Succeeded")
-    | [(.status.initContainerStatuses[]? | select(.state.terminated.exitCode != 0)), .status.containerStatuses[]?] as $all
-    | ($all | max_by(.restartCount)) as $one | .metadata as $m | {
-      name: "\($m.namespace)/\($m.name)",
-      app: (($m.labels["k8s-app"] | select(. == "kube-dns")) // ($m.ownerReferences[0] | select(.kind == "DaemonSet").name | as_word)
-        // $m.labels.component),
+    | [(.status.initContainerStatuses[]? | select(.state.terminated.exitCode != 0)), .status.containerStatuses[]?] as $containers
+    | ($containers | max_by(.restartCount)) as $most_restarted | .metadata as $meta | {
+      name: "\($meta.namespace)/\($meta.name)",
+      app: (($meta.labels["k8s-app"] | select(. == "kube-dns")) // ($meta.ownerReferences[0] | select(.kind == "DaemonSet").name | as_word)
+        // $meta.labels.component),
       node: .spec.nodeName,
       ready: any(.status.conditions[]?; .type == "Ready" and .status == "True"),
-      waitsFor: [$all[].state.waiting.reason | values | as_line][0],
-      restarts: ($one.restartCount // 0),
-      runsFor: ($one.state.running.startedAt | age),
-      ranFor: ($one.lastState.terminated | if .startedAt and .finishedAt then (.startedAt | age) - (.finishedAt | age) else null end)
+      waitsFor: [$containers[].state.waiting.reason | values | as_line][0],
+      restarts: ($most_restarted.restartCount // 0),
+      runsFor: ($most_restarted.state.running.startedAt | age),
+      ranFor: ($most_restarted.lastState.terminated | if .startedAt and .finishedAt then (.startedAt | age) - (.finishedAt | age) else null end)
     }) | unique_by(.name)}' "${lists[@]/%/"&resourceVersion=0"}"
 }
 

@@ -21,12 +21,13 @@ kubelet_certificate_invalid() {
 # refuse_wrong_clock: ends the step if this host's clock is wrong by more than a day. Good certificates then seem invalid here, and new ones
 # would be invalid everywhere else. A smaller error is tolerated, so that hosts without NTP keep getting their renewals.
 refuse_wrong_clock() {
-  local day=86400 time problem
+  local day=86400 server_time problem
   if begins_after "$KUBEADM_PKI/ca.crt" $((EPOCHSECONDS + day)); then
     problem="is before the start of the cluster's CA"
   else
-    time=$(api_time | as_number)
-    [[ -n $time ]] && ((time > EPOCHSECONDS + day || time < EPOCHSECONDS - day)) || return 0
+    server_time=$(api_time | as_number)
+    [[ -n $server_time ]] || return 0
+    ((server_time > EPOCHSECONDS + day || server_time < EPOCHSECONDS - day)) || return 0
     problem="differs by more than a day from the API servers' clocks"
   fi
   # If NTP has synchronized this host's clock, the wrong time is not this host's, and the step goes on.
@@ -47,24 +48,26 @@ api_time() {
 # stale_components: prints the controller manager and the scheduler if they started before their certificates were renewed. containerd
 # writes config.json when it starts a container, and deletes it when the container has ended.
 stale_components() {
-  local name file started
+  local name kubeconfig container_file
   for name in controller-manager scheduler; do
-    file=/etc/kubernetes/$name.conf
+    kubeconfig=/etc/kubernetes/$name.conf
     # The container of a component is found by its argument --kubeconfig.
-    started=$(grep -lsF -- "\"--kubeconfig=$file\"" /run/containerd/io.containerd.runtime.v2.task/k8s.io/*/config.json) || continue
-    started=${started%%$'\n'*}
-    if [[ $file -nt $started ]] && was_issued_after "$file" "$(stat -c %Y "$started")"; then echo "kube-$name"; fi
+    container_file=$(grep -lsF -- "\"--kubeconfig=$kubeconfig\"" /run/containerd/io.containerd.runtime.v2.task/k8s.io/*/config.json) || continue
+    container_file=${container_file%%$'\n'*}
+    if [[ $kubeconfig -nt $container_file ]] && was_issued_after "$kubeconfig" "$(stat -c %Y "$container_file")"; then echo "kube-$name"; fi
   done
 }
 
 # was_issued_after KUBECONFIG TIME: succeeds if the kubeconfig's certificate was issued after TIME, and the file not just edited or copied.
-# kubeadm backdates a certificate by five minutes. kubeadm 1.30 takes the start of the CA instead, so there the end, a year after the issue,
-# tells the time. A file that is dated in the future does not count, because no restart would help.
 was_issued_after() {
   local begin end since
   read -r begin end < <(validity_of "$1") && since=$(as_number "$2") || return 1
-  # The first test is the one for a file from the future. The other two compute the time of issue from the start, and from the end.
-  (($(stat -c %Y "$1") <= EPOCHSECONDS && ($(as_number "$begin") + 300 >= since || $(as_number "${end:-0}") - 365 * 24 * 3600 >= since)))
+  # A file that is dated in the future does not count, because no restart would help.
+  (($(stat -c %Y "$1") <= EPOCHSECONDS)) || return 1
+  # kubeadm dates a certificate's start five minutes before its issue.
+  if (($(as_number "$begin") + 300 >= since)); then return 0; fi
+  # kubeadm 1.30 takes the CA's start instead. There only the end tells the time, because it is a year after the issue.
+  (($(as_number "${end:-0}") - 365 * 24 * 3600 >= since))
 }
 
 # begins_after FILE TIME: succeeds if the certificate in the file only becomes valid after TIME, in seconds since 1970.

@@ -6,24 +6,27 @@
 # Uses lib/files.sh (set_access, write_file), lib/lib.sh (die, note), lib/wait.sh (wait_until).
 # Uses node/node-baseline.sh (keep_proved, settings_to_baseline), node/node.sh (mode_of_copy).
 
+# This directory has the baseline's copies of the manifests.
+BASELINE_MANIFESTS=$UPDATED_TEXTS$MANIFESTS
+
 control_plane_to_baseline() {
-  local name file
+  local name wanted used original copy
   for name in $(static_pods); do settings_to_baseline "$MANIFESTS/$name.yaml"; done
   # WANTED_FILES has the files of the stack file, and USED_FILES the copies that the static pods read. The entry `copy` records that the
   # first path must equal the second.
-  for file in "$WANTED_FILES"/*; do
-    name=$USED_FILES/${file##*/}
-    [[ -f $name ]] || continue
-    set_access 0600 "$name"
-    to_baseline copy "$name" "$file"
+  for wanted in "$WANTED_FILES"/*; do
+    used=$USED_FILES/${wanted##*/}
+    [[ -f $used ]] || continue
+    set_access 0600 "$used"
+    to_baseline copy "$used" "$wanted"
   done
-  while read -r file name; do
-    # A key in kubeadm's directory is written again from our own copy, unless somebody has changed that copy. With an empty DRAFT,
-    # write_file adds no entry of its own to the baseline.
-    if is_as_installed "$file"; then
-      DRAFT='' write_file "$name" "$(mode_of_copy "$name")" <"$file" || true
+  # Each key has an original in our directory, and a copy in kubeadm's. The copy is written again, unless somebody has changed the original.
+  while read -r original copy; do
+    if is_as_installed "$original"; then
+      # With an empty DRAFT, write_file adds no entry of its own to the baseline.
+      DRAFT='' write_file "$copy" "$(mode_of_copy "$copy")" <"$original" || true
     fi
-    to_baseline copy "$name" "$file"
+    to_baseline copy "$copy" "$original"
   done < <(key_copies)
 }
 
@@ -40,22 +43,23 @@ undo_manifest_edits() {
   local name file edited=() readers=()
   for name in $(static_pods); do
     file=$MANIFESTS/$name.yaml
-    # UPDATED_TEXTS has the baseline's copies, under their whole paths. A pod that a step has stopped on purpose is no manual change.
+    # A pod that a step has stopped on purpose is no manual change.
     [[ -f $UPDATED_TEXTS$file && ! -f $STOPPED_MANIFESTS/$name.yaml ]] || continue
     if ! diff_from "$UPDATED_TEXTS$file" "$file" &>/dev/null; then
       edited+=("$name")
     elif reads_changed_files "$file"; then
-      # The wanted files are installed with the manifests, after which the update would no longer see that this pod must restart.
+      # The files that this pod reads are replaced below, too. The pod must restart now, because nothing would show the change afterwards.
       readers+=("$name")
     fi
   done
+  ((${#edited[@]} > 0)) || return 0
   # Reading the cluster's record shows whether any API server answers at the endpoint.
-  if ((${#edited[@]} == 0)) || works kube-apiserver || wait_until 30 "the API" cluster_record clusterId; then return; fi
+  if works kube-apiserver || wait_until 30 "the API" cluster_record clusterId; then return; fi
   note "the API does not answer: undoing manual changes of ${edited[*]}"
   # RENDERED is the directory from which new manifests are installed. Here it gets the baseline's manifests.
   rm -rf "$RENDERED"
   run_logged cp -r "$UPDATED_TEXTS$MANIFESTS" "$RENDERED"
-  run_logged cp -a "$WANTED_FILES" "$RENDERED/files"
+  add_wanted_files_to_rendered
   without_kubelet replace_static_pods "$RENDERED" "${edited[@]}" "${readers[@]}"
   wait_until 300 "the API" cluster_record clusterId || die "the Kubernetes API does not answer, although this host has its manifests back" \
     "see /var/log/pods on this host, and the other control plane nodes; etcd needs quorum (kubeadm-ha/docs/repair/disaster-recovery.md)"

@@ -14,36 +14,41 @@ ADMITTED_BEFORE=no
 
 # remember_control_plane: sets the two variables above. Call it before the change.
 remember_control_plane() {
-  # PATIENCE is the time limit of each wait, in seconds. A check sets REFUSAL if admission has refused the test pods.
-  works kube-apiserver && PATIENCE=30 control_plane_acts || ACTED_BEFORE=no
+  # PATIENCE is the time limit of each wait. A check sets REFUSAL if admission has refused the test pods.
+  if ! { works kube-apiserver && PATIENCE=30 control_plane_acts; }; then ACTED_BEFORE=no; fi
   [[ -n $REFUSAL ]] || ADMITTED_BEFORE=yes
 }
 
 # prove_control_plane: runs the smoke test. It tries twice, because a component may end once for another reason. For example, a leader ends
 # if its API server was unavailable for too long.
 prove_control_plane() {
-  local _ begin before lease
+  local _ begin containers_before
   for _ in first second; do
     if ! wait_for_static_pods; then
       FAILED=$(failing_static_pod)
       # If no pod fails any more, the pod has recovered at the last moment, and the test goes on.
       [[ -z $FAILED ]] || fault "$(last_error "$FAILED")" || return 1
     fi
-    begin=$SECONDS before=$(static_containers)
-    if [[ $ACTED_BEFORE == yes ]]; then
-      lease=$(own_lease)
-      control_plane_acts || fault "$FAULT; $(last_error "$FAILED")" || return 1
-      wait_for_own_lease 60 "$lease" || fault "the kubelet cannot use it: $(kubelet_error)" || return 1
-      # With `failover: fast`, the kubelet may have renewed its lease at another API server.
-      [[ ! -f $CHOSEN_SERVER ]] || wait_until 30 "the kubelet's access" admits_kubelet ||
-        fault "the kubelet cannot use it: $(admits_kubelet 2>&1 | tail -n 1 | cut -c 1-400)" || return 1
-    fi
-    # hold_since waits until ten seconds have passed. FAILED then is the first pod that no longer has the container that it had before.
+    begin=$SECONDS containers_before=$(static_containers)
+    if [[ $ACTED_BEFORE == yes ]]; then check_control_plane_serves || return 1; fi
+    # After ten seconds, FAILED becomes the first pod that no longer has the container that it had before.
     hold_since "$begin"
-    FAILED=$(grep -vxF "$(static_containers | awk 'NF > 1')" <<<"$before" | awk '{ print $1; exit }') || true
+    FAILED=$(grep -vxF "$(static_containers | awk 'NF > 1')" <<<"$containers_before" | awk '{ print $1; exit }') || true
     [[ -n $FAILED ]] || return 0
   done
   fault "it does not stay up: $(last_error "$FAILED")"
+}
+
+# check_control_plane_serves: checks that pods are placed, and that the kubelet can use this API server. `fault` sets FAULT, and fails.
+check_control_plane_serves() {
+  local lease
+  lease=$(own_lease)
+  control_plane_acts || fault "$FAULT; $(last_error "$FAILED")" || return 1
+  wait_for_own_lease 60 "$lease" || fault "the kubelet cannot use it: $(kubelet_error)" || return 1
+  # With `failover: fast`, the kubelet may have renewed its lease at another API server.
+  [[ -f $CHOSEN_SERVER ]] || return 0
+  wait_until 30 "the kubelet's access" admits_kubelet ||
+    fault "the kubelet cannot use it: $(admits_kubelet 2>&1 | tail -n 1 | cut -c 1-400)"
 }
 
 # admits_kubelet: succeeds if this host's API server accepts the kubelet's credential.
@@ -53,13 +58,20 @@ admits_kubelet() {
 
 # control_plane_acts: checks through this host's API server that a pod is created and placed, and that the kubelet is reached.
 control_plane_acts() {
-  local result=0
-  # If admission refuses the test pods, and did not accept them before the change either, leave_out_pods skips the check of pods.
-  # prove_controllers sets FAILED itself; a kubelet that is not reached is blamed on the API server.
-  { through_api_server "$ADDRESS" prove_controllers '' "$HOST_NAME" || { [[ $ADMITTED_BEFORE == no ]] && leave_out_pods; }; } &&
-    FAILED=kube-apiserver && through_api_server "$ADDRESS" prove_kubelets "$HOST_NAME" || result=1
+  local result=1
+  if test_pod_is_placed_or_excused; then
+    # A kubelet that is not reached is blamed on the API server.
+    FAILED=kube-apiserver
+    if through_api_server "$ADDRESS" prove_kubelets "$HOST_NAME"; then result=0; fi
+  fi
   remove_probes
   return "$result"
+}
+
+# test_pod_is_placed_or_excused: a refusal by admission is only excused if admission did not accept test pods before the change either.
+test_pod_is_placed_or_excused() {
+  if through_api_server "$ADDRESS" prove_controllers '' "$HOST_NAME"; then return 0; fi
+  [[ $ADMITTED_BEFORE == no ]] && leave_out_pods
 }
 
 # static_containers: prints a line for each static pod, with its name and the id of its container. If containerd does not answer, the id is

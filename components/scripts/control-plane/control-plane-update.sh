@@ -9,9 +9,9 @@
 # Uses network/pod-range.sh (follow_pod_range), node/kubelet.sh (kubelet_version), node/node-baseline.sh (undo_kubelet_edits).
 # Uses node/node.sh (is_set_up, joined_before, kube), node/update-node.sh (start_node, update_node).
 
-# make_member_ready: repairs what would stand in the way of a change, so that the kubelet runs, the API answers and etcd has its member.
-# It sets IS_MEMBER to `no` if the host has yet to join, in which case the caller has nothing to do. The result is no exit code, because
-# bash would ignore all errors inside a function whose exit code is tested.
+# make_member_ready: makes sure that the kubelet runs, the API answers and etcd has this node's member. It sets IS_MEMBER to `no` if the
+# host has yet to join, in which case the caller has nothing to do. An exit code cannot say that, because bash ignores all errors inside a
+# function whose exit code is tested.
 make_member_ready() {
   local node
   IS_MEMBER=no
@@ -33,7 +33,7 @@ make_member_ready() {
     leave_to_join "its Node was deleted: \`join\` lets it join again"
     return
   fi
-  # The step `certificates` leaves the join credential here whenever it runs, and for a member no join follows that would delete it.
+  # The step `certificates` writes the join credential whenever it runs. A join would delete the credential, but a member does not join.
   rm -f "$JOIN_CONF"
   # The static pods cannot restart without etcd.
   return_to_etcd
@@ -48,10 +48,14 @@ has_joined() {
   is_set_up && { joined_before || is_complete_control_plane; }
 }
 
-# leave_to_join WHY: notes why the host is left to the step `join`. Without BASELINE, this step saves no record of its files for
-# `kubeadm-ha drift` (lib/baseline.sh): `join` does that.
+# leave_to_join WHY: notes why the host is left to the step `join`, which also records its baseline.
 leave_to_join() {
   note "$1"
+  save_no_baseline
+}
+
+# save_no_baseline: keeps this step from replacing the host's baseline (lib/baseline.sh) when the step ends.
+save_no_baseline() {
   unset BASELINE
 }
 
@@ -81,8 +85,8 @@ upload_config() {
   run_logged kubeadm init phase upload-config "$1" --config "$SETTINGS_FILE" --kubeconfig "$ADMIN_CONF"
 }
 
-# update_node_and_record: updates the kubelet and containerd. The kubelet gets its settings from the ConfigMap kubelet-config. If the update
-# fails, the ConfigMap gets its previous data (FORMER_RECORD) back, so that no other node gets the new settings.
+# update_node_and_record: writes the ConfigMap kubelet-config, and updates the kubelet from there, and containerd.
+# If that fails, the ConfigMap gets its previous data back, so that no other node gets the new settings.
 update_node_and_record() {
   release_for_new_kubelet
   FORMER_RECORD=$(kube -n kube-system get configmap kubelet-config -o json | jq '{ data }')
@@ -93,13 +97,13 @@ update_node_and_record() {
   trap - EXIT
 }
 
-# release_for_new_kubelet: makes sure that etcd can do without this node's member before a change between the kubelets 1.30 and 1.31, which
-# restarts all containers.
+# release_for_new_kubelet: makes sure that etcd can do without this node's member before a change between the kubelets 1.30
+# and 1.31, which restarts all containers.
 release_for_new_kubelet() {
   local version others
   [[ $ETCD_TOPOLOGY == stacked && $KUBERNETES_VERSION == 1.3[01].* ]] || return 0
   version=$(kubelet_version)
-  [[ ${version%.*} != "${KUBERNETES_VERSION%.*}" && $version == 1.3[01].* ]] || return 0
+  [[ $version == 1.3[01].* && ${version%.*} != "${KUBERNETES_VERSION%.*}" ]] || return 0
   others=$(other_control_planes)
   # The only control plane node has no other member that could keep etcd available.
   [[ -n $others ]] || return 0

@@ -68,8 +68,8 @@ learner_address() {
   peer=$(etcd_members | pick etcd peer learner=true) && host_of "$peer"
 }
 
-# return_after_restore: brings a control plane node back into the restored cluster, with the settings that it had. This precedes the
-# updates, which need other API servers, a Node with the kubelet's real version, and pods that start. A new machine joins after the updates.
+# return_after_restore: brings a control plane node back into the restored cluster, with the settings that it had. This must precede the
+# nodes' updates, which need other API servers, a Node with the kubelet's real version, and pods that start.
 return_after_restore() {
   local node
   is_set_up && joined_before || return 0
@@ -127,7 +127,7 @@ refuse_other_peer_url() {
 
 # join_etcd_again: puts the member's data aside, and starts the member as a new learner.
 join_etcd_again() {
-  local id image copy=$UPDATED_TEXTS$MANIFESTS/etcd.yaml
+  local id set_image baseline_copy=$BASELINE_MANIFESTS/etcd.yaml
   note "joining etcd again"
   stop_stacked_etcd
   put_data_aside
@@ -135,12 +135,12 @@ join_etcd_again() {
   run_or_die "etcd accepts no new member" "see that all its members are healthy" \
     etcdctl_at "$HEALTHY_MEMBER" member add "$HOST_NAME" --peer-urls="https://$ADDRESS:2380" --learner
   id=$(member_ids "$ADDRESS")
-  # The stopped manifest gets the present list of members. It also gets the wanted image, because during an upgrade the other members may
-  # already have the next version. `image` is sed's command for that, or empty in a step without KUBERNETES_VERSION. The baseline's copy of
-  # the manifest gets the image as well, or undo_manifest_edits could return to the older version.
-  image=${KUBERNETES_VERSION:+s|image: .*etcd:.*|image: $(kubeadm_images | grep /etcd:)|}
-  sed -i -e "s|\(--initial-cluster=\).*|\1$(initial_cluster)|" -e "$image" "$STOPPED_MANIFESTS/etcd.yaml"
-  [[ -z $image || ! -f $copy ]] || sed -i "$image" "$copy"
+  # The manifest gets the present list of members, and the wanted image, because in an upgrade the other members may have the next version.
+  # `set_image` is a command for sed, and is empty in a step without KUBERNETES_VERSION.
+  set_image=${KUBERNETES_VERSION:+s|image: .*etcd:.*|image: $(kubeadm_images | grep /etcd:)|}
+  sed -i -e "s|\(--initial-cluster=\).*|\1$(initial_cluster)|" -e "$set_image" "$STOPPED_MANIFESTS/etcd.yaml"
+  # A later update would otherwise take the new image for a manual edit, and could return to the older version.
+  if [[ -n $set_image && -f $baseline_copy ]]; then sed -i "$set_image" "$baseline_copy"; fi
   start_static_pods etcd
   wait_until 180 "the etcd member to start" learner_started "$id" || die "the etcd member does not start" \
     "see /var/log/pods/kube-system_etcd-$HOST_NAME*"

@@ -26,8 +26,7 @@ render_manifests() {
   # Up to 1.31, kubeadm writes the manifests into new subdirectories.
   find "$RENDERED" -mindepth 2 -name '*.yaml' -exec mv -t "$RENDERED" {} +
   if [[ -f $RENDERED/etcd.yaml ]]; then keep_initial_cluster; fi
-  # VERIFY_KUBELETS is `later` in the ordinary update if kubelets request serving certificates, and `now` in a second update at the run's
-  # end.
+  # If kubelets request serving certificates, a run updates this node twice: with VERIFY_KUBELETS=later, and at its end with `now`.
   if [[ $VERIFY_KUBELETS == later ]]; then postpone_verification; fi
 }
 
@@ -35,8 +34,7 @@ render_manifests() {
 # serving certificates later in the run. It prints the time, which makes this step run once more when all nodes are updated.
 postpone_verification() {
   verifies_kubelets "$RENDERED" || return 0
-  # An API server that verifies kubelets already keeps doing so. UPDATED_TEXTS has the manifest of the last update, in case somebody has
-  # edited the present one.
+  # An API server that verifies kubelets already keeps doing so. The baseline's copy counts too, in case somebody has edited the manifest.
   if verifies_kubelets "$MANIFESTS" || verifies_kubelets "$UPDATED_TEXTS$MANIFESTS"; then return; fi
   note "the API server will verify kubelets when all have their certificates"
   sed -i '/^ *- --kubelet-certificate-authority=/d' "$RENDERED/kube-apiserver.yaml"

@@ -30,7 +30,9 @@ second_manifests() {
   local file pod ours
   ours=$(printf '%s\n' "$MANIFESTS"/{etcd,kube-{apiserver,controller-manager,scheduler}}.yaml && user_pod_parts file)
   for file in "$MANIFESTS"/*; do
-    [[ -f $file && $'\n'$ours$'\n' != *$'\n'"$file"$'\n'* ]] || continue
+    [[ -f $file ]] || continue
+    # Our own manifests, a line each in `ours`, are skipped.
+    [[ $'\n'$ours$'\n' != *$'\n'"$file"$'\n'* ]] || continue
     pod=$(pod_in "$file" | jq -rs '.[0].metadata | "\(.namespace // "default")/\(.name)"') || continue
     if grep -qxF "$pod" <<<"$(our_pod_names)"; then printf '%s\t%q\n' "$pod" "$file"; fi
   done
@@ -75,16 +77,16 @@ runs_as_written() {
 # compared, and if a name has a `$`, no argument is compared.
 compare_container() {
   local found wanted_image image arguments
-  # jq prints both images, and the names of the arguments that only one side has. $a has the manifest's arguments, $b those of the running
-  # process, and $expanded the names of the arguments with a `$`.
+  # jq prints both images, and the names of the arguments that only one side has. $expanded has the names of the arguments with a `$`.
   # shellcheck disable=SC2016 # These variables are jq's.
   found=$(jq -rs --arg name "$1" '
     def flag: split("=")[0];
     (.[0].spec.containers[] | select(.name == $name)) as $wanted | .[1] as $running
     | ($wanted.command + $wanted.args) as $written | [$written[] | select(contains("$")) | flag] as $expanded
     | def comparable: if any($expanded[]; contains("$")) then [] else . end | map(if flag | IN($expanded[]) then flag else . end);
-    ($written | comparable) as $a | ($running.Spec.process.args | comparable) as $b
-    | [$wanted.image, $running.Image, ($a - $b + ($b - $a) | map(flag) | unique | join(", "))] | @tsv' <<<"$2$3") || return 1
+    ($written | comparable) as $in_manifest | ($running.Spec.process.args | comparable) as $in_process
+    | (($in_manifest - $in_process) + ($in_process - $in_manifest)) as $differing
+    | [$wanted.image, $running.Image, ($differing | map(flag) | unique | join(", "))] | @tsv' <<<"$2$3") || return 1
   IFS=$'\t' read -r wanted_image image arguments <<<"$found"
   if ! is_same_image "$wanted_image" "$image"; then
     difference="it has the image $image in place of $wanted_image"
@@ -99,9 +101,9 @@ compare_container() {
 # is_same_image WANTED RUNNING: succeeds unless the two names are known to mean different images. containerd may record any of an image's
 # names, so different tags are compared by their digests. A name with a digest tells no version, and always passes.
 is_same_image() {
-  local digests
-  [[ ${1##*:} != "${2##*:}" && $1$2 != *sha256:* ]] || return 0
+  local wanted=$1 running=$2 digests
+  if [[ ${wanted##*:} == "${running##*:}" || $wanted$running == *sha256:* ]]; then return 0; fi
   # The third column is the digest. A digest that is listed twice belongs to both names.
-  digests=$(ctr -n k8s.io images ls "name==$1" "name==$2" | awk 'NR > 1 { print $3 }')
+  digests=$(ctr -n k8s.io images ls "name==$wanted" "name==$running" | awk 'NR > 1 { print $3 }')
   [[ -n $(uniq -d <<<"$digests") ]]
 }

@@ -12,8 +12,9 @@ keep_former_manifests() {
   install -d -m 0700 "$FORMER_MANIFESTS" "$USED_FILES"
   [[ -d $FORMER_MANIFESTS/files ]] || run_logged cp -a "$USED_FILES" "$FORMER_MANIFESTS/files"
   for name; do
-    [[ ! -f $MANIFESTS/$name.yaml || -f $FORMER_MANIFESTS/$name.yaml ]] ||
+    if [[ -f $MANIFESTS/$name.yaml && ! -f $FORMER_MANIFESTS/$name.yaml ]]; then
       write_file "$FORMER_MANIFESTS/$name.yaml" 0600 <"$MANIFESTS/$name.yaml" || true
+    fi
   done
   flush_to_disk "$FORMER_MANIFESTS"
 }
@@ -37,14 +38,15 @@ return_to_former_manifests() {
 # replace_with_former_manifests FAILED-POD: puts the previous manifests back. etcd keeps its new manifest unless etcd itself has failed,
 # because an older etcd may not be able to read the data.
 replace_with_former_manifests() {
-  local name former names=()
+  local failed=$1 name previous_version names=()
   for name in $(static_pods); do
-    if [[ -f $FORMER_MANIFESTS/$name.yaml && ($name != etcd || $1 == etcd) ]]; then names+=("$name"); fi
+    if [[ $name == etcd && $failed != etcd ]]; then continue; fi
+    if [[ -f $FORMER_MANIFESTS/$name.yaml ]]; then names+=("$name"); fi
   done
-  # If a rollback of the Kubernetes version fails here, the controller manager that returns is newer than the other nodes' API servers. With
-  # `failover: fast` (CHOSEN_SERVER exists) it would reach them through the load balancer, so it is pointed at this node's own.
-  former=$(sed -n 's/^ *image: .*kube-controller-manager:v//p' "$FORMER_MANIFESTS/kube-controller-manager.yaml" 2>/dev/null) || true
-  if [[ -f $CHOSEN_SERVER ]] && later_minor "$former" "$KUBERNETES_VERSION"; then keep_controller_manager_home; fi
+  # If the failed change was a downgrade, the controller manager that returns is newer than the other nodes' API servers. With
+  # `failover: fast`, which CHOSEN_SERVER shows, it would reach them through the load balancer.
+  previous_version=$(sed -n 's/^ *image: .*kube-controller-manager:v//p' "$FORMER_MANIFESTS/kube-controller-manager.yaml" 2>/dev/null) || true
+  if [[ -f $CHOSEN_SERVER ]] && later_minor "$previous_version" "$KUBERNETES_VERSION"; then keep_controller_manager_home; fi
   without_kubelet replace_static_pods "$FORMER_MANIFESTS" "${names[@]}"
 }
 

@@ -68,6 +68,12 @@ move_manifest() {
   sync "$3/$1.yaml"
 }
 
+# add_wanted_files_to_rendered: copies the files that the static pods read, such as an audit policy, to where replace_static_pods expects
+# them.
+add_wanted_files_to_rendered() {
+  run_logged cp -a "$WANTED_FILES" "$RENDERED/files"
+}
+
 # replace_static_pods DIRECTORY NAME...: gives these pods the manifests and files of the directory, each file as a whole. No pod ends before
 # all new manifests are on the disk. Until then their names begin with a dot, so that the kubelet ignores them.
 replace_static_pods() {
@@ -92,7 +98,7 @@ without_kubelet() {
   systemctl stop "$unit.timer" >>"$LOG" 2>&1 || true
   systemd-run --quiet --collect --unit="$unit" --on-active=3min systemctl start kubelet >>"$LOG" 2>&1 || true
   run_logged systemctl stop kubelet
-  # With `failover: fast`, which either condition shows, a silent node soon counts as dead. So a background job renews the node's Lease.
+  # With `failover: fast`, a silent node soon counts as dead, so a background job renews the node's Lease. Both tests detect that setting.
   if [[ -f $CHOSEN_SERVER || -n ${FAILOVER_SERVER:-} ]]; then
     stand_in_for_kubelet &>/dev/null &
     stand_in=$!

@@ -1,6 +1,6 @@
 # Installs and ends the user's static pods on a control plane node (the setting staticPods). Such a pod may hold a virtual IP, as kube-vip
-# does, which the node must give up when the pod ends. `kubeadm reset` kills containers, which leaves the address on the interface, so every
-# reset ends the pods first. The address is a setting, because deleting whatever the endpoint resolves to could take a host's own address.
+# does. `kubeadm reset` would kill the pod and leave the address on the interface, so every reset ends the pods and drops the address first.
+# The stack file must name that address, because whatever the endpoint resolves to could be a host's own address.
 # Uses cluster/cluster.sh (cluster_record), control-plane/static-pods.sh (end_containers, running_containers, without_kubelet).
 # Uses lib/baseline.sh (access_of), lib/commands.sh (attempt, run_logged, run_or_die), lib/files.sh (set_access, write_if_changed).
 # Uses lib/lib.sh (note), lib/ports.sh (has_address), lib/wait.sh (wait_until).
@@ -95,12 +95,14 @@ keep_pod_originals() {
   while read -r _ path _ _ text; do
     [[ -f $path && $path != "$MANIFESTS"/* ]] || continue
     # A file is not the host's own if it has the wanted text, or if an earlier run has written it for a pod.
-    if cmp -s "$path" <(base64 -d <<<"$text") || grep -qxF "$path" <<<"$(parts_in "$POD_TRACES" file "$(pods_in "$POD_TRACES")")"; then
-      continue
-    fi
+    if cmp -s "$path" <(base64 -d <<<"$text") || is_pod_file "$path"; then continue; fi
     install -d -m 0700 "$POD_ORIGINALS"
     copy_below "$POD_ORIGINALS" "$path"
   done < <(wanted_pod_files)
+}
+
+is_pod_file() {
+  grep -qxF "$1" <<<"$(parts_in "$POD_TRACES" file "$(pods_in "$POD_TRACES")")"
 }
 
 # copy_below DIRECTORY PATH: copies the file to DIRECTORY/PATH with its mode and owner. `cp -a --parents` cannot do that: in coreutils 9.1

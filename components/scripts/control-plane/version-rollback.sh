@@ -1,7 +1,7 @@
-# Takes a control plane node back to the previous minor version of Kubernetes (docs/develop/design.md#rollbacks). No kubelet may ever be
-# newer than an API server, so a run first calls one of two functions on each node, as the step `update-control-plane` with ROLLBACK:
-# - `in-turns` is roll_back_kubelet, in a running cluster. When all kubelets are back, the ordinary update takes the static pods back.
-# - `in-place` is roll_back_in_place, together with the restore of a snapshot, while there is no API.
+# Takes a control plane node back to the previous minor version of Kubernetes (docs/develop/design.md#rollbacks). A rollback runs the step
+# `update-control-plane` twice on each node: first with the parameter ROLLBACK, which selects a function here, and later as a normal update.
+# - ROLLBACK=in-turns calls roll_back_kubelet in a running cluster. Kubelets go back first, because none may be newer than an API server.
+# - ROLLBACK=in-place calls roll_back_in_place during the restore of a snapshot, while there is no API.
 # Uses cluster/check-upgrade.sh (record_settings, recorded_version), cluster/cluster.sh (find_stacked_etcd).
 # Uses control-plane/control-plane-update.sh (make_member_ready, update_node_and_record, upload_config).
 # Uses control-plane/kubeadm-certificates.sh (issue_component_certificate).
@@ -15,63 +15,67 @@
 # Uses node/node.sh (is_set_up, joined_before, kube), node/rejoin.sh (rejoin_control_plane, replace_kubelet_in_place).
 # Uses os/debian.sh (has_downloads).
 
-# roll_back_kubelet: takes only the kubelet back. It also writes kubeadm's two ConfigMaps in the form that the previous kubeadm can read,
-# which the workers need next.
+# roll_back_kubelet: takes only the kubelet back, and leaves the static pods to the normal update. It also rewrites the ConfigMaps
+# kubeadm-config and kubelet-config in the form that the older kubeadm can read, because the workers go back next.
 roll_back_kubelet() {
-  local recorded version
-  # Without BASELINE, this step saves no record of its files for `kubeadm-ha drift`. The update that follows does that (lib/baseline.sh).
-  unset BASELINE
+  local cluster_version running_kubelet
+  save_no_baseline
   make_member_ready
   [[ $IS_MEMBER == yes ]] || return 0
   render_manifests
-  # etcd 3.6 can forget voting members when it restarts (etcd/voters.sh). Its restart comes much later, but that is best repaired before any
-  # node has gone back.
-  if [[ $ETCD_TOPOLOGY == stacked ]] && can_lose_voters; then
-    find_stacked_etcd
-    secure_checkpoint
-    refuse_lost_voters
-  fi
-  # kubeadm's ConfigMap is written again by the older kubeadm, but keeps its version, which the API servers still have.
-  recorded=$(recorded_version)
-  record_settings "$recorded"
+  protect_etcd_voters
+  # The ConfigMap kubeadm-config keeps the newer version number, because the API servers still have that version.
+  cluster_version=$(recorded_version)
+  record_settings "$cluster_version"
   reissue_kubelet_client
-  # With `failover: fast`, the controller manager must not reach the older API servers through the load balancer.
+  # With `failover: fast`, the newer controller manager would otherwise reach older API servers through the load balancer.
   keep_controller_manager_home
-  version=$(kubelet_version)
-  # A kubelet needs its own API server for the smoke test. If that server is down, the update takes the kubelet back, after the static pods.
-  if later_minor "$version" "$KUBERNETES_VERSION" && wait_until 30 "the API server" works kube-apiserver; then
+  running_kubelet=$(kubelet_version)
+  # The kubelet's smoke test needs this node's API server. If that server is down, the normal update takes the kubelet back instead.
+  if later_minor "$running_kubelet" "$KUBERNETES_VERSION" && wait_until 30 "the API server" works kube-apiserver; then
     update_node_and_record
-    # A component that does not work may be the reason for the rollback, so this only gives the pods time to start again.
+    # A broken static pod is no error here, because it may be the reason for the rollback.
     wait_for_static_pods || note "$(failing_static_pod) does not work"
-  elif later_minor "$recorded" "$KUBERNETES_VERSION"; then
-    # The kubelet stays as it is for now, but the workers need the kubelet's ConfigMap in the older form.
+  elif later_minor "$cluster_version" "$KUBERNETES_VERSION"; then
     upload_config kubelet
   fi
   delete_rendered_files
 }
 
-# roll_back_in_place: gives the kubelet and the static pods the wanted version before a restore starts them. It needs no API, and runs no
-# smoke test: the restore waits for the API, and the update follows.
+# protect_etcd_voters: etcd 3.6 can forget voting members when it restarts (etcd/voters.sh). etcd only restarts late in a rollback, but the
+# danger is removed now, so that a refusal comes before any node has gone back.
+protect_etcd_voters() {
+  if [[ $ETCD_TOPOLOGY == stacked ]] && can_lose_voters; then
+    find_stacked_etcd
+    secure_checkpoint
+    refuse_lost_voters
+  fi
+}
+
+# roll_back_in_place: gives the kubelet and the static pods the older version before a restore starts them. It runs no smoke test, because
+# there is no API yet.
 roll_back_in_place() {
-  # The update that follows writes the baseline.
-  unset BASELINE
+  save_no_baseline
   is_set_up && joined_before || return 0
-  # The downloaded packages are deleted last, so without them an earlier run has finished this work.
-  if ! has_downloads "$KUBELET_PACKAGES" && grep -qs "kube-apiserver:v$KUBERNETES_VERSION$" "$MANIFESTS/kube-apiserver.yaml"; then
+  if is_rolled_back_in_place; then
     note "has Kubernetes $KUBERNETES_VERSION already"
     return
   fi
   refuse_second_manifests
   render_manifests
-  run_logged cp -a "$WANTED_FILES" "$RENDERED/files"
+  add_wanted_files_to_rendered
   note "rolling back to Kubernetes $KUBERNETES_VERSION in place"
   reissue_kubelet_client
   without_kubelet replace_control_plane
   delete_rendered_files
 }
 
-# replace_control_plane: installs the rendered manifests and the wanted kubelet. The static pods that the restore has stopped stay stopped,
-# and the etcd member that is restored keeps its manifest.
+# is_rolled_back_in_place: succeeds if an earlier run has finished the rollback, whose last act is to delete the downloaded packages.
+is_rolled_back_in_place() {
+  ! has_downloads "$KUBELET_PACKAGES" && grep -qs "kube-apiserver:v$KUBERNETES_VERSION$" "$MANIFESTS/kube-apiserver.yaml"
+}
+
+# replace_control_plane: installs the rendered manifests and the older kubelet. The static pods that the restore has stopped stay stopped.
 replace_control_plane() {
   local name running=()
   for name in $(static_pods); do
@@ -79,28 +83,31 @@ replace_control_plane() {
       # write_file fails if the text is unchanged, which is no error.
       write_file "$STOPPED_MANIFESTS/$name.yaml" 0600 <"$RENDERED/$name.yaml" || true
     elif [[ $name == etcd ]]; then
+      # An etcd that is not stopped is the member that is restored, which keeps its manifest.
       continue
     else
       running+=("$name")
     fi
-    # This deletes the baseline's copy, so that no update can return to a manifest of the newer version.
-    rm -f "$UPDATED_TEXTS$MANIFESTS/$name.yaml"
+    # A later update must not take the older manifest for a manual edit, and restore the baseline's copy of the newer one.
+    rm -f "$BASELINE_MANIFESTS/$name.yaml"
   done
+  # This deletes the backup copies of the manifests that an interrupted update may have left.
   end_work "$FORMER_MANIFESTS"
   replace_static_pods "$RENDERED" "${running[@]}"
+  # OWN_CONFIG is kubeadm's configuration with this node's own settings, and is empty if the node has none.
   replace_kubelet_in_place rejoin_control_plane "${OWN_CONFIG:-$KUBEADM_CONFIG}"
 }
 
-# reissue_kubelet_client: replaces the API server's certificate for kubelets if it has no group. A later kubeadm issues it so, for a role
-# binding that older snapshots lack.
+# reissue_kubelet_client: makes sure that the API server's client certificate for kubelets names an administrators' group. A newer kubeadm
+# issues the certificate without a group, and relies on a role binding that older snapshots lack.
 reissue_kubelet_client() {
-  local name=apiserver-kubelet-client
-  [[ $(openssl x509 -noout -subject -in "$KUBEADM_PKI/$name.crt" 2>>"$LOG" || true) != *@(cluster-admins|system:masters)* ]] || return 0
-  issue_component_certificate "$name" "$SETTINGS_FILE"
+  local name=apiserver-kubelet-client subject
+  subject=$(openssl x509 -noout -subject -in "$KUBEADM_PKI/$name.crt" 2>>"$LOG" || true)
+  if [[ $subject != *@(cluster-admins|system:masters)* ]]; then issue_component_certificate "$name" "$SETTINGS_FILE"; fi
 }
 
-# await_former_kube_proxy RECORDED-VERSION: waits until kube-proxy has no pod of this version any more, if the API servers are about to go
-# back from it. The update calls this before it restarts static pods.
+# await_former_kube_proxy CLUSTER-VERSION: in a rollback from this version, waits until no kube-proxy has the version any more. The normal
+# update calls this before it restarts static pods.
 await_former_kube_proxy() {
   local nodes
   later_minor "$1" "$KUBERNETES_VERSION" || return 0

@@ -3,7 +3,7 @@
 # Uses host/hardened-files.sh (hardened_files_to_baseline), lib/baseline.sh (text_to_baseline, to_baseline).
 # Uses lib/files.sh (is_ours, set_access, write_file), lib/lib.sh (note), node/node-rollback.sh (keep_node_files).
 
-# This directory has copies of the files with which the last update or join has succeeded.
+# This directory has copies of the files with which the last update or join has succeeded, each under its whole path.
 UPDATED_TEXTS=$BASELINES/update/texts
 # A node that lacks one of these paths has to join again.
 KUBELET_CREDENTIALS=(/etc/kubernetes/kubelet.conf /var/lib/kubelet/pki)
@@ -40,7 +40,7 @@ keep_proved() {
 }
 
 # undo_kubelet_edits: puts back the files that somebody has changed or deleted, because the update may start the kubelet before it writes
-# them. The edited files are kept as the previous ones, so update_node sees a change, restarts the kubelet and runs the smoke test.
+# them. keep_node_files first copies the edited files. update_node then sees that the files differ from the copies, and restarts the kubelet.
 undo_kubelet_edits() {
   local file edited=()
   # An interrupted update has newer files than the baseline.
@@ -48,7 +48,7 @@ undo_kubelet_edits() {
   # A node without its credentials has to join again, which writes these files anew.
   for file in "${KUBELET_CREDENTIALS[@]}"; do [[ -e $file ]] || return 0; done
   for file in "$KUBELET_CONFIG_FILE" "$KUBELET_ARGUMENTS_FILE"; do
-    [[ ! -f $UPDATED_TEXTS$file ]] || cmp -s "$UPDATED_TEXTS$file" "$file" || edited+=("$file")
+    if [[ -f $UPDATED_TEXTS$file ]] && ! cmp -s "$UPDATED_TEXTS$file" "$file"; then edited+=("$file"); fi
   done
   ((${#edited[@]} > 0)) || return 0
   note "undoing manual changes of ${edited[*]}"

@@ -22,7 +22,7 @@ keep_node_files() {
   run_logged touch "$KUBELET_ARGUMENTS_FILE"
   # For the same reason, containerd's drop-in for the limit of open files is created empty if the limit is too low. Its first text then
   # counts as a change, and restarts containerd.
-  [[ -e $CONTAINERD_LIMITS ]] || allows_open_files || run_logged install -D -m 0644 /dev/null "$CONTAINERD_LIMITS"
+  if [[ ! -e $CONTAINERD_LIMITS ]] && ! allows_open_files; then run_logged install -D -m 0644 /dev/null "$CONTAINERD_LIMITS"; fi
   for file in $(node_files); do [[ ! -f $file ]] || run_logged cp -p "$file" "$FORMER_NODE_FILES.new"; done
   run_logged sync "$FORMER_NODE_FILES.new"/*
   run_logged mv "$FORMER_NODE_FILES.new" "$FORMER_NODE_FILES"
@@ -41,7 +41,7 @@ differs_from_former() {
   local file former
   for file; do
     former=$FORMER_NODE_FILES/${file##*/}
-    [[ ! -f $former ]] || cmp -s "$former" "$file" || return 0
+    if [[ -f $former ]] && ! cmp -s "$former" "$file"; then return 0; fi
   done
   return 1
 }

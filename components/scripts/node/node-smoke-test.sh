@@ -38,36 +38,42 @@ prove_kubelet() {
   local lease patience=180
   watch_services
   lease=$(own_lease)
-  # With `failover: fast`, which this variable in the kubelet's environment shows, the change must be taken back before Kubernetes evicts
-  # the node's pods. An upgrade, or an API that does not answer, keeps the long wait.
-  if [[ $lease != unknown && ${UPGRADE:-no} == no ]] && grep -qs ^HTTP2_PING_TIMEOUT_SECONDS= "$KUBELET_ARGUMENTS_FILE"; then patience=15; fi
+  # With `failover: fast`, the change must be taken back before Kubernetes evicts the node's pods, so the wait is short. An upgrade, or an
+  # API that does not answer, keeps the long wait.
+  if [[ $lease != unknown && ${UPGRADE:-no} == no ]] && kubelet_has_fast_failover; then patience=15; fi
   services_stay_up "$1" || return 1
   # A new kubelet may restart all containers, as the kubelet 1.31 does. On a control plane node these include the API server.
   wait_for_own_lease "$patience" "$lease" || fault "the kubelet does not reach the API: $(kubelet_error)" || return 1
   has_kept_pods
 }
 
+# kubelet_has_fast_failover: succeeds if the kubelet's environment has a variable that `failover: fast` sets.
+kubelet_has_fast_failover() {
+  grep -qs ^HTTP2_PING_TIMEOUT_SECONDS= "$KUBELET_ARGUMENTS_FILE"
+}
+
 # has_kept_pods: sets PODS_NOW, and fails if the kubelet has ended a pod that ran at remember_pods.
 has_kept_pods() {
-  local ended
+  local ran_before ended
   PODS_NOW=$(own_pods 2>>"$LOG") || fault "the API does not list the node's pods" || return 1
-  # Only a pod that the kubelet has ended has a reason. That may also be the pod's own deadline.
-  ended=$(among own-pod uid "$(pick own-pod uid phase=Running <<<"$PODS_BEFORE")" <<<"$PODS_NOW" |
+  ran_before=$(pick own-pod uid phase=Running <<<"$PODS_BEFORE")
+  # A failed pod only has a reason if the kubelet has ended the pod. The pod's own deadline does not count.
+  ended=$(among own-pod uid "$ran_before" <<<"$PODS_NOW" |
     pick own-pod 'name reason' phase=Failed reason!= reason!=DeadlineExceeded | sed -n 1p)
   # In an emergency, nobody has moved the pods that the new kubelet rejects, so their end is no fault. The record of the turn says so.
   [[ -z $ended || $(read_turn "$HOST_NAME" 2>>"$LOG") == *'"emergency":true'* ]] || fault "the kubelet has ended a pod that ran before: $ended"
 }
 
-# prove_node: checks that a node with other settings or programs can run a new pod. Call it after `prove_kubelet TEST_POD_SECONDS`. It
-# checks the services and the pods again at STAYS_UP_SECONDS. A fault of theirs replaces the test pod's fault, because it is the likely
-# cause.
+# prove_node: checks that a node with other settings or programs can run a new pod. Call it after the check of the restarted kubelet.
 prove_node() {
-  local result=0
+  local new_pod_works=yes
   has_no_pressure || return 1
-  prove_room_and_pod || result=1
-  services_stay_up "$STAYS_UP_SECONDS" && has_kept_pods && has_no_pressure && ((result == 0)) || return 1
+  prove_room_and_pod || new_pod_works=no
+  # These checks also run if the test pod has failed, because their fault is the likely cause, and so replaces the test pod's fault.
+  services_stay_up "$STAYS_UP_SECONDS" && has_kept_pods && has_no_pressure || return 1
+  [[ $new_pod_works == yes ]] || return 1
   # NODE_CONDITIONS only has a line for Ready if the node is not Ready. Without a pod network, it cannot become Ready.
-  [[ $NODE_CONDITIONS != *Ready=* ]] || ! has_pod_network || becomes_ready
+  if [[ $NODE_CONDITIONS == *Ready=* ]] && has_pod_network; then becomes_ready; fi
 }
 
 # has_no_pressure: succeeds unless the node is short of memory, disk or process ids. It sets NODE_CONDITIONS to the lines of bad_conditions.
@@ -144,31 +150,37 @@ start_new_pod() {
 
 # check_new_pod true|false: starts the test pod, and checks that an API server gets its logs. With `true`, it also checks the pod's network.
 check_new_pod() {
+  local has_network=$1
   # NEW_POD_ADDRESS stays empty until the API shows a running test pod.
-  local refusal
-  start_new_pod limits "$1"
+  start_new_pod limits "$has_network"
   wait_until 120 "a new pod" new_pod_runs_or_is_refused || true
   # If a LimitRange refuses the pod's limits, a second pod leaves its resources to that LimitRange.
   if [[ -z $NEW_POD_ADDRESS && $(mirror_refusal) =~ $LIMIT_RANGE_REFUSES ]]; then
-    start_new_pod defaults "$1"
+    start_new_pod defaults "$has_network"
     wait_until 60 "a new pod" new_pod_runs || true
   fi
   if [[ -z $NEW_POD_ADDRESS ]]; then
-    # If admission keeps the pod out of the API, a running process must do as the sign that it has started, and the other checks are
-    # skipped.
-    refusal=$(mirror_refusal "$ADMISSION_REFUSES|failed calling webhook") && wait_until 120 "a new pod" new_pod_has_process ||
-      fault "a new pod does not start: $(kubelet_error "$NODE_PROBE")" || return 1
-    note "not checked: a new pod's network, and whether an API server reaches the kubelet: $refusal"
-    not_checked "a new pod's network, and whether an API server reaches the kubelet, because admission refuses the test pod: $refusal" \
-      "let that policy leave out what has the label app.kubernetes.io/name=$PROBE in kube-system"
+    check_refused_pod_runs
     return
   fi
-  if [[ $1 == true ]]; then
-    wait_until 30 "the new pod's network" refuses "$NEW_POD_ADDRESS" || fault "a new pod has no network: $NEW_POD_ADDRESS does not answer" || return 1
+  if [[ $has_network == true ]]; then
+    wait_until 30 "the new pod's network" answers_connection "$NEW_POD_ADDRESS" ||
+      fault "a new pod has no network: $NEW_POD_ADDRESS does not answer" || return 1
     becomes_ready || return 1
   fi
   wait_until 60 "an API server to reach the kubelet" probe_logs ||
     fault "an API server does not reach the kubelet: $(probe_logs 2>&1 | tail -n 1 | cut -c 1-400)$(missing_certificate "$HOST_NAME")"
+}
+
+# check_refused_pod_runs: is for a test pod that the API does not show. It succeeds if admission keeps the pod out of the API, and the pod
+# has a process all the same. It warns of the checks that are then impossible.
+check_refused_pod_runs() {
+  local refusal
+  refusal=$(mirror_refusal "$ADMISSION_REFUSES|failed calling webhook") && wait_until 120 "a new pod" new_pod_has_process ||
+    fault "a new pod does not start: $(kubelet_error "$NODE_PROBE")" || return 1
+  note "not checked: a new pod's network, and whether an API server reaches the kubelet: $refusal"
+  not_checked "a new pod's network, and whether an API server reaches the kubelet, because admission refuses the test pod: $refusal" \
+    "let that policy leave out what has the label app.kubernetes.io/name=$PROBE in kube-system"
 }
 
 # new_pod_runs: succeeds if the test pod runs, and sets NEW_POD_ADDRESS. The label tells it from the pod of an earlier test.
@@ -214,9 +226,9 @@ probe_logs() {
   kube "${logs[@]}" || { [[ -n ${ADMIN_CONF:-} ]] && kube "--server=https://$ADDRESS:6443" "${logs[@]}"; }
 }
 
-# refuses ADDRESS: succeeds if a connection is answered at all. A test pod listens on no port, so a refusal shows that packets get there and
-# back.
-refuses() {
+# answers_connection ADDRESS: succeeds if a connection is accepted or refused. A test pod listens on no port, so a refusal shows that
+# packets get there and back.
+answers_connection() {
   # Port 9 is that of the discard protocol.
   ! is_silent "$1" 9
 }

@@ -23,14 +23,14 @@ start_kubelet() {
 # change_kubelet WHAT FIX RESTART UNDO: runs the function RESTART. If that fails, the function UNDO gives the node its previous files back,
 # RESTART runs again, and the step ends. WHAT names the change in the message, and FIX says what to correct.
 change_kubelet() {
-  local why
+  local restart=$3 undo=$4 why
   remember_pods
-  if "$3"; then return; fi
+  if "$restart"; then return; fi
   why=$FAULT
   note "$why; rolling back to the previous settings"
-  "$4" "$why"
+  "$undo" "$why"
   remember_pods
-  "$3" || die "the node does not work with $1: $why"$'\n'"    nor with its previous settings, which it has back: $FAULT" \
+  "$restart" || die "the node does not work with $1: $why"$'\n'"    nor with its previous settings, which it has back: $FAULT" \
     "see journalctl -u kubelet -u containerd on this host, then $RUN_AGAIN; the next nodes were not changed"
   # The node works again, so it is uncordoned before the step ends.
   return_this_node

@@ -29,9 +29,8 @@ start_node() {
 return_unharmed_node() {
   # The load balancers' health checks show whether such a node still serves.
   open_served_ports
-  # The copies of the previous files only exist while a change is half done. RETURNED is the filter that uncordons the Node in the record of
-  # its turn.
-  [[ -d $FORMER_NODE_FILES || -d ${FORMER_MANIFESTS:-} ]] || patch_turn "$HOST_NAME" "$RETURNED"
+  # The copies of the previous files only exist while a change is half done.
+  if [[ ! -d $FORMER_NODE_FILES && ! -d ${FORMER_MANIFESTS:-} ]]; then patch_turn "$HOST_NAME" "$RETURNED"; fi
 }
 
 update_node() {
@@ -91,10 +90,10 @@ write_node_settings() {
     # Our own steps do the work of the skipped phases. kubeadm's preflight would create a Job, and newer releases have a phase that replaces
     # CoreDNS.
     if [[ $(kubeadm upgrade node --help) == *$'\naddon '* ]]; then skipped+=,addon; fi
-    # CLIENT_ENVIRONMENT is only set with `failover: fast`. The kubelet's server is then noted, and put back after kubeadm.
+    # kubeadm points a control plane node's kubelet at its own API server, which a kubelet of another version may restart. With
+    # `failover: fast`, which sets CLIENT_ENVIRONMENT, the kubelet therefore gets its previous server back.
     [[ -z $CLIENT_ENVIRONMENT ]] || server=$(server_in "$KUBELET_CONF")
     run_logged kubeadm upgrade node --skip-phases="$skipped" "${patches[@]}"
-    # kubeadm points a control plane node's kubelet at its own API server, which a kubelet of another version may restart.
     [[ -z $CLIENT_ENVIRONMENT ]] || DRAFT='' set_server "$KUBELET_CONF" "$server"
     remove_old_kubelet_flag
     run_installed_kubelet
@@ -108,7 +107,7 @@ write_node_settings() {
 # change_node: restarts the services with the new settings, and takes the change back if the node fails its smoke test.
 change_node() {
   local advice="kubernetes.kubelet, kubernetes.kubeletArguments or containerd.settings" what="the new settings"
-  # undo_update sets IS_SET_BACK when the node has its previous files back. change_kubelet then calls restart_node a second time.
+  # If restart_node fails, change_kubelet calls undo_update, which sets IS_SET_BACK, and then restart_node a second time.
   WITH_CONTAINERD=no IS_SET_BACK=no
   if [[ -f $WANTED_CONTAINERD_TOML ]] || changes_containerd || differs_from_former "$CONTAINERD_TOML" "$CONTAINERD_LIMITS"; then
     WITH_CONTAINERD=yes
@@ -122,14 +121,15 @@ change_node() {
 # undo_update WHY: gives the node its previous containerd package and its previous files back.
 undo_update() {
   IS_SET_BACK=yes
-  ! changes_containerd || use_containerd former ||
+  if changes_containerd && ! use_containerd former; then
     die "the node does not work with the package $CONTAINERD_PACKAGE: $1"$'\n'"    and it cannot roll back to the previous package: $FAULT" \
       "install the packages of $RUNTIME_DOWNLOADS/former on this host, then $RUN_AGAIN; the next nodes were not changed"
+  fi
   return_former_node
 }
 
-# restart_node: restarts the services, and succeeds if the node works afterwards. A node that works again with its previous files has no
-# unfinished work left.
+# restart_node: restarts the services, and succeeds if the node works afterwards. After a successful rollback, it deletes the copies of the
+# previous files, which would tell the next run that a change is half done.
 restart_node() {
   restart_and_prove || return 1
   [[ $IS_SET_BACK == no ]] || end_work "$FORMER_NODE_FILES"
@@ -138,8 +138,7 @@ restart_node() {
 # restart_and_prove: restarts the services, and runs the smoke test. If the kubelet refuses its checkpoints, it deletes them and tries
 # again.
 restart_and_prove() {
-  # The new package of containerd is installed here, unless the update is being undone.
-  [[ $IS_SET_BACK == yes ]] || ! changes_containerd || use_containerd new || return 1
+  if [[ $IS_SET_BACK == no ]] && changes_containerd; then use_containerd new || return 1; fi
   # An older kubelet cannot read the checkpoints of a later minor version.
   [[ $GOES_BACK == no ]] || delete_checkpoints /var/lib/kubelet/*_state
   if restart_services && prove_node; then return; fi

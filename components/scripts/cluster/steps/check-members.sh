@@ -36,28 +36,25 @@ main() {
   # - `replaced` names the members whose machine is not the recorded one, and STAYING names the other wanted members.
   # - `removed` has the recorded lines of the members that have left the stack file.
   # - `superseded` names those removed members whose address a wanted member has now.
-  local in_stack_file=$MEMBERS replaced removed superseded name
+  local in_stack_file=$MEMBERS replaced removed superseded leaving name
   MEMBERS=$(wanted_members "$recorded")
   replaced=$(replaced_members "$recorded")
   removed=$(removed_members "$recorded")
   superseded=$(superseded_members "$recorded")
   STAYING=$(staying_members "$recorded")
   refuse_changed_ipv6 "$recorded"
+  leaving=$replaced$'\n'$(pick member name <<<"$removed")
   # An external etcd's members are checked on its own hosts (check-etcd-members).
   if [[ $ETCD_TOPOLOGY == stacked ]]; then
     # If no machine is replaced, etcd's members can leave one after the other, which needs fewer healthy members than all at once.
     # shellcheck disable=SC2034 # refuse_majority_loss reads it
     [[ -n $replaced ]] || local IN_TURN=yes
     # shellcheck disable=SC2046 # a list of addresses
-    check_stacked_etcd $(addresses_of_leaving "$recorded" "$replaced"$'\n'"$(pick member name <<<"$removed")")
+    check_stacked_etcd $(addresses_of_leaving "$recorded" "$leaving")
   elif [[ -n $ETCD_ENDPOINTS ]]; then
-    check_existing_etcd "$recorded" "$replaced"$'\n'"$(pick member name <<<"$removed")"
+    check_existing_etcd "$recorded" "$leaving"
   fi
-  # `lost` names the machines whose local volumes are gone, of which check_volumes warns. A machine that only has another address keeps its
-  # disks.
-  local lost=$superseded
-  for name in $replaced; do is_same_machine "$name" "$recorded" || lost+=$'\n'$name; done
-  [[ -z $lost ]] || check_volumes "$lost" "$lost"
+  warn_of_lost_volumes "$recorded" "$replaced" "$superseded"
   for name in $replaced $superseded; do remove_old_machine "$name" "$recorded"; done
   if [[ $ETCD_TOPOLOGY == stacked ]]; then remove_dead_members "$(except member name "$superseded" <<<"$removed")"; fi
   # The upgrade is checked only now, so that machines that this run replaces or removes are no obstacles. MEMBERS is not set in front of the
@@ -68,12 +65,20 @@ main() {
   MEMBERS=$wanted
   snapshot_before_second_member "$recorded"
   record_members "$recorded"
-  # In a rollback with a restore, a worker that the snapshot lacks runs its smoke test before the step `verify` would give it the rights for
-  # that, so they are granted here.
+  # In a rollback with a restore, a worker that the snapshot lacks needs these rights before the step `verify` would grant them.
   [[ -z $ROLLBACK_FROM ]] || allow_node_proofs
   confirm_members "$recorded" "$in_stack_file"
   # The time makes later steps run again after each check, because a run that failed may have removed members that are wanted again.
   printf '%(%s)T' -1
+}
+
+# warn_of_lost_volumes RECORD REPLACED SUPERSEDED: warns of the local volumes that are gone with these members' machines.
+warn_of_lost_volumes() {
+  local name lost=$3
+  # A machine that only has another address keeps its disks.
+  for name in $2; do is_same_machine "$name" "$1" || lost+=$'\n'$name; done
+  # check_volumes takes the nodes that leave, and those of them that are lost already, which here are all.
+  [[ -z $lost ]] || check_volumes "$lost" "$lost"
 }
 
 # read_cluster_id: sets the caller's `id` to the id in the cluster's record.
@@ -184,18 +189,19 @@ remove_dead_members() {
 # refuse_running_machine NAME RECORD: ends the step if the old machine's kubelet still renews its lease. It does not wait for a lease that
 # ended long ago.
 refuse_running_machine() {
-  local lease renewed holds
+  local lease renewed duration
   lease=$(lease_of "$1")
-  read -r renewed holds <<<"$lease"
+  read -r renewed duration <<<"$lease"
+  [[ -n $renewed ]] || return 0
   # A lease counts as ended long ago after one and a half times its duration.
-  [[ -n $renewed ]] && (($(date +%s) - $(date -d "$renewed" +%s) < $(as_number "${holds:-0}") * 3 / 2)) || return 0
-  if kubelet_runs "$1" "$lease"; then
-    # All three cases end the step, each with its own advice: the name has left the stack file, only the address differs, or the machine
-    # does.
-    [[ -n $(pick member name name="$1" <<<"$MEMBERS") ]] ||
-      die "$1 still runs, and the stack file now has another machine at its address" "switch $1 off, then $RUN_AGAIN"
-    ! is_same_machine "$1" "$2" || die "$1 is a member with another address than in the stack file" \
+  (($(date +%s) - $(date -d "$renewed" +%s) < $(as_number "${duration:-0}") * 3 / 2)) || return 0
+  kubelet_runs "$1" "$lease" || return 0
+  if [[ -z $(pick member name name="$1" <<<"$MEMBERS") ]]; then
+    die "$1 still runs, and the stack file now has another machine at its address" "switch $1 off, then $RUN_AGAIN"
+  elif is_same_machine "$1" "$2"; then
+    die "$1 is a member with another address than in the stack file" \
       "revert \`address\`, or follow kubeadm-ha/docs/operate/endpoint.md#changing-ip-addresses, which keeps the machine's data"
+  else
     die "the old machine of $1 still runs, and the stack file now has another one under this name" \
       "switch the old machine off, then $RUN_AGAIN; $IF_SAME_MACHINE"
   fi

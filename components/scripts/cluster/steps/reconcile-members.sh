@@ -1,8 +1,8 @@
 # Gives the Nodes the labels and taints of the stack file, and drains and removes the nodes that have left it, with their stacked etcd
-# members. The step runs after the joins, on one control plane node, and prints warnings. NODES has a line `name uid labels taints` for each
-# wanted node, CONTROL_PLANES has `name scheduling`, and POOLS `name limit workers…`. NODES_IN_MAINTENANCE and LOST_HOSTS have names.
-# In NODES, `-` stands for no labels, no taints, or in the column `uid` for a node that has not joined. `kubeadm-ha repair` sets
-# ONLY_METADATA, with which the step removes no node.
+# members. The step runs after the joins, on one control plane node, and prints warnings. Its parameters are these:
+# - NODES has a line `name uid labels taints` for each wanted node. A `-` means no labels, no taints, or as the uid that it has not joined.
+# - CONTROL_PLANES has lines `name scheduling`, and POOLS `name limit workers…`. NODES_IN_MAINTENANCE and LOST_HOSTS have names.
+# - ONLY_METADATA is set by `kubeadm-ha repair`, and keeps the step from removing nodes.
 # Uses cluster/cluster.sh (cluster_record, find_stacked_etcd, node_states, nodes_down, set_apart, unconfirmed_members).
 # Uses cluster/cluster.sh (write_cluster_record), etcd/etcdctl.sh (remove_members_at), lib/commands.sh (repair_advice, run_logged).
 # Uses lib/lib.sh (as_number, die, note), lib/members.sh (removed_members), lib/records.sh (among, except, index_by_name, pick).
@@ -33,10 +33,7 @@ main() {
     apply_metadata "$name" label "${labels#-}"
     apply_metadata "$name" taint "${taints#-}"
     [[ -z ${scheduling_of[$name]:-} ]] || set_scheduling "$name" "${scheduling_of[$name]}" "$labels"
-    # An interrupted run may have left this node cordoned, for a change that has been taken out of the stack file since. Such a turn is
-    # closed here if `pulumi up` has begun it, unless this is a repair, or the node is in maintenance.
-    [[ -n $ONLY_METADATA || ${ANNOTATIONS["$name $TURN"]:-} != *'"by":"pulumi up"'* || " $NODES_IN_MAINTENANCE " == *" $name "* ]] ||
-      close_turn "$name"
+    if [[ -z $ONLY_METADATA ]] && has_abandoned_turn "$name"; then close_turn "$name"; fi
   done < <(joined_nodes | pick node-metadata 'name labels taints')
   record_pools
   [[ -z $ONLY_METADATA ]] || return 0
@@ -45,6 +42,12 @@ main() {
   # CoreDNS is only placed when Cilium has started. If that fails, the verification says why.
   if has_own_cilium; then wait_for_cilium nodes_down || true; fi
   spread_coredns
+}
+
+# has_abandoned_turn NODE: succeeds if an interrupted `pulumi up` has left the node cordoned, for a change that the stack file no longer
+# has. A node in maintenance does not count.
+has_abandoned_turn() {
+  [[ ${ANNOTATIONS["$1 $TURN"]:-} == *'"by":"pulumi up"'* && " $NODES_IN_MAINTENANCE " != *" $1 "* ]]
 }
 
 # joined_nodes: prints the lines of the wanted nodes that have joined, and have a Node.
@@ -269,9 +272,10 @@ spread_coredns() {
   mapfile -t joined < <(joined_nodes | pick node-metadata name)
   # Nothing is to do unless several pods are placed, all on one node, and the cluster has several nodes.
   [[ $(wc -l <<<"$nodes") -gt 1 && $(sort -u <<<"$nodes" | wc -l) -eq 1 && ${#joined[@]} -gt 1 ]] || return 0
-  # Nodes that have just joined are not Ready yet, so the step waits unless another node can take the pod already.
-  grep -qvxF -e "$nodes" -e '' <<<"$(ready_untainted_nodes)" ||
+  # If no other node can take the pod yet, the step waits, because nodes that have just joined need a moment to be Ready.
+  if ! grep -qvxF -e "$nodes" -e '' <<<"$(ready_untainted_nodes)"; then
     wait_until 60 "the nodes" kube wait --for=condition=Ready --timeout=10s "${joined[@]/#/node/}" || true
+  fi
   note "spreading CoreDNS over the nodes"
   pod=$("${list[@]}" -o 'jsonpath={.items[0].metadata.name}')
   run_logged kube -n kube-system delete pod "$pod" --ignore-not-found --wait=false

@@ -47,17 +47,19 @@ is_due_within() {
 # that has not finished may have left another control plane node down. Then the lock is given back, still marked as unfinished for the next
 # holder.
 may_renew() {
-  local former
-  # The lock is taken for 300 s. LOCK_STATE becomes `taken`, `held` by somebody else, or `unavailable`. `former` is the holder of the Lease
-  # that was there before, which an operation only leaves behind if it has not finished.
-  IFS=$'\t' read -r LOCK_STATE former _ <<<"$(take_cluster_lock "$HOLDER" 300)"
-  [[ $LOCK_STATE != taken || ${former:-$HOLDER} == "$HOLDER" ]] || UNFINISHED=unfinished
+  local previous_holder
+  # The lock is taken for 300 s. LOCK_STATE becomes `taken`, `held` by somebody else, or `unavailable`.
+  IFS=$'\t' read -r LOCK_STATE previous_holder _ <<<"$(take_cluster_lock "$HOLDER" 300)"
+  # An operation only leaves its name in the Lease if it has not finished.
+  if [[ $LOCK_STATE == taken && -n $previous_holder && $previous_holder != "$HOLDER" ]]; then UNFINISHED=unfinished; fi
   if [[ $LOCK_STATE == taken && -n $UNFINISHED ]] && ! others_serve; then
     unlock
     LOCK_STATE=held
   fi
-  # If the lock is held, this pauses and fails, so that wait_until tries again.
-  [[ $LOCK_STATE != held ]] || { sleep 10 && false; }
+  if [[ $LOCK_STATE == held ]]; then
+    sleep 10
+    return 1
+  fi
 }
 
 others_serve() {

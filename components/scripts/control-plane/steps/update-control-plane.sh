@@ -37,40 +37,39 @@ main() {
 }
 
 update_control_plane() {
-  local version limit
+  local running_kubelet renew_before
   # At its end, a run repeats this step with VERIFY_KUBELETS=now, to make the API server verify the kubelets' certificates. If the server
   # does that already, nothing is left to do, unless SETTINGS_FILE shows that an update was interrupted.
   if [[ $VERIFY_KUBELETS == now && ! -f $SETTINGS_FILE ]] && verifies_kubelets "$MANIFESTS"; then
     note "the API server verifies kubelets already"
-    # Without BASELINE, the step keeps the last update's record for `kubeadm-ha drift`, and does not replace it with an empty one.
-    unset BASELINE
+    save_no_baseline
     return
   fi
   make_member_ready
   [[ $IS_MEMBER == yes ]] || return 0
   render_manifests
   update_kubeadm_rbac
-  # KEYS_STAGE is only given once the cluster's keys have been changed.
+  # KEYS_STAGE is only given once the cluster's keys have been rotated.
   if [[ -n $KEYS_STAGE ]]; then
     follow_keys
   elif [[ -d $BASELINES/update ]]; then
-    # Somebody may have changed a key. Before its first baseline, an adopted host may just have the same key in another format.
+    # This undoes manual changes of keys. An adopted host without a baseline is skipped: it may just have the same key in another format.
     install_keys
   fi
   add_certificate_names "$SETTINGS_FILE"
   remove_former_kubeconfig
   [[ -z $KUBECONFIG_USER ]] || login_user_kubeconfig
-  # Certificates that end before `limit` are renewed. An upgrade renews all, as kubeadm's own does: 1e12 seconds is later than any end.
-  # kubeadm gets the settings as a file, because its ConfigMap does not have a changed validity yet.
-  version=$(kubelet_version)
-  if [[ $version == "$KUBERNETES_VERSION" ]]; then limit=$(date -d "$CERTIFICATES_UNTIL" +%s); fi
-  renew_certificates "${limit:-1e12}" --config "$SETTINGS_FILE"
+  # An upgrade renews all certificates, as kubeadm's own does: 1e12 seconds is later than any expiry. kubeadm gets the settings as a file,
+  # because its ConfigMap does not have a changed validity yet.
+  running_kubelet=$(kubelet_version)
+  if [[ $running_kubelet == "$KUBERNETES_VERSION" ]]; then renew_before=$(date -d "$CERTIFICATES_UNTIL" +%s); else renew_before=1e12; fi
+  renew_certificates "$renew_before" --config "$SETTINGS_FILE"
   update_static_pods
   require_running_as_written
   restart_with_renewed_certificates "${RESTARTED[@]}"
   # Nodes that join later read the settings from kubeadm's ConfigMap.
   upload_config kubeadm
-  if [[ $version != "$KUBERNETES_VERSION" ]]; then
+  if [[ $running_kubelet != "$KUBERNETES_VERSION" ]]; then
     # The new kubelet must not reach an older API server, so it gets this node's own. With `failover: fast`, it gets the server that was
     # chosen for this update instead.
     use_own_api_server
@@ -78,7 +77,7 @@ update_control_plane() {
   fi
   update_node_and_record
   # A new kubelet may restart all containers, as the kubelet 1.31 does.
-  [[ $version == "$KUBERNETES_VERSION" ]] || wait_for_static_pods ||
+  [[ $running_kubelet == "$KUBERNETES_VERSION" ]] || wait_for_static_pods ||
     die "$(failing_static_pod) does not work with the new kubelet" "see /var/log/pods on this host, then $RUN_AGAIN"
   control_plane_to_baseline
   delete_rendered_files
@@ -100,12 +99,13 @@ update_static_pods() {
   for name in $(static_pods); do
     if has_changed "$name" || { [[ $name == kube-apiserver ]] && api_server_must_restart; }; then changed+=("$name"); fi
   done
-  run_logged cp -a "$WANTED_FILES" "$RENDERED/files"
+  add_wanted_files_to_rendered
   if ((${#changed[@]} > 0)); then
     # `server` is empty without `failover: fast`. If the controller manager is to use another server, it must restart too.
     server=$(server_for_update)
-    [[ -z $server || " ${changed[*]} " == *" kube-controller-manager "* ]] || uses_server controller-manager "$server" ||
+    if [[ -n $server && " ${changed[*]} " != *" kube-controller-manager "* ]] && ! uses_server controller-manager "$server"; then
       changed+=(kube-controller-manager)
+    fi
     # This notes what works before the change, so that the smoke test demands no more afterwards.
     remember_control_plane
     prepare_restart "${changed[@]}"
@@ -113,12 +113,12 @@ update_static_pods() {
     keep_former_manifests "${changed[@]}"
     without_kubelet replace_and_redirect "$server" "${changed[@]}"
     RESTARTED=("${changed[@]}")
-    # These markers have asked for the restart, because etcd's CA or the cluster's keys have changed.
+    # This deletes the markers that have asked for the restart, because etcd's CA or the cluster's keys had changed.
     end_work "$NEW_ETCD_CA" "$NEW_KEYS"
   else
     install_files "$WANTED_FILES"
   fi
-  # The smoke test also runs after an interrupted run, which has replaced the static pods and not seen them work.
+  # FORMER_MANIFESTS exists while replaced pods have not passed the smoke test, which may also be so after an interrupted run.
   [[ -d $FORMER_MANIFESTS ]] || return 0
   prove_control_plane || return_to_former_manifests "${FAILED:?}" "$FAULT"
   keep_proved_manifests

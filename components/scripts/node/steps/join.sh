@@ -47,9 +47,8 @@ main() {
   printf %s "$NODE_UID"
 }
 
-# rejoin_with_wanted_kubelet: lets a worker join again in place, after a restore with a rollback. The restored snapshot lacks the Node of a
-# worker that has joined later. That worker's kubelet is newer than the API servers, so kubeadm would refuse it, and its update needs a
-# Node.
+# rejoin_with_wanted_kubelet: after a rollback with a restore, lets a worker join again in place if the snapshot lacks its Node. Neither
+# normal way would work: kubeadm refuses to join a kubelet that is newer than the API servers, and the kubelet's update needs a Node.
 rejoin_with_wanted_kubelet() {
   # This only concerns a member that has the join credential, and for which the preparation has downloaded another kubelet.
   is_set_up && joined_before && [[ -f $JOIN_CONF ]] && has_downloads "$KUBELET_PACKAGES" || return 0
@@ -92,13 +91,16 @@ is_member() {
   if answer=$(own_node_uid 2>&1); then
     # The Node exists. Only a control plane node whose join was interrupted can still be incomplete.
     joined_before || [[ $ROLE == worker ]] || is_complete_control_plane
-  elif joined_before && [[ $answer != *NotFound* ]] && ! { [[ $ROLE == worker ]] && kubelet_certificate_expired; }; then
-    # The request has failed for another reason than a missing Node or a worker's expired credential.
+  elif joined_before && [[ $answer != *NotFound* ]] && ! is_worker_with_expired_credential; then
     die "this host is a member, but its kubelet's credential does not get its Node: ${answer%%$'\n'*}" "$(repair_advice "$HOST_NAME")"
   else
     # The Node is gone, the worker's credential has expired, or the host has never completed a join.
     return 1
   fi
+}
+
+is_worker_with_expired_credential() {
+  [[ $ROLE == worker ]] && kubelet_certificate_expired
 }
 
 own_node_uid() {
@@ -109,18 +111,22 @@ own_node_uid() {
 # Node.
 clear_interrupted_join() {
   if [[ $ROLE == control-plane ]]; then
-    ! joined_before || require_another_control_plane
+    if joined_before; then require_another_control_plane; fi
     clear_learners
   fi
-  if compgen -G '/etc/kubernetes/*.conf' >/dev/null || compgen -G '/etc/kubernetes/manifests/*.yaml' >/dev/null ||
-    [[ -e /etc/kubernetes/pki/ca.crt || -d /var/lib/etcd/member ]]; then
+  if has_files_of_kubeadm; then
     note "a join was interrupted here: starting again"
     [[ $ROLE == worker ]] || end_all_user_pods
     reset_kubeadm
     # A static pod of this host may have had the endpoint's address.
-    [[ $ROLE == worker ]] || ! has_user_pods || reach_api 60 /readyz
+    if [[ $ROLE != worker ]] && has_user_pods; then reach_api 60 /readyz; fi
   fi
   if [[ $ROLE == control-plane ]]; then delete_node "$HOST_NAME"; fi
+}
+
+has_files_of_kubeadm() {
+  compgen -G '/etc/kubernetes/*.conf' >/dev/null || compgen -G '/etc/kubernetes/manifests/*.yaml' >/dev/null ||
+    [[ -e /etc/kubernetes/pki/ca.crt || -d /var/lib/etcd/member ]]
 }
 
 # join_cluster BEGIN: runs `kubeadm join`. Until a minute after BEGIN, it tries again if an API server was not ready (nothing else refuses
