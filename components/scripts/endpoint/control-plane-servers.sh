@@ -10,7 +10,7 @@ RESTART_DUE=kubeadm-ha/restart
 # move_control_plane: points the administrator's kubeconfigs at ENDPOINT, and the components at their own API server. It restarts the
 # controller manager and the scheduler if their server has changed.
 move_control_plane() {
-  local name own=(kubelet controller-manager scheduler)
+  local name on_own_server=(kubelet controller-manager scheduler)
   # MOVING lists the components that have got another server, and have yet to restart (servers.sh).
   : >>"$MOVING"
   # With `failover: fast`, CHOSEN_SERVER has the server of the kubelet and the controller manager. If that is the load balancer, both get
@@ -18,9 +18,9 @@ move_control_plane() {
   if [[ -f $CHOSEN_SERVER ]] && ! contains "$CHOSEN_SERVER" "$ADDRESS:6443"; then
     record_server "$ENDPOINT"
     for name in kubelet controller-manager; do uses_server "$name" "$ENDPOINT" || move_component "$name" "$ENDPOINT"; done
-    own=(scheduler)
+    on_own_server=(scheduler)
   fi
-  for name in "${own[@]}"; do
+  for name in "${on_own_server[@]}"; do
     [[ $(server_in "/etc/kubernetes/$name.conf") == @("$ADDRESS"|127.0.0.1|localhost):6443 ]] || move_component "$name" "$ADDRESS:6443"
   done
   for name in super-admin admin; do set_server "/etc/kubernetes/$name.conf" "$ENDPOINT"; done

@@ -12,12 +12,14 @@ CHOSEN_SERVER=$STATE/failover-server
 # KUBERNETES_VERSION. A node's kubelet is never newer than its API server, so the Nodes' versions tell that, even for a node that is down.
 # With NAMES, only those nodes count.
 allowed_server() {
-  local older
-  # jq prints whether any other node's kubelet has an older minor version. A version that cannot be read counts as older.
-  older=$(kube get nodes -l node-role.kubernetes.io/control-plane -o json |
+  local has_older_node
+  # A version that cannot be read counts as older.
+  has_older_node=$(kube get nodes -l node-role.kubernetes.io/control-plane -o json |
     jq -r --arg own "$HOST_NAME" --arg names "${2:-}" --argjson minor "$(minor_of "$KUBERNETES_VERSION")" "$VERSION_OF_NODE"'
-      any(.items[] | select(.metadata.name | . != $own and ($names == "" or IN($names | splits(" ")))); (first(kubelet_version | split(".")[1] | tonumber?) // 0) < $minor)') || return 1
-  if [[ $older == false ]]; then printf %s "$1"; else printf %s "$ADDRESS:6443"; fi
+      def is_compared: .metadata.name | . != $own and ($names == "" or IN($names | splits(" ")));
+      def kubelet_minor: first(kubelet_version | split(".")[1] | tonumber?) // 0;
+      any(.items[] | select(is_compared); kubelet_minor < $minor)') || return 1
+  if [[ $has_older_node == false ]]; then printf %s "$1"; else printf %s "$ADDRESS:6443"; fi
 }
 
 # server_for_update: prints the server for the components of KUBERNETES_VERSION, or nothing for a node without `failover: fast`. With that
@@ -25,7 +27,7 @@ allowed_server() {
 # may still have the short timers. The step use-load-balancer moves it after the last update.
 server_for_update() {
   local server=$FAILOVER_SERVER
-  [[ -n $server || ! -f $CHOSEN_SERVER ]] || server=$(<"$CHOSEN_SERVER")
+  if [[ -z $server && -f $CHOSEN_SERVER ]]; then server=$(<"$CHOSEN_SERVER"); fi
   [[ -z $server ]] || allowed_server "$server"
 }
 
@@ -54,7 +56,7 @@ replace_and_redirect() {
 # keep_controller_manager_home: points the controller manager at this node's API server, before other API servers go back to an older
 # version. In a rollback the kubelets go back first, so only the controller managers have to move.
 keep_controller_manager_home() {
-  [[ -f $CHOSEN_SERVER ]] && ! contains "$CHOSEN_SERVER" "$ADDRESS:6443" || return 0
+  if [[ ! -f $CHOSEN_SERVER ]] || contains "$CHOSEN_SERVER" "$ADDRESS:6443"; then return 0; fi
   DRAFT='' set_server /etc/kubernetes/controller-manager.conf "$ADDRESS:6443"
   end_containers kube-controller-manager
   record_server "$ADDRESS:6443"

@@ -9,7 +9,8 @@
 : "${HOLD_FILE:=}" "${OWN_NAME:=}" "${OWN_ADDRESS:=}" "${ENDPOINT:=}" "${API_CA:=}"
 
 TABLE="ip kubeadm-ha-guard-$GUARD"
-# These maps have, for each server's name: its address, its last answer, an `x` for each failure in a row, and why it is out.
+# These maps have, for each server's name: its address (ADDRESSES), its last answer (ANSWERS), an `x` for each failure in a row (FAILURES),
+# and why it is out (OUT).
 declare -A ADDRESSES=() ANSWERS=() FAILURES=() OUT=()
 # The servers that are out, and have given one good answer.
 declare -A RECOVERING=()
@@ -79,8 +80,8 @@ add_request() {
   requests+=(--write-out "$1 %{exitcode} %{http_code} %{num_connects}\n" "$2")
 }
 
-# apply_hold: keeps a server out that a kubeadm-ha command has named in HOLD_FILE, as `NAME SECONDS`, until the host's uptime has reached
-# those seconds.
+# apply_hold: marks a server as `held`, which keeps it out, on behalf of a kubeadm-ha command. HOLD_FILE has the line `NAME DEADLINE`, where
+# the deadline is an uptime of the host, in seconds.
 apply_hold() {
   local name deadline uptime
   [[ -n $HOLD_FILE ]] && read -r name deadline 2>/dev/null <"$HOLD_FILE" || return 0

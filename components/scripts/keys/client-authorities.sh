@@ -8,38 +8,40 @@ CLIENT_AUTHORITIES=extension-apiserver-authentication
 # publish_client_authorities: leaves only those CAs in the ConfigMap that the API servers have now.
 publish_client_authorities() {
   # FINAL_ERRORS keeps `kube` from retrying a refusal by admission.
-  local said='' action=read refusal what FINAL_ERRORS=$ADMISSION_REFUSES
-  # A webhook may not answer for a while after the API servers have restarted.
-  # An attempt also succeeds at a refusal, which waiting would not change. Only an empty `said` means that the ConfigMap is right.
-  if wait_until 120 "the ConfigMap of the clients' CAs" client_authorities_answered && [[ -z $said ]]; then return; fi
-  refusal=$(refusal_in "$said" "$ADMISSION_REFUSES|failed calling webhook") ||
-    die "cannot $action the ConfigMap $CLIENT_AUTHORITIES in kube-system: $said" "see what \`kubeadm-ha status\` reports, then $RUN_AGAIN"
-  what="admission refuses to update the ConfigMap $CLIENT_AUTHORITIES in kube-system, which must get the cluster's present CAs"
-  [[ $action == update ]] ||
+  local error='' action=read refusal what FINAL_ERRORS=$ADMISSION_REFUSES
+  # A webhook may not answer for a while after the API servers have restarted. The wait also ends at a refusal, which leaves an `error`.
+  if wait_until 120 "the ConfigMap of the clients' CAs" client_authorities_answered && [[ -z $error ]]; then return; fi
+  refusal=$(refusal_in "$error" "$ADMISSION_REFUSES|failed calling webhook") ||
+    die "cannot $action the ConfigMap $CLIENT_AUTHORITIES in kube-system: $error" "see what \`kubeadm-ha status\` reports, then $RUN_AGAIN"
+  if [[ $action == update ]]; then
+    what="admission refuses to update the ConfigMap $CLIENT_AUTHORITIES in kube-system, which must get the cluster's present CAs"
+  else
     what="the ConfigMap $CLIENT_AUTHORITIES in kube-system, which aggregated API servers need, is missing, and admission refuses to create it"
+  fi
   die "$what: $refusal" "let that policy or webhook leave this ConfigMap out, because the API servers must write it too, then $RUN_AGAIN"
 }
 
 # client_authorities_answered: makes one attempt, and succeeds if the ConfigMap is right or admission has refused the change. It sets the
-# caller's `action` to read, create or update, and `said` to the error.
+# caller's `action` to read, create or update, and the caller's `error`, which is empty after a success.
 client_authorities_answered() {
   local found patch clients
   clients=$(authority_file client-ca-file ca.crt)
   action="read"
-  said=$(kube -n kube-system get configmap "$CLIENT_AUTHORITIES" --ignore-not-found -o json 2>&1 >"$ANSWER") || return 1
+  error=$(kube -n kube-system get configmap "$CLIENT_AUTHORITIES" --ignore-not-found -o json 2>&1 >"$ANSWER") || return 1
   found=$(<"$ANSWER")
   if [[ -z $found ]]; then
-    # The API servers add the rest at once. Their own attempts to create it may be minutes apart, and nobody sees why those fail.
+    # The API servers add the other keys at once. Their own attempts to create the ConfigMap may be minutes apart, and fail unseen.
     action=create
-    said=$(kube -n kube-system create configmap "$CLIENT_AUTHORITIES" "--from-file=client-ca-file=$clients" 2>&1) && said=''
+    if error=$(kube -n kube-system create configmap "$CLIENT_AUTHORITIES" "--from-file=client-ca-file=$clients" 2>&1); then error=''; fi
   else
-    # This text is the error if the next line fails.
-    action=update said="the CAs on this host cannot be read"
-    patch=$(client_authorities_patch "$clients" "$(authority_file requestheader-client-ca-file front-proxy-ca.crt)" <<<"$found") || return 1
-    said=''
-    [[ -z $patch ]] || { said=$(kube -n kube-system patch configmap "$CLIENT_AUTHORITIES" --type merge -p "$patch" 2>&1) && said=''; }
+    action=update
+    if ! patch=$(client_authorities_patch "$clients" "$(authority_file requestheader-client-ca-file front-proxy-ca.crt)" <<<"$found"); then
+      error="the CAs on this host cannot be read"
+      return 1
+    fi
+    if [[ -z $patch ]] || error=$(kube -n kube-system patch configmap "$CLIENT_AUTHORITIES" --type merge -p "$patch" 2>&1); then error=''; fi
   fi
-  [[ -z $said ]] || refusal_in "$said"
+  [[ -z $error ]] || refusal_in "$error"
 }
 
 # client_authorities_patch CLIENTS-FILE PROXY-FILE < CONFIGMAP: prints the patch that gives the ConfigMap exactly the certificates of these

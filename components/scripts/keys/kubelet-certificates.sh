@@ -13,15 +13,15 @@ TOKENS_STAGE=$STATE/tokens-stage
 # follow_kubelet_keys STAGE: updates the kubelet's files, and restarts it if anything has changed. If STAGE is not empty, the kubelet also
 # restarts once for that stage, because its pods need new tokens.
 follow_kubelet_keys() {
-  # remember_access keeps the present files, to which the node returns if the kubelet fails. Each change below first creates the marker
-  # KUBELET_RESTART, so that the restart also follows after an interruption. An empty DRAFT keeps a file out of the step's baseline.
+  # remember_access keeps the present files, to which the node returns if the kubelet fails.
   remember_access
-  [[ -z $1 ]] || contains "$TOKENS_STAGE" "$1" || : >"$KUBELET_RESTART"
-  cmp -s "$PKI/ca.crt" "$KUBEADM_PKI/ca.crt" || : >"$KUBELET_RESTART"
+  if [[ -n $1 ]] && ! contains "$TOKENS_STAGE" "$1"; then mark_kubelet_for_restart; fi
+  cmp -s "$PKI/ca.crt" "$KUBEADM_PKI/ca.crt" || mark_kubelet_for_restart
+  # An empty DRAFT, here and below, keeps a file out of the step's baseline.
   DRAFT='' write_file "$KUBEADM_PKI/ca.crt" "$(stat -c %a "$KUBEADM_PKI/ca.crt")" <"$PKI/ca.crt" || true
   trust_in_kubeconfigs
   if [[ ! -f $KUBELET_CERTIFICATE ]] || ! is_signed_by "$PKI/ca.crt" <"$KUBELET_CERTIFICATE"; then
-    : >"$KUBELET_RESTART"
+    mark_kubelet_for_restart
     request_client_certificate
   fi
   use_rotated_certificate
@@ -29,6 +29,11 @@ follow_kubelet_keys() {
   [[ ! -f $KUBELET_RESTART ]] || restart_with_new_access "the cluster's new keys" "see journalctl -u kubelet on this host"
   [[ -z $1 ]] || mark_done "$TOKENS_STAGE" "$1"
   await_serving_certificate
+}
+
+# mark_kubelet_for_restart: is called before each change, so that the restart also follows after an interruption.
+mark_kubelet_for_restart() {
+  : >"$KUBELET_RESTART"
 }
 
 # request_client_certificate: requests a new certificate with the kubelet's own credential, as the kubelet does before its certificate
@@ -63,8 +68,8 @@ read_issued_certificate() {
 use_rotated_certificate() {
   local text
   text=$(sed -E "s,^( *client-(certificate|key))-data: .*,\1: $KUBELET_CERTIFICATE," "$KUBELET_CONF")
-  ! contains "$KUBELET_CONF" "$text" || return 0
-  : >"$KUBELET_RESTART"
+  if contains "$KUBELET_CONF" "$text"; then return 0; fi
+  mark_kubelet_for_restart
   DRAFT='' write_if_changed "$KUBELET_CONF" 0600 "$text"
 }
 
@@ -74,7 +79,7 @@ forget_serving_certificate() {
   [[ -f $KUBELET_SERVING_CERTIFICATE ]] && grep -qs '^serverTLSBootstrap: true' "$KUBELET_CONFIG_FILE" || return 0
   if is_signed_by "$PKI/ca.crt" <"$KUBELET_SERVING_CERTIFICATE"; then return; fi
   : >"$AWAITS_SERVING_CERTIFICATE"
-  : >"$KUBELET_RESTART"
+  mark_kubelet_for_restart
   rm "$KUBELET_SERVING_CERTIFICATE"
 }
 

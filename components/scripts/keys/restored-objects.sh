@@ -12,8 +12,8 @@ PRIVATE_ETCD=/run/kubeadm-ha/private-etcd
 # cluster's and the front proxy's CAs, if the keys have ever changed. HAS-REVOKED is not empty if credentials were revoked.
 delete_outdated_objects() (
   # The body is a subshell, which keeps the `cd` and the trap to itself. `pattern` matches the keys to delete, and at first none.
-  local keys key pattern='^$'
-  [[ -n $2$3 ]] || return 0
+  local cas=$2 has_revoked=$3 keys key pattern='^$'
+  [[ -n $cas$has_revoked ]] || return 0
   rm -rf "$PRIVATE_ETCD"
   install -d -m 0700 "$PRIVATE_ETCD"
   cd "$PRIVATE_ETCD" || exit
@@ -25,11 +25,12 @@ delete_outdated_objects() (
     die "etcd does not start with the restored data" "$LOG on this host shows why"
   disarm_former_alarm private_etcdctl
   keys=$(private_etcdctl get '' --prefix --keys-only)
-  # With HAS-REVOKED ($3), our role bindings go. With CAS ($2), each of the two kinds of ConfigMaps goes unless it has the present CAs.
-  [[ -z $3 ]] || pattern+='|rolebindings/(kube-system/)?kubeadm-ha:(admins|joiners:.*)$'
-  [[ -z $2 ]] || has_these_cas "$keys" extension-apiserver-authentication "$2"$'\n'"$4" ||
-    pattern+='|/configmaps/kube-system/extension-apiserver-authentication$'
-  [[ -z $2 ]] || has_these_cas "$keys" kube-root-ca.crt "$2" || pattern+='|/configmaps/[^/]+/kube-root-ca\.crt$'
+  if [[ -n $has_revoked ]]; then pattern+='|rolebindings/(kube-system/)?kubeadm-ha:(admins|joiners:.*)$'; fi
+  if [[ -n $cas ]]; then
+    has_these_cas "$keys" extension-apiserver-authentication "$cas"$'\n'"$4" ||
+      pattern+='|/configmaps/kube-system/extension-apiserver-authentication$'
+    has_these_cas "$keys" kube-root-ca.crt "$cas" || pattern+='|/configmaps/[^/]+/kube-root-ca\.crt$'
+  fi
   note "deleting the snapshot's outdated CAs and bindings"
   for key in $(grep -E "$pattern" <<<"$keys" || true); do run_logged private_etcdctl del "$key"; done
 )

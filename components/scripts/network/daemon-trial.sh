@@ -11,7 +11,7 @@
 # keep their pods until the caller applies the manifest. If this node does not work, the previous settings are put back, and the step ends
 # with a message that names the stack file's SETTING.
 try_on_this_node() {
-  local file=$STATE/former-$1.json objects former now worked=yes left_out
+  local file=$STATE/former-$1.json objects former applied worked_before=yes skipped_before
   objects=$(parse_manifest "$3" 2>"$ANSWER" | jq -c '.items[]? // .') ||
     die "the manifest of $1 cannot be read: $(tail -n 1 "$ANSWER")" "correct $2 in the stack file, then $RUN_AGAIN"
   # After an interrupted run the cluster has the new settings, and the file has the previous ones.
@@ -21,19 +21,21 @@ try_on_this_node() {
   write_if_changed "$file" 0600 "$former"
   # With the strategy OnDelete, Kubernetes replaces no pod by itself, so only the pods that are deleted here get the new settings.
   apply_settings "$(jq -c 'if .kind == "DaemonSet" then .spec.updateStrategy = {type: "OnDelete"} else . end' <<<"$objects")"
-  now=$(installed_settings "$objects")
-  if [[ $(parts_for_pods <<<"$now") != "$(parts_for_pods <<<"$former")" ]]; then
+  applied=$(installed_settings "$objects")
+  if [[ $(parts_for_pods <<<"$applied") != "$(parts_for_pods <<<"$former")" ]]; then
     note "trying the new settings of $1 on this node"
-    # If the network does not work now, it need not work after the trial: the change may be its repair, and one repaired node is not enough.
-    PATIENCE=30 prove_cluster "$HOST_NAME" "$HOST_NAME" || worked=no
-    # `left_out` has the checks that the user's policies prevented even before the change.
-    left_out=$(prevented_checks)
-    if ! { restart_daemons "$now" && { [[ $worked == no ]] || passes_same_checks "$left_out"; }; }; then
-      give_up_daemons "$1" "$2" "$former" "$file"
+    # The old pods still run. If the network does not work with them, it need not work after the trial: the change may be its repair, and
+    # one repaired node is not enough.
+    PATIENCE=30 prove_cluster "$HOST_NAME" "$HOST_NAME" || worked_before=no
+    skipped_before=$(prevented_checks)
+    restart_daemons "$applied" || give_up_daemons "$1" "$2" "$former" "$file"
+    if [[ $worked_before == yes ]]; then
+      passes_same_checks "$skipped_before" || give_up_daemons "$1" "$2" "$former" "$file"
+      warn_of_prevented
+    else
+      not_checked "whether pods reach each other with the new settings of $1, because they did not before the change" \
+        "see the smoke test at the end of this run"
     fi
-    [[ $worked == yes ]] || not_checked "whether pods reach each other with the new settings of $1, because they did not before the change" \
-      "see the smoke test at the end of this run"
-    [[ $worked == no ]] || warn_of_prevented
     remove_probes
   fi
   rm -f "$file"

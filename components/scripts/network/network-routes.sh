@@ -35,7 +35,7 @@ restore_local_rule() {
   ip "$1" -details rule show 2>>"$LOG" | grep -E '^100:\sfrom all lookup local proto kernel' >/dev/null || return 0
   # The new rule has the protocol `kernel`, because systemd-networkd deletes the rules of other protocols.
   has_own_local_rule "$1" || attempt ip "$1" rule add priority 0 table local protocol kernel
-  ! has_own_local_rule "$1" || attempt ip "$1" rule delete priority 100 table local protocol kernel
+  if has_own_local_rule "$1"; then attempt ip "$1" rule delete priority 100 table local protocol kernel; fi
 }
 
 has_own_local_rule() {

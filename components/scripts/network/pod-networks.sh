@@ -15,7 +15,7 @@ network_daemons() {
   local daemon found
   found=$(kube get daemonsets -A -o 'jsonpath={range .items[*]} {.metadata.namespace}/{.metadata.name}{end}') || return 1
   for daemon in kube-system/kube-proxy "${NETWORK_DAEMONS[@]}"; do
-    [[ " $found " != *" $daemon "* ]] || is_left_to_user "$daemon" || printf '%s\n' "$daemon"
+    if [[ " $found " == *" $daemon "* ]] && ! is_left_to_user "$daemon"; then printf '%s\n' "$daemon"; fi
   done
 }
 
@@ -99,5 +99,7 @@ remove_filters() {
       sed -nE "s/^filter (protocol \S+ pref \S+) bpf (chain \S+ handle \S+) $(any_of "${NETWORK_FILTER_PREFIXES[@]}").*/\1 \2/p" || true)
   done
   # The qdisc clsact holds the filters. It only goes if it had filters of the pod network, and has no others.
-  [[ $removed == no || -n $(tc filter show dev "$1" ingress)$(tc filter show dev "$1" egress) ]] || attempt tc qdisc delete dev "$1" clsact
+  if [[ $removed == yes && -z $(tc filter show dev "$1" ingress)$(tc filter show dev "$1" egress) ]]; then
+    attempt tc qdisc delete dev "$1" clsact
+  fi
 }

@@ -13,7 +13,7 @@ runs_flannel() {
 # on top of another network.
 read_pod_paths() {
   local found=''
-  ! runs_flannel || return 0
+  if runs_flannel; then return 0; fi
   if [[ -d /run/cilium ]]; then
     # jq prints the word `targets`, and then the lines for reach_pods. Any other output is a report that the API was slow, which is passed
     # on.
@@ -21,10 +21,10 @@ read_pod_paths() {
     found=$(read_lists podsReached "$JQ_COLUMNS"'"targets", (.[] | (.spec.health | .ipv4, .ipv6 | values) as $health | [.metadata.name, $health,
       (.spec.addresses[]? | select(.type == "CiliumInternalIP").ip | select(contains(":") == ($health | contains(":"))))]
       | map(as_word) | join(" "))' /apis/cilium.io/v2/ciliumnodes)
-    [[ $found == targets* ]] || {
+    if [[ $found != targets* ]]; then
       printf '%s\n' "$found"
       return 0
-    }
+    fi
   fi
   reach_pods "${found#targets}"
 }
@@ -57,12 +57,13 @@ reach_pods() {
 # port at the second address, where a refusal is an answer, too. Without a route of the pod network it sends nothing, because the packets
 # would leave the cluster.
 reaches() {
-  # Each of the two attempts gets a third of READ_SECONDS, rounded up. `route` matches a route that begins with an address, unlike
-  # `default`.
-  local seconds=$(((${READ_SECONDS:-2} + 2) / 3)) said family=-4 route=$'\n''([1-9]|[0-9a-f]+:)'
+  # Each of the two attempts gets a third of READ_SECONDS, rounded up.
+  local seconds=$(((${READ_SECONDS:-2} + 2) / 3)) said family=-4
+  # This matches a line that begins with an address, and so no default route.
+  local specific_route=$'\n''([1-9]|[0-9a-f]+:)'
   [[ $1 != *:* ]] || family=-6
-  [[ $'\n'$(ip "$family" route show match "$1" 2>>"$LOG") =~ $route ]] || return 1
-  ! ping -n -q -c 1 -i 0.3 -w "$seconds" "$1" >>"$LOG" 2>&1 || return 0
+  [[ $'\n'$(ip "$family" route show match "$1" 2>>"$LOG") =~ $specific_route ]] || return 1
+  if ping -n -q -c 1 -i 0.3 -w "$seconds" "$1" >>"$LOG" 2>&1; then return 0; fi
   # shellcheck disable=SC2016 # expanded by the inner shell
   said=$(timeout "$seconds" bash -c 'exec 3<>"/dev/tcp/$0/10250"' "$2" 2>&1) || [[ $said == *refused* ]]
 }

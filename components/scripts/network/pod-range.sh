@@ -25,8 +25,7 @@ follow_pod_range() {
     fi
   fi
   bridge=$(bridge_address)
-  # Nothing is to do if flannel's file has the Node's range, and the bridge has it too, or does not exist yet.
-  if flannel_has "$gateway" && { [[ -z $bridge ]] || { [[ $bridge == "$gateway" ]] && bridge_has_ipv6; }; }; then return; fi
+  if flannel_has "$gateway" && bridge_is_absent_or_right "$bridge" "$gateway"; then return; fi
   note "the Node has another pod range than this host: restarting the pods, with the gateway $gateway"
   # A flannel that is starting writes its file shortly after its annotations.
   if ! wait_until 5 "flannel's file" flannel_has "$gateway"; then
@@ -52,8 +51,10 @@ bridge_address() {
   ip -4 -oneline address show dev cni0 2>>"$LOG" | awk '{ print $4 }' || true
 }
 
-bridge_has_ipv6() {
-  [[ -z $range6 || -n $(ip -6 -oneline address show dev cni0 to "$range6" 2>>"$LOG") ]]
+# bridge_is_absent_or_right BRIDGE-ADDRESS GATEWAY: with dual stack, the bridge must also have an address in the caller's `range6`.
+bridge_is_absent_or_right() {
+  [[ -n $1 ]] || return 0
+  [[ $1 == "$2" ]] || return 1
 }
 
 # read_gateway: sets the caller's `range` to the Node's pod range, `gateway` to its first address as flannel writes it, and with dual stack

@@ -3,8 +3,8 @@
 # - API servers reach the kubelets (kubelet-smoke-test.sh).
 # - Pods reach each other, DNS and a new Service (network-smoke-test.sh), with dual stack also by IPv6 (ipv6-smoke-test.sh).
 # - A NetworkPolicy is enforced, where the pod network does that (policy-smoke-test.sh).
-# A check is a function prove_*. If it fails, it sets FAULT to the reason, and FIX to what the user should do. A check that one of the
-# user's policies prevents is left out (user-policies.sh). An argument NAMES has the names of nodes, a line each.
+# A check that fails sets FAULT to the reason, and FIX to what the user should do. A check that one of the user's policies prevents is
+# skipped (user-policies.sh). An argument NAMES has the names of nodes, a line each.
 # Uses cluster/cluster.sh (nodes_down), lib/lib.sh (as_number, die, note), lib/records.sh (except), lib/wait.sh (wait_until).
 # Uses node/node-smoke-test.sh (fault), node/node.sh (api_answers, kube), smoke-test/ipv6-smoke-test.sh (prove_ipv6).
 # Uses smoke-test/kubelet-smoke-test.sh (prove_kubelets).
@@ -29,11 +29,12 @@ require_cluster_works() {
   if [[ $POD_NETWORK == none ]]; then
     note "no pod network is configured: pods are placed, and not started"
     # Without a pod network, only the controller manager, the scheduler and the kubelets are checked.
-    { { prove_controllers '' || leave_out_pods; } && prove_kubelets "$1"; } || cluster_fails
+    prove_controllers '' || leave_out_pods || cluster_fails
+    prove_kubelets "$1" || cluster_fails
   else
     prove_cluster "$1" || cluster_fails
     # POD_NETWORK is `enforcing` if the network enforces NetworkPolicy.
-    [[ $POD_NETWORK != enforcing ]] || prove_policy "$1" || cluster_fails
+    if [[ $POD_NETWORK == enforcing ]]; then prove_policy "$1" || cluster_fails; fi
   fi
   remove_probes
 }
@@ -79,15 +80,16 @@ prove_cluster() {
   remove_probes
   create_probe_service || return 1
   # Each kubelet connects to the new Service, which shows that Services work from every node.
-  { prove_controllers "$PROBE_SERVICE_ADDRESS" "${2:-}" && prove_pods "$1"; } || leave_out_pods || return 1
+  if ! { prove_controllers "$PROBE_SERVICE_ADDRESS" "${2:-}" && prove_pods "$1"; }; then leave_out_pods || return 1; fi
   prove_kubelets "$1" || return 1
   # Without test pods, none of the remaining checks can run.
   [[ -z ${PREVENTED[pods]:-} ]] || return 0
-  # `unless_blocked CHECK WHAT PATTERN COMMAND` leaves a failed check out if a user's NetworkPolicy may explain the failure. The pattern
-  # chooses the policies: BLOCKING those that can block the test pods, and `dns` those that select CoreDNS.
-  let_probes_through && find_own_probe &&
-    unless_blocked podNetwork "whether pods reach each other" "$BLOCKING" prove_pod_network "$1" &&
-    unless_blocked dns "the cluster's DNS" "$BLOCKING|dns" prove_dns || return 1
+  let_probes_through || return 1
+  find_own_probe || return 1
+  # The third argument chooses the user's NetworkPolicies that may explain a failure: BLOCKING those that can block the test pods, and `dns`
+  # those that select CoreDNS.
+  unless_blocked podNetwork "whether pods reach each other" "$BLOCKING" prove_pod_network "$1" || return 1
+  unless_blocked dns "the cluster's DNS" "$BLOCKING|dns" prove_dns || return 1
   [[ -z ${DUAL_STACK:-} ]] || prove_ipv6 "$1" || return 1
   # PROBES_TRY is empty if admission has only accepted test pods whose kubelets do not connect to the Service.
   if [[ -n $PROBES_TRY ]]; then
@@ -98,8 +100,7 @@ prove_cluster() {
   fi
 }
 
-# leave_out_pods: is called when a check of the test pods has failed. If admission is the reason, it notes the checks as left out, and
-# succeeds.
+# leave_out_pods: follows a failed check of the test pods. It only succeeds if admission has refused the pods.
 leave_out_pods() {
   [[ -n $REFUSAL ]] || return 1
   leave_out pods "the scheduler, new pods, the pod network, DNS and Services, because $FAULT" "$REFUSAL_FIX"
@@ -109,16 +110,16 @@ leave_out_pods() {
 write_fault() {
   local advice="see what the API server logs: /var/log/pods/kube-system_kube-apiserver-*"
   # admission_fault succeeds if admission has refused the write, and has then set FAULT itself.
-  ! admission_fault "$1" "$(<"$ANSWER")" || return 1
+  if admission_fault "$1" "$(<"$ANSWER")"; then return 1; fi
   if [[ $(<"$ANSWER") =~ "database space exceeded"|NOSPACE ]]; then advice=$ETCD_IS_FULL; fi
   cluster_fault "the API does not accept a write: $(tail -n 1 "$ANSWER" | cut -c 1-400)" "$advice"
 }
 
-# drop_down_nodes: takes the lines out of BEHIND, the list of nodes that a check still waits for, that begin with the name of a node that is
-# down. Kubernetes needs most of a minute to notice such a node, so the API is asked at most every five seconds.
+# drop_down_nodes: removes the nodes that are down from BEHIND, the lines that a check still waits for. Kubernetes needs most of a
+# minute to notice such a node, so the API is asked at most every five seconds.
 drop_down_nodes() {
   [[ -n $BEHIND ]] || return 0
-  ((SECONDS < ${DOWN_UNTIL:-0})) || DOWN_NODES=$(nodes_down || true) DOWN_UNTIL=$((SECONDS + 5))
+  if ((SECONDS >= ${DOWN_UNTIL:-0})); then DOWN_NODES=$(nodes_down || true) DOWN_UNTIL=$((SECONDS + 5)); fi
   BEHIND=$(except host name "$DOWN_NODES" <<<"$BEHIND")
 }
 

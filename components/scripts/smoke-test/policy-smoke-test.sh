@@ -9,42 +9,45 @@
 # rules.
 # shellcheck disable=SC2016 # The variable in the rules is jq's.
 prove_policy() {
-  local pods allowing
+  local pods allowing unenforced
   # PREVENTED has the earlier checks that a user's policy has prevented. Without test pods, one warning covers this check too.
   [[ -z ${PREVENTED[pods]:-} ]] || return 0
   if [[ -n ${PREVENTED[podNetwork]:-}${PREVENTED[dns]:-} ]]; then
     leave_out networkPolicy "whether a NetworkPolicy is enforced, because the test pods are blocked without it" "see the other warnings"
     return
   fi
-  pods=$(among test-pod node "$1" <<<"$PROBES" | among test-pod state 'running ready' | pick test-pod 'node address')
+  pods=$(running_probes "$1" | pick test-pod 'node address')
   # A host always reaches its own pods. So this node is left out if it has no test pod to send from, which an empty IN_POD shows.
   ((${#IN_POD[@]} > 0)) || pods=$(except host name "$HOST_NAME" <<<"$pods")
   # The pods may still send to each other. Otherwise this node's egress rules would hide whether the other nodes' ingress rules work.
   if ! apply_probe_policy '{egress: [{to: [{podSelector: $pods}]}]}'; then
-    # REFUSAL is set if admission has refused the policy. That skips the check, and any other error fails it.
-    [[ -n $REFUSAL ]] || return 1
-    leave_out networkPolicy "whether a NetworkPolicy is enforced, because $FAULT" "$REFUSAL_FIX"
+    skip_policy_check_if_refused "whether a NetworkPolicy is enforced"
     return
   fi
   # What one of the user's policies allows, ours cannot block. The check may then fail at every run, so it gets a shorter wait.
   allowing=$(policies_with allows)
   [[ -z $allowing ]] || local PATIENCE=40
   if ! all_pass "a NetworkPolicy to block" is_cut_off "$pods"; then
-    pods=$(pick host name <<<"$BEHIND" | paste -sd ' ')
-    [[ -n $allowing ]] || cluster_fault "a NetworkPolicy is not enforced on $pods" "see what the pod network logs there" || return 1
-    leave_out networkPolicy "whether a NetworkPolicy is enforced on $pods, because your $allowing may allow what it blocks" \
+    unenforced=$(pick host name <<<"$BEHIND" | paste -sd ' ')
+    [[ -n $allowing ]] || cluster_fault "a NetworkPolicy is not enforced on $unenforced" "see what the pod network logs there" || return 1
+    leave_out networkPolicy "whether a NetworkPolicy is enforced on $unenforced, because your $allowing may allow what it blocks" \
       "let your policies leave out pods with the label app.kubernetes.io/name=$PROBE"
     return
   fi
   if ! apply_probe_policy '{ingress: [{}], egress: [{}]}'; then
-    [[ -n $REFUSAL ]] || return 1
-    leave_out networkPolicy "whether a NetworkPolicy lets through what it allows, because $FAULT" "$REFUSAL_FIX"
+    skip_policy_check_if_refused "whether a NetworkPolicy lets through what it allows"
     return
   fi
   all_pass "a NetworkPolicy to allow" is_let_through "$pods" ||
     cluster_fault "a NetworkPolicy still blocks what it allows on $(pick host name <<<"$BEHIND" | paste -sd ' ')" \
       "see what the pod network logs there" || return 1
   attempt kube -n kube-system delete networkpolicy "$PROBE" --wait=false
+}
+
+# skip_policy_check_if_refused WHAT: follows a test policy that could not be applied. It only succeeds if admission has refused the policy.
+skip_policy_check_if_refused() {
+  [[ -n $REFUSAL ]] || return 1
+  leave_out networkPolicy "$1, because $FAULT" "$REFUSAL_FIX"
 }
 
 # apply_probe_policy RULES: allows the test pods only this traffic. RULES is an object for jq, in which $pods selects the test pods.

@@ -9,9 +9,9 @@
 # The nodes that have no room for a test pod.
 FULL=''
 
-# prove_controllers ADDRESS [NODE]: creates the test pods in the first form that admission accepts, and waits until they are placed. If
-# ADDRESS is not empty, the pods try to reach the DNS there. PROBES_TRY is set to that address, or is empty if admission forbids it. After a
-# failure, FAILED is the component that does not do its part, and REFUSAL is set if the reason is a policy.
+# prove_controllers ADDRESS [NODE]: creates the test pods in the first form that admission accepts, and waits until they are
+# placed. If ADDRESS is not empty, the pods try to reach the DNS there, and PROBES_TRY says whether admission has allowed that.
+# After a failure, FAILED is the component that does not do its part, and REFUSAL is set if the reason is a policy.
 prove_controllers() {
   local size
   FORMER_REFUSAL=''
@@ -47,8 +47,8 @@ create_probes() {
   } >>"$LOG" 2>"$ANSWER" || write_fault "the test pods" || return 1
   wait_until "$PATIENCE" "the controller manager" probes_exist_or_are_refused || true
   [[ -z $PROBES ]] || return 0
-  # No pod exists. admission_fault succeeds, and sets FAULT, if admission is the reason. Otherwise the controller manager is.
-  ! admission_fault "the test pods" "$(failed_creation "kube-system/$PROBE")" || return 1
+  # No pod exists. If admission is not the reason, the controller manager is. admission_fault sets FAULT itself.
+  if admission_fault "the test pods" "$(failed_creation "kube-system/$PROBE")"; then return 1; fi
   FAILED=kube-controller-manager
   cluster_fault "the controller manager creates no pod for a new DaemonSet" \
     "kubectl -n kube-system describe daemonset $PROBE; kubectl -n kube-system logs -l component=$FAILED"
@@ -65,15 +65,17 @@ remove_probes() {
 # read_probes: sets PROBES to a line `node state address pod obstacle` for each test pod. The address is `-` until the pod has one. The
 # state is `waiting` for the scheduler, `full` if the node has no room, `stuck`, `running` or `ready`.
 read_probes() {
-  # The node comes from the pod's affinity, because a DaemonSet's pod has that before it is scheduled. $is has the conditions by type.
+  # The node comes from the pod's affinity, because a DaemonSet's pod has that before it is scheduled.
   PROBES=$(proof_kube -n kube-system get pods -l "run=$PROBE_RUN" -o json | jq -r "$JQ_COLUMNS"'.items[]
-    | (.status.conditions // [] | map({key: .type, value: .}) | from_entries) as $is
+    | (.status.conditions // [] | map({key: .type, value: .}) | from_entries) as $conditions
     | [.spec.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms[0].matchFields[0].values[0],
-      (if $is.Ready.status == "True" then "ready" elif .status.phase == "Running" and .status.podIP then "running"
-        elif $is.PodScheduled.message // "" | test("Too many pods|Insufficient ") then "full"
-        elif .spec.nodeName or $is.PodScheduled then "stuck" else "waiting" end),
+      (if $conditions.Ready.status == "True" then "ready"
+        elif .status.phase == "Running" and .status.podIP then "running"
+        elif $conditions.PodScheduled.message // "" | test("Too many pods|Insufficient ") then "full"
+        elif .spec.nodeName or $conditions.PodScheduled then "stuck"
+        else "waiting" end),
       .status.podIP // "-", .metadata.name, .status.phase,
-      (.status.reason, .status.containerStatuses[]?.state.waiting.reason, .status.message, $is.PodScheduled.message | values)]
+      (.status.reason, .status.containerStatuses[]?.state.waiting.reason, .status.message, $conditions.PodScheduled.message | values)]
     | join(" ") | as_line')
 }
 
@@ -99,7 +101,7 @@ prove_pods() {
   if ! wait_until "$PATIENCE" "a pod on every node" probes_are 'running ready full' "$1"; then
     # A quota may admit the first pods, and refuse the others. A pod that exists and does not start is no matter of admission.
     if [[ -z $(among test-pod node "$BEHIND" <<<"$PROBES") ]]; then
-      ! admission_fault "the test pods of ${BEHIND//$'\n'/ }" "$(failed_creation "kube-system/$PROBE")" || return 1
+      if admission_fault "the test pods of ${BEHIND//$'\n'/ }" "$(failed_creation "kube-system/$PROBE")"; then return 1; fi
     fi
     cluster_fault "a pod cannot start on every node:
 $(probes_behind)" "kubectl -n kube-system describe pods -l app=$PROBE (left there for you to inspect)" || return 1

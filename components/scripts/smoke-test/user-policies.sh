@@ -60,9 +60,10 @@ failed_creation() {
     jq -r '.items | max_by(.lastTimestamp).message // empty' 2>>"$LOG" || true
 }
 
-# read_network_policies: sets NETWORK_POLICIES to the user's policies that select the test pods or CoreDNS, such as `NetworkPolicy/web
-# allows test`. The word `dns` says that a policy selects CoreDNS, and `test` that it selects the test pods. With `test` come `allows` or
-# `denies` if the policy has such rules. Cilium's kinds exist only with Cilium.
+# read_network_policies: sets NETWORK_POLICIES to a line for each of the user's policies that matters to the smoke test, such as
+# `NetworkPolicy/web allows test`. The words behind the name are:
+# - `dns`: the policy selects CoreDNS.
+# - `test`: the policy selects the test pods. `allows` and `denies` then say which kinds of rules it has.
 read_network_policies() {
   local kind
   # In jq, `selects` says whether a policy selects a pod of kube-system with these labels and this service account. Cilium's selectors also

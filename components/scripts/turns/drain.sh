@@ -7,14 +7,15 @@
 # The setting from which DRAIN_SECONDS comes, for messages.
 DRAIN_SETTING=kubernetes.rollout.drainSeconds
 
-# evict_pods NODE CHOOSER: evicts pods until none is left, and retries each refusal. After DRAIN_SECONDS it fails, and sets FAULT. CHOOSER
-# is a function that is called in each round, and sets CHOSEN to a line `STATE NAMESPACE NAME UID WHY` for each remaining pod. The state is
-# `evict` for a pod to evict now, `ending` for one that is terminating, or `held` for one that must stay for now, such as an application's
-# last Ready pod. WHY says why the pod is still there.
+# evict_pods NODE CHOOSER: evicts pods until none is left, and retries each refusal. After DRAIN_SECONDS it fails, and sets FAULT. In each
+# round, the function CHOOSER sets CHOSEN to a line `STATE NAMESPACE NAME UID WHY-IT-IS-STILL-THERE` for each remaining pod. The states are:
+# - `evict`: the pod is evicted now.
+# - `ending`: the pod is terminating.
+# - `held`: the pod must stay for now, for example as an application's last Ready pod.
 evict_pods() {
-  local begin=$SECONDS state namespace name uid why left='' CHOSEN
+  local chooser=$2 begin=$SECONDS state namespace name uid why left='' CHOSEN
   while :; do
-    if "$2" 2>>"$LOG"; then
+    if "$chooser" 2>>"$LOG"; then
       [[ -n $CHOSEN ]] || return 0
       left=''
       while read -r state namespace name uid why; do
@@ -101,7 +102,7 @@ drain_this_node() {
   await_detached_volumes "$HOST_NAME"
 }
 
-# choose_own_pods: is the CHOOSER for such a drain. It chooses all unfinished pods but static pods and those of DaemonSets. Its first call
+# choose_own_pods: is the CHOOSER of drain_this_node. It chooses all unfinished pods but static pods and those of DaemonSets. Its first call
 # notes their UIDs in the caller's UIDS, and later calls ignore new pods, because a pod that tolerates the cordon may return forever.
 choose_own_pods() {
   local pods

@@ -22,7 +22,8 @@ def is_expired: (.since // now | age) > 86400;
 def recorded_counts: if is_expired then {} else .ready // {} end;
 
 # The busy nodes are the other nodes that have a turn now.
-def is_in_turn: .turn and (.turn.kind | IN("returned", "leaving") | not) and (if .cordoned then .turn | is_expired | not else .turn | is_recent end);
+def is_in_turn: .turn and (.turn.kind | IN("returned", "leaving") | not)
+  and (if .cordoned then .turn | is_expired | not else .turn | is_recent end);
 def busy_nodes($turn): [$cluster.nodes[] | select(is_in_turn and (.name | IN($turn.nodes[]) | not))];
 
 # These functions take an application's id, or a number from a record. A kubelet can write anything into its Node's record.
@@ -45,7 +46,8 @@ def is_disrupted_by_other_turn($turn; $busy): .uid as $uid | $busy[.node // ""].
 def must_leave($turn):
   if $turn.evicts then .uid | IN($turn.evicts[])
   elif $turn.kind == "pods" then has_old_token($turn) and is_recreated
-  else (is_node_bound or is_stuck_terminating | not) and (($turn | is_drain) or .rejection != null) end;
+  elif is_node_bound or is_stuck_terminating then false
+  else ($turn | is_drain) or .rejection != null end;
 
 # Before 1.35, a kubelet that starts reports every pod with a probe as not Ready until the kubelet has probed the pod again.
 def loses_readiness($turn; $node): .evicted or ($turn | is_drain) or ($turn.kind == "restart" and .probed and $node.minor < 35);
@@ -63,12 +65,13 @@ def pods_of($turn): [$cluster.nodes[$turn.nodes[]] | values | . as $node | $clus
 def replicas: .id as $id | $cluster.owners[$id].replicas
   // ([($cluster.ofApplication[$id] | length), ($cluster.records[] | recorded_counts[$id] | select(is_count))] | max);
 
-# A DaemonSet counts as replicated if it has a pod on another node that stays in the cluster.
-def is_replicated($turn): if .role != "daemon" then .role == "replica" and replicas > 1
-  else any($cluster.ofApplication[.id][]; (.ending or (.node | IN($turn.nodes[])) or ($cluster.nodes[.node // ""].turn.kind | IN("leaving", "remove"))) | not) end;
+# Whether this pod stays in the cluster: it is not terminating, and is neither on a node of this turn nor on a node that is being removed.
+def stays_elsewhere($turn): (.ending or (.node | IN($turn.nodes[])) or ($cluster.nodes[.node // ""].turn.kind | IN("leaving", "remove"))) | not;
+def is_replicated($turn):
+  if .role == "daemon" then any($cluster.ofApplication[.id][]; stays_elsewhere($turn)) else .role == "replica" and replicas > 1 end;
 
 # The promise that a pod stays Ready holds for an application with several replicas, unless the user has waived the promise.
-def is_guarded($turn): .replicated and (.id | (may_interrupt or IN($turn.unguarded[]?)) | not);
+def is_guarded($turn): (.id | may_interrupt or IN($turn.unguarded[]?)) as $is_waived | .replicated and ($is_waived | not);
 
 # A drain leaves a DaemonSet's pod running, so the pod is only lost in a reboot, a removal or an eviction. A pod with the priority
 # 2000001000 (system-node-critical), such as kube-proxy or the pod network, only serves its own node, and does not count.
@@ -90,10 +93,10 @@ def shared_claims($pods): . as $pod | .claims[] | . as $claim | $cluster.exclusi
   | $claim;
 
 # The canary is the pod that moves first, while the other Ready pods on these nodes keep serving, or null. It is never the only pod that
-# serves.
-# Pods that do not serve yet are preferred, and then pods that must leave anyway.
-def canary($turn; $targets): .ready as $ready | if .role == "replica" and .atRisk and .guarded and ($ready | length) > 1 and ($turn.dead | not)
-  then ($ready | map(select(is_serving)) | length) as $serving
+# serves. Pods that do not serve yet are preferred, and then pods that must leave anyway.
+def needs_canary($turn): .role == "replica" and .atRisk and .guarded and (.ready | length) > 1 and ($turn.dead | not);
+def canary($turn; $targets): .ready as $ready
+  | if needs_canary($turn) then ($ready | map(select(is_serving)) | length) as $serving
     | first(($ready | sort_by(is_serving, (.evicted | not))[]
       | select(($serving > 1 or (is_serving | not)) and can_move_to($targets) and [shared_claims($ready)] == [])), null)
   else null end;

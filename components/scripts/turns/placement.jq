@@ -38,17 +38,26 @@ def amount: tostring | first((capture("^(?<number>[0-9.]+(?:[eE][-+]?[0-9]+)?)(?
 def requested($resource): if $resource == "pods" then 1 else (.overhead[$resource] // 0 | amount) + ((.podRequests[$resource] | values | amount)
   // ([([.requests[][$resource] | values | amount] | add // 0), (.initRequests[][$resource] | values | amount)] | max)) end;
 
-# Takes a node's capacity, and gives what is left for pods under a KubeletConfiguration. `unreserved` subtracts both reservations and the
-# threshold for evictions, which may be a percentage. `cpuset_size` counts the CPUs in a list such as 0-1,4. The defaults are the kubelet's.
-def allocatable($kubelet): . as $capacity
-  | def unreserved($resource; $signal): ($capacity[$resource] | amount) as $all | $all - ([$kubelet.kubeReserved[$resource], $kubelet.systemReserved[$resource],
-      (($kubelet.evictionHard // {"memory.available": "100Mi", "nodefs.available": "10%"})[$signal] | strings
-        | if endswith("%") then (.[:-1] | tonumber) * $all / 100 else . end) | values | amount] | add // 0);
-    def cpuset_size: split(",") | map(split("-") | map(tonumber) | last - first + 1) | add;
-  {pods: ([($kubelet.maxPods | numbers | select(. > 0)) // 110, ($kubelet.podsPerCore | numbers | select(. > 0) * ($capacity.cpu | amount))] | min),
-    cpu: (($kubelet.reservedSystemCPUs | strings | select(. != "") | ($capacity.cpu | amount) - cpuset_size) // unreserved("cpu"; "")),
-    memory: (unreserved("memory"; "memory.available") - ([$capacity | to_entries[] | select(.key | startswith("hugepages-")).value | amount] | add // 0)),
-    "ephemeral-storage": unreserved("ephemeral-storage"; "nodefs.available")};
+# Counts the CPUs in a list such as 0-1,4.
+def cpuset_size: split(",") | map(split("-") | map(tonumber) | last - first + 1) | add;
+
+# Takes a KubeletConfiguration, and gives the threshold for evictions by this signal, which may be a percentage of $total. The defaults here
+# and below are the kubelet's.
+def eviction_threshold($signal; $total): (.evictionHard // {"memory.available": "100Mi", "nodefs.available": "10%"})[$signal] | strings
+  | if endswith("%") then (.[:-1] | tonumber) * $total / 100 else . end;
+
+# Takes a node's capacity, and gives what is left of one resource without the kubelet's reservations and its threshold for evictions.
+def unreserved($kubelet; $resource; $signal): (.[$resource] | amount) as $total
+  | [$kubelet | .kubeReserved[$resource], .systemReserved[$resource], eviction_threshold($signal; $total) | values | amount] as $reserved
+  | $total - ($reserved | add // 0);
+
+# Takes a node's capacity, and gives what is left for pods under a KubeletConfiguration.
+def allocatable($kubelet): (.cpu | amount) as $cpus
+  | ([to_entries[] | select(.key | startswith("hugepages-")).value | amount] | add // 0) as $huge_pages
+  | {pods: ([($kubelet.maxPods | numbers | select(. > 0)) // 110, ($kubelet.podsPerCore | numbers | select(. > 0) * $cpus)] | min),
+    cpu: (($kubelet.reservedSystemCPUs | strings | select(. != "") | $cpus - cpuset_size) // unreserved($kubelet; "cpu"; "")),
+    memory: (unreserved($kubelet; "memory"; "memory.available") - $huge_pages),
+    "ephemeral-storage": unreserved($kubelet; "ephemeral-storage"; "nodefs.available")};
 
 # Takes a node, and gives the resources of which it would have less than today. The factor 0.9999 ignores differences from rounding. A
 # kubelet that reserves more than the node has exits, and rejects nothing. The node's smoke test needs room for one pod.

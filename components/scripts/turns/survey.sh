@@ -23,7 +23,7 @@ survey_nodes() {
 survey_pods() {
   local namespaces prefix prefixes=('') query='pods?fieldSelector=status.phase%21%3DSucceeded%2Cstatus.phase%21%3DFailed&'
   read -ra namespaces <<<"${NAMESPACES:-}"
-  ((${#namespaces[@]} == 0 || ${#namespaces[@]} > 3)) || prefixes=("${namespaces[@]/#//namespaces/}")
+  if ((${#namespaces[@]} >= 1 && ${#namespaces[@]} <= 3)); then prefixes=("${namespaces[@]/#//namespaces/}"); fi
   for prefix in "${prefixes[@]}"; do survey_list "/api/v1$prefix/$query" 'pod_entry($probe)' || return 1; done
 }
 

@@ -8,15 +8,16 @@
 #   drained    the pods have left
 #   emergency  a restart was not checked, so the kubelet may end pods
 #   undrainable  the applications that a drain would interrupt or that would block it, if the turn is only for a restart
-# A kubelet can write its Node's annotations, so no field may reach the shell unchecked, and the jq function `turn` replaces control
-# characters. Messages tell the user to run `by` again, so that field can only be one of our commands that take turns.
+# A kubelet can write its Node's annotations, so no field may reach the shell unchecked.
 # Uses lib/lib.sh (die), lib/wait.sh (awaiting), lib/words.sh (last_words), node/api-requests.sh (api_get, patch_node).
 # Uses turns/served-ports.sh (open_served_ports).
 TURN=kubeadm-ha/turn
 
-# The jq function `turn` reads the record of a Node. `well_typed` drops the fields that are unknown or have another type. Earlier releases
-# had an annotation for a removal, and another one for a conversion, which count if there is no record. If the user has uncordoned the Node,
-# the turn counts as `returned`.
+# The jq function `turn` reads the record of a Node, and replaces its control characters.
+# - `well_typed` drops the fields that are unknown or have another type.
+# - `by_us` only allows our own commands in `by`, because messages tell the user to run that command again.
+# - The annotations `leaving` and `converting` come from earlier releases, and count if there is no record.
+# - If the user has uncordoned the Node, the turn counts as `returned`.
 # shellcheck disable=SC2016 # These variables are jq's.
 TURN_OF_NODE='
   def well_typed: with_entries(select((.value | type) == {kind: "string", by: "string", since: "number", cordon: "boolean", ready: "object",

@@ -54,8 +54,7 @@ pods_before() {
 }
 
 # begin_turn NODE KIND [READINESS]: ends the step unless the applications can do without the node, and moves the pods that must leave. KIND
-# is restart, drain, remove or pods. It sets TURN_BEGUN to `yes` if end_turn has to follow. A node whose kubelet is down is being repaired,
-# so the user's commands (user-commands.sh) do not hold it up.
+# is restart, drain, remove or pods. It sets TURN_BEGUN to `yes` if end_turn has to follow.
 begin_turn() {
   local node=$1 kind=$2 turn ready VERDICT
   TURN_BEGUN=no
@@ -67,13 +66,14 @@ begin_turn() {
   fi
   ready=${3-$(readiness_of "$node")} || cannot_check "what $node runs, so it was not touched" "see that the API answers"
   # There is no turn for a node without a Node, and none for the restart of a node that is not Ready.
-  [[ -n $ready ]] && [[ $ready == True || $kind != restart ]] || return 0
+  if [[ -z $ready || ($kind == restart && $ready != True) ]]; then return 0; fi
   if ! is_emergency; then
     parse_user_commands "${BEFORE_NODE:-}" beforeNode "$node"
     parse_user_commands "${AFTER_NODE:-}" afterNode "$node"
   fi
   turn=$(describe_turn "$kind" "$node")
   # A kubelet that does not work cannot end pods. A removal then needs no turn. Any other turn gets the field `dead`, and moves nothing.
+  # Such a node is being repaired, so the user's commands (user-commands.sh) do not hold it up.
   if [[ $kind != restart ]] && ! can_end_pods "$node"; then
     [[ $kind != remove ]] || return 0
     turn=${turn%\}}',"dead":true}'
@@ -90,8 +90,8 @@ begin_turn() {
     return
   fi
   warn_of_pauses "$node"
-  # A drain or a removal always evicts. Other kinds only do if the plan in VERDICT (judge_turn) has pods to move.
-  [[ $kind != drain && $kind != remove && $VERDICT != *'"moves":true'* ]] || move_pods "$node" "$turn"
+  # A drain or a removal always evicts. Other kinds only do if the plan in VERDICT has pods to move.
+  if [[ $kind == drain || $kind == remove || $VERDICT == *'"moves":true'* ]]; then move_pods "$node" "$turn"; fi
   [[ $kind != drain ]] || change_turn "$node" '. + {drained: true}'
 }
 
@@ -105,7 +105,7 @@ is_resumed() {
 # if the end of another turn or a pod that is starting may change that. The command runs once the turn is clear, before any other turn is
 # checked.
 await_clearance() {
-  local begin=$SECONDS limit state blocked waivable fixes others before='' reasons
+  local begin=$SECONDS limit state blocked waivable fixes other_turns previous_other_turns='' reasons
   limit=$((DRAIN_SECONDS + $(rule readySeconds 600 | as_number)))
   install -d -m 0700 "${TURNS_LOCK%/*}"
   while :; do
@@ -113,17 +113,17 @@ await_clearance() {
     flock 8
     judge_turn "$1"
     # This splits the lines of judge_turn into variables. VERDICT only keeps the line with the plan.
-    { read -r state && read -r blocked && read -r waivable && read -r fixes && read -r others && read -r VERDICT && reasons=$(cat); } <<<"$VERDICT"
+    { read -r state && read -r blocked && read -r waivable && read -r fixes && read -r other_turns && read -r VERDICT && reasons=$(cat); } <<<"$VERDICT"
     if [[ $state == clear ]]; then "${@:2}"; fi
     exec 8>&-
     [[ $state != clear ]] || return 0
     # The time limit starts again whenever the list of other turns changes.
-    [[ $others == "$before" ]] || begin=$SECONDS before=$others
+    if [[ $other_turns != "$previous_other_turns" ]]; then begin=$SECONDS previous_other_turns=$other_turns; fi
     ((SECONDS - begin < limit)) || state=stop
     [[ $state == wait ]] ||
       die "$(jq -r '.nodes | join(", ")' <<<"$1") cannot be taken out of service now, and no pod there was touched:"$'\n'"$(first_lines "$reasons")" \
-        "${others:+let the turn of $others end, or if it was interrupted, \`kubectl uncordon\` that node; or }${fixes:+$fixes; }$(interruption_advice "$waivable")then $RUN_AGAIN"
-    awaiting "${others:+the turn of $others, or }another Ready pod of ${blocked// /, }"
+        "${other_turns:+let the turn of $other_turns end, or if it was interrupted, \`kubectl uncordon\` that node; or }${fixes:+$fixes; }$(interruption_advice "$waivable")then $RUN_AGAIN"
+    awaiting "${other_turns:+the turn of $other_turns, or }another Ready pod of ${blocked// /, }"
     sleep 2
   done
 }
@@ -133,10 +133,15 @@ interruption_advice() {
   [[ -z $1 ]] || printf 'give each application a Ready pod on another node, or a node that takes its pods; or accept the interruption: %s; ' "$(may_interrupt_advice "$1")"
 }
 
-# judge_turn TURN: sets VERDICT to these lines, in this order: the word clear, wait or stop; the applications that block; those of them that
-# have no fix of their own; the fixes of the others; the other turns; a JSON object with the turn's plan; and a line for each reason.
-# The plan has these fields: `moves` says whether pods must be evicted, and `cordons` whether the Node is cordoned. `unguarded` has the
-# applications that may be interrupted, `pauses` the texts for a warning, and `record` the Node's record (turn-record.sh).
+# judge_turn TURN: sets VERDICT to these lines:
+# 1. clear, wait or stop
+# 2. the applications that block the turn
+# 3. those blocking applications for which no particular fix is known
+# 4. the particular fixes
+# 5. the other nodes that have a turn now
+# 6. the plan in JSON: `moves` (pods must be evicted), `cordons` (the Node is cordoned), `unguarded` (the applications that may be
+#    interrupted), `pauses` (the texts for a warning) and `record` (turn-record.sh)
+# 7. and the following lines: why each application blocks
 judge_turn() {
   wait_until 60 "the API" survey nodes pods volumes owners budgets ||
     cannot_check "which applications run on the nodes, so none was touched" "see that the API answers"
@@ -195,20 +200,19 @@ return_moved_node() {
 choose_pods() {
   local answer
   survey nodes pods || return 1
-  # jq prints three things: the turn, which remembers those pods (`evicts`) and the applications that go first (`first`); the namespaces
-  # that the next survey must read; and the lines for CHOSEN. $early is 1 during HEAD_START_SECONDS. A pod is `held` if it must stay for
-  # now.
+  # jq prints the turn, then the namespaces that the next survey must read, then the lines for CHOSEN. The turn remembers the pods of the
+  # first call (`evicts`), and the applications that go first (`first`). $early is 1 during HEAD_START_SECONDS.
   answer=$(ask_survey 'judge($turn) as $all | ($turn.first // [$all[] | select(.budgets != []).id]) as $first
     | ($early == 1 and any($all[]; .awaits != [] and (.id | IN($first[])))) as $others_first
     | (if $early == 1 then $all | preempting_priority else null end) as $preempting
     | ($turn + {$first, evicts: (($turn.evicts // [$all[].awaits[].uid]) + [$all[].evict[]] | unique)}),
       ([$all[] | select(.awaits != [] or .holds).id | split("/")[0]] | unique | join(" ")),
-      ($all[] | . as $one | .awaits + if .holds then .ready else [] end | unique_by(.uid)[] | "\(.namespace) \(.name) \(.uid)" as $pod
+      ($all[] | . as $app | .awaits + if .holds then .ready else [] end | unique_by(.uid)[] | "\(.namespace) \(.name) \(.uid)" as $pod
         | if .ending then "ending \($pod) has \(.grace) s to end"
-          elif $others_first and $one.effect == "pauses" and ($one.id | IN($first[]) | not) then "held \($pod) goes after the pods with a budget"
-          elif $one.guarded and .ready and .priority < $preempting then "held \($pod) goes after the pods with a higher priority"
-          elif .uid | IN($one.evict[]) then "evict \($pod)"
-          else "held \($pod) may be the last Ready pod of \($one.application), until another one is Ready elsewhere" end)' \
+          elif $others_first and $app.effect == "pauses" and ($app.id | IN($first[]) | not) then "held \($pod) goes after the pods with a budget"
+          elif $app.guarded and .ready and .priority < $preempting then "held \($pod) goes after the pods with a higher priority"
+          elif .uid | IN($app.evict[]) then "evict \($pod)"
+          else "held \($pod) may be the last Ready pod of \($app.application), until another one is Ready elsewhere" end)' \
     --argjson turn "$MOVING_TURN" --argjson early $((SECONDS < HEAD_START_ENDS))) || return 1
   { read -r MOVING_TURN && read -r NAMESPACES && CHOSEN=$(cat); } <<<"$answer"$'\n'
 }
@@ -228,8 +232,9 @@ await_applications() {
   local begin=$SECONDS limit LAGGING=''
   limit=$(rule readySeconds 600 | as_number)
   until find_behind "$1" 2>>"$LOG" && [[ -z $LAGGING ]]; do
-    # If the time is up and no application is known to lag, it is the API that has not answered.
-    [[ -n $LAGGING ]] || ((SECONDS - begin < limit)) || cannot_check "whether the applications of $1 are Ready again" "see that the API answers"
+    if [[ -z $LAGGING ]] && ((SECONDS - begin >= limit)); then
+      cannot_check "whether the applications of $1 are Ready again" "see that the API answers"
+    fi
     ((SECONDS - begin < limit)) || die "$limit s after the turn of $1, these applications are not as Ready as before:
 $(first_lines "    ${LAGGING//$'\n'/$'\n'    }")" "\`kubectl describe pod\` shows why, and a pod that keeps crashing does not count; repair them, or raise\
  kubernetes.rollout.readySeconds, or accept that the next nodes may take their last Ready pods:\
@@ -244,7 +249,7 @@ $(first_lines "    ${LAGGING//$'\n'/$'\n'    }")" "\`kubectl describe pod\` show
 find_behind() {
   local found id counts before ready stuck replicas wanted lines=()
   # The volumes and the owners are read only once. Only a pod that does not start needs the volumes, so the first call does without them.
-  [[ -z $LAGGING || -v 'SURVEY[volumes]' ]] || survey volumes || return 1
+  if [[ -n $LAGGING && ! -v 'SURVEY[volumes]' ]]; then survey volumes || return 1; fi
   [[ -v 'SURVEY[owners]' ]] || survey owners || return 1
   survey nodes pods || return 1
   found=$(ask_survey 'behind($node) | "\(.id) \(.before) \(.ready) \(.stuck)"' --arg node "$1") || return 1

@@ -21,20 +21,23 @@ main() {
     "give them $ENDPOINT where they are installed from, and restart them (kubeadm-ha/docs/operate/endpoint.md)"
 }
 
-# bound_workloads: prints the owners of the pods that call the API at the previous endpoint, as does a pod network that cannot use the
-# Service `kubernetes`. Such a pod has its own KUBERNETES_SERVICE_HOST, or belongs to a pod network and has the endpoint in its arguments or
-# ConfigMaps. A pod only reads its variables when it starts, so it also counts if it is older than the ConfigMap that has the new endpoint.
+# bound_workloads: prints the owners of the pods that call the API at the previous endpoint, and not through the Service `kubernetes`.
+# A pod counts in any of these cases:
+# - Its KUBERNETES_SERVICE_HOST is the previous endpoint.
+# - That variable has the new endpoint from a ConfigMap that changed after the pod started, so the pod still has the old value.
+# - It belongs to a pod network, and has the previous endpoint in its containers' spec or in one of its ConfigMaps.
 # shellcheck disable=SC2016 # These variables are jq's.
 bound_workloads() {
-  # `pattern` matches the previous host:port, but not as a part of a longer name or port. `mentions` searches all strings in a value for it.
-  local down mentions='def mentions: any(.. | strings | gsub("[\\[\\]]"; ""); test($pattern));' pattern="(?<![\\w.-])${FORMER_ENDPOINT//./\\.}(?!\\d)"
+  local down
+  # This matches the previous host:port, but not as a part of a longer name or port.
+  local pattern="(?<![\\w.-])${FORMER_ENDPOINT//./\\.}(?!\\d)"
+  # This jq function searches all strings in a value for the pattern.
+  local mentions='def mentions: any(.. | strings | gsub("[\\[\\]]"; ""); test($pattern));'
   # FORMER_PATTERN is empty if there is nothing to search for.
   [[ -n $FORMER_PATTERN ]] || return 0
   down=$(nodes_down) || return 1
   # The last jq first gets one object with all ConfigMaps (their short values, and when each has last changed), and then the pods.
-  # - `variable` finds the value that a container has for a variable. The last definition wins, and `env` comes after `envFrom`.
-  # - `is_bound` says whether a container has the previous endpoint, or has the new one from a ConfigMap that is newer than the pod.
-  # - `installs_cni` recognizes the pods of a pod network.
+  # `variable` finds the value that a container has for a variable. The last definition wins, and `env` comes after `envFrom`.
   {
     pages_of /api/v1/configmaps? | jq -c --arg pattern "$pattern" "$mentions"' .items[] | {key: "\(.metadata.namespace)/\(.metadata.name)",
       value: {data: (.data // {} | map_values(select(length < 256))), mentions: (.data | mentions), changed: ([.metadata.managedFields[]?.time] | max)}}' |
@@ -47,10 +50,11 @@ bound_workloads() {
       def variable($name): [(map_of(.envFrom[]?.configMapRef.name) | {value: .data[$name], changed}),
         (.env[]? | select(.name == $name) | {value}, (.valueFrom.configMapKeyRef as $from | map_of($from.name) | {value: .data[$from.key], changed}))
         | select(.value)] | last;
-      def is_bound: [variable("KUBERNETES_SERVICE_HOST", "KUBERNETES_SERVICE_PORT")] | "\(.[0].value):\(.[1].value // 443)" as $server
+      def has_former_variable: [variable("KUBERNETES_SERVICE_HOST", "KUBERNETES_SERVICE_PORT")] | "\(.[0].value):\(.[1].value // 443)" as $server
         | $server == $former or ($server == $present and any(.[].changed; . > $meta.creationTimestamp));
-    select(any(.initContainers[]?, .containers[]; is_bound) or (installs_cni and (([.initContainers, .containers] | mentions)
-      or any(map_of(.. | objects | (.configMap, .configMapRef, .configMapKeyRef | objects).name); .mentions))))
+      def used_maps: map_of(.. | objects | (.configMap, .configMapRef, .configMapKeyRef | objects).name);
+      def mentions_former: ([.initContainers, .containers] | mentions) or any(used_maps; .mentions);
+    select(any(.initContainers[]?, .containers[]; has_former_variable) or (installs_cni and mentions_former))
     | ($meta.ownerReferences[0] // {kind: "Pod", name: $meta.name}) | "\(.kind | as_word) \($meta.namespace)/\(.name | as_word)"' | sort -u
 }
 
@@ -68,14 +72,14 @@ wait_for_new_pods() {
 # has_fewer_old_pods NAMESPACE/DAEMONSET: succeeds if fewer pods are outdated than the caller's `left`, and lowers that number. Nodes that
 # are down do not count.
 has_fewer_old_pods() {
-  local now down
+  local outdated down
   down=$(nodes_down) || return 1
   # The status only counts once the controller has seen the present spec. With the strategy OnDelete, Kubernetes replaces no pod.
-  now=$(kube -n "${1%/*}" get daemonset "${1#*/}" -o json | jq -e 'select(.status.observedGeneration >= .metadata.generation)
+  outdated=$(kube -n "${1%/*}" get daemonset "${1#*/}" -o json | jq -e 'select(.status.observedGeneration >= .metadata.generation)
     | if .spec.updateStrategy.type == "OnDelete" then 0 else .status.desiredNumberScheduled - (.status.updatedNumberScheduled // 0) end' | as_number) || return 1
-  [[ -n $now ]] || return 1
-  now=$((now - $(wc -w <<<"$down")))
-  ((now < left)) && left=$now
+  [[ -n $outdated ]] || return 1
+  outdated=$((outdated - $(wc -w <<<"$down")))
+  ((outdated < left)) && left=$outdated
 }
 
 # former_dns_record: prints a line if the new endpoint's name still resolves to one of FORMER_ADDRESSES.

@@ -139,7 +139,9 @@ use_open_connection() {
     # The answer ends with an empty line. `read` exits with more than 128 when its second is over, and with less if the connection is
     # closed.
     while [[ $line != $'\r' && -n $connection ]] && client_goes_on; do
-      if IFS= read -r -t 1 -u "$connection" line; then continue; elif (($? <= 128)); then
+      if IFS= read -r -t 1 -u "$connection" line; then
+        continue
+      elif (($? <= 128)); then
         exec {connection}>&-
         connection=''
       fi

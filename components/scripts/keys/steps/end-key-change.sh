@@ -1,8 +1,7 @@
 # Ends a phase of a key rotation, once all hosts have the phase's keys. The step restarts the pod network and the pods that kubeadm-ha has
 # installed, if they depend on an old key, and records the phase for `kubeadm-ha status`.
-# A pod network copies a token and the CA into its plugin's kubeconfig on each host, and may keep them for hours or for good: Calico may
-# renew the token only after 6 to 12 hours, and a kubelet gives pods new tokens only after hours or a restart. No pod would start after the
-# next phase, so this step waits until the network's pods are new.
+# A pod network copies a token and the CA into its plugin's kubeconfig on each host, and may keep them for hours (Calico: 6 to 12) or for
+# good. With the old keys there, no pod would start after the next phase. So this step waits until the network's pods are new.
 # The phases are `trust` (both keys are accepted), `switch` (the new key signs) and `drop` (the old key goes). REPLACED names the keys that
 # are rotated. PODS_DEPEND_ON is the key whose old version running pods may still use: `ca`, `sa` (service accounts), or empty.
 # Uses cluster/cluster.sh (cluster_record, write_cluster_record), lib/commands.sh (run_logged), lib/lib.sh (die, not_checked, note, warn).
@@ -41,23 +40,27 @@ require_new_pods() {
 # has_fewer_old_keys NAMESPACE/DAEMONSET TIME: sets the caller's `old` to the nodes with an older pod. It succeeds if these are fewer than
 # the caller's `left`, and lowers that number. Nodes that are down do not count.
 has_fewer_old_keys() {
-  local now
+  local count
   # shellcheck disable=SC2016 # These variables are jq's.
   NAMESPACES=${1%/*} survey nodes pods && old=$(ask_survey '$cluster.ofApplication[$daemon][]?
     | select(.tokenSince and .tokenSince < $before and .created < $before and (.ending | not) and $cluster.nodes[.node].ready).node' \
     --arg daemon "${1%/*}/DaemonSet.apps/${1#*/}" --arg before "$2") || return 1
-  now=$(wc -w <<<"$old")
-  ((now < left)) && left=$now && return
+  count=$(wc -w <<<"$old")
+  if ((count < left)); then
+    left=$count
+    return 0
+  fi
   sleep 2
   return 1
 }
 
 # restart_and_record DAEMONSETS: restarts the pods that depend on an old key, and writes the phase and the time into the cluster's record.
 restart_and_record() {
-  local before=''
+  local before='' trusted_since
   if [[ $PHASE == switch && " $REPLACED " == *" ca "* ]]; then
-    before=$(pods_before)
-    warn_of_cut_off_pods "$before"
+    trusted_since=$(pods_before)
+    warn_of_cut_off_pods "$trusted_since"
+    before=$trusted_since
   fi
   if [[ -n $PODS_DEPEND_ON ]]; then
     before=$(date -u +%FT%TZ)

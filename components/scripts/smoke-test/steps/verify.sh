@@ -1,10 +1,9 @@
 # Verifies at the end of a run that the Nodes, API servers and etcd members are those of the stack file, and runs the cluster's smoke test
-# (cluster-smoke-test.sh). Nodes that are down or in maintenance are left out: if this run had to change such a node, it has already failed.
-# The step prints a small summary in JSON, and warnings.
+# (cluster-smoke-test.sh). The step prints a small summary in JSON, and warnings.
+# If a node is down, or a policy of the user's prevents a check, the step only warns. A failure would block the cleanup of removed hosts,
+# and the policy's correction. No setting skips a check, because such a setting would stay in the stack file after the policy is gone.
 # NODES has a line `name address role uid mode` for each wanted node, and ETCD_MEMBERS `id name mode` for each member of an external etcd.
 # The mode is `maintenance` for a host in maintenance, and the uid is `-` for a node that has never joined.
-# If a node is down, or a policy of the user's prevents a check, the step only warns. A failure would block the cleanup of removed hosts,
-# and the policy's correction. A setting that skips the check would be a second edit, and would stay in the file after the policy is gone.
 # Uses cluster/cluster.sh (find_stacked_etcd, node_states, nodes_down).
 # Uses control-plane/serving-approval.sh (approve_waiting_requests, warn_of_objections).
 # Uses etcd/etcdctl.sh (etcd_members, etcdctl_at, peer_urls), lib/commands.sh (cannot_check, repair_advice, run_logged).
@@ -19,12 +18,11 @@
 : "${POD_NETWORK:?}" "${POD_NETWORK_HELP:?}" "${ETCD_MEMBERS?}" "${EXISTING_ETCD:=}" "${DUAL_STACK:=}" "${HELD_KUBELETS:=}"
 
 main() {
-  local names control_planes away
+  local names control_planes peer_urls_in_maintenance
   # The add-ons are applied after this step, and may repair a webhook of theirs that does not answer, so such a webhook is no failure.
   # shellcheck disable=SC2034 # user-policies.sh reads it.
   ADDONS_FOLLOW=yes
-  # `away` has the URLs under which etcd knows the hosts in maintenance.
-  away=$(pick joined-node address mode=maintenance <<<"$NODES" | peer_urls)
+  peer_urls_in_maintenance=$(pick joined-node address mode=maintenance <<<"$NODES" | peer_urls)
   NODES=$(pick joined-node line uid!=- <<<"$NODES")
   names=$(pick joined-node name <<<"$NODES")
   control_planes=$(pick joined-node 'name address' role=control-plane <<<"$NODES")
@@ -47,7 +45,7 @@ main() {
   # runs, only the API servers' readiness counts.
   local etcd_members=$ETCD_MEMBERS
   if [[ -z $etcd_members && -z $EXISTING_ETCD ]]; then
-    verify_etcd "$control_planes" "$away"
+    verify_etcd "$control_planes" "$peer_urls_in_maintenance"
     etcd_members=$control_planes
   fi
   summarize "$(wc -l <<<"$names")" "$(wc -l <<<"$control_planes")" "$(grep -c . <<<"$etcd_members" || true)"
@@ -57,7 +55,7 @@ main() {
 summarize() {
   local unavailable down cordoned network=true prevented=''
   # PREVENTED has the checks of the smoke test that a user's policy has prevented.
-  [[ $POD_NETWORK != none && -z ${PREVENTED[pods]:-}${PREVENTED[podNetwork]:-} ]] || network=false
+  if [[ $POD_NETWORK == none || -n ${PREVENTED[pods]:-}${PREVENTED[podNetwork]:-} ]]; then network=false; fi
   ((${#PREVENTED[@]} == 0)) || prevented=',"notChecked":'$(prevented_checks | jq -Rnc '[inputs]')
   # ETCD_MEMBERS only has a name for a member that was not verified.
   unavailable=$({ left_out && pick etcd-report name name!= <<<"$ETCD_MEMBERS"; } | sort -u)
@@ -143,7 +141,7 @@ verify_kubelet_clients() {
   # none_is_behind asks all API servers at once, and leaves those that fail in BEHIND. Only these get the check that waits and explains.
   # Both leave out a node that is down.
   BEHIND=$(except host name "$(in_maintenance)" <<<"$1" | pick host 'name address')
-  ! none_is_behind own_kubelet_answers 2>>"$LOG" || return 0
+  if none_is_behind own_kubelet_answers 2>>"$LOG"; then return 0; fi
   while read -r name address; do
     through_api_server "$address" prove_kubelets "$name" || die "through $name: $FAULT" "$FIX"
   done <<<"$BEHIND"
@@ -248,7 +246,7 @@ ready_pods() {
     | select((.metadata.name | sub("-[^-]+$"; "")) == $daemon and any(.status.conditions[]?; .type == "Ready" and .status == "True")).spec.nodeName'
 }
 
-# verify_etcd CONTROL-PLANES AWAY: checks that stacked etcd's voting members are exactly the control plane nodes, and healthy. Nodes in
+# verify_etcd CONTROL-PLANES IGNORED-PEER-URLS: checks that stacked etcd's voters are exactly the control plane nodes, and healthy. Nodes in
 # maintenance are not compared: etcd may have been restored without such a node, and what an interrupted join left is no member yet.
 verify_etcd() {
   local address wanted
@@ -262,8 +260,7 @@ $(etcd_members | sed 's/^/    /')" "wanted are: $(paste -sd, <<<"$wanted"); remo
   done
 }
 
-# etcd_equals NAMES AWAY: succeeds if exactly these are etcd's members, all started and voting. AWAY has the peer URLs of hosts in
-# maintenance, which are not compared.
+# etcd_equals NAMES IGNORED-PEER-URLS: succeeds if exactly these are etcd's members, all started and voting.
 etcd_equals() {
   local members
   members=$(etcd_members | except etcd peer "$2") || return 1
