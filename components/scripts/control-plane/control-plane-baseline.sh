@@ -58,7 +58,7 @@ undo_manifest_edits() {
   note "the API does not answer: undoing manual changes of ${edited[*]}"
   # RENDERED is the directory from which new manifests are installed. Here it gets the baseline's manifests.
   rm -rf "$RENDERED"
-  run_logged cp -r "$UPDATED_TEXTS$MANIFESTS" "$RENDERED"
+  run_logged cp -r "$BASELINE_MANIFESTS" "$RENDERED"
   add_wanted_files_to_rendered
   without_kubelet replace_static_pods "$RENDERED" "${edited[@]}" "${readers[@]}"
   wait_until 300 "the API" cluster_record clusterId || die "the Kubernetes API does not answer, although this host has its manifests back" \

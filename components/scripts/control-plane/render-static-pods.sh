@@ -35,7 +35,7 @@ render_manifests() {
 postpone_verification() {
   verifies_kubelets "$RENDERED" || return 0
   # An API server that verifies kubelets already keeps doing so. The baseline's copy counts too, in case somebody has edited the manifest.
-  if verifies_kubelets "$MANIFESTS" || verifies_kubelets "$UPDATED_TEXTS$MANIFESTS"; then return; fi
+  if verifies_kubelets "$MANIFESTS" || verifies_kubelets "$BASELINE_MANIFESTS"; then return; fi
   note "the API server will verify kubelets when all have their certificates"
   sed -i '/^ *- --kubelet-certificate-authority=/d' "$RENDERED/kube-apiserver.yaml"
   printf '%(%s)T' -1

@@ -56,11 +56,10 @@ has_fewer_old_keys() {
 
 # restart_and_record DAEMONSETS: restarts the pods that depend on an old key, and writes the phase and the time into the cluster's record.
 restart_and_record() {
-  local before='' trusted_since
+  local before=''
   if [[ $PHASE == switch && " $REPLACED " == *" ca "* ]]; then
-    trusted_since=$(pods_before)
-    warn_of_cut_off_pods "$trusted_since"
-    before=$trusted_since
+    before=$(pods_before)
+    warn_of_cut_off_pods "$before"
   fi
   if [[ -n $PODS_DEPEND_ON ]]; then
     before=$(date -u +%FT%TZ)
