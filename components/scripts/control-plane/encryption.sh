@@ -33,6 +33,8 @@ refuse_other_encryption_key() {
   local used
   used=$(grep -s '^ *secret: ' "$USED_FILES/$ENCRYPTION_FILE") || return 0
   # grep looks for a `secret:` line in use that is not a line of the new configuration.
-  ! grep -qvxF "$1" <<<"$used" || die "the stack lacks the key with which this cluster encrypts its Secrets; nothing was changed" \
-    "Pulumi's state is older than the cluster: import a newer one (kubeadm-ha/docs/operate/backups.md#pulumis-state), and keep $USED_FILES/$ENCRYPTION_FILE"
+  if grep -qvxF "$1" <<<"$used"; then
+    die "the stack lacks the key with which this cluster encrypts its Secrets; nothing was changed" \
+      "Pulumi's state is older than the cluster: import a newer one (kubeadm-ha/docs/operate/backups.md#pulumis-state), and keep $USED_FILES/$ENCRYPTION_FILE"
+  fi
 }

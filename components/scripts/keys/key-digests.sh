@@ -28,7 +28,8 @@ refuse_dropped_keys() {
   known=$({ echo "$1" && cat "$DROPPED_KEYS_FILE" 2>/dev/null; } | sort -u | grep .) || true
   [[ -n $known ]] || return 0
   write_if_changed "$DROPPED_KEYS_FILE" 0600 "$known"
-  ! grep -qxFf "$DROPPED_KEYS_FILE" <(printf '%s\n' "${@:2}" | key_digests) ||
+  if grep -qxFf "$DROPPED_KEYS_FILE" <(printf '%s\n' "${@:2}" | key_digests); then
     die "this stack has a key that the cluster has rotated and dropped; no key was changed" \
       "Pulumi's state is older than the cluster: import a newer one, or rebuild it (kubeadm-ha/docs/repair/disaster-recovery.md#pulumis-state-is-lost)"
+  fi
 }

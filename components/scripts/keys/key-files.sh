@@ -27,7 +27,7 @@ trust_in_kubeconfigs() {
   for file in /etc/kubernetes/{admin,super-admin,controller-manager,scheduler,kubelet}.conf; do
     [[ -f $file ]] || continue
     text=$(trusting "$KUBEADM_PKI/ca.crt" <"$file")
-    ! contains "$file" "$text" || continue
+    if contains "$file" "$text"; then continue; fi
     [[ $file != "$KUBELET_CONF" ]] || : >"$KUBELET_RESTART"
     # An empty DRAFT keeps the file out of the step's baseline (lib/baseline.sh).
     DRAFT='' write_if_changed "$file" 0600 "$text"

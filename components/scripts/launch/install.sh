@@ -2,8 +2,8 @@
 # each as `script NAME <<…`, and are unpacked below /run. The step installs them later, once it knows that the host is ours
 # (install_scripts).
 set -euo pipefail
-# After `kubeadm-ha release`, the marker file has `cluster=released-ID`, and the installed `run` only prints a refusal (hand-over.sh), so
-# this line hands over to it. In an adoption (ADOPT is set), the pattern includes our cluster id, so a stack with another id goes on.
+# A host that `kubeadm-ha release` has given up has `cluster=released-ID` in its marker file. Its installed `run` then prints a refusal
+# (hand-over.sh). An adoption (ADOPT is set) is only refused if the released id is this stack's own.
 ! grep -qs "^cluster=released-${ADOPT:+$CLUSTER_ID\$}" /var/lib/kubeadm-ha/marker || exec /usr/local/lib/kubeadm-ha/scripts/run prepare
 # The login user's umask may be stricter.
 umask 022

@@ -3,8 +3,8 @@
 # PROGRAM_UPLOAD is the name of the upload's resource.
 : "${HOST_NAME:?}" "${PROGRAM_FILE:?}" "${PROGRAM_DIGEST:?}" "${PROGRAM_UPLOAD:?}"
 set -euo pipefail
-# After `kubeadm-ha release`, the marker file has `cluster=released-ID`, and the installed `run` only prints a refusal (hand-over.sh), so
-# this line hands over to it. In an adoption (ADOPT is set), the pattern includes our cluster id, so a stack with another id goes on.
+# A host that `kubeadm-ha release` has given up has `cluster=released-ID` in its marker file. Its installed `run` then prints a refusal
+# (hand-over.sh). An adoption (ADOPT is set) is only refused if the released id is this stack's own.
 ! grep -qs "^cluster=released-${ADOPT:+$CLUSTER_ID\$}" /var/lib/kubeadm-ha/marker || exec /usr/local/lib/kubeadm-ha/scripts/run prepare
 export LC_ALL=C
 UPLOADED_PROGRAM=$PWD/$PROGRAM_FILE

@@ -29,7 +29,9 @@ fewer_agents_behind() {
   behind=$(cilium_daemon | jq --argjson spared "$(sort -u <<<"$spared" | grep -c .)" '
     select(.status.observedGeneration >= .metadata.generation) | .status
     | [0, .desiredNumberScheduled - $spared - (.updatedNumberScheduled // 0, .numberReady)] | max' | as_number) || return 1
-  [[ -n $behind && (-z $AGENTS_BEHIND || $behind -lt $AGENTS_BEHIND) ]] && AGENTS_BEHIND=$behind
+  [[ -n $behind ]] || return 1
+  if [[ -n $AGENTS_BEHIND && $behind -ge $AGENTS_BEHIND ]]; then return 1; fi
+  AGENTS_BEHIND=$behind
 }
 
 cilium_operator_runs() {

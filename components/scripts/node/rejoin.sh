@@ -1,5 +1,5 @@
-# Sets up the kubelet of a node that has already joined once more, for a repair or a rollback. Unlike `kubeadm reset` and a new join, that
-# leaves the containers and their volumes alone.
+# Sets a joined node's kubelet up again, for a repair or a rollback. Unlike `kubeadm reset` and a new join, these functions leave the
+# containers and their volumes alone.
 # Uses lib/commands.sh (error_lines, run_logged), lib/files.sh (write_file, write_if_changed), lib/flush.sh (end_work), lib/lib.sh (die).
 # Uses lib/wait.sh (wait_until), node/kubelet.sh (delete_checkpoints, write_kubelet_arguments), node/node-baseline.sh (keep_proved).
 # Uses node/node-rollback.sh (forget_former_node, run_installed_kubelet), os/debian.sh (has_downloads, hold_packages, install_downloads).

@@ -5,7 +5,7 @@
 def budgets: . as $pod | $cluster.budgets[.namespace][]? | select(.selector | selects($pod.labels // {}));
 def blocking_budgets: budgets | select(.allowed == 0).name;
 # Whether the budget can refuse this pod's eviction. It cannot for a Pending pod, or for a pod that is not Ready if it lets such pods go.
-def is_subject_to($budget): .pending or ($budget.evictsUnready and (.ready | not)) | not;
+def is_subject_to($budget): (.pending or ($budget.evictsUnready and (.ready | not))) | not;
 
 # The next two functions take an application (`assess` in judgement.jq), and get the pods that the drain evicts. Each yields obstacles {why,
 # fix}. The API evicts no pod that has several budgets. A budget is `managed` if it has an owner, such as an operator, that may change it.
@@ -14,15 +14,14 @@ def overlapping_budgets($pods): $pods[] | select(.pending | not) | [budgets] as 
   | {why: "\(.name) has the PodDisruptionBudgets \($budgets | map(.name) | join(" and ")), and Kubernetes evicts no pod that has several",
     fix: "give each pod only one PodDisruptionBudget"};
 
-# Finds a budget that would never allow the evictions. An operator may react to the cordon: it may change its own budget, move its own pods,
-# or give the label that a budget selects to another pod. So only the user's budget for a whole Deployment or StatefulSet is predicted. A
-# budget's status may lag behind, so the pods are counted. A pinned pod, which no other node takes, stays down during the drain, so the
-# budget must allow all pinned pods to be down at once.
+# Finds a budget that would never allow the evictions. Only the user's budget for a whole Deployment or StatefulSet is predicted, because an
+# operator may react to the cordon: it may change its own budget, move its own pods, or give the selected label to another pod.
 def exhausted_budgets($pods): .id as $id | .pinned as $pinned | ($cluster.owners[$id].replicas | values) as $replicas
   | ([$pods[] | budgets | select(.managed | not)] | unique_by(.name)[]) as $budget | select(any($pods[]; is_subject_to($budget)))
-  # $needed is how many pods must be down at once. Below, $sick has the pods that the budget misses already, and that will not recover.
+  # $needed is how many pods must be down at once. A pinned pod, which no other node takes, stays down during the whole drain.
   | ([1, ($pinned | map(select(.ready and (tolerates_cordon | not))) | length)] | max) as $needed
   | select($budget.allowed < $needed and all($cluster.ofApplication[$id][]; .labels as $labels | $budget.selector | selects($labels // {})))
+  # $sick has the pods that the budget misses already, and that will not recover. They are counted, because a budget's status may lag.
   | [$cluster.ofApplication[$id][] | select(is_sick and (is_subject_to($budget) or (.uid | IN($pods[].uid) | not)))] as $sick
   # The budget is an obstacle if the pods that remain without the sick and the needed ones are fewer than it demands.
   | ([$budget.expected, $replicas] | max) as $expected | select($expected - ($sick | length) - $needed < $budget.desired)

@@ -2,7 +2,6 @@
 # for the pod helps (docs/develop/design.md#turns). The pods are those of survey.jq. These functions need $cluster and $rules of
 # `ask_survey`. A turn sees one state of the cluster and no history, so they use what a pod's status remembers. A fixed delay would slow
 # every healthy rollout.
-# In jq, `a or b | not` means "neither a nor b", because the pipe binds last.
 
 # The seconds since a time of the API or of a record. A wrong clock may have written a date in the future, which must not stay recent.
 def age: now - (if type == "string" then fromdate else . end) | fabs;
@@ -34,7 +33,9 @@ def is_stuck_terminating: .ending and now - (.ending | fromdate) > 300;
 # A pod is starting if it or its successor will probably serve soon: it is terminating and not stuck, it is Ready and on probation, or it
 # has been unready for less than readySeconds. A pod on a dead node, or one that keeps crashing, is not starting.
 def is_recent_change: age < ($rules.readySeconds // 600);
-def is_starting: (is_on_dead_node | not) and if .ending then is_stuck_terminating | not
-  else (is_serving or keeps_crashing | not) and (.ready or (.changed | is_recent_change)) end;
+def is_starting: if is_on_dead_node then false
+  elif .ending then is_stuck_terminating | not
+  elif is_serving or keeps_crashing then false
+  else .ready or (.changed | is_recent_change) end;
 # A pod is sick if it is neither terminating, nor serving, nor starting.
-def is_sick: .ending or is_serving or is_starting | not;
+def is_sick: (.ending or is_serving or is_starting) | not;

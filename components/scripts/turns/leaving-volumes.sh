@@ -6,23 +6,29 @@
 # check_volumes LEAVING LOST: ends the step if the leaving nodes have the only copy of a volume that the user has not given up. The volumes
 # of nodes that are lost already only get a warning. Both arguments are names of nodes, a line each.
 check_volumes() {
-  local found kept lost
+  local found blocking lost
   if ! wait_until 60 "the API" survey nodes pods volumes; then
     # If all leaving nodes are lost already, no data can be saved any more, so a failed check is only a warning.
     [[ $1 == "$2" ]] || cannot_check "which volumes the leaving nodes have, so none has left" "see that the API answers"
     not_checked "which volumes the lost machines had" "\`kubectl describe pv\` shows each volume's node affinity"
     return
   fi
-  # Each line is `lost CLAIM (the volume VOLUME on NODES)` if the data are given up or gone, and otherwise begins with `kept`.
-  found=$(ask_survey 'volumes_only_on($leaving)[] | "\(if is_written_off($lost) then "lost" else "kept" end) \(.claim) \(
-    "(the volume \(.volume) on \(.nodes | join(", ")))")"' --argjson leaving "$(json_list "$1")" --argjson lost "$(json_list "$2")")
-  kept=$(sed -n 's/^kept //p' <<<"$found")
+  # Each line is `lost CLAIM (the volume VOLUME on NODES)` if the data are given up or gone, and otherwise begins with `blocking`.
+  found=$(ask_survey 'volumes_only_on($leaving)[] | (if is_written_off($lost) then "lost" else "blocking" end) as $effect
+    | "\($effect) \(.claim) (the volume \(.volume) on \(.nodes | join(", ")))"' --argjson leaving "$(json_list "$1")" --argjson lost "$(json_list "$2")")
+  blocking=$(sed -n 's/^blocking //p' <<<"$found")
   lost=$(sed -n 's/^lost //p' <<<"$found")
-  # The advice has a command for each node in those lines, and a list of their claims.
-  [[ -z $kept ]] || die "no remaining node could use the data of these claims, so no node was drained:
-$(first_lines "    ${kept//$'\n'/$'\n'    }")" "put the node back into the stack file, and run \`pulumi up\`, which creates any new nodes. Then run\
- $(sed 's/.* on //; s/[,)].*//' <<<"$kept" | sort -u | sed 's/.*/`kubeadm-ha volumes empty &`/' | paste -sd , | sed 's/,/ and /g'), and remove the node again.\
- Or give the data up: set kubernetes.rollout.mayLoseVolumes: [$(cut -d ' ' -f 1 <<<"$kept" | paste -sd , | sed 's/,/, /g')], then $RUN_AGAIN"
+  [[ -z $blocking ]] || refuse_loss_of_volumes "$blocking"
   [[ -z $lost ]] || warn "the cluster loses the data of these claims: $(in_one_line "$lost" 50)" \
     "follow kubeadm-ha/docs/operate/volume-backups.md#after-the-death-of-a-node before you delete a claim: otherwise its directory is deleted when the machine returns"
+}
+
+# refuse_loss_of_volumes LINES: ends the step. Each line is `CLAIM (the volume VOLUME on NODES)`.
+refuse_loss_of_volumes() {
+  local commands claims
+  commands=$(sed 's/.* on //; s/[,)].*//' <<<"$1" | sort -u | sed 's/.*/`kubeadm-ha volumes empty &`/' | paste -sd , | sed 's/,/ and /g')
+  claims=$(cut -d ' ' -f 1 <<<"$1" | paste -sd , | sed 's/,/, /g')
+  die "no remaining node could use the data of these claims, so no node was drained:
+$(first_lines "    ${1//$'\n'/$'\n'    }")" "put the node back into the stack file, and run \`pulumi up\`, which creates any new nodes. Then run\
+ $commands, and remove the node again. Or give the data up: set kubernetes.rollout.mayLoseVolumes: [$claims], then $RUN_AGAIN"
 }
