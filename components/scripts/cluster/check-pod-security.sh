@@ -1,7 +1,7 @@
 # The part of the step check-members that finds the pods which Pod Security would refuse, before `profile: hardened` makes a running cluster
 # enforce it. Running pods are not affected, so nobody would notice until such a pod has to be created again, perhaps in a drain. A restore
 # repeats the check, because the snapshot may be older than the namespaces' labels.
-# Uses cluster/check-upgrade.sh (ignored, problem, recorded_settings), lib/lib.sh (die, not_checked, warn), node/node.sh (kube).
+# Uses cluster/check-upgrade.sh (ignored, problem, read_kubeadm_configmap), lib/lib.sh (die, not_checked, warn), node/node.sh (kube).
 
 ENFORCING_LABEL=pod-security.kubernetes.io/enforce
 POD_SECURITY_HELP="make the pods meet the Pod Security Standard restricted, or give their namespace another level with\
@@ -13,7 +13,7 @@ check_pod_security() {
   local recorded problems=''
   # EXEMPT_NAMESPACES is only given with the hardened profile. `ignored` asks the setting kubernetes.ignorePreflightErrors.
   if [[ -z $EXEMPT_NAMESPACES ]] || ignored PodSecurity; then return; fi
-  recorded=$(recorded_settings)
+  recorded=$(read_kubeadm_configmap)
   [[ $recorded != *"$USED_FILES/hardened-admission.yaml"* ]] || return 0
   find_refused_pods
   [[ -z $problems ]] || die "with the hardened profile, these pods could not be created again:$problems" \

@@ -10,7 +10,7 @@
 # them (lib/members.sh), where a host in maintenance has the identity `-`. So `identity!=-` selects the hosts that the run works on.
 check_upgrade() {
   local recorded kubelets lowest minor problems
-  recorded=$(recorded_version)
+  recorded=$(kubeadm_configmap_version)
   # A rollback is recognized by kubeadm's ConfigMap, because the preflights only know the kubelets, which an upgrade changes last.
   if later_minor "$recorded" "$KUBERNETES_VERSION"; then
     begin_rollback "$recorded"
@@ -79,7 +79,7 @@ etcd_release_changes() {
   local wanted
   wanted=$(etcd_release) || cannot_check "whether etcd's release changes: $(tail -n 1 "$LOG" | cut -c 1-300)" \
     "see why \`kubeadm config images list\` fails on this host"
-  [[ $(KUBEADM_CONFIG=$(recorded_settings) etcd_release) != "$wanted" ]]
+  [[ $(KUBEADM_CONFIG=$(read_kubeadm_configmap) etcd_release) != "$wanted" ]]
 }
 
 warn_of_unknown_etcd_release() {
@@ -108,16 +108,17 @@ was_interrupted() {
   [[ -d $FORMER_MANIFESTS ]] && grep -qs "kube-apiserver:v$KUBERNETES_VERSION$" "$RENDERED/kube-apiserver.yaml"
 }
 
-# recorded_settings: prints the ClusterConfiguration in kubeadm's ConfigMap, which each updated control plane node writes.
-recorded_settings() {
+# read_kubeadm_configmap: prints the ClusterConfiguration in kubeadm's ConfigMap, which each updated control plane node writes.
+read_kubeadm_configmap() {
   kube -n kube-system get configmap kubeadm-config -o 'jsonpath={.data.ClusterConfiguration}'
 }
 
-recorded_version() {
-  recorded_settings | sed -n 's/^kubernetesVersion: v//p'
+kubeadm_configmap_version() {
+  read_kubeadm_configmap | sed -n 's/^kubernetesVersion: v//p'
 }
 
-# record_settings VERSION: writes kubeadm's ConfigMap with this version, for API servers that do not have the stack file's version yet.
+# record_settings VERSION: writes kubeadm's ConfigMap with this version, for API servers that do not have the stack file's version
+# yet.
 record_settings() {
   # shellcheck disable=SC2001 # a whole line
   run_logged kubeadm init phase upload-config kubeadm --config /dev/stdin --kubeconfig "$ADMIN_CONF" \

@@ -9,7 +9,7 @@ ADMIN_CONF=$STATE/admin.conf
 KUBECONFIG_USER_FILE=$STATE/kubeconfig-user
 
 # Part of the fix if a control plane node does not reach the endpoint.
-HAIRPIN="a control plane must also reach itself through the load balancer: AWS's Network Load Balancer needs client IP\
+HAIRPIN_ADVICE="a control plane must also reach itself through the load balancer: AWS's Network Load Balancer needs client IP\
  preservation off for that, Azure's internal and Google Cloud's passthrough load balancers cannot do it (kubeadm-ha/docs/start/topologies.md)"
 
 # apply_objects MANIFEST: uses a server-side apply, which removes the fields that an earlier manifest had and this one lacks.
@@ -81,8 +81,8 @@ nodes_down() {
 CONTROL_PLANE_TAINT="node-role.kubernetes.io/control-plane:NoSchedule"
 EXCLUDING_LABEL="node.kubernetes.io/exclude-from-external-load-balancers"
 
-# set_apart NODE: gives the Node that taint and that label.
-set_apart() {
+# mark_node_dedicated NODE: gives the Node that taint and that label.
+mark_node_dedicated() {
   run_logged kube taint node "$1" --overwrite "$CONTROL_PLANE_TAINT"
   run_logged kube label node "$1" --overwrite "$EXCLUDING_LABEL="
 }

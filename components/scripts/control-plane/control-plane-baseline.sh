@@ -4,7 +4,7 @@
 # Uses control-plane/static-pods.sh (replace_static_pods, static_pods, without_kubelet, works).
 # Uses keys/control-plane-keys.sh (is_as_installed), lib/baseline.sh (diff_from, to_baseline), lib/commands.sh (run_logged).
 # Uses lib/files.sh (set_access, write_file), lib/lib.sh (die, note), lib/wait.sh (wait_until).
-# Uses node/node-baseline.sh (keep_proved, settings_to_baseline), node/node.sh (mode_of_copy).
+# Uses node/node-baseline.sh (refresh_baseline_copies, settings_to_baseline), node/node.sh (mode_of_copy).
 
 # This directory has the baseline's copies of the manifests.
 BASELINE_MANIFESTS=$UPDATED_TEXTS$MANIFESTS
@@ -30,11 +30,11 @@ control_plane_to_baseline() {
   done < <(key_copies)
 }
 
-# keep_proved_manifests: copies the manifests that have just passed the smoke test into the baseline. Otherwise undo_manifest_edits could
-# return to an older etcd, which may be unable to read the data.
-keep_proved_manifests() {
+# refresh_baseline_manifests: copies the manifests that have just passed the smoke test into the baseline. Otherwise undo_manifest_edits
+# could return to an older etcd, which may be unable to read the data.
+refresh_baseline_manifests() {
   local name
-  for name in $(static_pods); do keep_proved "$MANIFESTS/$name.yaml"; done
+  for name in $(static_pods); do refresh_baseline_copies "$MANIFESTS/$name.yaml"; done
 }
 
 # undo_manifest_edits: puts back the manifests that somebody has changed or deleted, if no API server answers, because an update needs the

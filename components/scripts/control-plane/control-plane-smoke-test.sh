@@ -3,25 +3,25 @@
 # Uses control-plane/static-pod-rollback.sh (failing_static_pod, last_error, wait_for_static_pods).
 # Uses control-plane/static-pods.sh (running_containers, static_pods, works), lib/wait.sh (wait_until).
 # Uses node/leases.sh (own_lease, wait_for_own_lease), node/node-smoke-test.sh (fault, kubelet_error).
-# Uses smoke-test/cluster-smoke-test.sh (hold_since, leave_out_pods, through_api_server), smoke-test/kubelet-smoke-test.sh (prove_kubelets).
+# Uses smoke-test/cluster-smoke-test.sh (await_hold_seconds, skip_pod_checks_if_refused, through_api_server), smoke-test/kubelet-smoke-test.sh (check_kubelets_answer).
 # Uses smoke-test/test-pods.sh (prove_controllers, remove_probes).
 
 # Whether the cluster created and placed a pod before the change. If not, the smoke test does not demand it afterwards: the change may be a
 # repair, and one repaired control plane node may not be enough.
-ACTED_BEFORE=yes
+PLACED_PODS_BEFORE=yes
 # Whether admission accepted the test pods before the change. If it did, a refusal comes from the new settings.
 ADMITTED_BEFORE=no
 
 # remember_control_plane: sets the two variables above. Call it before the change.
 remember_control_plane() {
-  # PATIENCE is the time limit of each wait. A check sets REFUSAL if admission has refused the test pods.
-  if ! { works kube-apiserver && PATIENCE=30 control_plane_acts; }; then ACTED_BEFORE=no; fi
+  # CHECK_SECONDS is the time limit of each wait. A check sets REFUSAL if admission has refused the test pods.
+  if ! { works kube-apiserver && CHECK_SECONDS=30 control_plane_places_pods; }; then PLACED_PODS_BEFORE=no; fi
   [[ -n $REFUSAL ]] || ADMITTED_BEFORE=yes
 }
 
-# prove_control_plane: runs the smoke test. It tries twice, because a component may end once for another reason. For example, a leader ends
-# if its API server was unavailable for too long.
-prove_control_plane() {
+# smoke_test_control_plane: runs the smoke test. It tries twice, because a component may end once for another reason. For example, a leader
+# ends if its API server was unavailable for too long.
+smoke_test_control_plane() {
   local _ begin containers_before
   for _ in first second; do
     if ! wait_for_static_pods; then
@@ -30,9 +30,9 @@ prove_control_plane() {
       [[ -z $FAILED ]] || fault "$(last_error "$FAILED")" || return 1
     fi
     begin=$SECONDS containers_before=$(static_containers)
-    if [[ $ACTED_BEFORE == yes ]]; then check_control_plane_serves || return 1; fi
+    if [[ $PLACED_PODS_BEFORE == yes ]]; then check_control_plane_serves || return 1; fi
     # After ten seconds, FAILED becomes the first pod that no longer has the container that it had before.
-    hold_since "$begin"
+    await_hold_seconds "$begin"
     FAILED=$(grep -vxF "$(static_containers | awk 'NF > 1')" <<<"$containers_before" | awk '{ print $1; exit }') || true
     [[ -n $FAILED ]] || return 0
   done
@@ -43,10 +43,10 @@ prove_control_plane() {
 check_control_plane_serves() {
   local lease
   lease=$(own_lease)
-  control_plane_acts || fault "$FAULT; $(last_error "$FAILED")" || return 1
+  control_plane_places_pods || fault "$FAULT; $(last_error "$FAILED")" || return 1
   wait_for_own_lease 60 "$lease" || fault "the kubelet cannot use it: $(kubelet_error)" || return 1
   # With `failover: fast`, the kubelet may have renewed its lease at another API server.
-  [[ -f $CHOSEN_SERVER ]] || return 0
+  [[ -f $CHOSEN_SERVER_FILE ]] || return 0
   wait_until 30 "the kubelet's access" admits_kubelet ||
     fault "the kubelet cannot use it: $(admits_kubelet 2>&1 | tail -n 1 | cut -c 1-400)"
 }
@@ -56,13 +56,13 @@ admits_kubelet() {
   kubectl --kubeconfig "$KUBELET_CONF" "--server=https://$ADDRESS:6443" --request-timeout=10s -n kube-node-lease get lease "$HOST_NAME"
 }
 
-# control_plane_acts: checks through this host's API server that a pod is created and placed, and that the kubelet is reached.
-control_plane_acts() {
+# control_plane_places_pods: checks through this host's API server that a pod is created and placed, and that the kubelet is reached.
+control_plane_places_pods() {
   local result=1
   if test_pod_is_placed_or_excused; then
     # A kubelet that is not reached is blamed on the API server.
     FAILED=kube-apiserver
-    if through_api_server "$ADDRESS" prove_kubelets "$HOST_NAME"; then result=0; fi
+    if through_api_server "$ADDRESS" check_kubelets_answer "$HOST_NAME"; then result=0; fi
   fi
   remove_probes
   return "$result"
@@ -71,7 +71,7 @@ control_plane_acts() {
 # test_pod_is_placed_or_excused: a refusal by admission is only excused if admission did not accept test pods before the change either.
 test_pod_is_placed_or_excused() {
   if through_api_server "$ADDRESS" prove_controllers '' "$HOST_NAME"; then return 0; fi
-  [[ $ADMITTED_BEFORE == no ]] && leave_out_pods
+  [[ $ADMITTED_BEFORE == no ]] && skip_pod_checks_if_refused
 }
 
 # static_containers: prints a line for each static pod, with its name and the id of its container. If containerd does not answer, the id is

@@ -9,12 +9,12 @@
 # Uses network/pod-range.sh (follow_pod_range), node/kubelet.sh (kubelet_version), node/node-baseline.sh (undo_kubelet_edits).
 # Uses node/node.sh (is_set_up, joined_before, kube), node/update-node.sh (start_node, update_node).
 
-# make_member_ready: makes sure that the kubelet runs, the API answers and etcd has this node's member. It sets IS_MEMBER to `no` if the
-# host has yet to join, in which case the caller has nothing to do. An exit code cannot say that, because bash ignores all errors inside a
-# function whose exit code is tested.
-make_member_ready() {
+# repair_before_change: makes sure that the kubelet runs, the API answers and etcd has this node's member. It sets HOST_HAS_JOINED to `no`
+# if the host has yet to join, in which case the caller has nothing to do. An exit code cannot say that, because bash ignores all errors
+# inside a function whose exit code is tested.
+repair_before_change() {
   local node
-  IS_MEMBER=no
+  HOST_HAS_JOINED=no
   undo_kubelet_edits
   # This hardens the node's files, or undoes that, as the setting `profile` says.
   follow_profile
@@ -40,7 +40,7 @@ make_member_ready() {
   # A restore while the node was in maintenance may have given its Node another pod range.
   follow_pod_range
   if was_adopted; then add_missing_keys; fi
-  IS_MEMBER=yes
+  HOST_HAS_JOINED=yes
 }
 
 # has_joined: succeeds if this host is a member, even if its join was interrupted after the last phase.
@@ -80,26 +80,26 @@ add_missing_keys() {
   while read -r original copy; do [[ -e $copy ]] || run_logged install -D -m 0600 "$original" "$copy"; done < <(key_copies)
 }
 
-# upload_config kubeadm|kubelet: writes these settings into their ConfigMap.
-upload_config() {
+# upload_configmap kubeadm|kubelet: writes these settings into their ConfigMap.
+upload_configmap() {
   run_logged kubeadm init phase upload-config "$1" --config "$SETTINGS_FILE" --kubeconfig "$ADMIN_CONF"
 }
 
-# update_node_and_record: writes the ConfigMap kubelet-config, and updates the kubelet from there, and containerd.
+# update_node_and_kubelet_configmap: writes the ConfigMap kubelet-config, and updates the kubelet from there, and containerd.
 # If that fails, the ConfigMap gets its previous data back, so that no other node gets the new settings.
-update_node_and_record() {
-  release_for_new_kubelet
-  FORMER_RECORD=$(kube -n kube-system get configmap kubelet-config -o json | jq '{ data }')
+update_node_and_kubelet_configmap() {
+  release_etcd_for_new_kubelet
+  PREVIOUS_KUBELET_DATA=$(kube -n kube-system get configmap kubelet-config -o json | jq '{ data }')
   # This is a trap because bash would ignore errors inside `if ! (update_node)`.
-  trap 'run_logged kube -n kube-system patch configmap kubelet-config --type merge -p "$FORMER_RECORD"' EXIT
-  upload_config kubelet
+  trap 'run_logged kube -n kube-system patch configmap kubelet-config --type merge -p "$PREVIOUS_KUBELET_DATA"' EXIT
+  upload_configmap kubelet
   update_node
   trap - EXIT
 }
 
-# release_for_new_kubelet: makes sure that etcd can do without this node's member before a change between the kubelets 1.30
+# release_etcd_for_new_kubelet: makes sure that etcd can do without this node's member before a change between the kubelets 1.30
 # and 1.31, which restarts all containers.
-release_for_new_kubelet() {
+release_etcd_for_new_kubelet() {
   local version others
   [[ $ETCD_TOPOLOGY == stacked && $KUBERNETES_VERSION == 1.3[01].* ]] || return 0
   version=$(kubelet_version)

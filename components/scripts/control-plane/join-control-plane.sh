@@ -2,7 +2,7 @@
 # The parts of the step `join` that only concern control plane nodes. They also let a node join stacked etcd again after it has lost its
 # etcd member. A new etcd member begins as a learner, which does not vote, and is promoted when it has all data.
 # Uses backup/restore.sh (put_data_aside).
-# Uses cluster/cluster.sh (cluster_record, find_stacked_etcd, other_control_planes, require_api_server, set_apart).
+# Uses cluster/cluster.sh (cluster_record, find_stacked_etcd, other_control_planes, require_api_server, mark_node_dedicated).
 # Uses control-plane/static-pods.sh (start_static_pods, stop_stacked_etcd).
 # Uses etcd/etcdctl.sh (etcd_members, etcdctl_at, host_of, initial_cluster, learner_started, member_ids, own_entry, promote).
 # Uses etcd/etcdctl.sh (remove_members_at, serves), host/adoption.sh (was_adopted), lib/commands.sh (run_logged, run_or_die).
@@ -27,7 +27,7 @@ mark_control_plane() {
   local labels role=node-role.kubernetes.io/control-plane
   labels=$(kube get node "$HOST_NAME" -o 'jsonpath={.metadata.labels}')
   [[ $labels != *$role* ]] || return 0
-  set_apart "$HOST_NAME"
+  mark_node_dedicated "$HOST_NAME"
   run_logged kube label node "$HOST_NAME" --overwrite "$role="
 }
 
@@ -69,7 +69,7 @@ learner_address() {
 }
 
 # return_after_restore: brings a control plane node back into the restored cluster, with the settings that it had. This must precede the
-# nodes' updates, which need other API servers, a Node with the kubelet's real version, and pods that start.
+# nodes' updates, which need other API servers, a Node with the kubelet's real version, and pods that start. New machines only join later.
 return_after_restore() {
   local node
   is_set_up && joined_before || return 0

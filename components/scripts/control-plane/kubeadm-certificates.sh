@@ -104,18 +104,18 @@ renew_certificates() {
 # certificate ends. So an older API server is restarted when its serving certificate is renewed, and when the loopback certificate ends
 # within 30 days.
 api_server_must_restart() {
-  { needs_restarts && grep -qsE '^apiserver( |$)' "$RENEWING"; } || loopback_certificate_ends 30
+  { api_server_is_before_1_36 && grep -qsE '^apiserver( |$)' "$RENEWING"; } || loopback_certificate_ends 30
 }
 
-# needs_restarts: succeeds if this host's API server is older than 1.36.
-needs_restarts() {
+# api_server_is_before_1_36: succeeds if this host's API server is older than 1.36.
+api_server_is_before_1_36() {
   grep -qs 'kube-apiserver:v1\.3[0-5]\.' "$MANIFESTS/kube-apiserver.yaml"
 }
 
 # loopback_certificate_ends DAYS: succeeds if the loopback certificate of an API server before 1.36 ends within so many days.
 loopback_certificate_ends() {
   local server
-  needs_restarts || return 1
+  api_server_is_before_1_36 || return 1
   server=$(own_api_server)
   # The API server shows its loopback certificate to a client that asks for this server name.
   [[ $(timeout 10 openssl s_client -connect "${server#https://}" -servername apiserver-loopback-client </dev/null 2>/dev/null |

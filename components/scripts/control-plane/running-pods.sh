@@ -12,8 +12,8 @@ pod_in() {
 # about to.
 user_pod_parts() {
   local list
-  # POD_TRACES lists what may be on this host, and WANTED_PODS what the stack file wants (user-pods.sh).
-  for list in "$POD_TRACES" "$WANTED_PODS"; do parts_in "$list" "$1" "$(pods_in "$list")"; done
+  # PRESENT_PODS lists what may be on this host, and WANTED_PODS what the stack file wants (user-pods.sh).
+  for list in "$PRESENT_PODS" "$WANTED_PODS"; do parts_in "$list" "$1" "$(pods_in "$list")"; done
 }
 
 # our_pod_names: prints NAMESPACE/NAME of each static pod of kubeadm and of the setting staticPods.

@@ -22,9 +22,9 @@ answer_request() {
   # The record is empty between `init` and `check-members`.
   members=$(cluster_record members 2>>"$LOG") && [[ -n $members ]] || return 1
   name=$(jq -r '.metadata.name | @uri' <<<"$1") || return 1
-  # vouch_for prints its objection, which goes into the annotation OBJECTION_KEY unless the annotation has that text already. Both writes
-  # carry the resourceVersion that was checked, so the API refuses them if the request has changed or was answered meanwhile.
-  if objection=$(vouch_for "$1" "$members"); then
+  # check_serving_request prints its objection, which goes into the annotation OBJECTION_KEY unless the annotation has that text already.
+  # Both writes carry the resourceVersion that was checked, so the API refuses them if the request has changed or was answered meanwhile.
+  if objection=$(check_serving_request "$1" "$members"); then
     jq --arg key "$OBJECTION_KEY" 'del(.metadata.annotations[$key]) | .status.conditions = [{type: "Approved", status: "True",
       reason: "KubeadmHaMember", message: "It has only the name and the address that kubeadm-ha has recorded for this node."}]' <<<"$1" |
       kube replace --raw "$SIGNING_REQUESTS/$name/approval" -f - &>>"$LOG" || return 1
@@ -36,9 +36,9 @@ answer_request() {
   fi
 }
 
-# vouch_for REQUEST MEMBERS: succeeds if the request may be approved, and otherwise prints why not. Each check has the form
+# check_serving_request REQUEST MEMBERS: succeeds if the request may be approved, and otherwise prints why not. Each check has the form
 # `CONDITION || print_objection WHY || return 1`, which works because print_objection always fails.
-vouch_for() {
+check_serving_request() {
   local node address ipv6 pem
   # A kubelet is the user system:node:NAME in the group system:nodes.
   node=$(jq -r '.spec | select(any(.groups[]?; . == "system:nodes")).username | capture("\\Asystem:node:(?<name>[a-z0-9.-]+)\\z").name' <<<"$1")
@@ -54,7 +54,7 @@ vouch_for() {
   [[ $(openssl req -noout -subject -nameopt RFC2253 <<<"$pem" 2>>"$LOG") == "subject=CN=system:node:$node,O=system:nodes" ]] ||
     print_objection "its subject is not O=system:nodes, CN=system:node:$node" || return 1
   ipv6=$(pick member ipv6 name="$node" <<<"$2")
-  names_only "$node" "$address" "$ipv6" "$pem" ||
+  requests_only_these_names "$node" "$address" "$ipv6" "$pem" ||
     print_objection "it asks for $(requested_names "$pem"), and the stack has only $node and $address${ipv6:+ and $ipv6} for this node"
 }
 
@@ -64,10 +64,11 @@ print_objection() {
   return 1
 }
 
-# names_only NAME ADDRESS IPV6-ADDRESS PEM: succeeds if the request asks for some of these, and nothing else. The IPv6 address may be empty.
+# requests_only_these_names NAME ADDRESS IPV6-ADDRESS PEM: succeeds if the request asks for some of these, and nothing else. The IPv6
+# address may be empty.
 # The DER bytes are compared, because in openssl's text a name with a line break could hide others, and a second list of names is not shown.
 # The tag 82 is a DNS name, 87 an IP address, and 30 a sequence.
-names_only() {
+requests_only_these_names() {
   local structure asked name address ipv6='' addresses names
   structure=$(openssl asn1parse <<<"$4" 2>>"$LOG") || return 1
   asked=$(grep -a -A 1 ':X509v3 Subject Alternative Name' <<<"$structure") || return 1

@@ -1,9 +1,9 @@
 # Takes a failed change of a control plane node's static pods back. Before an update replaces them, it keeps their manifests and the files
 # that they read in FORMER_MANIFESTS. If the new pods do not work, the update returns to those copies.
 # Uses control-plane/static-pods.sh (replace_static_pods, static_pods, without_kubelet, works).
-# Uses failover/failover-server.sh (keep_controller_manager_home), lib/commands.sh (run_logged), lib/files.sh (write_file).
+# Uses failover/failover-server.sh (point_controller_manager_here), lib/commands.sh (run_logged), lib/files.sh (write_file).
 # Uses lib/flush.sh (end_work, flush_to_disk), lib/lib.sh (die, note), lib/versions.sh (later_minor), lib/wait.sh (wait_until).
-# Uses node/node-baseline.sh (keep_proved).
+# Uses node/node-baseline.sh (refresh_baseline_copies).
 
 # keep_former_manifests NAME...: copies the manifests of these pods. The copies of an interrupted run stay, because they are the last that
 # worked.
@@ -19,8 +19,8 @@ keep_former_manifests() {
   flush_to_disk "$FORMER_MANIFESTS"
 }
 
-# return_to_former_manifests FAILED-POD ERROR: puts the previous manifests back, and ends the step with this error.
-return_to_former_manifests() {
+# roll_back_manifests_and_die FAILED-POD ERROR: puts the previous manifests back, and ends the step with this error.
+roll_back_manifests_and_die() {
   local failed=$1 said=$2
   note "$failed does not work with the new settings; rolling back to the previous ones"
   replace_with_former_manifests "$failed"
@@ -28,7 +28,7 @@ return_to_former_manifests() {
     die "$failed does not work, neither with the new settings nor with the previous ones: $said" \
       "see /var/log/pods/kube-system_$failed-$HOST_NAME*; the next control planes were not changed"
   # etcd has kept its new manifest, and works with it. The baseline gets that manifest, or a later update would take it for a manual change.
-  if [[ -f $FORMER_MANIFESTS/etcd.yaml && $failed != etcd ]]; then keep_proved "$MANIFESTS/etcd.yaml"; fi
+  if [[ -f $FORMER_MANIFESTS/etcd.yaml && $failed != etcd ]]; then refresh_baseline_copies "$MANIFESTS/etcd.yaml"; fi
   end_work "$FORMER_MANIFESTS"
   die "$failed does not work with the new settings: $said" \
     "correct kubernetes in the stack file, or this node's own settings, then $RUN_AGAIN;\
@@ -44,9 +44,9 @@ replace_with_former_manifests() {
     if [[ -f $FORMER_MANIFESTS/$name.yaml ]]; then names+=("$name"); fi
   done
   # If the failed change was a downgrade, the controller manager that returns is newer than the other nodes' API servers. With
-  # `failover: fast`, which CHOSEN_SERVER shows, it would reach them through the load balancer.
+  # `failover: fast`, which CHOSEN_SERVER_FILE shows, it would reach them through the load balancer.
   previous_version=$(sed -n 's/^ *image: .*kube-controller-manager:v//p' "$FORMER_MANIFESTS/kube-controller-manager.yaml" 2>/dev/null) || true
-  if [[ -f $CHOSEN_SERVER ]] && later_minor "$previous_version" "$KUBERNETES_VERSION"; then keep_controller_manager_home; fi
+  if [[ -f $CHOSEN_SERVER_FILE ]] && later_minor "$previous_version" "$KUBERNETES_VERSION"; then point_controller_manager_here; fi
   without_kubelet replace_static_pods "$FORMER_MANIFESTS" "${names[@]}"
 }
 

@@ -1,6 +1,6 @@
 # Stops, starts and replaces kubeadm's static pods on a control plane node, one by one. The node's other pods keep running.
 # Uses control-plane/control-plane-files.sh (install_files), control-plane/running-pods.sh (refuse_second_manifests).
-# Uses etcd/etcdctl.sh (serves), failover/failover-server.sh (end_blind_controller_manager, stand_in_for_kubelet).
+# Uses etcd/etcdctl.sh (serves), failover/failover-server.sh (end_cut_off_controller_manager, stand_in_for_kubelet).
 # Uses lib/commands.sh (run_logged), lib/lib.sh (die), lib/wait.sh (wait_until), node/node.sh (api_answers).
 # Uses node/restart-kubelet.sh (start_kubelet).
 
@@ -99,13 +99,13 @@ without_kubelet() {
   systemd-run --quiet --collect --unit="$unit" --on-active=3min systemctl start kubelet >>"$LOG" 2>&1 || true
   run_logged systemctl stop kubelet
   # With `failover: fast`, a silent node soon counts as dead, so a background job renews the node's Lease. Both tests detect that setting.
-  if [[ -f $CHOSEN_SERVER || -n ${FAILOVER_SERVER:-} ]]; then
+  if [[ -f $CHOSEN_SERVER_FILE || -n ${FAILOVER_SERVER:-} ]]; then
     stand_in_for_kubelet &>/dev/null &
     stand_in=$!
   fi
   "$@"
   # With `failover: fast`, a controller manager must not run on if the command has ended the only API server that it reaches.
-  end_blind_controller_manager
+  end_cut_off_controller_manager
   start_kubelet start
   [[ -z $stand_in ]] || kill "$stand_in" 2>/dev/null || true
   trap - EXIT

@@ -5,7 +5,7 @@
 # Uses lib/commands.sh (run_logged), lib/files.sh (write_if_changed), lib/flush.sh (end_work, flush_to_disk), lib/lib.sh (die, note).
 # Uses lib/wait.sh (wait_until), node/node.sh (api_answers, kube).
 
-# While pods change, this directory has what worked before: the pods' `names`, a copy of POD_TRACES as `traces`, the `paths` that may
+# While pods change, this directory has what worked before: the pods' `names`, a copy of PRESENT_PODS as `traces`, the `paths` that may
 # change, and below `files` a copy of each path that existed. The file `served` says that the API has answered at the endpoint.
 FORMER_PODS=$USER_PODS/former
 
@@ -13,12 +13,12 @@ FORMER_PODS=$USER_PODS/former
 keep_former_pods() {
   local path
   install -d -m 0700 "$FORMER_PODS" "$FORMER_PODS/files"
-  touch "$POD_TRACES"
-  [[ -f $FORMER_PODS/traces ]] || write_if_changed "$FORMER_PODS/traces" 0600 "$(<"$POD_TRACES")"
+  touch "$PRESENT_PODS"
+  [[ -f $FORMER_PODS/traces ]] || write_if_changed "$FORMER_PODS/traces" 0600 "$(<"$PRESENT_PODS")"
   if api_answers "${ENDPOINT:?}" /readyz; then touch "$FORMER_PODS/served"; fi
   printf '%s\n' "$1" >>"$FORMER_PODS/names"
-  # POD_TRACES lists the files that these pods have now, and WANTED_PODS those that they will get (user-pods.sh).
-  for path in $(parts_in "$POD_TRACES" file "$1") $(parts_in "$WANTED_PODS" file "$1"); do
+  # PRESENT_PODS lists the files that these pods have now, and WANTED_PODS those that they will get (user-pods.sh).
+  for path in $(parts_in "$PRESENT_PODS" file "$1") $(parts_in "$WANTED_PODS" file "$1"); do
     if grep -qsxF "$path" "$FORMER_PODS/paths"; then continue; fi
     [[ ! -f $path ]] || copy_below "$FORMER_PODS/files" "$path"
     echo "$path" >>"$FORMER_PODS/paths"
@@ -29,7 +29,7 @@ keep_former_pods() {
 return_to_former_pods() {
   note "rolling back to the previous static pods"
   without_kubelet replace_user_pods "$(<"$FORMER_PODS/names")" write_former_pod_files
-  write_if_changed "$POD_TRACES" 0600 "$(<"$FORMER_PODS/traces")"
+  write_if_changed "$PRESENT_PODS" 0600 "$(<"$FORMER_PODS/traces")"
   # This only gives the endpoint time to return. The caller reports the failure that has led here.
   endpoint_still_answers || true
   end_work "$FORMER_PODS"
@@ -96,10 +96,10 @@ start_user_pods() {
     die "$FAULT" "correct staticPods in the stack file, or this host's staticPodValues, then $RUN_AGAIN"
 }
 
-# with_early_rights KUBEADM-INIT...: runs the command, and gives admin.conf its rights as soon as this host's API server answers. kube-vip
-# needs these rights to bring the endpoint up, but some releases of kubeadm create them through that endpoint. Our binding has another name
-# than kubeadm's, because kubeadm fails if its own binding appears while it creates it.
-with_early_rights() {
+# with_early_admin_binding KUBEADM-INIT...: runs the command, and gives admin.conf its rights as soon as this host's API server answers.
+# kube-vip needs these rights to bring the endpoint up, but some releases of kubeadm create them through that endpoint. Our binding has
+# another name than kubeadm's, because kubeadm fails if its own binding appears while it creates it.
+with_early_admin_binding() {
   # The loop tries to create the binding until that succeeds or kubeadm has ended. `wait` then returns kubeadm's exit code.
   "$@" &
   while kill -0 $! 2>/dev/null; do
@@ -112,8 +112,8 @@ with_early_rights() {
   wait $!
 }
 
-# end_early_rights: deletes our binding. kubeadm's own binding exists when `kubeadm init` has ended.
-end_early_rights() {
+# delete_early_admin_binding: deletes our binding. kubeadm's own binding exists when `kubeadm init` has ended.
+delete_early_admin_binding() {
   has_user_pods || return 0
   run_logged kube delete clusterrolebinding kubeadm-ha:early-admins --ignore-not-found
 }

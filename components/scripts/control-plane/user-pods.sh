@@ -13,7 +13,7 @@ USER_PODS=$STATE/static-pods
 WANTED_PODS=$USER_PODS/wanted
 # This file lists whatever may be on this host, with the first three columns of WANTED_PODS. A line is written before the host gets what the
 # line names, so that nothing is forgotten after an interruption.
-POD_TRACES=$USER_PODS/traces
+PRESENT_PODS=$USER_PODS/traces
 # This directory keeps the host's own files that a pod's files have replaced, under their whole paths.
 POD_ORIGINALS=$USER_PODS/originals
 
@@ -34,9 +34,9 @@ wanted_pod_files() {
 
 # stale_pod_files: prints `NAME PATH` for each file that no pod has any more.
 stale_pod_files() {
-  # awk first collects the wanted paths, and then prints the other paths of POD_TRACES.
-  [[ ! -f $POD_TRACES ]] ||
-    awk '$2 != "file" { next } FILENAME == ARGV[1] { wanted[$3]; next } !($3 in wanted) { print $1, $3 }' "$WANTED_PODS" "$POD_TRACES"
+  # awk first collects the wanted paths, and then prints the other paths of PRESENT_PODS.
+  [[ ! -f $PRESENT_PODS ]] ||
+    awk '$2 != "file" { next } FILENAME == ARGV[1] { wanted[$3]; next } !($3 in wanted) { print $1, $3 }' "$WANTED_PODS" "$PRESENT_PODS"
 }
 
 # is_in_place PATH MODE TEXT-IN-BASE64: succeeds if the file has this text and mode. A manifest's mode is ignored: only the kubelet reads a
@@ -60,20 +60,20 @@ install_user_pods() {
   [[ -f $WANTED_PODS ]] || return 0
   changed=$(changed_user_pods)
   keep_pod_originals
-  # During the change, POD_TRACES lists both the old and the new parts. The last line of this function leaves only the new ones.
-  write_if_changed "$POD_TRACES" 0600 "$(cat "$POD_TRACES" "$WANTED_PODS" 2>/dev/null | cut -d ' ' -f 1-3 | sort -u || true)"
+  # During the change, PRESENT_PODS lists both the old and the new parts. The last line of this function leaves only the new ones.
+  write_if_changed "$PRESENT_PODS" 0600 "$(cat "$PRESENT_PODS" "$WANTED_PODS" 2>/dev/null | cut -d ' ' -f 1-3 | sort -u || true)"
   if [[ -n $changed ]]; then
     note "new files for the static pods ${changed//$'\n'/ }"
     # Running pods must end before their files change. Pods that have no manifest yet only need their files.
     if has_manifest "$changed"; then without_kubelet replace_user_pods "$changed" write_pod_files; else write_pod_files; fi
   fi
   for path in $(manifests_of "$(pods_in "$WANTED_PODS")"); do [[ ! -f $path ]] || set_access 0600 "$path"; done
-  write_if_changed "$POD_TRACES" 0600 "$(cut -d ' ' -f 1-3 "$WANTED_PODS")"
+  write_if_changed "$PRESENT_PODS" 0600 "$(cut -d ' ' -f 1-3 "$WANTED_PODS")"
 }
 
 # manifests_of NAMES: prints the paths of these pods' manifests.
 manifests_of() {
-  parts_in "$POD_TRACES" file "$1" | grep "^$MANIFESTS/" || true
+  parts_in "$PRESENT_PODS" file "$1" | grep "^$MANIFESTS/" || true
 }
 
 # has_manifest NAMES: succeeds if the kubelet may be running one of these pods.
@@ -102,7 +102,7 @@ keep_pod_originals() {
 }
 
 is_pod_file() {
-  grep -qxF "$1" <<<"$(parts_in "$POD_TRACES" file "$(pods_in "$POD_TRACES")")"
+  grep -qxF "$1" <<<"$(parts_in "$PRESENT_PODS" file "$(pods_in "$PRESENT_PODS")")"
 }
 
 # copy_below DIRECTORY PATH: copies the file to DIRECTORY/PATH with its mode and owner. `cp -a --parents` cannot do that: in coreutils 9.1
@@ -143,8 +143,8 @@ remove_pod_file() {
 # holding_pods: prints the names of the pods whose virtual IP this host has now.
 holding_pods() {
   local name address
-  for name in $(pods_in "$POD_TRACES" address); do
-    for address in $(parts_in "$POD_TRACES" address "$name"); do
+  for name in $(pods_in "$PRESENT_PODS" address); do
+    for address in $(parts_in "$PRESENT_PODS" address "$name"); do
       if has_address "$address"; then echo "$name"; fi
     done
   done
@@ -155,15 +155,15 @@ holding_pods() {
 end_user_pods() {
   local name container address
   for name in $(holding_pods) $1; do
-    for container in $(parts_in "$POD_TRACES" container "$name"); do end_containers "$container"; done
-    for address in $(parts_in "$POD_TRACES" address "$name"); do drop_address "$address"; done
+    for container in $(parts_in "$PRESENT_PODS" container "$name"); do end_containers "$container"; done
+    for address in $(parts_in "$PRESENT_PODS" address "$name"); do drop_address "$address"; done
   done
 }
 
 # end_all_user_pods: stops the kubelet, and lets the pods hand their addresses over, which neither `kubeadm reset` nor a reboot waits for.
 end_all_user_pods() {
   local names
-  names=$(pods_in "$POD_TRACES")
+  names=$(pods_in "$PRESENT_PODS")
   [[ -n $names ]] || return 0
   attempt systemctl stop kubelet
   end_user_pods "$names"
@@ -181,7 +181,7 @@ drop_address() {
 # give_up_virtual_ips: stops the pods that have a virtual IP, also beyond a reboot. install_user_pods starts them again.
 give_up_virtual_ips() {
   local names
-  names=$(pods_in "$POD_TRACES" address)
+  names=$(pods_in "$PRESENT_PODS" address)
   [[ -n $names ]] || return 0
   note "stopping the static pods with a virtual IP: ${names//$'\n'/ }"
   # shellcheck disable=SC2046 # a list of paths without spaces
@@ -191,26 +191,26 @@ give_up_virtual_ips() {
 # remove_user_pods: removes the pods' addresses and files during the teardown, which has already tried to end the pods.
 remove_user_pods() {
   local names address path
-  names=$(pods_in "$POD_TRACES")
+  names=$(pods_in "$PRESENT_PODS")
   [[ -n $names ]] || return 0
-  for address in $(parts_in "$POD_TRACES" address "$names"); do drop_address "$address"; done
-  for path in $(parts_in "$POD_TRACES" file "$names"); do
+  for address in $(parts_in "$PRESENT_PODS" address "$names"); do drop_address "$address"; done
+  for path in $(parts_in "$PRESENT_PODS" file "$names"); do
     remove_pod_file "$path"
     # The teardown removes the directories in FOLDERS. Directories such as /srv or a user's home were there before.
     [[ ${path%/*} != /@(etc|opt|srv)/* ]] || FOLDERS+=("${path%/*}")
   done
-  rm -f "$POD_TRACES"
+  rm -f "$PRESENT_PODS"
 }
 
 # restart_pods_older_than KUBECONFIG: ends the containers that are older than this file, if their manifest names the file. kube-vip only
 # reads its certificate and its CAs when it starts. The kubelet starts the containers again.
 restart_pods_older_than() {
   local name container id ended=no
-  for name in $(pods_in "$POD_TRACES"); do
+  for name in $(pods_in "$PRESENT_PODS"); do
     # shellcheck disable=SC2046 # a list of paths without spaces
     # /dev/null keeps grep from reading its standard input if the pod has no manifest.
     grep -qsF "$1" /dev/null $(manifests_of "$name") || continue
-    for container in $(parts_in "$POD_TRACES" container "$name"); do
+    for container in $(parts_in "$PRESENT_PODS" container "$name"); do
       id=$(running_containers "$container")
       # containerd writes this file when it starts a container.
       [[ -n $id && $1 -nt /run/containerd/io.containerd.runtime.v2.task/k8s.io/$id/config.json ]] || continue

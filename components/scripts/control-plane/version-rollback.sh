@@ -2,14 +2,14 @@
 # `update-control-plane` twice on each node: first with the parameter ROLLBACK, which selects a function here, and later as a normal update.
 # - ROLLBACK=in-turns calls roll_back_kubelet in a running cluster. Kubelets go back first, because none may be newer than an API server.
 # - ROLLBACK=in-place calls roll_back_in_place during the restore of a snapshot, while there is no API.
-# Uses cluster/check-upgrade.sh (record_settings, recorded_version), cluster/cluster.sh (find_stacked_etcd).
-# Uses control-plane/control-plane-update.sh (make_member_ready, update_node_and_record, upload_config).
+# Uses cluster/check-upgrade.sh (record_settings, kubeadm_configmap_version), cluster/cluster.sh (find_stacked_etcd).
+# Uses control-plane/control-plane-update.sh (repair_before_change, update_node_and_kubelet_configmap, upload_configmap).
 # Uses control-plane/kubeadm-certificates.sh (issue_component_certificate).
 # Uses control-plane/render-static-pods.sh (delete_rendered_files, render_manifests).
 # Uses control-plane/running-pods.sh (refuse_second_manifests).
 # Uses control-plane/static-pod-rollback.sh (failing_static_pod, wait_for_static_pods).
 # Uses control-plane/static-pods.sh (replace_static_pods, static_pods, without_kubelet, works).
-# Uses etcd/voters.sh (can_lose_voters, refuse_lost_voters, secure_checkpoint), failover/failover-server.sh (keep_controller_manager_home).
+# Uses etcd/voters.sh (can_lose_voters, refuse_lost_voters, secure_checkpoint), failover/failover-server.sh (point_controller_manager_here).
 # Uses lib/commands.sh (run_logged), lib/files.sh (write_file), lib/flush.sh (end_work), lib/lib.sh (die, note).
 # Uses lib/versions.sh (later_minor), lib/wait.sh (wait_until), lib/words.sh (in_one_line), node/kubelet.sh (kubelet_version).
 # Uses node/node.sh (is_set_up, joined_before, kube), node/rejoin.sh (rejoin_control_plane, replace_kubelet_in_place).
@@ -20,24 +20,24 @@
 roll_back_kubelet() {
   local cluster_version running_kubelet
   save_no_baseline
-  make_member_ready
-  [[ $IS_MEMBER == yes ]] || return 0
+  repair_before_change
+  [[ $HOST_HAS_JOINED == yes ]] || return 0
   render_manifests
   protect_etcd_voters
   # The ConfigMap kubeadm-config keeps the newer version number, because the API servers still have that version.
-  cluster_version=$(recorded_version)
+  cluster_version=$(kubeadm_configmap_version)
   record_settings "$cluster_version"
   reissue_kubelet_client
   # With `failover: fast`, the newer controller manager would otherwise reach older API servers through the load balancer.
-  keep_controller_manager_home
+  point_controller_manager_here
   running_kubelet=$(kubelet_version)
   # The kubelet's smoke test needs this node's API server. If that server is down, the normal update takes the kubelet back instead.
   if later_minor "$running_kubelet" "$KUBERNETES_VERSION" && wait_until 30 "the API server" works kube-apiserver; then
-    update_node_and_record
+    update_node_and_kubelet_configmap
     # A broken static pod is no error here, because it may be the reason for the rollback.
     wait_for_static_pods || note "$(failing_static_pod) does not work"
   elif later_minor "$cluster_version" "$KUBERNETES_VERSION"; then
-    upload_config kubelet
+    upload_configmap kubelet
   fi
   delete_rendered_files
 }

@@ -11,11 +11,11 @@ RESTART_DUE=kubeadm-ha/restart
 # controller manager and the scheduler if their server has changed.
 move_control_plane() {
   local name on_own_server=(kubelet controller-manager scheduler)
-  # MOVING lists the components that have got another server, and have yet to restart (servers.sh).
-  : >>"$MOVING"
-  # With `failover: fast`, CHOSEN_SERVER has the server of the kubelet and the controller manager. If that is the load balancer, both get
-  # the new endpoint, and only the scheduler uses this node's API server.
-  if [[ -f $CHOSEN_SERVER ]] && ! contains "$CHOSEN_SERVER" "$ADDRESS:6443"; then
+  # MOVING_FILE lists the components that have got another server, and have yet to restart (servers.sh).
+  : >>"$MOVING_FILE"
+  # With `failover: fast`, CHOSEN_SERVER_FILE has the server of the kubelet and the controller manager. If that is the load balancer, both
+  # get the new endpoint, and only the scheduler uses this node's API server.
+  if [[ -f $CHOSEN_SERVER_FILE ]] && ! contains "$CHOSEN_SERVER_FILE" "$ADDRESS:6443"; then
     record_server "$ENDPOINT"
     for name in kubelet controller-manager; do uses_server "$name" "$ENDPOINT" || move_component "$name" "$ENDPOINT"; done
     on_own_server=(scheduler)
@@ -25,7 +25,7 @@ move_control_plane() {
   done
   for name in super-admin admin; do set_server "/etc/kubernetes/$name.conf" "$ENDPOINT"; done
   for name in controller-manager scheduler; do
-    if grep -qx "$name" "$MOVING"; then end_containers "kube-$name"; fi
+    if grep -qx "$name" "$MOVING_FILE"; then end_containers "kube-$name"; fi
   done
 }
 

@@ -5,7 +5,7 @@
 # Uses node/restart-kubelet.sh (remember_access, restart_with_new_access, start_kubelet).
 
 # This file names the components whose kubeconfig has got another server, until they have been restarted.
-MOVING=$STATE/moving-to-endpoint
+MOVING_FILE=$STATE/moving-to-endpoint
 
 # server_in KUBECONFIG: prints its server as `host:port`.
 server_in() {
@@ -26,7 +26,7 @@ uses_endpoint() {
   is_set_up && joined_before || return 0
   # A control plane node's kubelet may use the node's own API server, so admin.conf shows whether the node has moved.
   [[ $ROLE == worker ]] || file=/etc/kubernetes/admin.conf
-  [[ ! -f $MOVING && -f $file && $(server_in "$file") == "$ENDPOINT" ]]
+  [[ ! -f $MOVING_FILE && -f $file && $(server_in "$file") == "$ENDPOINT" ]]
 }
 
 # trusted_api_answers HOST:PORT: succeeds if an API server is ready there. It uses kubeadm's copy of the CA, which a node has before it gets
@@ -35,10 +35,10 @@ trusted_api_answers() {
   PKI=/etc/kubernetes/pki api_answers "$1" /readyz
 }
 
-# move_component NAME HOST:PORT: gives a component another server. MOVING is written first, so that the next run restarts the component if
-# this run is interrupted.
+# move_component NAME HOST:PORT: gives a component another server. MOVING_FILE is written first, so that the next run restarts the component
+# if this run is interrupted.
 move_component() {
-  echo "$1" >>"$MOVING"
+  echo "$1" >>"$MOVING_FILE"
   set_server "/etc/kubernetes/$1.conf" "$2"
 }
 
@@ -52,8 +52,8 @@ move_node() {
   elif [[ $(server_in "$KUBELET_CONF") != "$ENDPOINT" ]]; then
     move_component kubelet "$ENDPOINT"
   fi
-  if grep -qsx kubelet "$MOVING"; then restart_moved_kubelet; fi
-  end_work "$MOVING"
+  if grep -qsx kubelet "$MOVING_FILE"; then restart_moved_kubelet; fi
+  end_work "$MOVING_FILE"
 }
 
 restart_moved_kubelet() {

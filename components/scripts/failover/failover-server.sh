@@ -6,7 +6,7 @@
 # Uses lib/versions.sh (minor_of), lib/wait.sh (wait_until), node/leases.sh (renew_own_lease), node/node.sh (kube).
 
 # This file exists while the node has `failover: fast`. It has the `host:port` that was last chosen.
-CHOSEN_SERVER=$STATE/failover-server
+CHOSEN_SERVER_FILE=$STATE/failover-server
 
 # allowed_server SERVER [NAMES]: prints SERVER, or this node's own API server if another control plane node is older than
 # KUBERNETES_VERSION. A node's kubelet is never newer than its API server, so the Nodes' versions tell that, even for a node that is down.
@@ -27,7 +27,7 @@ allowed_server() {
 # may still have the short timers. The step use-load-balancer moves it after the last update.
 server_for_update() {
   local server=$FAILOVER_SERVER
-  if [[ -z $server && -f $CHOSEN_SERVER ]]; then server=$(<"$CHOSEN_SERVER"); fi
+  if [[ -z $server && -f $CHOSEN_SERVER_FILE ]]; then server=$(<"$CHOSEN_SERVER_FILE"); fi
   [[ -z $server ]] || allowed_server "$server"
 }
 
@@ -38,13 +38,13 @@ uses_server() {
 
 record_server() {
   # An empty DRAFT, here and below, keeps the file out of the step's baseline (lib/baseline.sh).
-  DRAFT='' write_if_changed "$CHOSEN_SERVER" 0600 "$1"
+  DRAFT='' write_if_changed "$CHOSEN_SERVER_FILE" 0600 "$1"
 }
 
-# replace_and_redirect SERVER NAME...: replaces these static pods. The kubelet is stopped for that, which is a chance to give the kubelet
-# and the controller manager another server, if SERVER is not empty. The kubelet only moves to its own API server later, when that server
-# works again.
-replace_and_redirect() {
+# replace_pods_and_set_server SERVER NAME...: replaces these static pods. The kubelet is stopped for that, which is a chance to give the
+# kubelet and the controller manager another server, if SERVER is not empty. The kubelet only moves to its own API server later, when that
+# server works again.
+replace_pods_and_set_server() {
   if [[ -n $1 ]]; then
     record_server "$1"
     DRAFT='' set_server /etc/kubernetes/controller-manager.conf "$1"
@@ -53,10 +53,10 @@ replace_and_redirect() {
   replace_static_pods "$RENDERED" "${@:2}"
 }
 
-# keep_controller_manager_home: points the controller manager at this node's API server, before other API servers go back to an older
+# point_controller_manager_here: points the controller manager at this node's API server, before other API servers go back to an older
 # version. In a rollback the kubelets go back first, so only the controller managers have to move.
-keep_controller_manager_home() {
-  if [[ ! -f $CHOSEN_SERVER ]] || contains "$CHOSEN_SERVER" "$ADDRESS:6443"; then return 0; fi
+point_controller_manager_here() {
+  if [[ ! -f $CHOSEN_SERVER_FILE ]] || contains "$CHOSEN_SERVER_FILE" "$ADDRESS:6443"; then return 0; fi
   DRAFT='' set_server /etc/kubernetes/controller-manager.conf "$ADDRESS:6443"
   end_containers kube-controller-manager
   record_server "$ADDRESS:6443"
@@ -64,15 +64,15 @@ keep_controller_manager_home() {
 
 # return_to_chosen_server COMPONENT: puts the chosen server back into a kubeconfig that kubeadm has pointed at this node's own API server.
 return_to_chosen_server() {
-  [[ -f $CHOSEN_SERVER && $1 == @(kubelet|controller-manager) ]] || return 0
-  DRAFT='' set_server "/etc/kubernetes/$1.conf" "$(<"$CHOSEN_SERVER")"
+  [[ -f $CHOSEN_SERVER_FILE && $1 == @(kubelet|controller-manager) ]] || return 0
+  DRAFT='' set_server "/etc/kubernetes/$1.conf" "$(<"$CHOSEN_SERVER_FILE")"
 }
 
-# end_blind_controller_manager: ends the controller manager if the only API server that it reaches has ended. Otherwise it would stay the
+# end_cut_off_controller_manager: ends the controller manager if the only API server that it reaches has ended. Otherwise it would stay the
 # leader through a quick restart, take half a minute to watch the Leases again, and meanwhile take all nodes for dead.
-end_blind_controller_manager() {
-  [[ -f $CHOSEN_SERVER && -z $(running_containers kube-apiserver || true) ]] || return 0
-  wait_until 2 "another API server" trusted_api_answers "$(<"$CHOSEN_SERVER")" || end_containers kube-controller-manager
+end_cut_off_controller_manager() {
+  [[ -f $CHOSEN_SERVER_FILE && -z $(running_containers kube-apiserver || true) ]] || return 0
+  wait_until 2 "another API server" trusted_api_answers "$(<"$CHOSEN_SERVER_FILE")" || end_containers kube-controller-manager
 }
 
 # stand_in_for_kubelet: renews this node's Lease for as long as the step keeps the kubelet stopped, because static pods may take longer to

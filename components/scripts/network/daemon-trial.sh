@@ -4,8 +4,8 @@
 # Uses addons/fields.sh (apply_fields), addons/manifests.sh (manifest_fails, parse_manifest, without_fields).
 # Uses lib/commands.sh (attempt, run_logged), lib/files.sh (write_if_changed), lib/lib.sh (die, not_checked, note), lib/records.sh (pick).
 # Uses lib/wait.sh (wait_until), node/node-smoke-test.sh (fault), node/node.sh (kube).
-# Uses smoke-test/cluster-smoke-test.sh (hold_since, prove_cluster), smoke-test/test-pods.sh (remove_probes).
-# Uses smoke-test/user-policies.sh (prevented_checks, warn_of_prevented).
+# Uses smoke-test/cluster-smoke-test.sh (await_hold_seconds, prove_cluster), smoke-test/test-pods.sh (remove_probes).
+# Uses smoke-test/user-policies.sh (skipped_checks, warn_of_skipped_checks).
 
 # try_on_this_node NAME SETTING MANIFEST: runs the trial if the manifest changes existing DaemonSets or their ConfigMaps. The other nodes
 # keep their pods until the caller applies the manifest. If this node does not work, the previous settings are put back, and the step ends
@@ -26,12 +26,12 @@ try_on_this_node() {
     note "trying the new settings of $1 on this node"
     # The old pods still run. If the network does not work with them, it need not work after the trial: the change may be its repair, and
     # one repaired node is not enough.
-    PATIENCE=30 prove_cluster "$HOST_NAME" "$HOST_NAME" || worked_before=no
-    skipped_before=$(prevented_checks)
-    restart_daemons "$applied" || give_up_daemons "$1" "$2" "$former" "$file"
+    CHECK_SECONDS=30 prove_cluster "$HOST_NAME" "$HOST_NAME" || worked_before=no
+    skipped_before=$(skipped_checks)
+    restart_daemons "$applied" || roll_back_daemons_and_die "$1" "$2" "$former" "$file"
     if [[ $worked_before == yes ]]; then
-      passes_same_checks "$skipped_before" || give_up_daemons "$1" "$2" "$former" "$file"
-      warn_of_prevented
+      passes_same_checks "$skipped_before" || roll_back_daemons_and_die "$1" "$2" "$former" "$file"
+      warn_of_skipped_checks
     else
       not_checked "whether pods reach each other with the new settings of $1, because they did not before the change" \
         "see the smoke test at the end of this run"
@@ -56,8 +56,8 @@ apply_settings() {
 passes_same_checks() {
   local check
   prove_cluster "$HOST_NAME" "$HOST_NAME" || return 1
-  for check in $(prevented_checks); do
-    grep -qxF "$check" <<<"$1" || fault "this passed before the change: ${PREVENTED[$check]}" || return 1
+  for check in $(skipped_checks); do
+    grep -qxF "$check" <<<"$1" || fault "this passed before the change: ${SKIPPED_CHECKS[$check]}" || return 1
   done
 }
 
@@ -77,9 +77,10 @@ parts_for_pods() {
 # restart_daemons OBJECTS: replaces the DaemonSets' pods on this node, and succeeds if the new pods stay up.
 restart_daemons() {
   end_daemons "$1" || fault "its pods were not checked, because the API does not list them" || return 1
-  # The wait also ends when a pod has crashed, so daemons_run must confirm the start. It checks again after hold_since, ten seconds later.
-  wait_until "$PATIENCE" "the new pods" daemons_have_started "$1" && daemons_run "$1" || fault "$(daemon_error "$1")" || return 1
-  hold_since "$SECONDS"
+  # The wait also ends when a pod has crashed, so daemons_run must confirm the start. It checks again after await_hold_seconds, ten seconds
+  # later.
+  wait_until "$CHECK_SECONDS" "the new pods" daemons_have_started "$1" && daemons_run "$1" || fault "$(daemon_error "$1")" || return 1
+  await_hold_seconds "$SECONDS"
   daemons_run "$1" || fault "$(daemon_error "$1")"
 }
 
@@ -139,8 +140,9 @@ daemon_error() {
   printf '%.600s' "the pod $pod ${condition/#ready/runs}${said:+: $said}"
 }
 
-# give_up_daemons NAME SETTING PREVIOUS-OBJECTS FILE: puts the previous objects back, deletes the file that kept them, and ends the step.
-give_up_daemons() {
+# roll_back_daemons_and_die NAME SETTING PREVIOUS-OBJECTS FILE: puts the previous objects back, deletes the file that kept them, and ends
+# the step.
+roll_back_daemons_and_die() {
   local why=$FAULT
   # A fault that comes from restart_daemons already describes the pod.
   [[ $why == "the pod "* || $why == "its "* ]] || why+=$'\n    '$(daemon_error "$3")

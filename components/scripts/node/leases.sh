@@ -9,8 +9,8 @@ lease_of() {
   kube -n kube-node-lease get lease "$1" --ignore-not-found -o 'jsonpath={.spec.renewTime} {.spec.leaseDurationSeconds}'
 }
 
-# lease_moved NODE LEASE: succeeds if the node's kubelet has renewed its lease since LEASE was read.
-lease_moved() {
+# lease_was_renewed NODE LEASE: succeeds if the node's kubelet has renewed its lease since LEASE was read.
+lease_was_renewed() {
   local now
   now=$(lease_of "$1") || return 1
   [[ -n $now && $now != "$2" ]]
@@ -23,7 +23,7 @@ renews_lease() {
   local seconds
   # LEASE is `RENEWAL-TIME SECONDS`. The default duration is 40 s.
   [[ -n $2 ]] && seconds=$(as_number "${2#* }") || return 1
-  wait_until $((seconds / 2 + (seconds < 40 ? 7 : 0))) "$1 to renew its lease" lease_moved "$1" "$2"
+  wait_until $((seconds / 2 + (seconds < 40 ? 7 : 0))) "$1 to renew its lease" lease_was_renewed "$1" "$2"
 }
 
 # renew_own_lease: renews this node's lease in the kubelet's place, and never fails. With `failover: fast`, a node counts as dead if its
@@ -50,14 +50,14 @@ own_lease() {
 # wait_for_own_lease SECONDS LEASE: waits until this node's kubelet has renewed the lease that own_lease has printed.
 wait_for_own_lease() {
   local before=$2
-  wait_until "$1" "the kubelet" own_lease_moved
+  wait_until "$1" "the kubelet" own_lease_was_renewed
 }
 
-# own_lease_moved: succeeds if this node's lease differs from the caller's `before`. If that is unknown, the lease is read first, because
-# any old lease would differ from the word `unknown`.
-own_lease_moved() {
+# own_lease_was_renewed: succeeds if this node's lease differs from the caller's `before`. If that is unknown, the lease is read first,
+# because any old lease would differ from the word `unknown`.
+own_lease_was_renewed() {
   [[ $before != unknown ]] || before=$(own_lease)
-  [[ $before != unknown ]] && lease_moved "$HOST_NAME" "$before"
+  [[ $before != unknown ]] && lease_was_renewed "$HOST_NAME" "$before"
 }
 
 # node_ready NODE: succeeds if the Node is Ready, which is still so for a while after a host has lost power.

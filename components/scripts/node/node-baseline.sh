@@ -30,9 +30,9 @@ settings_to_baseline() {
   text_to_baseline "$1" <"$1"
 }
 
-# keep_proved FILE...: copies files that have passed the smoke test into the stored baseline at once. The update may still fail, and the
-# next update must not take these files for manual changes.
-keep_proved() {
+# refresh_baseline_copies FILE...: copies files that have passed the smoke test into the stored baseline at once. The update may still fail,
+# and the next update must not take these files for manual changes.
+refresh_baseline_copies() {
   local file
   for file; do
     [[ ! -f $UPDATED_TEXTS$file ]] || write_file "$UPDATED_TEXTS$file" 0600 <"$file" || true
@@ -40,7 +40,8 @@ keep_proved() {
 }
 
 # undo_kubelet_edits: puts back the files that somebody has changed or deleted, because the update may start the kubelet before it writes
-# them. keep_node_files first copies the edited files. update_node then sees that the files differ from the copies, and restarts the kubelet.
+# them. keep_node_files first copies the edited files. update_node then sees that the files differ from the copies, and restarts the
+# kubelet.
 undo_kubelet_edits() {
   local file edited=()
   # An interrupted update has newer files than the baseline.

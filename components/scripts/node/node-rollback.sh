@@ -46,8 +46,8 @@ differs_from_former() {
   return 1
 }
 
-# return_former_node: puts the kept files back, and makes systemd use the kept kubelet. The caller restarts the services.
-return_former_node() {
+# restore_previous_node_files: puts the kept files back, and makes systemd use the kept kubelet. The caller restarts the services.
+restore_previous_node_files() {
   local file
   for file in $(node_files); do
     if differs_from_former "$file"; then run_logged cp -p "$FORMER_NODE_FILES/${file##*/}" "$file"; fi
@@ -64,6 +64,6 @@ run_installed_kubelet() {
   run_logged systemctl daemon-reload
 }
 
-forget_former_node() {
+delete_previous_node_files() {
   end_work "$FORMER_NODE_FILES" "${FORMER_KUBELET%/*}"
 }

@@ -32,8 +32,8 @@ remember_pods() {
   if room=$(room_for_pods) && is_full "$PODS_BEFORE" "$room"; then WAS_FULL=yes; fi
 }
 
-# prove_kubelet SECONDS: checks after a restart that the kubelet and containerd stay up for so long, that the kubelet reaches the API, and
-# that it has kept its pods.
+# prove_kubelet SECONDS: checks after a restart that the kubelet and containerd stay up for so long, that the kubelet reaches the
+# API, and that it has kept its pods.
 prove_kubelet() {
   local lease patience=180
   watch_services
@@ -68,7 +68,7 @@ has_kept_pods() {
 prove_node() {
   local new_pod_works=yes
   has_no_pressure || return 1
-  prove_room_and_pod || new_pod_works=no
+  check_room_and_new_pod || new_pod_works=no
   # These checks also run if the test pod has failed, because their fault is the likely cause, and so replaces the test pod's fault.
   services_stay_up "$STAYS_UP_SECONDS" && has_kept_pods && has_no_pressure || return 1
   [[ $new_pod_works == yes ]] || return 1
@@ -91,13 +91,13 @@ has_pod_network() {
   [[ $(ls /etc/cni/net.d 2>>"$LOG") =~ \.(conf|json) ]]
 }
 
-# prove_room_and_pod: starts a test pod if the node has room. A full node only fails if the change has made it full.
-prove_room_and_pod() {
+# check_room_and_new_pod: starts a test pod if the node has room. A full node only fails if the change has made it full.
+check_room_and_new_pod() {
   local room
   # The kubelet would end one of the user's pods to make room for a static one.
   room=$(room_for_pods) || fault "not checked: the node's room for a test pod, because the API does not answer" || return 1
   if ! is_full "$PODS_NOW" "$room"; then
-    prove_new_pod
+    check_and_remove_new_pod
   elif [[ $WAS_FULL == yes ]]; then
     note "no room for a test pod, as before the change: only the kubelet and containerd were verified"
   else
@@ -107,7 +107,7 @@ prove_room_and_pod() {
 
 # watch_services: notes the present state of the kubelet and containerd, with which services_stay_up compares them.
 watch_services() {
-  declare -gA LIVES=([containerd]=$(life_of containerd) [kubelet]=$(life_of kubelet))
+  declare -gA WATCHED_STATES=([containerd]=$(service_state_of containerd) [kubelet]=$(service_state_of kubelet))
   UP_SINCE=$SECONDS
 }
 
@@ -117,7 +117,7 @@ services_stay_up() {
   local service
   while :; do
     for service in containerd kubelet; do
-      [[ $(life_of "$service") == "${LIVES[$service]}" && ${LIVES[$service]} == *ActiveState=active* ]] ||
+      [[ $(service_state_of "$service") == "${WATCHED_STATES[$service]}" && ${WATCHED_STATES[$service]} == *ActiveState=active* ]] ||
         fault "$service does not stay up: $("${service}_error")" || return 1
     done
     ((SECONDS - UP_SINCE < $(as_number "$1"))) || return 0
@@ -125,12 +125,12 @@ services_stay_up() {
   done
 }
 
-# life_of SERVICE: prints a text that changes when the service ends or starts again.
-life_of() {
+# service_state_of SERVICE: prints a text that changes when the service ends or starts again.
+service_state_of() {
   systemctl show --property=ActiveState,InvocationID "$1"
 }
 
-prove_new_pod() {
+check_and_remove_new_pod() {
   local network=true result=0
   has_pod_network || network=false
   check_new_pod "$network" || result=1

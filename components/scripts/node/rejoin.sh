@@ -1,8 +1,8 @@
 # Sets a joined node's kubelet up again, for a repair or a rollback. Unlike `kubeadm reset` and a new join, these functions leave the
 # containers and their volumes alone.
 # Uses lib/commands.sh (error_lines, run_logged), lib/files.sh (write_file, write_if_changed), lib/flush.sh (end_work), lib/lib.sh (die).
-# Uses lib/wait.sh (wait_until), node/kubelet.sh (delete_checkpoints, write_kubelet_arguments), node/node-baseline.sh (keep_proved).
-# Uses node/node-rollback.sh (forget_former_node, run_installed_kubelet), os/debian.sh (has_downloads, hold_packages, install_downloads).
+# Uses lib/wait.sh (wait_until), node/kubelet.sh (delete_checkpoints, write_kubelet_arguments), node/node-baseline.sh (refresh_baseline_copies).
+# Uses node/node-rollback.sh (delete_previous_node_files, run_installed_kubelet), os/debian.sh (has_downloads, hold_packages, install_downloads).
 
 # rejoin_worker JOIN-CONFIGURATION: lets kubeadm write the kubelet's files and start the kubelet. kubeadm needs the join credential for
 # that.
@@ -31,7 +31,7 @@ replace_kubelet_in_place() {
   run_installed_kubelet
   "$1" "$2"
   # The baseline gets the new files, or the next update would take them for manual changes.
-  keep_proved "$KUBELET_CONFIG_FILE" "$KUBELET_ARGUMENTS_FILE"
-  forget_former_node
+  refresh_baseline_copies "$KUBELET_CONFIG_FILE" "$KUBELET_ARGUMENTS_FILE"
+  delete_previous_node_files
   end_work "$KUBELET_PACKAGES"
 }

@@ -47,10 +47,10 @@ restart_with_new_access() {
   # `kube` takes its kubeconfig from ADMIN_CONF, also in the functions that this one calls.
   local ADMIN_CONF=$KUBELET_CONF
   note "restarting the kubelet with $1"
-  change_kubelet "$1" "$2" restart_kubelet return_former_access
+  change_kubelet "$1" "$2" restart_kubelet restore_previous_access
 }
 
-return_former_access() {
+restore_previous_access() {
   # An empty DRAFT keeps these files out of the step's baseline (lib/baseline.sh).
   DRAFT='' write_if_changed "$KUBELET_CONF" 0600 "$FORMER_KUBECONFIG"
   [[ -z $FORMER_CAS ]] || DRAFT='' write_if_changed "$KUBEADM_PKI/ca.crt" "$(stat -c %a "$KUBEADM_PKI/ca.crt")" "$FORMER_CAS"

@@ -7,8 +7,8 @@
 # Uses lib/versions.sh (later_minor), lib/wait.sh (wait_until).
 # Uses node/kubelet.sh (announce_cri_socket, delete_checkpoints, has_other_packages, install_kubelet, kubelet_version).
 # Uses node/kubelet.sh (remove_old_kubelet_flag, write_kubelet_arguments), node/leases.sh (renew_own_lease).
-# Uses node/node-baseline.sh (keep_proved, kubelet_to_baseline).
-# Uses node/node-rollback.sh (differs_from_former, forget_former_node, keep_former_kubelet, keep_node_files, return_former_node).
+# Uses node/node-baseline.sh (refresh_baseline_copies, kubelet_to_baseline).
+# Uses node/node-rollback.sh (differs_from_former, delete_previous_node_files, keep_former_kubelet, keep_node_files, restore_previous_node_files).
 # Uses node/node-rollback.sh (run_installed_kubelet), node/node-smoke-test.sh (containerd_error, fault, prove_node).
 # Uses node/patches.sh (has_kubelet_patch), node/restart-kubelet.sh (change_kubelet, restart_kubelet).
 # Uses turns/drain.sh (drain_this_node, is_drained), turns/served-ports.sh (close_served_ports, open_served_ports).
@@ -24,20 +24,20 @@ start_node() {
   run_logged systemctl start kubelet
 }
 
-# return_unharmed_node: uncordons the node after a step has failed in its turn (turns/turn.sh), because Pulumi then starts no step that
-# would end the turn. A node whose change is only half done stays cordoned.
+# return_unharmed_node: uncordons the node after a step has failed in its turn (turns/turn.sh), because Pulumi then starts no step
+# that would end the turn. A node whose change is only half done stays cordoned.
 return_unharmed_node() {
   # The load balancers' health checks show whether such a node still serves.
   open_served_ports
   # The copies of the previous files only exist while a change is half done.
-  if [[ ! -d $FORMER_NODE_FILES && ! -d ${FORMER_MANIFESTS:-} ]]; then patch_turn "$HOST_NAME" "$RETURNED"; fi
+  if [[ ! -d $FORMER_NODE_FILES && ! -d ${FORMER_MANIFESTS:-} ]]; then patch_turn "$HOST_NAME" "$RETURNED_FILTER"; fi
 }
 
 update_node() {
   local version
   version=$(kubelet_version)
-  # begin_upgrade sets UPGRADE if the kubelet's package changes, and GOES_BACK if it changes to an older minor version.
-  UPGRADE=no GOES_BACK=no
+  # begin_upgrade sets UPGRADE if the kubelet's package changes, and IS_DOWNGRADE if it changes to an older minor version.
+  UPGRADE=no IS_DOWNGRADE=no
   # Kubernetes requires that a node is drained before it gets another minor version.
   if changes_containerd || [[ ${version%.*} != "${KUBERNETES_VERSION%.*}" ]]; then
     drain_this_node
@@ -50,10 +50,10 @@ update_node() {
   if [[ $UPGRADE == yes || $INTERRUPTED == yes ]] || changes_containerd ||
     differs_from_former "$KUBELET_CONFIG_FILE" "$KUBELET_ARGUMENTS_FILE" "$CONTAINERD_TOML" "$CONTAINERD_LIMITS"; then
     change_node
-    keep_proved "$KUBELET_CONFIG_FILE" "$KUBELET_ARGUMENTS_FILE"
+    refresh_baseline_copies "$KUBELET_CONFIG_FILE" "$KUBELET_ARGUMENTS_FILE"
   fi
   if changes_containerd; then end_containerd_change; fi
-  forget_former_node
+  delete_previous_node_files
   rm -f "$WANTED_CONTAINERD_TOML"
   [[ $UPGRADE == no ]] || rm -rf "$KUBELET_PACKAGES"
   return_this_node
@@ -64,7 +64,7 @@ update_node() {
 begin_upgrade() {
   UPGRADE=yes
   if later_minor "$1" "$KUBERNETES_VERSION"; then
-    GOES_BACK=yes
+    IS_DOWNGRADE=yes
     note "rolling the kubelet back from $1 to $KUBERNETES_VERSION"
   else
     note "upgrading the kubelet from $1 to $KUBERNETES_VERSION"
@@ -107,8 +107,8 @@ write_node_settings() {
 # change_node: restarts the services with the new settings, and takes the change back if the node fails its smoke test.
 change_node() {
   local advice="kubernetes.kubelet, kubernetes.kubeletArguments or containerd.settings" what="the new settings"
-  # If restart_node fails, change_kubelet calls undo_update, which sets IS_SET_BACK, and then restart_node a second time.
-  WITH_CONTAINERD=no IS_SET_BACK=no
+  # If restart_node fails, change_kubelet calls undo_update, which sets IS_ROLLED_BACK, and then restart_node a second time.
+  WITH_CONTAINERD=no IS_ROLLED_BACK=no
   if [[ -f $WANTED_CONTAINERD_TOML ]] || changes_containerd || differs_from_former "$CONTAINERD_TOML" "$CONTAINERD_LIMITS"; then
     WITH_CONTAINERD=yes
   fi
@@ -120,32 +120,32 @@ change_node() {
 
 # undo_update WHY: gives the node its previous containerd package and its previous files back.
 undo_update() {
-  IS_SET_BACK=yes
+  IS_ROLLED_BACK=yes
   if changes_containerd && ! use_containerd former; then
     die "the node does not work with the package $CONTAINERD_PACKAGE: $1"$'\n'"    and it cannot roll back to the previous package: $FAULT" \
       "install the packages of $RUNTIME_DOWNLOADS/former on this host, then $RUN_AGAIN; the next nodes were not changed"
   fi
-  return_former_node
+  restore_previous_node_files
 }
 
 # restart_node: restarts the services, and succeeds if the node works afterwards. After a successful rollback, it deletes the copies of the
 # previous files, which would tell the next run that a change is half done.
 restart_node() {
-  restart_and_prove || return 1
-  [[ $IS_SET_BACK == no ]] || end_work "$FORMER_NODE_FILES"
+  restart_and_smoke_test || return 1
+  [[ $IS_ROLLED_BACK == no ]] || end_work "$FORMER_NODE_FILES"
 }
 
-# restart_and_prove: restarts the services, and runs the smoke test. If the kubelet refuses its checkpoints, it deletes them and tries
+# restart_and_smoke_test: restarts the services, and runs the smoke test. If the kubelet refuses its checkpoints, it deletes them and tries
 # again.
-restart_and_prove() {
-  if [[ $IS_SET_BACK == no ]] && changes_containerd; then use_containerd new || return 1; fi
+restart_and_smoke_test() {
+  if [[ $IS_ROLLED_BACK == no ]] && changes_containerd; then use_containerd new || return 1; fi
   # An older kubelet cannot read the checkpoints of a later minor version.
-  [[ $GOES_BACK == no ]] || delete_checkpoints /var/lib/kubelet/*_state
+  [[ $IS_DOWNGRADE == no ]] || delete_checkpoints /var/lib/kubelet/*_state
   if restart_services && prove_node; then return; fi
   [[ $FAULT =~ $CHECKPOINT_ERROR ]] || return 1
-  if [[ $IS_SET_BACK == no ]] && ! is_drained; then
+  if [[ $IS_ROLLED_BACK == no ]] && ! is_drained; then
     # The checkpoints can only be deleted on a drained node. A drain needs a running kubelet, so the previous settings return first.
-    return_former_node
+    restore_previous_node_files
     restart_services || true
     drain_this_node
     write_node_settings

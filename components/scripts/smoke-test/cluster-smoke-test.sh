@@ -6,19 +6,19 @@
 # A check that fails sets FAULT to the reason, and FIX to what the user should do. A check that one of the user's policies prevents is
 # skipped (user-policies.sh). An argument NAMES has the names of nodes, a line each.
 # Uses cluster/cluster.sh (nodes_down), lib/lib.sh (as_number, die, note), lib/records.sh (except), lib/wait.sh (wait_until).
-# Uses node/node-smoke-test.sh (fault), node/node.sh (api_answers, kube), smoke-test/ipv6-smoke-test.sh (prove_ipv6).
-# Uses smoke-test/kubelet-smoke-test.sh (prove_kubelets).
-# Uses smoke-test/network-smoke-test.sh (create_probe_service, find_own_probe, prove_dns, prove_pod_network, prove_services).
-# Uses smoke-test/policy-smoke-test.sh (prove_policy), smoke-test/test-pods.sh (prove_controllers, prove_pods, remove_probes).
-# Uses smoke-test/user-policies.sh (admission_fault, leave_out, let_probes_through, unless_blocked).
+# Uses node/node-smoke-test.sh (fault), node/node.sh (api_answers, kube), smoke-test/ipv6-smoke-test.sh (check_dual_stack).
+# Uses smoke-test/kubelet-smoke-test.sh (check_kubelets_answer).
+# Uses smoke-test/network-smoke-test.sh (create_probe_service, find_own_probe, check_cluster_dns, check_pods_answer_pings, check_service_from_nodes).
+# Uses smoke-test/policy-smoke-test.sh (check_policy_is_enforced), smoke-test/test-pods.sh (prove_controllers, check_pods_start, remove_probes).
+# Uses smoke-test/user-policies.sh (admission_fault, skip_check, let_probes_through, check_or_skip_if_blocked).
 
 # How many seconds each wait of a check may take. A new leader needs up to 20 s, and a component that has crashed waits before it starts
 # again.
-PATIENCE=120
+CHECK_SECONDS=120
 # How long a restarted pod must stay up before it counts as working.
 HOLD_SECONDS=10
 # The address of the API server that the checks ask. If it is empty, they go through the load balancer. See through_api_server.
-PROVEN_SERVER=''
+TESTED_SERVER=''
 FIX=''
 # This file has the API's error for the last write.
 ANSWER=/run/kubeadm-ha/answer
@@ -29,18 +29,18 @@ require_cluster_works() {
   if [[ $POD_NETWORK == none ]]; then
     note "no pod network is configured: pods are placed, and not started"
     # Without a pod network, only the controller manager, the scheduler and the kubelets are checked.
-    prove_controllers '' || leave_out_pods || cluster_fails
-    prove_kubelets "$1" || cluster_fails
+    prove_controllers '' || skip_pod_checks_if_refused || die_of_failed_check
+    check_kubelets_answer "$1" || die_of_failed_check
   else
-    prove_cluster "$1" || cluster_fails
+    prove_cluster "$1" || die_of_failed_check
     # POD_NETWORK is `enforcing` if the network enforces NetworkPolicy.
-    if [[ $POD_NETWORK == enforcing ]]; then prove_policy "$1" || cluster_fails; fi
+    if [[ $POD_NETWORK == enforcing ]]; then check_policy_is_enforced "$1" || die_of_failed_check; fi
   fi
   remove_probes
 }
 
-# cluster_fails: ends the step with FAULT and FIX. If the API has failed meanwhile, that is reported instead.
-cluster_fails() {
+# die_of_failed_check: ends the step with FAULT and FIX. If the API has failed meanwhile, that is reported instead.
+die_of_failed_check() {
   require_endpoint
   die "$FAULT" "$FIX"
 }
@@ -52,95 +52,96 @@ require_endpoint() {
 
 # through_api_server ADDRESS CHECK...: runs a check through the API server at this address, and not through the load balancer.
 through_api_server() {
-  local PROVEN_SERVER=$1
+  local TESTED_SERVER=$1
   "${@:2}"
 }
 
-# proof_kube ARGUMENTS...: runs `kube` against PROVEN_SERVER, if that is set. Reading the nodes' states and cleaning up may use any API
-# server.
-proof_kube() {
-  kube ${PROVEN_SERVER:+"--server=https://$PROVEN_SERVER:6443"} "$@"
+# kube_at_tested_server ARGUMENTS...: runs `kube` against TESTED_SERVER, if that is set. Reading the nodes' states and cleaning up may use
+# any API server.
+kube_at_tested_server() {
+  kube ${TESTED_SERVER:+"--server=https://$TESTED_SERVER:6443"} "$@"
 }
 
-# hold_since BEGIN: returns when HOLD_SECONDS have passed since this value of SECONDS. The caller then checks that its pods still run.
-hold_since() {
+# await_hold_seconds BEGIN: returns when HOLD_SECONDS have passed since this value of SECONDS. The caller then checks that its pods still
+# run.
+await_hold_seconds() {
   while ((SECONDS - $(as_number "$1") < HOLD_SECONDS)); do sleep 1; done
 }
 
-# cluster_fault TEXT FIX: sets FAULT and FIX, and fails.
-cluster_fault() {
+# fail_check TEXT FIX: sets FAULT and FIX, and fails.
+fail_check() {
   FIX=$2
   fault "$1"
 }
 
 # prove_cluster NAMES [NODE]: runs all checks but that of NetworkPolicy. With NODE, only that node gets a test pod.
 prove_cluster() {
-  # PREVENTED collects the checks that are left out because of a user's policy.
-  PREVENTED=()
+  # SKIPPED_CHECKS collects the checks that are left out because of a user's policy.
+  SKIPPED_CHECKS=()
   remove_probes
   create_probe_service || return 1
   # Each kubelet connects to the new Service, which shows that Services work from every node.
-  if ! { prove_controllers "$PROBE_SERVICE_ADDRESS" "${2:-}" && prove_pods "$1"; }; then leave_out_pods || return 1; fi
-  prove_kubelets "$1" || return 1
+  if ! { prove_controllers "$PROBE_SERVICE_ADDRESS" "${2:-}" && check_pods_start "$1"; }; then skip_pod_checks_if_refused || return 1; fi
+  check_kubelets_answer "$1" || return 1
   # Without test pods, none of the remaining checks can run.
-  [[ -z ${PREVENTED[pods]:-} ]] || return 0
+  [[ -z ${SKIPPED_CHECKS[pods]:-} ]] || return 0
   let_probes_through || return 1
   find_own_probe || return 1
   # The third argument chooses the user's NetworkPolicies that may explain a failure: BLOCKING those that can block the test pods, and `dns`
   # those that select CoreDNS.
-  unless_blocked podNetwork "whether pods reach each other" "$BLOCKING" prove_pod_network "$1" || return 1
-  unless_blocked dns "the cluster's DNS" "$BLOCKING|dns" prove_dns || return 1
-  [[ -z ${DUAL_STACK:-} ]] || prove_ipv6 "$1" || return 1
+  check_or_skip_if_blocked podNetwork "whether pods reach each other" "$BLOCKING" check_pods_answer_pings "$1" || return 1
+  check_or_skip_if_blocked dns "the cluster's DNS" "$BLOCKING|dns" check_cluster_dns || return 1
+  [[ -z ${DUAL_STACK:-} ]] || check_dual_stack "$1" || return 1
   # PROBES_TRY is empty if admission has only accepted test pods whose kubelets do not connect to the Service.
   if [[ -n $PROBES_TRY ]]; then
-    unless_blocked services "whether every node reaches a Service" dns prove_services "$1"
+    check_or_skip_if_blocked services "whether every node reaches a Service" dns check_service_from_nodes "$1"
   else
-    leave_out services "whether every node reaches a Service, because admission refuses test pods that try it: $FORMER_REFUSAL" \
+    skip_check services "whether every node reaches a Service, because admission refuses test pods that try it: $FORMER_REFUSAL" \
       "$EXEMPT_PROBES; Pod Security only allows that at the level privileged"
   fi
 }
 
-# leave_out_pods: follows a failed check of the test pods. It only succeeds if admission has refused the pods.
-leave_out_pods() {
+# skip_pod_checks_if_refused: follows a failed check of the test pods. It only succeeds if admission has refused the pods.
+skip_pod_checks_if_refused() {
   [[ -n $REFUSAL ]] || return 1
-  leave_out pods "the scheduler, new pods, the pod network, DNS and Services, because $FAULT" "$REFUSAL_FIX"
+  skip_check pods "the scheduler, new pods, the pod network, DNS and Services, because $FAULT" "$REFUSAL_FIX"
 }
 
-# write_fault WHAT: fails after the API has refused to write WHAT, with the text of ANSWER as the fault.
-write_fault() {
+# fail_with_write_error WHAT: fails after the API has refused to write WHAT, with the text of ANSWER as the fault.
+fail_with_write_error() {
   local advice="see what the API server logs: /var/log/pods/kube-system_kube-apiserver-*"
   # admission_fault succeeds if admission has refused the write, and has then set FAULT itself.
   if admission_fault "$1" "$(<"$ANSWER")"; then return 1; fi
   if [[ $(<"$ANSWER") =~ "database space exceeded"|NOSPACE ]]; then advice=$ETCD_IS_FULL; fi
-  cluster_fault "the API does not accept a write: $(tail -n 1 "$ANSWER" | cut -c 1-400)" "$advice"
+  fail_check "the API does not accept a write: $(tail -n 1 "$ANSWER" | cut -c 1-400)" "$advice"
 }
 
-# drop_down_nodes: removes the nodes that are down from BEHIND, the lines that a check still waits for. Kubernetes needs most of a
+# drop_down_nodes: removes the nodes that are down from STILL_FAILING, the lines that a check still waits for. Kubernetes needs most of a
 # minute to notice such a node, so the API is asked at most every five seconds.
 drop_down_nodes() {
-  [[ -n $BEHIND ]] || return 0
+  [[ -n $STILL_FAILING ]] || return 0
   if ((SECONDS >= ${DOWN_UNTIL:-0})); then DOWN_NODES=$(nodes_down || true) DOWN_UNTIL=$((SECONDS + 5)); fi
-  BEHIND=$(except host name "$DOWN_NODES" <<<"$BEHIND")
+  STILL_FAILING=$(except host name "$DOWN_NODES" <<<"$STILL_FAILING")
 }
 
 # all_pass WHAT CHECK LINES: waits until the check has succeeded for each line, whose words are its arguments. A line begins with a node's
-# name. Sets BEHIND to the lines for which it still fails.
+# name. Sets STILL_FAILING to the lines for which it still fails.
 all_pass() {
-  BEHIND=$3
-  wait_until $((PATIENCE / 2)) "$1" none_is_behind "$2"
+  STILL_FAILING=$3
+  wait_until $((CHECK_SECONDS / 2)) "$1" all_pass_now "$2"
 }
 
-# none_is_behind CHECK: runs the check for the lines in BEHIND, 16 at a time, and leaves there those for which it fails.
-none_is_behind() {
+# all_pass_now CHECK: runs the check for the lines in STILL_FAILING, 16 at a time, and leaves there those for which it fails.
+all_pass_now() {
   local words count=0
   drop_down_nodes
-  BEHIND=$({
+  STILL_FAILING=$({
     while read -ra words; do
       ((${#words[@]} > 0)) || continue
       { "$1" "${words[@]}" >&2 </dev/null || printf '%s\n' "${words[*]}"; } &
       ((++count % 16)) || wait
     done
     wait
-  } <<<"$BEHIND" | sort)
-  [[ -z $BEHIND ]]
+  } <<<"$STILL_FAILING" | sort)
+  [[ -z $STILL_FAILING ]]
 }

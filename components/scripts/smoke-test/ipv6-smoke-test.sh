@@ -1,56 +1,56 @@
 # The part of the cluster's smoke test (cluster-smoke-test.sh) that checks IPv6 in a cluster with dual stack. It follows the checks of
 # network-smoke-test.sh, and uses the same test pods and Service. An argument NAMES has the names of nodes, a line each.
 # Uses lib/lib.sh (die), lib/records.sh (among, except, pick), lib/wait.sh (wait_until), node/node.sh (kube).
-# Uses smoke-test/cluster-smoke-test.sh (cluster_fault, proof_kube), smoke-test/network-smoke-test.sh (reach_probes, running_probes).
-# Uses smoke-test/user-policies.sh (leave_out, unless_blocked).
+# Uses smoke-test/cluster-smoke-test.sh (fail_check, kube_at_tested_server), smoke-test/network-smoke-test.sh (reach_probes, running_probes).
+# Uses smoke-test/user-policies.sh (skip_check, check_or_skip_if_blocked).
 
 # verify_ipv6_nodes NAMES: ends the step unless each Node has an IPv6 address. A kubelet only reports the address while its host has it.
 verify_ipv6_nodes() {
-  wait_until 60 "the Nodes' IPv6 addresses" nodes_have_ipv6 "$1" || die "these Nodes have no IPv6 address: ${BEHIND//$'\n'/ }" \
+  wait_until 60 "the Nodes' IPv6 addresses" nodes_have_ipv6 "$1" || die "these Nodes have no IPv6 address: ${STILL_FAILING//$'\n'/ }" \
     "see that each host has its \`ipv6Address\`, and that --node-ip in /var/lib/kubelet/kubeadm-flags.env has both addresses; journalctl -u kubelet"
 }
 
-# nodes_have_ipv6 NAMES: succeeds if all these Nodes have an IPv6 address, and otherwise lists the others in BEHIND.
+# nodes_have_ipv6 NAMES: succeeds if all these Nodes have an IPv6 address, and otherwise lists the others in STILL_FAILING.
 nodes_have_ipv6() {
   local found
-  BEHIND=$1
+  STILL_FAILING=$1
   found=$(kube get nodes -o json |
     jq -r '.items[] | select(any(.status.addresses[]?; .type == "InternalIP" and (.address | contains(":")))).metadata.name') || return 1
-  BEHIND=$(except host name "$found" <<<"$1")
-  [[ -z $BEHIND ]]
+  STILL_FAILING=$(except host name "$found" <<<"$1")
+  [[ -z $STILL_FAILING ]]
 }
 
-# prove_ipv6 NAMES: checks that pods reach each other and a Service by IPv6, unless a user's policy blocks that.
-prove_ipv6() {
+# check_dual_stack NAMES: checks that pods reach each other and a Service by IPv6, unless a user's policy blocks that.
+check_dual_stack() {
   # BLOCKING selects the user's policies that can block the test pods, and `dns` those that select CoreDNS (user-policies.sh).
-  unless_blocked ipv6PodNetwork "whether pods reach each other by IPv6" "$BLOCKING" prove_ipv6_pods "$1" || return 1
+  check_or_skip_if_blocked ipv6PodNetwork "whether pods reach each other by IPv6" "$BLOCKING" check_ipv6_pods "$1" || return 1
   if [[ -n $PROBE_SERVICE_IPV6 ]]; then
-    unless_blocked ipv6Service "whether a Service answers by IPv6" "$BLOCKING|dns" prove_ipv6_service
+    check_or_skip_if_blocked ipv6Service "whether a Service answers by IPv6" "$BLOCKING|dns" check_ipv6_service
   else
-    leave_out ipv6Service "whether a Service answers by IPv6, because no test Service for the pods of the cluster's DNS could be created" \
+    skip_check ipv6Service "whether a Service answers by IPv6, because no test Service for the pods of the cluster's DNS could be created" \
       "try a Service of your own with \`ipFamilyPolicy: RequireDualStack\`"
   fi
 }
 
-# prove_ipv6_pods NAMES: checks that the test pods of these nodes have an IPv6 address, and pings them there.
-prove_ipv6_pods() {
+# check_ipv6_pods NAMES: checks that the test pods of these nodes have an IPv6 address, and pings them there.
+check_ipv6_pods() {
   local pods without
   # `pods` gets a line `NODE ADDRESS` for each test pod, with `-` if the pod has no IPv6 address.
-  pods=$(proof_kube -n kube-system get pods -l "run=$PROBE_RUN" -o json |
+  pods=$(kube_at_tested_server -n kube-system get pods -l "run=$PROBE_RUN" -o json |
     jq -r '.items[] | "\(.spec.nodeName) \([.status.podIPs[]?.ip | select(contains(":"))][0] // "-")"') ||
-    cluster_fault "not checked: the test pods' IPv6 addresses, because the API does not answer" "$RUN_AGAIN" || return 1
+    fail_check "not checked: the test pods' IPv6 addresses, because the API does not answer" "$RUN_AGAIN" || return 1
   pods=$(among host name "$(running_probes "$1" | pick test-pod node)" <<<"$pods")
   without=$(pick host name address=- <<<"$pods" | paste -sd ' ')
-  [[ -z $without ]] || cluster_fault "a new pod gets no IPv6 address on $without" \
+  [[ -z $without ]] || fail_check "a new pod gets no IPv6 address on $without" \
     "turn IPv6 on in the settings of the pod network, with the network in network.ipv6.podSubnet (kubeadm-ha/docs/configure/pod-networks.md#dual-stack)" || return 1
   reach_probes "$pods"
 }
 
-# prove_ipv6_service: sends one DNS request, which shows both that the Service's IPv6 address leads to CoreDNS, and that DNS has that
+# check_ipv6_service: sends one DNS request, which shows both that the Service's IPv6 address leads to CoreDNS, and that DNS has that
 # address.
-prove_ipv6_service() {
-  wait_until "$PATIENCE" "a new Service by IPv6" resolves_by_ipv6 ||
-    cluster_fault "a new Service does not answer a pod on $HOST_NAME at its IPv6 address, $PROBE_SERVICE_IPV6" \
+check_ipv6_service() {
+  wait_until "$CHECK_SECONDS" "a new Service by IPv6" resolves_by_ipv6 ||
+    fail_check "a new Service does not answer a pod on $HOST_NAME at its IPv6 address, $PROBE_SERVICE_IPV6" \
       "see what kube-proxy or the pod network logs there, and that CoreDNS listens on IPv6"
 }
 

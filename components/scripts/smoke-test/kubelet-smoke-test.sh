@@ -1,26 +1,26 @@
 # The part of the cluster's smoke test (cluster-smoke-test.sh) that checks that API servers reach kubelets, as `kubectl logs` and `kubectl
 # exec` need it.
 # Uses cluster/cluster.sh (apply_objects, cluster_record), lib/records.sh (pick), node/serving-requests.sh (missing_certificate).
-# Uses smoke-test/cluster-smoke-test.sh (all_pass, cluster_fault, proof_kube).
+# Uses smoke-test/cluster-smoke-test.sh (all_pass, fail_check, kube_at_tested_server).
 
-# prove_kubelets NAMES: checks that an API server reaches the kubelets of these nodes. Nodes that are down are left out.
-prove_kubelets() {
+# check_kubelets_answer NAMES: checks that an API server reaches the kubelets of these nodes. Nodes that are down are left out.
+check_kubelets_answer() {
   local node why
-  # If the wait fails, BEHIND has the nodes that were not reached. The first is asked once more, to get its error.
+  # If the wait fails, STILL_FAILING has the nodes that were not reached. The first is asked once more, to get its error.
   all_pass "an API server to reach the kubelets" kubelet_answers "$1" && return
-  node=${BEHIND%%$'\n'*}
+  node=${STILL_FAILING%%$'\n'*}
   why="$(kubelet_answers "$node" 2>&1 | tail -n 1 | cut -c 1-400 || true)$(missing_certificate "$node")"
-  cluster_fault "an API server does not reach the kubelet on ${BEHIND//$'\n'/ }: $why" \
+  fail_check "an API server does not reach the kubelet on ${STILL_FAILING//$'\n'/ }: $why" \
     "journalctl -u kubelet on $node; control planes must reach its port 10250. With serverTLSBootstrap, its request must be approved: kubectl get csr"
 }
 
 kubelet_answers() {
-  proof_kube get --raw "/api/v1/nodes/$1/proxy/healthz"
+  kube_at_tested_server get --raw "/api/v1/nodes/$1/proxy/healthz"
 }
 
-# allow_node_proofs: lets each node read the logs of its test pod, which are empty. By reading them, a worker checks that an API server
+# allow_node_smoke_tests: lets each node read the logs of its test pod, which are empty. By reading them, a worker checks that an API server
 # reaches its kubelet (node/node-smoke-test.sh).
-allow_node_proofs() {
+allow_node_smoke_tests() {
   local rules
   # A node's test pod is a static pod, so it is named NODE_PROBE-NODE. The Role names the pods of all recorded members.
   rules=$(cluster_record members | pick member name | jq -Rn --arg pod "$NODE_PROBE" --argjson labels "{$PROBE_LABELS}" '

@@ -1,8 +1,8 @@
 # The part of the cluster's smoke test (cluster-smoke-test.sh) that checks the network: the test pods ("probes") reach each other with
 # full-size packets, DNS follows the API, and a new Service works. An argument NAMES has the names of nodes, a line each.
 # Uses lib/lib.sh (as_number), lib/records.sh (among, pick), lib/wait.sh (wait_until), node/node-smoke-test.sh (pod_process).
-# Uses node/node.sh (kube), smoke-test/cluster-smoke-test.sh (all_pass, cluster_fault, write_fault).
-# Uses smoke-test/test-objects.sh (probe_labels), smoke-test/test-pods.sh (probes_are), smoke-test/user-policies.sh (leave_out).
+# Uses node/node.sh (kube), smoke-test/cluster-smoke-test.sh (all_pass, fail_check, fail_with_write_error).
+# Uses smoke-test/test-objects.sh (probe_labels), smoke-test/test-pods.sh (probes_are), smoke-test/user-policies.sh (skip_check).
 
 # dns_service: prints the Service of the cluster's DNS, if kube-system has one. kubeadm's Service is at DNS_ADDRESS, but other installers
 # choose another address and name. The kubelets' clusterDNS does not tell, because it may be a cache on the node.
@@ -20,8 +20,8 @@ dns_service() {
 create_probe_service() {
   local dns created families='{}' second=''
   [[ -z ${DUAL_STACK:-} ]] || families='{"ipFamilyPolicy": "RequireDualStack"}' second=' {.spec.clusterIPs[1]}'
-  # write_fault turns the error in the file ANSWER into FAULT, and always fails. It sets REFUSAL if admission is the reason.
-  dns=$(dns_service 2>"$ANSWER") || write_fault "a new Service" || return 1
+  # fail_with_write_error turns the error in the file ANSWER into FAULT, and always fails. It sets REFUSAL if admission is the reason.
+  dns=$(dns_service 2>"$ANSWER") || fail_with_write_error "a new Service" || return 1
   [[ -z $dns ]] || DNS_ADDRESS=$(jq -r .spec.clusterIP <<<"$dns")
   # These values apply if no new Service can be created.
   PROBE_SERVICE=kubernetes.default PROBE_SERVICE_ADDRESS=$DNS_ADDRESS PROBE_SERVICE_IPV6=''
@@ -32,8 +32,8 @@ create_probe_service() {
     kube -n kube-system create -o "jsonpath={.metadata.name}.kube-system {.spec.clusterIP}$second" -f - 2>"$ANSWER"); then
     read -r PROBE_SERVICE PROBE_SERVICE_ADDRESS PROBE_SERVICE_IPV6 <<<"$created"
   else
-    write_fault "a new Service" || [[ -n $REFUSAL ]] || return 1
-    leave_out newService "whether DNS and the nodes learn of a new Service, because $FAULT" "$REFUSAL_FIX"
+    fail_with_write_error "a new Service" || [[ -n $REFUSAL ]] || return 1
+    skip_check newService "whether DNS and the nodes learn of a new Service, because $FAULT" "$REFUSAL_FIX"
   fi
 }
 
@@ -42,13 +42,13 @@ create_probe_service() {
 find_own_probe() {
   local pid
   pid=$(pod_process "$(pick test-pod pod node="$HOST_NAME" address!=- <<<"$PROBES" | sed -n 1p)") ||
-    cluster_fault "not checked: the pod network, because containerd on $HOST_NAME does not answer" "journalctl -u containerd" || return 1
+    fail_check "not checked: the pod network, because containerd on $HOST_NAME does not answer" "journalctl -u containerd" || return 1
   IN_POD=()
   [[ -z $pid ]] || IN_POD=(nsenter --target "$pid" --net)
 }
 
-# prove_pod_network NAMES: pings the test pods of these nodes from this node's test pod.
-prove_pod_network() {
+# check_pods_answer_pings NAMES: pings the test pods of these nodes from this node's test pod.
+check_pods_answer_pings() {
   reach_probes "$(running_probes "$1" | pick test-pod 'node address')"
 }
 
@@ -61,13 +61,13 @@ running_probes() {
 reach_probes() {
   local node address
   all_pass "the pod network" answers_full_size "$1" && return
-  # BEHIND has the lines that have failed. The first one gets a ping of the default size, 56 bytes.
-  read -r node address <<<"$BEHIND"
+  # STILL_FAILING has the lines that have failed. The first one gets a ping of the default size, 56 bytes.
+  read -r node address <<<"$STILL_FAILING"
   if pings "$address" 56 >>"$LOG" 2>&1; then
-    cluster_fault "full-size packets do not get from $HOST_NAME to the pod $address on $node and back; small ones do" \
+    fail_check "full-size packets do not get from $HOST_NAME to the pod $address on $node and back; small ones do" \
       "the network between the hosts has a smaller MTU than their interfaces: correct that, or set network.cni.mtu"
   else
-    cluster_fault "the pod $address on $node cannot be reached from $HOST_NAME (ping)" \
+    fail_check "the pod $address on $node cannot be reached from $HOST_NAME (ping)" \
       "restart the pod network on $node, which restores its routes$(restart_command "$node"); if that does not help, do the same on $HOST_NAME, and then $POD_NETWORK_HELP"
   fi
 }
@@ -101,14 +101,15 @@ pings() {
   "${IN_POD[@]}" ping -n -q -c 1 -W 2 -M "do" -s "$2" "$1"
 }
 
-# prove_dns: if the name of the new Service resolves, the DNS still follows the API. If the Service's address answers, kube-proxy does, too.
-prove_dns() {
+# check_cluster_dns: if the name of the new Service resolves, the DNS still follows the API. If the Service's address answers, kube-proxy
+# does, too.
+check_cluster_dns() {
   local pods="kubectl -n kube-system get pods -l k8s-app=kube-dns -o wide"
-  wait_until "$PATIENCE" "the cluster's DNS" resolves kubernetes.default "$DNS_ADDRESS" ||
-    cluster_fault "CoreDNS at $DNS_ADDRESS does not resolve kubernetes.default.svc.$DNS_DOMAIN" "$pods" || return 1
-  wait_until "$PATIENCE" "the name of a new Service" resolves "$PROBE_SERVICE" "$DNS_ADDRESS" ||
-    cluster_fault "CoreDNS does not learn of a new Service" "kubectl -n kube-system logs -l k8s-app=kube-dns" || return 1
-  wait_until "$PATIENCE" "a new Service" resolves "$PROBE_SERVICE" "$PROBE_SERVICE_ADDRESS" || services_fault "$HOST_NAME"
+  wait_until "$CHECK_SECONDS" "the cluster's DNS" resolves kubernetes.default "$DNS_ADDRESS" ||
+    fail_check "CoreDNS at $DNS_ADDRESS does not resolve kubernetes.default.svc.$DNS_DOMAIN" "$pods" || return 1
+  wait_until "$CHECK_SECONDS" "the name of a new Service" resolves "$PROBE_SERVICE" "$DNS_ADDRESS" ||
+    fail_check "CoreDNS does not learn of a new Service" "kubectl -n kube-system logs -l k8s-app=kube-dns" || return 1
+  wait_until "$CHECK_SECONDS" "a new Service" resolves "$PROBE_SERVICE" "$PROBE_SERVICE_ADDRESS" || services_fault "$HOST_NAME"
 }
 
 # resolves SERVICE SERVER: reads what `host` prints, because it also succeeds if the answer has no address.
@@ -116,13 +117,13 @@ resolves() {
   [[ $("${IN_POD[@]}" host -t A -W 2 "$1.svc.$DNS_DOMAIN." "$2") == *" has address "* ]]
 }
 
-# prove_services NAMES: waits until the test pods are Ready, which means that their kubelets have reached the new Service.
-prove_services() {
-  wait_until "$PATIENCE" "a new Service on every node" probes_are 'ready full' "$1" || services_fault "${BEHIND//$'\n'/ }"
+# check_service_from_nodes NAMES: waits until the test pods are Ready, which means that their kubelets have reached the new Service.
+check_service_from_nodes() {
+  wait_until "$CHECK_SECONDS" "a new Service on every node" probes_are 'ready full' "$1" || services_fault "${STILL_FAILING//$'\n'/ }"
 }
 
 # services_fault NAMES: fails with the fault that these nodes do not reach the new Service.
 services_fault() {
-  cluster_fault "a new Service cannot be reached from $1" \
+  fail_check "a new Service cannot be reached from $1" \
     "see what kube-proxy logs there (kubectl -n kube-system get pods -l k8s-app=kube-proxy -o wide), and that the node reaches the nodes with CoreDNS"
 }

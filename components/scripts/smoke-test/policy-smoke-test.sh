@@ -2,18 +2,18 @@
 # test pods off, and then lets everything through again. This follows the checks of network-smoke-test.sh, so all that the policy blocks has
 # just worked.
 # Uses lib/commands.sh (attempt), lib/records.sh (among, except, pick), node/node.sh (kube).
-# Uses smoke-test/cluster-smoke-test.sh (all_pass, cluster_fault, write_fault), smoke-test/network-smoke-test.sh (pings, resolves).
-# Uses smoke-test/test-objects.sh (probe_labels), smoke-test/user-policies.sh (leave_out, policies_with).
+# Uses smoke-test/cluster-smoke-test.sh (all_pass, fail_check, fail_with_write_error), smoke-test/network-smoke-test.sh (pings, resolves).
+# Uses smoke-test/test-objects.sh (probe_labels), smoke-test/user-policies.sh (skip_check, policies_with).
 
-# prove_policy NAMES: runs the check for these nodes. This node's test pod tests the other nodes' ingress rules, and its own node's egress
-# rules.
+# check_policy_is_enforced NAMES: runs the check for these nodes. This node's test pod tests the other nodes' ingress rules, and its own
+# node's egress rules.
 # shellcheck disable=SC2016 # The variable in the rules is jq's.
-prove_policy() {
+check_policy_is_enforced() {
   local pods allowing unenforced
-  # PREVENTED has the earlier checks that a user's policy has prevented. Without test pods, one warning covers this check too.
-  [[ -z ${PREVENTED[pods]:-} ]] || return 0
-  if [[ -n ${PREVENTED[podNetwork]:-}${PREVENTED[dns]:-} ]]; then
-    leave_out networkPolicy "whether a NetworkPolicy is enforced, because the test pods are blocked without it" "see the other warnings"
+  # SKIPPED_CHECKS has the earlier checks that a user's policy has prevented. Without test pods, one warning covers this check too.
+  [[ -z ${SKIPPED_CHECKS[pods]:-} ]] || return 0
+  if [[ -n ${SKIPPED_CHECKS[podNetwork]:-}${SKIPPED_CHECKS[dns]:-} ]]; then
+    skip_check networkPolicy "whether a NetworkPolicy is enforced, because the test pods are blocked without it" "see the other warnings"
     return
   fi
   pods=$(running_probes "$1" | pick test-pod 'node address')
@@ -26,11 +26,11 @@ prove_policy() {
   fi
   # What one of the user's policies allows, ours cannot block. The check may then fail at every run, so it gets a shorter wait.
   allowing=$(policies_with allows)
-  [[ -z $allowing ]] || local PATIENCE=40
+  [[ -z $allowing ]] || local CHECK_SECONDS=40
   if ! all_pass "a NetworkPolicy to block" is_cut_off "$pods"; then
-    unenforced=$(pick host name <<<"$BEHIND" | paste -sd ' ')
-    [[ -n $allowing ]] || cluster_fault "a NetworkPolicy is not enforced on $unenforced" "see what the pod network logs there" || return 1
-    leave_out networkPolicy "whether a NetworkPolicy is enforced on $unenforced, because your $allowing may allow what it blocks" \
+    unenforced=$(pick host name <<<"$STILL_FAILING" | paste -sd ' ')
+    [[ -n $allowing ]] || fail_check "a NetworkPolicy is not enforced on $unenforced" "see what the pod network logs there" || return 1
+    skip_check networkPolicy "whether a NetworkPolicy is enforced on $unenforced, because your $allowing may allow what it blocks" \
       "let your policies leave out pods with the label app.kubernetes.io/name=$PROBE"
     return
   fi
@@ -39,7 +39,7 @@ prove_policy() {
     return
   fi
   all_pass "a NetworkPolicy to allow" is_let_through "$pods" ||
-    cluster_fault "a NetworkPolicy still blocks what it allows on $(pick host name <<<"$BEHIND" | paste -sd ' ')" \
+    fail_check "a NetworkPolicy still blocks what it allows on $(pick host name <<<"$STILL_FAILING" | paste -sd ' ')" \
       "see what the pod network logs there" || return 1
   attempt kube -n kube-system delete networkpolicy "$PROBE" --wait=false
 }
@@ -47,7 +47,7 @@ prove_policy() {
 # skip_policy_check_if_refused WHAT: follows a test policy that could not be applied. It only succeeds if admission has refused the policy.
 skip_policy_check_if_refused() {
   [[ -n $REFUSAL ]] || return 1
-  leave_out networkPolicy "$1, because $FAULT" "$REFUSAL_FIX"
+  skip_check networkPolicy "$1, because $FAULT" "$REFUSAL_FIX"
 }
 
 # apply_probe_policy RULES: allows the test pods only this traffic. RULES is an object for jq, in which $pods selects the test pods.
@@ -55,7 +55,7 @@ apply_probe_policy() {
   jq -n --arg app "$PROBE" --arg run "$PROBE_RUN" --argjson labels "$(probe_labels)" '{matchLabels: {app: $app, run: $run}} as $pods
     | {apiVersion: "networking.k8s.io/v1", kind: "NetworkPolicy", metadata: {name: $app, labels: $labels},
       spec: ({podSelector: $pods, policyTypes: ["Ingress", "Egress"]} + '"$1"')}' |
-    kube -n kube-system apply -f - >>"$LOG" 2>"$ANSWER" || write_fault "the test NetworkPolicy"
+    kube -n kube-system apply -f - >>"$LOG" 2>"$ANSWER" || fail_with_write_error "the test NetworkPolicy"
 }
 
 # is_let_through NODE ADDRESS: for this node, succeeds if its test pod reaches the DNS. For another node, succeeds if that node's pod

@@ -2,7 +2,7 @@
 # ("probes") is accepted, its pods are created and placed, and they start. A check that fails sets FAULT.
 # Uses lib/commands.sh (attempt), lib/lib.sh (warn), lib/records.sh (among, except, pick), lib/wait.sh (wait_until).
 # Uses node/node-smoke-test.sh (sandbox_image), node/node.sh (kube).
-# Uses smoke-test/cluster-smoke-test.sh (cluster_fault, drop_down_nodes, proof_kube, write_fault).
+# Uses smoke-test/cluster-smoke-test.sh (fail_check, drop_down_nodes, kube_at_tested_server, fail_with_write_error).
 # Uses smoke-test/test-objects.sh (probe_daemon, probe_pod, refusal_in), smoke-test/user-policies.sh (admission_fault, failed_creation).
 
 # shellcheck disable=SC2153 # test-objects.sh sets PROBE.
@@ -27,8 +27,8 @@ prove_controllers() {
   # If REFUSAL is still set, admission has refused every form.
   [[ -z $REFUSAL ]] || return 1
   FAILED=kube-scheduler
-  wait_until "$PATIENCE" "the scheduler" probes_are_placed ||
-    cluster_fault "the scheduler places no new pod" "kubectl -n kube-system logs -l component=$FAILED"
+  wait_until "$CHECK_SECONDS" "the scheduler" probes_are_placed ||
+    fail_check "the scheduler places no new pod" "kubectl -n kube-system logs -l component=$FAILED"
 }
 
 # create_probes SIZE NODE: creates the DaemonSet, and succeeds when it has a pod. Admission checks the DaemonSet at once, and a pod when the
@@ -42,15 +42,15 @@ create_probes() {
     .affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms =
       [{matchFields: [{key: "metadata.name", operator: "In", values: [$node]}]}] end')
   {
-    proof_kube -n kube-system delete daemonset "$PROBE" --ignore-not-found --wait=false &&
-      probe_daemon "$PROBE_RUN" "$pod" | proof_kube -n kube-system apply -f -
-  } >>"$LOG" 2>"$ANSWER" || write_fault "the test pods" || return 1
-  wait_until "$PATIENCE" "the controller manager" probes_exist_or_are_refused || true
+    kube_at_tested_server -n kube-system delete daemonset "$PROBE" --ignore-not-found --wait=false &&
+      probe_daemon "$PROBE_RUN" "$pod" | kube_at_tested_server -n kube-system apply -f -
+  } >>"$LOG" 2>"$ANSWER" || fail_with_write_error "the test pods" || return 1
+  wait_until "$CHECK_SECONDS" "the controller manager" probes_exist_or_are_refused || true
   [[ -z $PROBES ]] || return 0
   # No pod exists. If admission is not the reason, the controller manager is. admission_fault sets FAULT itself.
   if admission_fault "the test pods" "$(failed_creation "kube-system/$PROBE")"; then return 1; fi
   FAILED=kube-controller-manager
-  cluster_fault "the controller manager creates no pod for a new DaemonSet" \
+  fail_check "the controller manager creates no pod for a new DaemonSet" \
     "kubectl -n kube-system describe daemonset $PROBE; kubectl -n kube-system logs -l component=$FAILED"
 }
 
@@ -66,7 +66,7 @@ remove_probes() {
 # state is `waiting` for the scheduler, `full` if the node has no room, `stuck`, `running` or `ready`.
 read_probes() {
   # The node comes from the pod's affinity, because a DaemonSet's pod has that before it is scheduled.
-  PROBES=$(proof_kube -n kube-system get pods -l "run=$PROBE_RUN" -o json | jq -r "$JQ_COLUMNS"'.items[]
+  PROBES=$(kube_at_tested_server -n kube-system get pods -l "run=$PROBE_RUN" -o json | jq -r "$JQ_COLUMNS"'.items[]
     | (.status.conditions // [] | map({key: .type, value: .}) | from_entries) as $conditions
     | [.spec.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms[0].matchFields[0].values[0],
       (if $conditions.Ready.status == "True" then "ready"
@@ -87,33 +87,33 @@ probes_are_placed() {
   probes_exist && [[ -z $(pick test-pod pod state=waiting <<<"$PROBES") ]]
 }
 
-# probes_are STATES NAMES: succeeds if the test pod of each named node has one of these states, and lists the other nodes in BEHIND.
+# probes_are STATES NAMES: succeeds if the test pod of each named node has one of these states, and lists the other nodes in STILL_FAILING.
 probes_are() {
   read_probes || return 1
-  BEHIND=$(except host name "$(among test-pod state "$1" <<<"$PROBES" | pick test-pod node)" <<<"$2")
+  STILL_FAILING=$(except host name "$(among test-pod state "$1" <<<"$PROBES" | pick test-pod node)" <<<"$2")
   drop_down_nodes
-  [[ -z $BEHIND ]]
+  [[ -z $STILL_FAILING ]]
 }
 
-# prove_pods NAMES: waits until a test pod runs on each of these nodes that has room, and lists the full nodes in FULL.
-prove_pods() {
-  BEHIND=$1
-  if ! wait_until "$PATIENCE" "a pod on every node" probes_are 'running ready full' "$1"; then
+# check_pods_start NAMES: waits until a test pod runs on each of these nodes that has room, and lists the full nodes in FULL.
+check_pods_start() {
+  STILL_FAILING=$1
+  if ! wait_until "$CHECK_SECONDS" "a pod on every node" probes_are 'running ready full' "$1"; then
     # A quota may admit the first pods, and refuse the others. A pod that exists and does not start is no matter of admission.
-    if [[ -z $(among test-pod node "$BEHIND" <<<"$PROBES") ]]; then
-      if admission_fault "the test pods of ${BEHIND//$'\n'/ }" "$(failed_creation "kube-system/$PROBE")"; then return 1; fi
+    if [[ -z $(among test-pod node "$STILL_FAILING" <<<"$PROBES") ]]; then
+      if admission_fault "the test pods of ${STILL_FAILING//$'\n'/ }" "$(failed_creation "kube-system/$PROBE")"; then return 1; fi
     fi
-    cluster_fault "a pod cannot start on every node:
-$(probes_behind)" "kubectl -n kube-system describe pods -l app=$PROBE (left there for you to inspect)" || return 1
+    fail_check "a pod cannot start on every node:
+$(describe_failing_probes)" "kubectl -n kube-system describe pods -l app=$PROBE (left there for you to inspect)" || return 1
   fi
   FULL=$(pick test-pod node state=full <<<"$PROBES")
 }
 
-# probes_behind: prints why the test pods of the first five nodes in BEHIND do not start. The last warning about a pod has the error of the
-# kubelet or the pod network.
-probes_behind() {
+# describe_failing_probes: prints why the test pods of the first five nodes in STILL_FAILING do not start. The last warning about a pod has
+# the error of the kubelet or the pod network.
+describe_failing_probes() {
   local node pod why
-  for node in $(head -n 5 <<<"$BEHIND"); do
+  for node in $(head -n 5 <<<"$STILL_FAILING"); do
     read -r pod why <<<"$(pick test-pod 'pod obstacle' node="$node" <<<"$PROBES" | grep . || echo "- has no pod")"
     why+=" $(kube -n kube-system get events --field-selector "involvedObject.name=$pod,type=Warning" \
       -o 'jsonpath={range .items[*]}{.message}{"\n"}{end}' 2>>"$LOG" | tail -n 1 | cut -c 1-400 || true)"

@@ -5,7 +5,7 @@
 # Uses smoke-test/policy-smoke-test.sh (apply_probe_policy), smoke-test/test-objects.sh (probe_labels, refusal_in).
 
 # The warning and the fix for each check that was left out, by its name in the output `health`.
-declare -gA PREVENTED=() PREVENTED_FIX=()
+declare -gA SKIPPED_CHECKS=() SKIPPED_CHECK_FIXES=()
 # What admission has answered, if it has refused the last test object.
 REFUSAL=''
 # A step sets this to `yes` if the add-ons are applied after it.
@@ -14,20 +14,20 @@ EXEMPT_PROBES="let that policy leave out what has the label app.kubernetes.io/na
  leave room for a pod on each node (kubeadm-ha/docs/operate/operations.md#the-smoke-test)"
 REFUSAL_FIX=$EXEMPT_PROBES
 
-# leave_out CHECK WHAT FIX: notes that this check was left out, with the texts for its warning.
-leave_out() {
+# skip_check CHECK WHAT FIX: notes that this check was left out, with the texts for its warning.
+skip_check() {
   note "not checked: $2"
-  PREVENTED[$1]=$2 PREVENTED_FIX[$1]=$3
+  SKIPPED_CHECKS[$1]=$2 SKIPPED_CHECK_FIXES[$1]=$3
 }
 
-# prevented_checks: prints the names of the checks that were left out, a line each.
-prevented_checks() {
-  ((${#PREVENTED[@]} == 0)) || printf '%s\n' "${!PREVENTED[@]}" | sort
+# skipped_checks: prints the names of the checks that were left out, a line each.
+skipped_checks() {
+  ((${#SKIPPED_CHECKS[@]} == 0)) || printf '%s\n' "${!SKIPPED_CHECKS[@]}" | sort
 }
 
-warn_of_prevented() {
+warn_of_skipped_checks() {
   local check
-  for check in $(prevented_checks); do not_checked "${PREVENTED[$check]}" "${PREVENTED_FIX[$check]}"; done
+  for check in $(skipped_checks); do not_checked "${SKIPPED_CHECKS[$check]}" "${SKIPPED_CHECK_FIXES[$check]}"; done
 }
 
 # admission_fault WHAT ANSWER: sets FAULT and FIX if the answer comes from admission, and fails otherwise. REFUSAL is only set if the check
@@ -66,6 +66,7 @@ failed_creation() {
 # - `test`: the policy selects the test pods. `allows` and `denies` then say which kinds of rules it has.
 read_network_policies() {
   local kind
+  # Errors are ignored, because Cilium's kinds only exist with Cilium.
   # In jq, `selects` says whether a policy selects a pod of kube-system with these labels and this service account. Cilium's selectors also
   # see the three labels added there, and may have `k8s:` or `any:` in front of a key. An empty rule allows everything in a NetworkPolicy,
   # and nothing in Cilium's kinds.
@@ -105,16 +106,16 @@ let_probes_through() {
   [[ -n $REFUSAL ]]
 }
 
-# unless_blocked CHECK WHAT PATTERN COMMAND...: runs the command. If it fails while there are policies with a word that matches the pattern,
-# the check is left out. flannel enforces no policy, so with flannel no policy explains a failure.
-unless_blocked() {
-  local policies PATIENCE=$PATIENCE
+# check_or_skip_if_blocked CHECK WHAT PATTERN COMMAND...: runs the command. If it fails while there are policies with a word that matches
+# the pattern, the check is left out. flannel enforces no policy, so with flannel no policy explains a failure.
+check_or_skip_if_blocked() {
+  local policies CHECK_SECONDS=$CHECK_SECONDS
   policies=$(policies_with "$3")
   if [[ -n $policies && $(network_daemons) == *flannel* ]]; then policies=''; fi
   # A policy blocks at every run, so a long wait would only make each of them slow.
-  if [[ -n $policies ]] && ((PATIENCE > 40)); then PATIENCE=40; fi
+  if [[ -n $policies ]] && ((CHECK_SECONDS > 40)); then CHECK_SECONDS=40; fi
   "${@:4}" && return
   [[ -n $policies ]] || return 1
-  leave_out "$1" "$2, which your $policies may block: ${FAULT#not checked: }" \
+  skip_check "$1" "$2, which your $policies may block: ${FAULT#not checked: }" \
     "let your policies leave out pods with the label app.kubernetes.io/name=$PROBE, and let these pods and all nodes reach CoreDNS on port 53. If they do: $FIX"
 }

@@ -71,11 +71,11 @@ cordon_node() {
 }
 
 # This filter keeps the record of a node that has returned, if the end of the turn has applications to wait for.
-RETURNED='if .ready then {kind: "returned", by, since, ready} else null end'
+RETURNED_FILTER='if .ready then {kind: "returned", by, since, ready} else null end'
 
 # return_node NODE: lets the node take pods again, if a turn has cordoned it.
 return_node() {
-  change_turn "$1" "$RETURNED"
+  change_turn "$1" "$RETURNED_FILTER"
 }
 
 # close_turn NODE: works like return_node, and also deletes the record.

@@ -192,7 +192,7 @@ move_pods() {
 }
 
 return_moved_node() {
-  patch_turn "$MOVED_NODE" "$RETURNED"
+  patch_turn "$MOVED_NODE" "$RETURNED_FILTER"
 }
 
 # choose_pods: is the CHOOSER of a turn for evict_pods (drain.sh), and sets CHOSEN to a line for each remaining pod. It keeps to the pods
@@ -231,7 +231,7 @@ end_turn() {
 await_applications() {
   local begin=$SECONDS limit LAGGING=''
   limit=$(rule readySeconds 600 | as_number)
-  until find_behind "$1" 2>>"$LOG" && [[ -z $LAGGING ]]; do
+  until find_lagging_applications "$1" 2>>"$LOG" && [[ -z $LAGGING ]]; do
     if [[ -z $LAGGING ]] && ((SECONDS - begin >= limit)); then
       cannot_check "whether the applications of $1 are Ready again" "see that the API answers"
     fi
@@ -245,8 +245,8 @@ $(first_lines "    ${LAGGING//$'\n'/$'\n'    }")" "\`kubectl describe pod\` show
   waited "$begin" "the applications of $1"
 }
 
-# find_behind NODE: sets LAGGING to a line for each application that has fewer Ready pods than before the turn.
-find_behind() {
+# find_lagging_applications NODE: sets LAGGING to a line for each application that has fewer Ready pods than before the turn.
+find_lagging_applications() {
   local found id counts before ready stuck replicas wanted lines=()
   # The volumes and the owners are read only once. Only a pod that does not start needs the volumes, so the first call does without them.
   if [[ -n $LAGGING && ! -v 'SURVEY[volumes]' ]]; then survey volumes || return 1; fi
@@ -273,8 +273,8 @@ wanted_replicas() {
   jq -r 'if . == null or .metadata.deletionTimestamp then 0 else .spec.replicas // .spec.instances // empty end' <<<"${owner:-null}"
 }
 
-# act_for_node NODE: gives the step a lock for this node only, so that it can run beside the steps for other nodes. The step ends an earlier
-# holder of that lock, which has lost its caller.
-act_for_node() {
+# use_lock_of_node NODE: gives the step a lock for this node only, so that it can run beside the steps for other nodes. The step ends an
+# earlier holder of that lock, which has lost its caller.
+use_lock_of_node() {
   LOCK=/run/kubeadm-ha/turn-$1-lock TAKE_OVER=yes SHOWS_PROGRESS=yes RUN_AGAIN="run \`$CALLER\` again"
 }

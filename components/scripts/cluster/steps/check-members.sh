@@ -8,7 +8,7 @@
 # Uses etcd/existing-members.sh (require_existing_majority), keys/cluster-keys.sh (grant_access), lib/lib.sh (as_number, die, note).
 # Uses lib/members.sh (new_record, recorded_address, removed_members, replaced_members, staying_members, superseded_members).
 # Uses lib/members.sh (wanted_members), lib/records.sh (among, except, index_by_name, pick), lib/wait.sh (wait_until).
-# Uses node/leases.sh (kubelet_runs, lease_of), node/node.sh (delete_node, kube), smoke-test/kubelet-smoke-test.sh (allow_node_proofs).
+# Uses node/leases.sh (kubelet_runs, lease_of), node/node.sh (delete_node, kube), smoke-test/kubelet-smoke-test.sh (allow_node_smoke_tests).
 # Uses turns/leaving-volumes.sh (check_volumes).
 : "${HOST_NAME:?}" "${CLUSTER_ID:?}" "${SETTINGS:?}" "${MEMBERS:?}" "${ETCD_TOPOLOGY:?}"
 : "${KUBERNETES_VERSION:?}" "${KUBEADM_CONFIG:?}" "${IGNORED_CHECKS?}" "${NETWORK_PLUGIN:?}" "${OTHER_NETWORKS?}" "${CILIUM_SETTINGS?}"
@@ -66,7 +66,7 @@ main() {
   snapshot_before_second_member "$recorded"
   record_members "$recorded"
   # In a rollback with a restore, a worker that the snapshot lacks needs these rights before the step `verify` would grant them.
-  [[ -z $ROLLBACK_FROM ]] || allow_node_proofs
+  [[ -z $ROLLBACK_FROM ]] || allow_node_smoke_tests
   confirm_members "$recorded" "$in_stack_file"
   # The time makes later steps run again after each check, because a run that failed may have removed members that are wanted again.
   printf '%(%s)T' -1

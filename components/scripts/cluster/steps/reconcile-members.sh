@@ -3,7 +3,7 @@
 # - NODES has a line `name uid labels taints` for each wanted node. A `-` means no labels, no taints, or as the uid that it has not joined.
 # - CONTROL_PLANES has lines `name scheduling`, and POOLS `name limit workers…`. NODES_IN_MAINTENANCE and LOST_HOSTS have names.
 # - ONLY_METADATA is set by `kubeadm-ha repair`, and keeps the step from removing nodes.
-# Uses cluster/cluster.sh (cluster_record, find_stacked_etcd, node_states, nodes_down, set_apart, unconfirmed_members).
+# Uses cluster/cluster.sh (cluster_record, find_stacked_etcd, node_states, nodes_down, mark_node_dedicated, unconfirmed_members).
 # Uses cluster/cluster.sh (write_cluster_record), etcd/etcdctl.sh (remove_members_at), lib/commands.sh (repair_advice, run_logged).
 # Uses lib/lib.sh (as_number, die, note), lib/members.sh (removed_members), lib/records.sh (among, except, index_by_name, pick).
 # Uses lib/wait.sh (wait_until), network/cilium.sh (has_own_cilium, wait_for_cilium), node/node.sh (delete_node, kube).
@@ -91,13 +91,13 @@ remove_unwanted_nodes() {
   removed=$(removed_members "$recorded" "$(pick node-metadata name <<<"$NODES")")
   [[ -n $removed ]] || return 0
   names=$(pick member name <<<"$removed")
-  # UNGATED names the nodes whose applications and volumes cannot block their removal: lost hosts, and nodes of a restored snapshot, which
-  # may have left long ago.
-  UNGATED="$LOST_HOSTS $(unconfirmed_members | xargs)"
+  # FORCED_REMOVALS names the nodes whose applications and volumes cannot block their removal: lost hosts, and nodes of a restored snapshot,
+  # which may have left long ago.
+  FORCED_REMOVALS="$LOST_HOSTS $(unconfirmed_members | xargs)"
   # The layout `host` also serves for a list that only has names.
-  check_volumes "$names" "$(among host name "$UNGATED" <<<"$names")"
-  trap let_leaving_stay EXIT
-  cordon_leaving "$(except host name "$UNGATED" <<<"$names" | among host name "$REGISTERED")"
+  check_volumes "$names" "$(among host name "$FORCED_REMOVALS" <<<"$names")"
+  trap uncordon_leaving_nodes EXIT
+  cordon_leaving "$(except host name "$FORCED_REMOVALS" <<<"$names" | among host name "$REGISTERED")"
   remove_in_batches "${WORKERS_AT_ONCE:-1}" < <(pick member line role!=control-plane <<<"$removed")
   remove_in_batches 1 < <(pick member line role=control-plane <<<"$removed")
   trap - EXIT
@@ -116,8 +116,8 @@ cordon_leaving() {
   done
 }
 
-# let_leaving_stay: uncordons the leaving nodes that are still there after a failure.
-let_leaving_stay() {
+# uncordon_leaving_nodes: uncordons the leaving nodes that are still there after a failure.
+uncordon_leaving_nodes() {
   local name
   for name in "${!LEAVING[@]}"; do (return_node "$name") 2>>"$LOG" || note "$name stays cordoned"; done
 }
@@ -173,7 +173,7 @@ remove_together() {
 empty_node() {
   local TURN_BEGUN
   # The function runs in a subshell, so these rules only apply to this node. begin_turn sets TURN_BEGUN.
-  [[ " $UNGATED " != *" $1 "* ]] || RULES='{"emergency":true}'
+  [[ " $FORCED_REMOVALS " != *" $1 "* ]] || RULES='{"emergency":true}'
   begin_turn "$1" remove
   [[ $TURN_BEGUN == no ]] || end_turn "$1" remove
 }
@@ -236,7 +236,7 @@ set_scheduling() {
     [[ -z $present ]] || run_logged kube taint node "$name" --overwrite "$present"
     [[ ,$3 == *",$EXCLUDING_LABEL="* ]] || run_logged kube label node "$name" --overwrite "$EXCLUDING_LABEL-"
   else
-    set_apart "$name"
+    mark_node_dedicated "$name"
   fi
   run_logged kube annotate node "$name" --overwrite "$annotation=$scheduling"
 }

@@ -2,7 +2,7 @@
 # first asks the endpoint, where the CA and the cluster id show whether our cluster answers already. The step ends by writing the cluster's
 # record, a ConfigMap with that id. EXISTS is set if the step runs again (`pulumi up --replace`): then the cluster must answer.
 # Uses cluster/cluster.sh (cluster_record, create_cluster_record, install_pki).
-# Uses control-plane/user-pods-smoke-test.sh (end_early_rights, has_user_pods, with_early_rights).
+# Uses control-plane/user-pods-smoke-test.sh (delete_early_admin_binding, has_user_pods, with_early_admin_binding).
 # Uses control-plane/user-pods.sh (end_all_user_pods, install_user_pods), etcd/existing-etcd.sh (refuse_used_etcd).
 # Uses lib/commands.sh (run_logged, run_or_die), lib/files.sh (contains, write_if_changed), lib/flush.sh (flush_to_disk, mark_done).
 # Uses lib/lib.sh (die, note), lib/ports.sh (tcp_open), lib/wait.sh (wait_until).
@@ -16,7 +16,7 @@ KUBEADM_ENDED=$STATE/kubeadm-init-ended
 # does not create the roles again (update_kubeadm_rbac).
 RBAC_VERSION=''
 # Part of the fix if the endpoint does not answer, and the user's static pods, such as kube-vip, may be what serves it.
-OF_USER_PODS="if staticPods serve the endpoint, see their output in /var/log/pods on this host, and correct them"
+USER_PODS_ADVICE="if staticPods serve the endpoint, see their output in /var/log/pods on this host, and correct them"
 
 main() {
   # This comes first, because a member whose API does not answer would look like an interrupted initialization.
@@ -95,11 +95,11 @@ initialize_cluster() {
   # host would come back with a second cluster.
   run_logged systemctl disable --no-reload kubelet
   note "kubeadm init"
-  # `helpers` are functions that wrap the command: each runs the rest of its arguments. with_early_rights lets a pod such as kube-vip use
-  # the API during `kubeadm init`. HAIRPIN is the advice that a host must reach itself through the load balancer (cluster.sh).
+  # `helpers` are functions that wrap the command: each runs the rest of its arguments. with_early_admin_binding lets a pod such as kube-vip
+  # use the API during `kubeadm init`. HAIRPIN_ADVICE is the advice that a host must reach itself through the load balancer (cluster.sh).
   local advice='' helpers=(with_one_reconnection)
-  if [[ $BALANCER == existing ]]; then advice="if it got no answer from $ENDPOINT: $HAIRPIN"; fi
-  if has_user_pods; then advice="if it got no answer from $ENDPOINT: $OF_USER_PODS" helpers=(with_early_rights "${helpers[@]}"); fi
+  if [[ $BALANCER == existing ]]; then advice="if it got no answer from $ENDPOINT: $HAIRPIN_ADVICE"; fi
+  if has_user_pods; then advice="if it got no answer from $ENDPOINT: $USER_PODS_ADVICE" helpers=(with_early_admin_binding "${helpers[@]}"); fi
   local command=(kubeadm init --config "$STATE/kubeadm-init.yaml" --skip-token-print)
   run_or_die "\`${command[*]}\` failed" "$advice" "${helpers[@]}" "${command[@]}"
   note "kubeadm init has ended"
@@ -136,14 +136,14 @@ create_etcd_data() {
 complete_cluster() {
   local advice="check the load balancer's journal, and firewalls between them"
   run_logged systemctl start kubelet
-  if [[ $BALANCER == existing ]]; then advice=$HAIRPIN; fi
-  if has_user_pods; then advice=$OF_USER_PODS; fi
+  if [[ $BALANCER == existing ]]; then advice=$HAIRPIN_ADVICE; fi
+  if has_user_pods; then advice=$USER_PODS_ADVICE; fi
   # The user may have corrected the setting staticPods since `kubeadm init` has ended.
   install_user_pods
   wait_until 180 "the API through the load balancer" api_answers "$ENDPOINT" /readyz ||
     die "the API server runs but does not answer through the load balancer at $ENDPOINT" "$advice"
-  # This deletes the role binding that with_early_rights has created.
-  end_early_rights
+  # This deletes the role binding that with_early_admin_binding has created.
+  delete_early_admin_binding
   # kubeadm creates a bootstrap token whatever its configuration says; joins here do not need one.
   run_logged kube -n kube-system delete secrets --field-selector type=bootstrap.kubernetes.io/token --ignore-not-found
   run_logged kube apply -f - <<<"$JOIN_RBAC"

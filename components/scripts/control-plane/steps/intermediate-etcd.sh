@@ -8,7 +8,7 @@
 # Uses control-plane/static-pods.sh (replace_static_pods, without_kubelet), etcd/etcd-upgrade.sh (running_versions).
 # Uses etcd/etcdctl.sh (can_restart, release_member), host/images.sh (fetch_image), lib/commands.sh (cannot_check, run_logged).
 # Uses lib/flush.sh (end_work, flush_to_disk), lib/lib.sh (die, note), lib/proxy.sh (use_proxy), lib/versions.sh (older).
-# Uses lib/wait.sh (wait_until), node/node-baseline.sh (keep_proved), node/update-node.sh (return_unharmed_node).
+# Uses lib/wait.sh (wait_until), node/node-baseline.sh (refresh_baseline_copies), node/update-node.sh (return_unharmed_node).
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${ETCD_TOPOLOGY:?}" "${INTERMEDIATE_ETCD:?}" "${IMAGE:?}" "${REGISTRY_MIRROR?}" "${PROXY_EXCEPTIONS:?}"
 
 # This directory has the manifest in `former/` and in `new/` until the new manifest works.
@@ -39,7 +39,7 @@ main() {
   fi
   wait_for_static_pods || return_to_former_etcd
   # The baseline gets the new manifest, or a later update would take it for a manual change.
-  keep_proved "$MANIFESTS/etcd.yaml"
+  refresh_baseline_copies "$MANIFESTS/etcd.yaml"
   end_work "$INTERMEDIATE"
 }
 

@@ -6,8 +6,8 @@
 
 main() {
   local names
-  # POD_TRACES lists the user's static pods on this host. Only those with a line `address` have a virtual IP.
-  names=$(pods_in "$POD_TRACES" address)
+  # PRESENT_PODS lists the user's static pods on this host. Only those with a line `address` have a virtual IP.
+  names=$(pods_in "$PRESENT_PODS" address)
   [[ -n $names ]] || return 0
   # The pods' files are copied into FORMER_PODS, so that they can be put back below.
   keep_former_pods "$names"

@@ -1,22 +1,22 @@
 # Brings a control plane node to the Kubernetes version and the settings of the stack file, one node after the other. kubeadm renders the
 # manifests of the static pods. The manifests that differ are replaced together, during one stop of the kubelet (docs/develop/design.md).
 # With the parameter ROLLBACK, the step runs a part of a rollback instead (version-rollback.sh).
-# Uses backup/upgrade-snapshots.sh (snapshot_before_version), cluster/check-upgrade.sh (etcd_release_changes, recorded_version).
+# Uses backup/upgrade-snapshots.sh (snapshot_before_version), cluster/check-upgrade.sh (etcd_release_changes, kubeadm_configmap_version).
 # Uses cluster/cluster.sh (find_stacked_etcd, login_user_kubeconfig, other_control_planes, require_api_server).
-# Uses control-plane/control-plane-baseline.sh (control_plane_to_baseline, keep_proved_manifests).
+# Uses control-plane/control-plane-baseline.sh (control_plane_to_baseline, refresh_baseline_manifests).
 # Uses control-plane/control-plane-files.sh (install_files, reads_changed_files).
-# Uses control-plane/control-plane-smoke-test.sh (prove_control_plane, remember_control_plane).
-# Uses control-plane/control-plane-update.sh (make_member_ready, update_node_and_record, upload_config).
+# Uses control-plane/control-plane-smoke-test.sh (smoke_test_control_plane, remember_control_plane).
+# Uses control-plane/control-plane-update.sh (repair_before_change, update_node_and_kubelet_configmap, upload_configmap).
 # Uses control-plane/kubeadm-certificates.sh (add_certificate_names, api_server_must_restart, renew_certificates).
 # Uses control-plane/kubeadm-certificates.sh (restart_with_renewed_certificates).
 # Uses control-plane/kubeadm-upgrade.sh (update_kubeadm_rbac, use_own_api_server).
 # Uses control-plane/render-static-pods.sh (delete_rendered_files, render_manifests, verifies_kubelets).
 # Uses control-plane/running-pods.sh (require_running_as_written).
-# Uses control-plane/static-pod-rollback.sh (failing_static_pod, keep_former_manifests, return_to_former_manifests, wait_for_static_pods).
+# Uses control-plane/static-pod-rollback.sh (failing_static_pod, keep_former_manifests, roll_back_manifests_and_die, wait_for_static_pods).
 # Uses control-plane/static-pods.sh (static_pods, without_kubelet), control-plane/teardown-control-plane.sh (remove_login_kubeconfig).
 # Uses control-plane/version-rollback.sh (await_former_kube_proxy, roll_back_in_place, roll_back_kubelet).
 # Uses etcd/etcdctl.sh (can_restart, release_member).
-# Uses failover/failover-server.sh (replace_and_redirect, return_to_chosen_server, server_for_update, uses_server).
+# Uses failover/failover-server.sh (replace_pods_and_set_server, return_to_chosen_server, server_for_update, uses_server).
 # Uses keys/control-plane-keys.sh (follow_keys, install_keys), lib/commands.sh (run_logged), lib/flush.sh (end_work).
 # Uses lib/lib.sh (die, note), node/kubelet.sh (kubelet_version), node/update-node.sh (return_unharmed_node).
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${CLUSTER_ID:?}" "${KUBERNETES_VERSION:?}" "${KUBEADM_CONFIG:?}" "${CERTIFICATE_NAMES:?}"
@@ -45,8 +45,8 @@ update_control_plane() {
     save_no_baseline
     return
   fi
-  make_member_ready
-  [[ $IS_MEMBER == yes ]] || return 0
+  repair_before_change
+  [[ $HOST_HAS_JOINED == yes ]] || return 0
   render_manifests
   update_kubeadm_rbac
   # KEYS_STAGE is only given once the cluster's keys have been rotated.
@@ -68,14 +68,14 @@ update_control_plane() {
   require_running_as_written
   restart_with_renewed_certificates "${RESTARTED[@]}"
   # Nodes that join later read the settings from kubeadm's ConfigMap.
-  upload_config kubeadm
+  upload_configmap kubeadm
   if [[ $running_kubelet != "$KUBERNETES_VERSION" ]]; then
     # The new kubelet must not reach an older API server, so it gets this node's own. With `failover: fast`, it gets the server that was
     # chosen for this update instead.
     use_own_api_server
     return_to_chosen_server kubelet
   fi
-  update_node_and_record
+  update_node_and_kubelet_configmap
   # A new kubelet may restart all containers, as the kubelet 1.31 does.
   [[ $running_kubelet == "$KUBERNETES_VERSION" ]] || wait_for_static_pods ||
     die "$(failing_static_pod) does not work with the new kubelet" "see /var/log/pods on this host, then $RUN_AGAIN"
@@ -111,7 +111,7 @@ update_static_pods() {
     prepare_restart "${changed[@]}"
     note "restarting with new settings: ${changed[*]}"
     keep_former_manifests "${changed[@]}"
-    without_kubelet replace_and_redirect "$server" "${changed[@]}"
+    without_kubelet replace_pods_and_set_server "$server" "${changed[@]}"
     RESTARTED=("${changed[@]}")
     # This deletes the markers that have asked for the restart, because etcd's CA or the cluster's keys had changed.
     end_work "$NEW_ETCD_CA" "$NEW_KEYS"
@@ -120,8 +120,8 @@ update_static_pods() {
   fi
   # FORMER_MANIFESTS exists while replaced pods have not passed the smoke test, which may also be so after an interrupted run.
   [[ -d $FORMER_MANIFESTS ]] || return 0
-  prove_control_plane || return_to_former_manifests "${FAILED:?}" "$FAULT"
-  keep_proved_manifests
+  smoke_test_control_plane || roll_back_manifests_and_die "${FAILED:?}" "$FAULT"
+  refresh_baseline_manifests
   end_work "$FORMER_MANIFESTS"
   # After a rotation of the CA, the controller manager no longer needs a separate file with the signing CA.
   [[ -f $PKI/signer.crt ]] || rm -f "$SIGNER_CERTIFICATE"
@@ -137,7 +137,7 @@ has_changed() {
 prepare_restart() {
   local others recorded
   # Only the first control plane node finds the old version in kubeadm's ConfigMap.
-  recorded=$(recorded_version)
+  recorded=$(kubeadm_configmap_version)
   await_former_kube_proxy "$recorded"
   if [[ $ETCD_TOPOLOGY == stacked ]] && { [[ $recorded != "$KUBERNETES_VERSION" ]] || etcd_release_changes; }; then
     find_stacked_etcd

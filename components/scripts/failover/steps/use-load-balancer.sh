@@ -11,8 +11,8 @@
 AFTER_FAILURE=return_unharmed_node
 
 main() {
-  # The file CHOSEN_SERVER exists while the node has `failover: fast`. Without the setting and the file, there is nothing to take back.
-  [[ -n $FAILOVER_SERVER || -f $CHOSEN_SERVER ]] || return 0
+  # The file CHOSEN_SERVER_FILE exists while the node has `failover: fast`. Without the setting and the file, there is nothing to take back.
+  [[ -n $FAILOVER_SERVER || -f $CHOSEN_SERVER_FILE ]] || return 0
   # allowed_server chooses this node's own API server instead while another control plane node has an older version.
   NEW_SERVER=$(allowed_server "${FAILOVER_SERVER:-$ADDRESS:6443}" "$CONTROL_PLANES")
   wait_until 60 "the API at $NEW_SERVER" trusted_api_answers "$NEW_SERVER" ||
@@ -20,12 +20,12 @@ main() {
   record_server "$NEW_SERVER"
   # move_node calls the function below, and then restarts the kubelet if its server has changed.
   ROLE=control-plane move_node move_to_new_server
-  [[ -n $FAILOVER_SERVER ]] || end_work "$CHOSEN_SERVER"
+  [[ -n $FAILOVER_SERVER ]] || end_work "$CHOSEN_SERVER_FILE"
 }
 
 move_to_new_server() {
   local name
   for name in kubelet controller-manager; do uses_server "$name" "$NEW_SERVER" || move_component "$name" "$NEW_SERVER"; done
-  # move_component has written the name into MOVING, in this run or in an interrupted one.
-  if grep -qsx controller-manager "$MOVING"; then end_containers kube-controller-manager; fi
+  # move_component has written the name into MOVING_FILE, in this run or in an interrupted one.
+  if grep -qsx controller-manager "$MOVING_FILE"; then end_containers kube-controller-manager; fi
 }

@@ -7,7 +7,7 @@
 # Uses cluster/cluster.sh (cluster_record, nodes_down, write_cluster_record), failover/node-dns.sh (apply_failover, take_failover_back).
 # Uses lib/commands.sh (run_logged), lib/files.sh (write_if_changed), lib/lib.sh (as_number, die), lib/versions.sh (older).
 # Uses network/daemon-trial.sh (try_on_this_node), network/pod-networks.sh (network_daemons).
-# Uses node/node.sh (kube, kubeadm_images, remember_images), smoke-test/kubelet-smoke-test.sh (allow_node_proofs).
+# Uses node/node.sh (kube, kubeadm_images, remember_images), smoke-test/kubelet-smoke-test.sh (allow_node_smoke_tests).
 : "${HOST_NAME:?}" "${CNI_MANIFEST?}" "${KUBEADM_CONFIG:?}" "${KUBE_PROXY_CONFIG:?}" "${DRAIN_RBAC:?}"
 : "${DNS_ADDRESS:?}" "${DNS_DOMAIN:?}" "${POD_NETWORK_HELP:?}" "${DUAL_STACK:=}" "${CNI_CHART:=}"
 : "${CLIENT_ENVIRONMENT:=}" "${NODE_DNS:=}"
@@ -17,7 +17,7 @@ FORMER_KUBE_PROXY_CONFIG=$STATE/former-kube-proxy-config
 
 main() {
   run_logged kube apply -f - <<<"$DRAIN_RBAC"
-  allow_node_proofs
+  allow_node_smoke_tests
   remember_images
   # What `failover: fast` adds to kube-proxy and CoreDNS is removed before their updates if it is no longer wanted, and otherwise set again
   # after them.

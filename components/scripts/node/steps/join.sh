@@ -78,7 +78,7 @@ save_joined_node() {
 reach_api() {
   wait_until "$1" "the API through the load balancer" api_answers "$ENDPOINT" "$2" ||
     die "the Kubernetes API does not answer this host through the load balancer at $ENDPOINT" \
-      "check the load balancer's journal, the route and firewalls${HAIRPIN:+; $HAIRPIN}"
+      "check the load balancer's journal, the route and firewalls${HAIRPIN_ADVICE:+; $HAIRPIN_ADVICE}"
 }
 
 # is_member: succeeds for a host that has joined, unless the API says that its Node is gone. An API that does not answer, or rejects the

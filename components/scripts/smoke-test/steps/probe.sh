@@ -2,7 +2,7 @@
 # each node that is not in maintenance. The step prints warnings about the checks that it has left out.
 # The smoke test reads the other parameters. POD_NETWORK is `verify`, `enforcing` if the network enforces NetworkPolicy, or `none`.
 # Uses lib/lib.sh (warn), smoke-test/cluster-smoke-test.sh (require_cluster_works, require_endpoint).
-# Uses smoke-test/test-pods.sh (warn_of_full_nodes), smoke-test/user-policies.sh (warn_of_prevented).
+# Uses smoke-test/test-pods.sh (warn_of_full_nodes), smoke-test/user-policies.sh (warn_of_skipped_checks).
 : "${HOST_NAME:?}" "${ENDPOINT:?}" "${DNS_ADDRESS:?}" "${DNS_DOMAIN:?}" "${POD_NETWORK:?}" "${POD_NETWORK_HELP:?}" "${NODE_NAMES:?}"
 : "${DUAL_STACK:=}"
 
@@ -10,7 +10,7 @@ main() {
   require_endpoint
   require_cluster_works "$NODE_NAMES"
   warn_of_full_nodes
-  warn_of_prevented
+  warn_of_skipped_checks
   [[ $POD_NETWORK != none ]] ||
     warn "the stack has no pod network: pods, Services and DNS were not verified" "to verify them, name your pod network in network.cni.manifest"
 }

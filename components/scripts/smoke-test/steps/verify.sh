@@ -1,5 +1,6 @@
 # Verifies at the end of a run that the Nodes, API servers and etcd members are those of the stack file, and runs the cluster's smoke test
 # (cluster-smoke-test.sh). The step prints a small summary in JSON, and warnings.
+# Nodes that are down or in maintenance are left out: if this run had to change such a node, the run has already failed.
 # If a node is down, or a policy of the user's prevents a check, the step only warns. A failure would block the cleanup of removed hosts,
 # and the policy's correction. No setting skips a check, because such a setting would stay in the stack file after the policy is gone.
 # NODES has a line `name address role uid mode` for each wanted node, and ETCD_MEMBERS `id name mode` for each member of an external etcd.
@@ -10,10 +11,10 @@
 # Uses lib/lib.sh (as_number, die, not_checked, warn), lib/records.sh (among, except, index_by_name, pick), lib/wait.sh (wait_until).
 # Uses network/cilium.sh (cilium_operator_runs, wait_for_cilium), network/pod-networks.sh (network_daemons).
 # Uses node/node.sh (api_answers, kube, node_versions).
-# Uses smoke-test/cluster-smoke-test.sh (none_is_behind, proof_kube, require_cluster_works, require_endpoint, through_api_server).
+# Uses smoke-test/cluster-smoke-test.sh (all_pass_now, kube_at_tested_server, require_cluster_works, require_endpoint, through_api_server).
 # Uses smoke-test/ipv6-smoke-test.sh (verify_ipv6_nodes).
-# Uses smoke-test/kubelet-smoke-test.sh (allow_node_proofs, kubelet_answers, prove_kubelets), smoke-test/test-objects.sh (refusal_in).
-# Uses smoke-test/test-pods.sh (warn_of_full_nodes), smoke-test/user-policies.sh (failed_creation, prevented_checks, warn_of_prevented).
+# Uses smoke-test/kubelet-smoke-test.sh (allow_node_smoke_tests, kubelet_answers, check_kubelets_answer), smoke-test/test-objects.sh (refusal_in).
+# Uses smoke-test/test-pods.sh (warn_of_full_nodes), smoke-test/user-policies.sh (failed_creation, skipped_checks, warn_of_skipped_checks).
 : "${HOST_NAME:?}" "${NODES:?}" "${KUBERNETES_VERSION:?}" "${ENDPOINT:?}" "${DNS_ADDRESS:?}" "${DNS_DOMAIN:?}"
 : "${POD_NETWORK:?}" "${POD_NETWORK_HELP:?}" "${ETCD_MEMBERS?}" "${EXISTING_ETCD:=}" "${DUAL_STACK:=}" "${HELD_KUBELETS:=}"
 
@@ -40,7 +41,7 @@ main() {
   require_cluster_works "$(pick joined-node name mode!=maintenance <<<"$NODES")"
   verify_kubelet_clients "$control_planes"
   # This lets each node read the logs of its own test pod, for the smoke tests of later updates.
-  allow_node_proofs
+  allow_node_smoke_tests
   # An external etcd was verified on its own hosts (reconcile-etcd-members), and by each API server that is ready. For an etcd that the user
   # runs, only the API servers' readiness counts.
   local etcd_members=$ETCD_MEMBERS
@@ -54,9 +55,9 @@ main() {
 # summarize NODES CONTROL-PLANES ETCD-MEMBERS: prints the summary with these three counts, and the warnings.
 summarize() {
   local unavailable down cordoned network=true prevented=''
-  # PREVENTED has the checks of the smoke test that a user's policy has prevented.
-  if [[ $POD_NETWORK == none || -n ${PREVENTED[pods]:-}${PREVENTED[podNetwork]:-} ]]; then network=false; fi
-  ((${#PREVENTED[@]} == 0)) || prevented=',"notChecked":'$(prevented_checks | jq -Rnc '[inputs]')
+  # SKIPPED_CHECKS has the checks of the smoke test that a user's policy has prevented.
+  if [[ $POD_NETWORK == none || -n ${SKIPPED_CHECKS[pods]:-}${SKIPPED_CHECKS[podNetwork]:-} ]]; then network=false; fi
+  ((${#SKIPPED_CHECKS[@]} == 0)) || prevented=',"notChecked":'$(skipped_checks | jq -Rnc '[inputs]')
   # ETCD_MEMBERS only has a name for a member that was not verified.
   unavailable=$({ left_out && pick etcd-report name name!= <<<"$ETCD_MEMBERS"; } | sort -u)
   printf '{"nodes":%d,"controlPlanes":%d,"etcdMembers":%d,"podNetwork":%s,"verifiedAt":"%s","unavailable":%s%s}\n' "$@" "$network" \
@@ -67,7 +68,7 @@ summarize() {
   [[ -z $down ]] || warn "down, and so not verified: $down" \
     "bring them back; set \`maintenance: true\` in the entry of one that stays down for a while, \`gone: true\` if it is permanently lost"
   warn_of_full_nodes
-  warn_of_prevented
+  warn_of_skipped_checks
   warn_of_objections
   cordoned=$(kube get nodes --field-selector spec.unschedulable=true --no-headers -o custom-columns=:.metadata.name 2>>"$LOG") ||
     not_checked "whether nodes are cordoned" "\`kubectl get nodes\` shows them"
@@ -117,7 +118,7 @@ verify_versions() {
 verify_api_server_versions() {
   local name address version
   while read -r name address; do
-    version=$(through_api_server "$address" proof_kube get --raw /version 2>>"$LOG" | jq -r .gitVersion) ||
+    version=$(through_api_server "$address" kube_at_tested_server get --raw /version 2>>"$LOG" | jq -r .gitVersion) ||
       cannot_check "the version of $name's API server" "see why it does not answer at $address:6443"
     [[ ${version%%[-+]*} == "v$KUBERNETES_VERSION" ]] || die "the API server of $name runs $version, and not v$KUBERNETES_VERSION" \
       "$(repair_advice "$name --all-steps"); the repair corrects its manifests, or names the file that overrides them"
@@ -138,13 +139,13 @@ verify_api_servers() {
 # balancer may have chosen the same API server for the whole smoke test.
 verify_kubelet_clients() {
   local name address
-  # none_is_behind asks all API servers at once, and leaves those that fail in BEHIND. Only these get the check that waits and explains.
-  # Both leave out a node that is down.
-  BEHIND=$(except host name "$(in_maintenance)" <<<"$1" | pick host 'name address')
-  if none_is_behind own_kubelet_answers 2>>"$LOG"; then return 0; fi
+  # all_pass_now asks all API servers at once, and leaves those that fail in STILL_FAILING. Only these get the check that waits and
+  # explains. Both leave out a node that is down.
+  STILL_FAILING=$(except host name "$(in_maintenance)" <<<"$1" | pick host 'name address')
+  if all_pass_now own_kubelet_answers 2>>"$LOG"; then return 0; fi
   while read -r name address; do
-    through_api_server "$address" prove_kubelets "$name" || die "through $name: $FAULT" "$FIX"
-  done <<<"$BEHIND"
+    through_api_server "$address" check_kubelets_answer "$name" || die "through $name: $FAULT" "$FIX"
+  done <<<"$STILL_FAILING"
 }
 
 # own_kubelet_answers NAME ADDRESS: succeeds if the API server at this address reaches the kubelet on its own node.
