@@ -55,6 +55,7 @@ bridge_address() {
 bridge_is_absent_or_right() {
   [[ -n $1 ]] || return 0
   [[ $1 == "$2" ]] || return 1
+  [[ -z $range6 || -n $(ip -6 -oneline address show dev cni0 to "$range6" 2>>"$LOG") ]]
 }
 
 # read_gateway: sets the caller's `range` to the Node's pod range, `gateway` to its first address as flannel writes it, and with dual stack

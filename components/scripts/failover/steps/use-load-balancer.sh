@@ -11,7 +11,7 @@
 AFTER_FAILURE=return_unharmed_node
 
 main() {
-  # The file CHOSEN_SERVER_FILE exists while the node has `failover: fast`. Without the setting and the file, there is nothing to take back.
+  # CHOSEN_SERVER_FILE exists while the node has `failover: fast`. Without the setting and the file, there is nothing to take back.
   [[ -n $FAILOVER_SERVER || -f $CHOSEN_SERVER_FILE ]] || return 0
   # allowed_server chooses this node's own API server instead while another control plane node has an older version.
   NEW_SERVER=$(allowed_server "${FAILOVER_SERVER:-$ADDRESS:6443}" "$CONTROL_PLANES")

@@ -107,7 +107,7 @@ restart_workloads() {
 own_workloads() {
   kube -n kube-system get deployments -o json | jq -r --arg owner "$OWNER_ANNOTATION" '.items[].metadata
     | select(.name == "coredns" or (.annotations[$owner] | IN("metrics-server", "pod-network"))) | "deployment/\(.name)"'
-  # The file CHOSEN_SERVER_FILE exists with `failover: fast`, which may put a CoreDNS pod on each node.
+  # CHOSEN_SERVER_FILE exists with `failover: fast`, which may put a CoreDNS pod on each node.
   [[ ! -f $CHOSEN_SERVER_FILE ]] || kube -n kube-system get daemonset "$NODE_DNS_NAME" --ignore-not-found -o name
 }
 
