@@ -5,7 +5,7 @@ import { nginxClass } from "./addons/traefikNginx";
 import type { RenderedCharts } from "./charts/renderCharts";
 import { ingressAddon, storageAddon } from "./constants/builtInAddons";
 import type { Spec } from "./schema/spec";
-import { knownContents, type AddonContents } from "./sources/addonContents";
+import { cachedContents, type AddonContents } from "./sources/addonContents";
 import { addonsOf, type Addon } from "./sources/addons";
 
 /**
@@ -30,7 +30,7 @@ export function allAddonsOf(
   if (ingress?.enabled) {
     // Traefik's objects depend on whether the user's add-ons bring the Gateway API's CRDs, or ingress-nginx's IngressClass.
     const contentsOf = (addon: Addon): AddonContents =>
-      charts?.addons.get(addon.name)?.contents ?? knownContents(addon);
+      charts?.addons.get(addon.name)?.contents ?? cachedContents(addon);
     const hasGateways = (addon: Addon): boolean =>
       contentsOf(addon).apis.includes("gateway.networking.k8s.io/v1/Gateway");
     const hasNginxClass = (addon: Addon): boolean =>

@@ -2,7 +2,7 @@ import * as pulumi from "@pulumi/pulumi";
 
 import { runError } from "../components/engine/plainError";
 import type { StackState } from "../components/state/state";
-import { hostEntriesOf, isAtEndpoint, quorumOf } from "../config/facts/topology";
+import { hostEntriesOf, isEtcdEndpoint, quorumOf } from "../config/facts/topology";
 import { isReplaced, recordOf } from "../config/settings/settingsRecord";
 import type { StackSettings } from "../config/settings/stackSettings";
 
@@ -31,7 +31,7 @@ export function refuseLossOfEtcd(name: string, state: StackState, settings: Stac
   // An existing etcd is managed by the user. It has a member for each endpoint, but only some of these may run on the stack's hosts.
   const isExistingEtcd = etcd.topology === "existing";
   const members = previousRecord.machines.filter((machine) =>
-    isExistingEtcd ? isAtEndpoint(machine, etcd) : machine.hasEtcd,
+    isExistingEtcd ? isEtcdEndpoint(machine, etcd) : machine.hasEtcd,
   );
   const etcdSize = isExistingEtcd ? etcd.endpoints.length : members.length;
   const replaced = members.filter((member) =>

@@ -10,7 +10,7 @@ import { controlPlaneFilesPath } from "../../config/sources/controlPlaneFiles";
 import type { NodeUpdate } from "../state/state";
 import type { NodeService } from "../steps/node";
 import { merge } from "../text/merge";
-import { groupBy } from "./groupBy";
+import { groupByNonEmptyKey } from "./groupByNonEmptyKey";
 import { flattened, type FlatSettings } from "./words";
 
 /** Returns the settings of each service. A service restarts when one of its settings changes. */
@@ -131,7 +131,7 @@ function staticPodSettings(
 /** kubeadm's v1beta3 has arguments as a map. v1beta4 has a list, in which a name can repeat. */
 function argumentsByName(args: unknown): Tree {
   if (!Array.isArray(args)) return asTree(args);
-  const groups = groupBy(args as { name: string; value: string }[], ({ name }) => name);
+  const groups = groupByNonEmptyKey(args as { name: string; value: string }[], ({ name }) => name);
   return Object.fromEntries(
     groups.map(([name, repeated]) => [name, repeated.map(({ value }) => value).join(",")]),
   );

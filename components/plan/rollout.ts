@@ -7,7 +7,7 @@
 // repeat its steps. It then gets a new number in `repeats`, which each step records as `REPEATED` when it has run again.
 import { minor } from "semver";
 
-import { specOfHost } from "../../config/facts/ownSettings";
+import { specWithOverrides } from "../../config/facts/ownSettings";
 import { nodesOf } from "../../config/facts/topology";
 import type { NodeSpec } from "../../config/schema/spec";
 import type { SettingsRecord } from "../../config/settings/settingsRecord";
@@ -293,7 +293,7 @@ function effectsOf(situation: Situation, node: NodeSpec, step: DisturbingStep): 
 
 /** Whether a node's kubelet gets another minor version, for which Kubernetes requires a drain. */
 function changesMinor({ state, wanted }: Situation, node: NodeSpec): boolean {
-  const { version } = specOfHost(wanted.spec, node).kubernetes;
+  const { version } = specWithOverrides(wanted.spec, node).kubernetes;
   // After a run that has failed, either step may be the one that has changed the kubelet last.
   return [
     state.applied(`${node.name}-kubelet-rollback`),

@@ -3,7 +3,7 @@
 import type { RenderedCharts } from "../../config/charts/renderCharts";
 import {
   digestOf,
-  knownContents,
+  cachedContents,
   type AddonContents,
   type ListedObject,
 } from "../../config/sources/addonContents";
@@ -27,7 +27,7 @@ export interface WantedAddons {
 
 /** Returns the objects of an add-on. A manifest is parsed only once, and a chart's manifest only when the chart is rendered. */
 export function contentsOf(addon: Addon, charts?: RenderedCharts): AddonContents {
-  return charts?.addons.get(addon.name)?.contents ?? knownContents(addon);
+  return charts?.addons.get(addon.name)?.contents ?? cachedContents(addon);
 }
 
 /** Summarizes the add-ons of a stack file. */

@@ -3,7 +3,7 @@
 // 3.5.32 before it gets 3.6. `state.applied(name)` gives the parameters with which a step has last succeeded.
 import { isTree } from "../../config/common/tree";
 import { loadYamlDocuments } from "../../config/common/yaml";
-import { intermediateBefore, intermediateBetween } from "../../config/facts/etcdReleases";
+import { requiredIntermediateEtcd, intermediateBetween } from "../../config/facts/etcdReleases";
 import { stackedEtcdRelease } from "../../config/facts/kubeadmImages";
 import { etcdMembersOf, etcdVersionOf } from "../../config/facts/topology";
 import type { Spec } from "../../config/schema/spec";
@@ -30,7 +30,7 @@ export function wantedEtcdRelease(spec: Spec): string | undefined {
 /** Finds the members that need an intermediate release, or have had it; `undefined` if there are none. */
 export function intermediateEtcd(state: StackState, spec: Spec): IntermediateEtcd | undefined {
   const wanted = wantedEtcdRelease(spec);
-  const release = wanted === undefined ? undefined : intermediateBefore(wanted);
+  const release = wanted === undefined ? undefined : requiredIntermediateEtcd(wanted);
   if (wanted === undefined || release === undefined) return undefined;
   const hasRun = (host: string): boolean =>
     state.applied(`${host}-intermediate-etcd`)?.INTERMEDIATE_ETCD === release;

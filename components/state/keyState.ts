@@ -57,7 +57,7 @@ export interface KeysInUse {
 }
 
 /** Whether the hosts have, or may still have, two keys for one purpose. */
-export function isUnderWay(
+export function isRotationUnderWay(
   replacement: Replacement | undefined,
 ): replacement is Replacement & { readonly phase: "trust" | "switch" } {
   return replacement?.phase === "trust" || replacement?.phase === "switch";
@@ -74,7 +74,7 @@ export function keysInUse({ versions, replacement }: KeyState, name: OwnKeyName)
 }
 
 /** Whether the hosts trust a Kubernetes CA that the user has provided. Unlike a generated CA, it may be an intermediate CA. */
-export function hasOwnCa(state: KeyState): boolean {
+export function hasUsersCa(state: KeyState): boolean {
   return keysInUse(state, "ca").trusted.some(({ given }) => given !== undefined);
 }
 

@@ -19,7 +19,7 @@ export function lastRestoreId(
 }
 
 /** Returns the parameters of the last success of `fetch-snapshot`, the step that accepts a snapshot before a restore stops anything. */
-export function acceptedSource(state: StackState): Applied<"fetch-snapshot"> {
+export function lastSnapshotParameters(state: StackState): Applied<"fetch-snapshot"> {
   // With an external etcd, the step's name has the prefix `etcd-`.
   return state.applied("fetch-snapshot") ?? state.applied("etcd-fetch-snapshot") ?? {};
 }
@@ -28,7 +28,7 @@ export function acceptedSource(state: StackState): Applied<"fetch-snapshot"> {
  * Whether workers are left alone until all control plane nodes are restored. Pulumi starts no step after a failure, so a failing worker
  * could otherwise leave etcd stopped (docs/develop/design.md#a-restore-goes-first).
  */
-export function workersWait(state: StackState, spec: Spec, isAdopted: boolean): boolean {
+export function workersWaitForRestore(state: StackState, spec: Spec, isAdopted: boolean): boolean {
   if (spec.restore === undefined) return false;
   // The takeover of an adopted cluster must reach all hosts before it changes any.
   const isInTakeover = isAdopted && !state.has("verify");

@@ -56,7 +56,7 @@ export function rolledBackTo(state: StackState, { kubernetes }: Spec): string | 
  * Returns the version below which no rollback can go: the target of an earlier rollback, or else the version with which the stack created
  * or adopted the cluster. Upgrades skip no minor version, so the cluster has had every minor version since.
  */
-export function oldestVersion(state: StackState): string | undefined {
+export function oldestRollbackVersion(state: StackState): string | undefined {
   const initialConfig = state.applied("init")?.KUBEADM_CONFIG ?? "";
   return (
     state.registered("check-members")?.ROLLED_BACK_TO ??

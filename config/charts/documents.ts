@@ -2,7 +2,7 @@
 import { parse } from "node:path";
 
 import { isTree, valueAt } from "../common/tree";
-import { hookOf, uninstallEvents, type HookEvent } from "../sources/addons";
+import { hookAnnotationOf, uninstallEvents, type HookEvent } from "../sources/addons";
 import { readManifest, type ManifestObject } from "../sources/manifest";
 
 /** A YAML document that has objects. Hosts get its text, so that kubectl decides what a value such as `0644` means. */
@@ -126,7 +126,7 @@ function kindsAndNamesOf({ source, objects }: ChartDocument, name?: string): Cha
 
 function eventsOf(document: ChartDocument): string[] {
   const [first] = document.objects;
-  const events = first === undefined || isFromCrds(document) ? "" : hookOf(first);
+  const events = first === undefined || isFromCrds(document) ? "" : hookAnnotationOf(first);
   return events.toLowerCase().match(/[^,\s]+/g) ?? [];
 }
 

@@ -4,7 +4,7 @@
 //
 // A search for the word would not do: it would warn of nearly every chart that includes Bitnami's library.
 import { isTree, valueAt } from "../common/tree";
-import { namesNamespace } from "../sources/addons";
+import { hasExplicitNamespace } from "../sources/addons";
 import { tokensOf, withActions } from "./actions";
 import { ChartCopy, type ChartWithValues } from "./chartCopy";
 import { changesBetween, type Change } from "./differences";
@@ -148,7 +148,7 @@ function madeUpOwnObjects({ objects }: Rendering, namespace: string): Record<str
       const { data, stringData, ...rest } = object.value;
       const keys = [data, stringData].filter(isTree).flatMap((values) => Object.keys(values));
       const madeUpData = Object.fromEntries(keys.map((key) => [key, otherValue]));
-      const itsNamespace = namesNamespace(object) ? object.namespace : namespace;
+      const itsNamespace = hasExplicitNamespace(object) ? object.namespace : namespace;
       return [
         ["v1", object.kind, itsNamespace, object.name].join("/"),
         { ...rest, data: madeUpData },

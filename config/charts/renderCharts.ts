@@ -8,7 +8,7 @@ import { chartsOf, type ChartEntry } from "../facts/charts";
 import { stableApis } from "../facts/stableApis";
 import type { Spec } from "../schema/spec";
 import { InvalidStackFile, problemsText } from "../settings/stackSettings";
-import { knownContents, readContents, type AddonContents } from "../sources/addonContents";
+import { cachedContents, readContents, type AddonContents } from "../sources/addonContents";
 import { addonsOf, type Addon } from "../sources/addons";
 import { secretNamesIn, type ChartSecrets } from "../sources/chartSecrets";
 import { readLocalBytes, readLocalFile } from "../sources/readLocalFile";
@@ -96,7 +96,7 @@ function renderInOrder(
     );
     if (entry === undefined) {
       // A plain manifest is not rendered, but later charts must see the APIs of its CRDs.
-      contents.push(knownContents(addon));
+      contents.push(cachedContents(addon));
       continue;
     }
     const apis = [...stableApis, ...contents.flatMap((earlier) => earlier.apis)];

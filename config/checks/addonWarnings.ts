@@ -1,6 +1,12 @@
 import { isTree } from "../common/tree";
 import type { Spec } from "../schema/spec";
-import { addonsOf, hookOf, isSkipped, namesNamespace, objectsOf } from "../sources/addons";
+import {
+  addonsOf,
+  hookAnnotationOf,
+  isSkipped,
+  hasExplicitNamespace,
+  objectsOf,
+} from "../sources/addons";
 import { readManifest, type ManifestObject } from "../sources/manifest";
 
 /** Warns of manifests in the stack file's `addons` that are valid, but do not do what they seem to say. Each warning has its fix. */
@@ -19,7 +25,7 @@ export function addonWarnings(spec: Pick<Spec, "addons">): string[] {
 
 function skippedHookWarnings(addon: string, skipped: readonly ManifestObject[]): string[] {
   if (skipped.length === 0) return [];
-  const titles = skipped.map((hook) => `the ${hook.kind} ${hook.name} (${hookOf(hook)})`);
+  const titles = skipped.map((hook) => `the ${hook.kind} ${hook.name} (${hookAnnotationOf(hook)})`);
   return [
     `The add-on ${addon} has hooks that Helm runs neither at an installation nor at an upgrade, so they are skipped: ${titles.join(", ")}.\n` +
       "  fix: delete these objects from the manifest; to have one applied, remove its annotation helm.sh/hook",
@@ -36,7 +42,7 @@ function accountWarnings(
   allAccounts: readonly ManifestObject[],
 ): string[] {
   const accountsWithoutNamespace = objects.filter(
-    (object) => isServiceAccount(object) && !namesNamespace(object),
+    (object) => isServiceAccount(object) && !hasExplicitNamespace(object),
   );
   const subjects = objects
     .filter(({ group }) => group === "rbac.authorization.k8s.io")

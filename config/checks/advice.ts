@@ -2,7 +2,7 @@
 import { coerce } from "semver";
 
 import { valueAt } from "../common/tree";
-import { badEtcdRelease } from "../facts/etcdReleases";
+import { etcdReleaseFault } from "../facts/etcdReleases";
 import { poolEntriesOf } from "../facts/pools";
 import {
   dedicatedLoadBalancersOf,
@@ -113,7 +113,7 @@ function kubeadmLeftoverAdvice({ name, kubernetes }: Spec): readonly string[] {
 function etcdAdvice(spec: Spec): readonly string[] {
   const tag = valueAt(spec.kubernetes.cluster, "etcd.local.imageTag");
   const version = typeof tag === "string" ? coerce(tag)?.version : undefined;
-  const reason = version === undefined ? undefined : badEtcdRelease(version);
+  const reason = version === undefined ? undefined : etcdReleaseFault(version);
   if (reason === undefined) return [];
   return [
     `etcd ${version} is not safe: ${reason}.\n  fix: set kubernetes.cluster.etcd.local.imageTag to a later patch release`,

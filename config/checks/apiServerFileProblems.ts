@@ -14,8 +14,8 @@ import {
   type ApiServerFile,
   type FirstMinors,
 } from "../facts/apiServerFiles";
-import { specOfHost } from "../facts/ownSettings";
-import { ownArguments } from "../presets/arguments";
+import { specWithOverrides } from "../facts/ownSettings";
+import { usersArgumentsOf } from "../presets/arguments";
 import { withProfile } from "../presets/withProfile";
 import type { Spec } from "../schema/spec";
 import { controlPlaneFilesPath, type ControlPlaneFiles } from "../sources/controlPlaneFiles";
@@ -34,7 +34,7 @@ interface ApiServer {
 /** What would keep the API server of a control plane node from starting with `kubernetes.files` and the secret `secretFiles`. */
 export function apiServerFileProblems(spec: Spec, secretFiles: ControlPlaneFiles): Problem[] {
   const problems = spec.controlPlanes.flatMap((node) =>
-    problemsOnNode(withProfile(specOfHost(spec, node)), secretFiles),
+    problemsOnNode(withProfile(specWithOverrides(spec, node)), secretFiles),
   );
   // The nodes share most settings, so a problem is usually found once for each node. It is reported once.
   return [...new Map(problems.map((problem) => [JSON.stringify(problem), problem])).values()];
@@ -42,7 +42,7 @@ export function apiServerFileProblems(spec: Spec, secretFiles: ControlPlaneFiles
 
 function problemsOnNode(spec: Spec, secretFiles: ControlPlaneFiles): Problem[] {
   const { version, files, allowUnknownKeys = [] } = spec.kubernetes;
-  const argumentList = ownArguments(spec, "apiServer");
+  const argumentList = usersArgumentsOf(spec, "apiServer");
   const gates = argumentList
     .flatMap(([name, value]) => (name === "feature-gates" ? [value] : []))
     .join();

@@ -1,7 +1,7 @@
 import type { Problem } from "../common/problem";
 import { asTree, valueAt } from "../common/tree";
 import { localPathProvisioner, traefikController } from "../constants/builtInAddons";
-import { knownContents, type AddonContents } from "../sources/addonContents";
+import { cachedContents, type AddonContents } from "../sources/addonContents";
 import { addonsOf } from "../sources/addons";
 import type { Settings } from "./rules/rule";
 
@@ -19,7 +19,7 @@ export function builtInAddonProblems(
 ): Problem[] {
   if (!settings.ingress?.enabled && !settings.localStorage?.enabled) return [];
   // `shown.manifest` has an add-on's objects as a preview shows them: complete, but for the values of Secrets and large schemas.
-  return (contents ?? addonsOf(settings).map(knownContents)).flatMap(({ shown }, index) =>
+  return (contents ?? addonsOf(settings).map(cachedContents)).flatMap(({ shown }, index) =>
     (shown["manifest"] ?? [])
       .flatMap((object) => conflictOf(object, settings) ?? [])
       .map((message) => ({ path: `addons[${index}]`, message })),

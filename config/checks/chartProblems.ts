@@ -2,7 +2,7 @@
 import type { Problem } from "../common/problem";
 import { chartsOf } from "../facts/charts";
 import { clusterScopedKinds, groupOf } from "../facts/kinds";
-import { placeholdersIn } from "../facts/staticPods";
+import { placeholderNamesIn } from "../facts/staticPods";
 import type { ListedObject } from "../sources/addonContents";
 import type { Addon } from "../sources/addons";
 import { readManifest } from "../sources/manifest";
@@ -13,7 +13,7 @@ import type { Settings } from "./rules/rule";
 export function chartFileProblems(settings: Partial<Settings>): Problem[] {
   return chartsOf(settings).flatMap(({ path, chart: { valuesFile } }) => {
     if (valuesFile === undefined) return [];
-    const [secret] = placeholdersIn(readLocalFile(valuesFile) ?? "", "secret");
+    const [secret] = placeholderNamesIn(readLocalFile(valuesFile) ?? "", "secret");
     const message =
       secret === undefined
         ? whyUnreadable(valuesFile)

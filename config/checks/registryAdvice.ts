@@ -2,7 +2,7 @@ import { setSecretCommand } from "../common/setSecret";
 import {
   registryEntryFor,
   isDockerHubAlias,
-  shortLivedLogin,
+  shortLivedLoginReason,
   useCredentialProvider,
   type ImageSources,
 } from "../facts/registries";
@@ -38,7 +38,7 @@ function aliasAdvice(
 }
 
 function expiryAdvice(entry: RegistrySpec, path: string): string[] {
-  const expiry = shortLivedLogin(entry);
+  const expiry = shortLivedLoginReason(entry);
   if (expiry === undefined) return [];
   return [
     `${path} has a login that will stop working: ${expiry}, and kubeadm-ha does not renew it. Nodes then cannot pull images from ${entry.host}.\n  fix: ${useCredentialProvider}; then run \`${removePasswordCommand(entry.host)}\``,

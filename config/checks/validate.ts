@@ -1,5 +1,5 @@
 import type { Problem } from "../common/problem";
-import { withEtcdKept } from "../facts/kubeadmImages";
+import { withEtcdPinned } from "../facts/kubeadmImages";
 import { withPoolsApplied } from "../facts/pools";
 import { withReadFragments } from "../schema/fragments/fragments";
 import { specSchema, type Spec } from "../schema/spec";
@@ -28,5 +28,5 @@ export function validate(input: unknown, settings = validPartOf(input)): Validat
   if (!parsed.success || problems.length > 0) return { ok: false, problems };
   // Valid settings are completed, from the inside out: workers get their pools' settings, the settings for other programs are converted to
   // the forms that those programs read, and in a rollback a stacked etcd is pinned to its present release.
-  return { ok: true, spec: withEtcdKept(withReadFragments(withPoolsApplied(parsed.data))) };
+  return { ok: true, spec: withEtcdPinned(withReadFragments(withPoolsApplied(parsed.data))) };
 }

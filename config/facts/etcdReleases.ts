@@ -32,14 +32,14 @@ export function lowestEtcdVersion(kubernetesVersion: string): string {
  * The oldest release from which etcd's upgrade guides allow an upgrade to this release's minor version; `undefined` if they name none.
  * `lowest_etcd_before` in the hosts' scripts has the same releases.
  */
-export function intermediateBefore(release: string): string | undefined {
+export function requiredIntermediateEtcd(release: string): string | undefined {
   // The keys are etcd's minor versions: 3.6 needs 3.5.32 first, and 3.7 needs 3.6.11.
   return { 6: "3.5.32", 7: "3.6.11" }[minorOf(release)];
 }
 
 /** The release that a member must run on its way to the wanted release; `undefined` if it is new enough, or too many minor versions old. */
 export function intermediateBetween(running: string, wanted: string): string | undefined {
-  const release = intermediateBefore(wanted);
+  const release = requiredIntermediateEtcd(wanted);
   if (release === undefined) return undefined;
   const isEarlierPatch = minorOf(running) === minorOf(release) && lt(running, release);
   return isEarlierPatch ? release : undefined;
@@ -70,7 +70,7 @@ const badReleases: readonly (readonly [first: string, last: string, reason: stri
 ];
 
 /** Why an etcd release is not safe to use; `undefined` if no such problem is known. */
-export function badEtcdRelease(version: string): string | undefined {
+export function etcdReleaseFault(version: string): string | undefined {
   const [, , reason] =
     badReleases.find(([first, last]) => gte(version, first) && lte(version, last)) ?? [];
   return reason;

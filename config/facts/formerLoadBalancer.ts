@@ -12,15 +12,15 @@ export function formerEndpointText({
 }
 
 /** The former load balancer, if kubeadm-ha has installed it. */
-export function managedFormerOf({
+export function managedFormerBalancerOf({
   formerLoadBalancer: former,
 }: Pick<Spec, "formerLoadBalancer">): ManagedLoadBalancerSpec | undefined {
   return former?.kind === "existing" ? undefined : former;
 }
 
 /** The former load balancer, if it shares the hosts of the present one. Those hosts then also serve its port and its virtual IP. */
-export function sharedFormerOf(spec: LoadBalancers): ManagedLoadBalancerSpec | undefined {
-  const former = managedFormerOf(spec);
+export function sharedFormerBalancerOf(spec: LoadBalancers): ManagedLoadBalancerSpec | undefined {
+  const former = managedFormerBalancerOf(spec);
   // A former load balancer that lists hosts is separate.
   if (former === undefined || former.hosts.length > 0) return undefined;
   const present = spec.loadBalancer;
@@ -33,8 +33,8 @@ export function sharedFormerOf(spec: LoadBalancers): ManagedLoadBalancerSpec | u
 export function specOfSeparateFormer<S extends LoadBalancers>(
   spec: S,
 ): (S & Pick<Spec, "endpoint">) | undefined {
-  const loadBalancer = managedFormerOf(spec);
-  if (loadBalancer === undefined || sharedFormerOf(spec) !== undefined) return undefined;
+  const loadBalancer = managedFormerBalancerOf(spec);
+  if (loadBalancer === undefined || sharedFormerBalancerOf(spec) !== undefined) return undefined;
   const endpoint = spec.formerLoadBalancer?.endpoint;
   return { ...spec, loadBalancer, endpoint, formerLoadBalancer: undefined };
 }

@@ -66,7 +66,7 @@ function stackedEtcdImage(version: string, cluster: Tree): string {
 }
 
 /** Returns the settings with etcd's image tag pinned, so that a stacked etcd keeps its release in a rollback, also on nodes that join. */
-export function withEtcdKept(spec: Spec): Spec {
+export function withEtcdPinned(spec: Spec): Spec {
   const { rollback, cluster } = spec.kubernetes;
   const hasUsersTag = Boolean(valueAt(cluster, etcdTagSetting));
   if (rollback === undefined || spec.etcd.topology !== "stacked" || hasUsersTag) return spec;
@@ -77,8 +77,8 @@ export function withEtcdKept(spec: Spec): Spec {
   return { ...spec, kubernetes: { ...spec.kubernetes, cluster: pinnedCluster } };
 }
 
-/** Returns the settings for a later version. Reaching the minor version of `rollback.from` again undoes {@link withEtcdKept}. */
-export function withVersion(spec: Spec, version: string): Spec {
+/** Returns the settings for a later version. Reaching the minor version of `rollback.from` again undoes {@link withEtcdPinned}. */
+export function withVersionUpgraded(spec: Spec, version: string): Spec {
   const kubernetes = { ...spec.kubernetes, version };
   const { rollback, cluster } = kubernetes;
   if (rollback === undefined || minor(version) < minor(rollback.from))

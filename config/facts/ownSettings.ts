@@ -60,7 +60,7 @@ export function ownSettingsOf(entry: Entry): OwnSettings {
  * Returns the settings with the overrides of a host's entry or of a pool merged in. A `kubeletVersion` replaces `kubernetes.version`.
  * Patches are not merged, because kubeadm applies one after the other.
  */
-export function specOfHost<S extends Pick<Spec, "kubernetes" | "containerd">>(
+export function specWithOverrides<S extends Pick<Spec, "kubernetes" | "containerd">>(
   spec: S,
   overrides: Entry | OwnSettings,
 ): S {

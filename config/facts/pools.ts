@@ -126,7 +126,7 @@ export function workersIn({ workers }: Pick<Spec, "workers">, pool: string): str
  *
  * @param hosts the hosts that are updated in turn.
  */
-export function turnsInPools(
+export function poolPredecessorsOf(
   spec: Spec,
   hosts: readonly HostAddress[],
 ): ReadonlyMap<string, string> {

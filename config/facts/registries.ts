@@ -75,7 +75,7 @@ const googleTokenUser = "oauth2accesstoken";
 const azureTokenUser = "00000000-0000-0000-0000-000000000000";
 
 /** Says when a login's password expires, if the password is a short-lived token of a cloud; `undefined` for any other login. */
-export function shortLivedLogin({ host, username }: RegistrySpec): string | undefined {
+export function shortLivedLoginReason({ host, username }: RegistrySpec): string | undefined {
   if (username === undefined) return undefined;
   if (amazonHosts.test(host)) return "a password of Amazon ECR expires after 12 hours";
   if (username === googleTokenUser) return "an access token of Google Cloud expires after one hour";
@@ -84,6 +84,6 @@ export function shortLivedLogin({ host, username }: RegistrySpec): string | unde
   return undefined;
 }
 
-/** What to do about a {@link shortLivedLogin}. */
+/** What to do about a {@link shortLivedLoginReason}. */
 export const useCredentialProvider =
   "remove the username, and give the kubelets a credential provider (kubeadm-ha/docs/configure/containerd.md#passwords-that-expire)";

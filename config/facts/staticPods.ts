@@ -57,7 +57,7 @@ function fillPlaceholders(text: string, kind: string, valueOf: (name: string) =>
 }
 
 /** The names in a text's placeholders of one kind. */
-export function placeholdersIn(text: string, kind: string): string[] {
+export function placeholderNamesIn(text: string, kind: string): string[] {
   return [...text.matchAll(placeholders)].flatMap(([, foundKind, name = ""]) =>
     foundKind === kind ? name : [],
   );
@@ -82,7 +82,7 @@ export function podTextFor(
   );
   const peers = sortedNodes.filter(({ name }) => name !== host.name);
   const repeatLine = (line: string): string[] => {
-    const hasKind = (kind: string): boolean => placeholdersIn(line, kind).length > 0;
+    const hasKind = (kind: string): boolean => placeholderNamesIn(line, kind).length > 0;
     if (hasKind("each")) return sortedNodes.map((node) => fillHost(line, "each", node));
     if (hasKind("peer")) return peers.map((node) => fillHost(line, "peer", node));
     return [line];
@@ -106,7 +106,7 @@ export function podFor(
 ): HostPod {
   const fileOf = (path: string, template: string, mode?: string): PodFile => {
     const text = podTextFor(template, pod.values, host, controlPlanes);
-    const hasSecret = placeholdersIn(text, "secret").length > 0;
+    const hasSecret = placeholderNamesIn(text, "secret").length > 0;
     return { path, text, mode: mode ?? (hasSecret ? "0600" : "0644") };
   };
   return {
@@ -153,7 +153,7 @@ export function hostPathsIn(pod: unknown): string[] {
 }
 
 /** A Pod's `namespace/name`, as its manifest has them. */
-export function fullNameOf(pod: unknown): string {
+export function fullPodNameOf(pod: unknown): string {
   const namespace = valueAt(pod, "metadata.namespace");
   const name = valueAt(pod, "metadata.name");
   return `${typeof namespace === "string" && namespace !== "" ? namespace : "default"}/${String(name)}`;

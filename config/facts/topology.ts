@@ -9,7 +9,7 @@ import type {
   Spec,
 } from "../schema/spec";
 import { defaultEtcdVersion } from "./etcdReleases";
-import { managedFormerOf, sharedFormerOf } from "./formerLoadBalancer";
+import { managedFormerBalancerOf, sharedFormerBalancerOf } from "./formerLoadBalancer";
 import { apiServerPort, etcdPorts } from "./ports";
 
 /** What a host is in the cluster. */
@@ -74,10 +74,10 @@ export function loadBalancerOfRole(
   const present = managedLoadBalancerOf(spec);
   if (runsOnRole(present)) {
     // Hosts that serve both load balancers keep the former virtual IP if the present load balancer has none.
-    const virtualIp = present.virtualIp ?? sharedFormerOf(spec)?.virtualIp;
+    const virtualIp = present.virtualIp ?? sharedFormerBalancerOf(spec)?.virtualIp;
     return virtualIp === present.virtualIp ? present : { ...present, virtualIp };
   }
-  const former = managedFormerOf(spec);
+  const former = managedFormerBalancerOf(spec);
   return runsOnRole(former) ? former : undefined;
 }
 
@@ -121,12 +121,14 @@ export function etcdPlacementOf(
   const { etcd } = spec;
   if (etcd.topology !== "existing")
     return { hosts: etcdMembersOf(spec), size: etcdMembersOf(spec).length };
-  const hosts = [...spec.controlPlanes, ...spec.workers].filter((node) => isAtEndpoint(node, etcd));
+  const hosts = [...spec.controlPlanes, ...spec.workers].filter((node) =>
+    isEtcdEndpoint(node, etcd),
+  );
   return { hosts, size: etcd.endpoints.length };
 }
 
 /** Whether an endpoint of an existing etcd has a host's address or name. */
-export function isAtEndpoint(
+export function isEtcdEndpoint(
   { name, address }: Pick<HostSpec, "name" | "address">,
   { endpoints }: ExistingEtcdSpec,
 ): boolean {
@@ -203,7 +205,7 @@ export function certificateNamesOf(spec: Spec): readonly string[] {
     virtualIp,
     ...loadBalancers,
     spec.formerLoadBalancer?.endpoint,
-    managedFormerOf(spec)?.virtualIp,
+    managedFormerBalancerOf(spec)?.virtualIp,
     "127.0.0.1",
   ];
   return [...new Set(names.filter((name) => name !== undefined))];
@@ -223,7 +225,11 @@ export function hostEntriesOf(spec: Spec): readonly HostEntry[] {
     hosts.map((host, i) => ({ role, path: `${path}[${i}]`, host }));
   return [
     ...entriesAt("loadBalancer.hosts", "load-balancer", dedicatedLoadBalancersOf(spec)),
-    ...entriesAt("formerLoadBalancer.hosts", "load-balancer", managedFormerOf(spec)?.hosts ?? []),
+    ...entriesAt(
+      "formerLoadBalancer.hosts",
+      "load-balancer",
+      managedFormerBalancerOf(spec)?.hosts ?? [],
+    ),
     ...entriesAt("etcd.hosts", "etcd", etcdHostsOf(spec)),
     ...entriesAt("controlPlanes", "control-plane", spec.controlPlanes),
     ...entriesAt("workers", "worker", spec.workers),

@@ -9,7 +9,7 @@ import type { Component } from "./controls";
 export type Arguments = Readonly<Record<string, string>>;
 
 /** The user's arguments of a component. Kubernetes reads an underscore in a name as a dash. */
-export function ownArguments(
+export function usersArgumentsOf(
   { kubernetes }: Pick<Spec, "kubernetes">,
   component: Component,
 ): readonly (readonly [name: string, value: string])[] {
@@ -22,7 +22,7 @@ export function ownArguments(
 /** Returns a component's section of `kubernetes.cluster`, with each added argument that the user has not set. */
 export function withArguments(spec: Spec, component: Component, added: Arguments): Tree {
   const section = spec.kubernetes.cluster[component];
-  const usersNames = ownArguments(spec, component).map(([name]) => name);
+  const usersNames = usersArgumentsOf(spec, component).map(([name]) => name);
   const merged = [
     ...Object.entries(added).filter(([name]) => !usersNames.includes(name)),
     ...argumentsOf(section).map(([name, value]) => [String(name), value] as const),

@@ -1,7 +1,7 @@
 // Works out how soon a cluster reacts to a dead node, from the setting `failover` and the user's own arguments.
 import { defaultTimers, fastTimers, hasFastFailover, type Timers } from "../facts/failover";
 import type { Spec } from "../schema/spec";
-import { ownArguments } from "./arguments";
+import { usersArgumentsOf } from "./arguments";
 import type { Component } from "./controls";
 
 const secondsPerUnit: Readonly<Record<string, number>> = { h: 3600, m: 60, s: 1, ms: 0.001 };
@@ -11,11 +11,11 @@ export function timersOf(spec: Pick<Spec, "failover" | "kubernetes">): Timers {
   const preset = hasFastFailover(spec) ? fastTimers : defaultTimers;
   const usersSeconds = (component: Component, name: string): number | undefined => {
     const [, value] =
-      ownArguments(spec, component).findLast(([argumentName]) => argumentName === name) ?? [];
+      usersArgumentsOf(spec, component).findLast(([argumentName]) => argumentName === name) ?? [];
     return value === undefined ? undefined : secondsIn(value);
   };
   // If the user has set any time of the leader election, the preset sets none, so the lease falls back to Kubernetes' default.
-  const electionTimers = hasOwnElection(spec) ? defaultTimers : preset;
+  const electionTimers = hasUsersElectionTimes(spec) ? defaultTimers : preset;
   const usersLease = spec.kubernetes.kubelet["nodeLeaseDurationSeconds"];
   return {
     // The kubelet takes 0, like an empty value, for its default.
@@ -32,8 +32,8 @@ export function timersOf(spec: Pick<Spec, "failover" | "kubernetes">): Timers {
 }
 
 /** Whether the user has set one of the three times of the leader election. They must fit each other, so we then set none of them. */
-export function hasOwnElection(spec: Pick<Spec, "kubernetes">): boolean {
-  return ownArguments(spec, "controllerManager").some(([name]) =>
+export function hasUsersElectionTimes(spec: Pick<Spec, "kubernetes">): boolean {
+  return usersArgumentsOf(spec, "controllerManager").some(([name]) =>
     /^leader-elect-(lease-duration|renew-deadline|retry-period)$/.test(name),
   );
 }

@@ -5,7 +5,7 @@ import { isDeepStrictEqual } from "node:util";
 import { minor as minorOf } from "semver";
 
 import { valueAt } from "../common/tree";
-import { hasEntries, ownSettingsOf, pathInEntry, specOfHost } from "../facts/ownSettings";
+import { hasEntries, ownSettingsOf, pathInEntry, specWithOverrides } from "../facts/ownSettings";
 import { poolEntriesOf, poolOf } from "../facts/pools";
 import {
   requestsServingCertificates,
@@ -14,7 +14,7 @@ import {
 import { hostEntriesOf } from "../facts/topology";
 import type { OwnSettings, Spec } from "../schema/spec";
 import { controlPlaneFilesPath, type ControlPlaneFiles } from "../sources/controlPlaneFiles";
-import { ownArguments } from "./arguments";
+import { usersArgumentsOf } from "./arguments";
 import {
   argumentControls,
   kubeletControls,
@@ -47,7 +47,7 @@ export function weakenedControls(spec: Spec, secretFiles: ControlPlaneFiles): st
   const weakeningsWith = (overrides: OwnSettings = {}): Weakening[] => {
     if (!hasEntries(overrides)) return [];
     // A pool's `kubeletVersion` is left out, because the API server's controls depend on the cluster's version.
-    const nodeSpec = specOfHost(spec, { ...overrides, kubeletVersion: undefined });
+    const nodeSpec = specWithOverrides(spec, { ...overrides, kubeletVersion: undefined });
     return [...weakeningsOf(nodeSpec, secretFiles), ...rotationWeakenings(overrides)];
   };
   // A pool or a host is only warned of what its own settings add. `pathInEntry` turns a cause such as `kubernetes.kubelet.readOnlyPort`
@@ -112,7 +112,7 @@ function valuesInArguments(spec: Spec): ControlledValue[] {
   const canBeMet = ({ name }: Control): boolean =>
     name !== "authentication-config" || minorOf(spec.kubernetes.version) >= limitsAnonymousFrom;
   return Object.entries(argumentControls).flatMap(([component, controls]) => {
-    const usersArguments = ownArguments(spec, component as Component);
+    const usersArguments = usersArgumentsOf(spec, component as Component);
     return controls.filter(canBeMet).map((control): ControlledValue => {
       const values = usersArguments
         .filter(([name]) => name === control.name)
@@ -165,7 +165,7 @@ function anonymousAccessWeakenings(spec: Spec): Weakening[] {
 
 /** Warns if the API servers cannot verify the kubelets. Users who issue the kubelets' certificates can name their CA instead. */
 function servingCertificateWeakenings(spec: Spec): Weakening[] {
-  const hasOwnCa = ownArguments(spec, "apiServer").some(
+  const hasOwnCa = usersArgumentsOf(spec, "apiServer").some(
     ([name]) => name === "kubelet-certificate-authority",
   );
   if (hasOwnCa || requestsServingCertificates(spec)) return [];
@@ -180,7 +180,7 @@ function servingCertificateWeakenings(spec: Spec): Weakening[] {
 function monitoringWeakenings(spec: Spec): Weakening[] {
   if (spec.monitoring === undefined) return [];
   const listensOnAllAddresses = (component: Component): boolean =>
-    !ownArguments(spec, component).some(([name]) => name === "bind-address");
+    !usersArgumentsOf(spec, component).some(([name]) => name === "bind-address");
   const ids: string[] = [];
   if (listensOnAllAddresses("controllerManager")) ids.push("1.3.7");
   if (listensOnAllAddresses("scheduler")) ids.push("1.4.2");

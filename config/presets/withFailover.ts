@@ -3,7 +3,7 @@ import { kubeadmApi } from "../constants/versions";
 import { clientEnvironmentOf, fastTimers, hasFastFailover } from "../facts/failover";
 import type { Spec } from "../schema/spec";
 import { withArguments } from "./arguments";
-import { hasOwnElection } from "./timers";
+import { hasUsersElectionTimes } from "./timers";
 
 /** Applies `failover: fast`: adds its short timers to `kubernetes.cluster` and `kubernetes.kubelet`, wherever the user has set none. */
 export function withFailover<S extends Spec>(spec: S): S {
@@ -34,7 +34,7 @@ export function withFailover<S extends Spec>(spec: S): S {
 }
 
 function electionArguments(spec: Spec): Record<string, string> {
-  if (hasOwnElection(spec)) return {};
+  if (hasUsersElectionTimes(spec)) return {};
   return {
     "leader-elect-lease-duration": `${fastTimers.leaderLease}s`,
     "leader-elect-retry-period": "1s",

@@ -5,7 +5,7 @@ import { argumentValues } from "../common/extraArgs";
 import { valueAt, type Tree } from "../common/tree";
 import type { Spec } from "../schema/spec";
 import { controlPlaneFilesPath } from "../sources/controlPlaneFiles";
-import { ownArguments, withArguments, type Arguments } from "./arguments";
+import { usersArgumentsOf, withArguments, type Arguments } from "./arguments";
 import { argumentControls, kubeletControls, type Component } from "./controls";
 import {
   auditDirectory,
@@ -40,7 +40,7 @@ export function withProfile<S extends Spec>(spec: S): S {
 
 /** Returns the name of a user's argument that would keep the API server from starting with the profile's authentication file, if any. */
 export function authenticationConflict(spec: Spec): string | undefined {
-  return ownArguments(spec, "apiServer")
+  return usersArgumentsOf(spec, "apiServer")
     .map(([name]) => name)
     .find((name) => name === "anonymous-auth" || name.startsWith("oidc-"));
 }
@@ -56,7 +56,7 @@ export function podSecurityExemptions(spec: Spec): readonly string[] | undefined
 
 /** Returns the profile's arguments for a component, without those that the user has set, and those that would stop the API server. */
 function addedArguments(spec: Spec, component: Component): Arguments {
-  const leftOut = ownArguments(spec, component).map(([name]) => name);
+  const leftOut = usersArgumentsOf(spec, component).map(([name]) => name);
   const isTooOld = minorOf(spec.kubernetes.version) < limitsAnonymousFrom;
   if (isTooOld || authenticationConflict(spec) !== undefined) leftOut.push("authentication-config");
   return Object.fromEntries(

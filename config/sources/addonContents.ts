@@ -8,7 +8,7 @@ import {
   hookEvents,
   hooksOf,
   kindDefinedBy,
-  namesNamespace,
+  hasExplicitNamespace,
   objectsOf,
   takesMetricsApi,
   type Addon,
@@ -95,7 +95,7 @@ function mapObjects<T>(
 const contentsByText = new Map<string, AddonContents>();
 
 /** {@link readContents} with a cache in memory, because several parts of a run ask for the same add-on. */
-export function knownContents(addon: Addon): AddonContents {
+export function cachedContents(addon: Addon): AddonContents {
   const { namespace, skippedHooks, manifest, release } = addon;
   const key = JSON.stringify([namespace, skippedHooks, manifest, release?.hooks]);
   const contents = contentsByText.get(key) ?? readContents(addon);
@@ -123,7 +123,7 @@ export function listedObjectOf(
     ...(String(policy).trim().toLowerCase() === "keep" && { isKept: true }),
     ...(takesMetricsApi(object) && { takesMetricsApi: true }),
   };
-  const namespace = namesNamespace(object) ? object.namespace : addonNamespace;
+  const namespace = hasExplicitNamespace(object) ? object.namespace : addonNamespace;
   const digest = digestOf(value, ignoredKeys);
   const entry = [String(value["apiVersion"]), kind, namespace, name, digest] as const;
   return Object.keys(traits).length === 0 ? entry : [...entry, traits];

@@ -94,7 +94,7 @@ export function objectsOf(
   return objects
     .filter((object) => !isSkipped(addon, object))
     .map((object) =>
-      namesNamespace(object) || isClusterScoped(object, objects)
+      hasExplicitNamespace(object) || isClusterScoped(object, objects)
         ? object
         : { ...object, namespace },
     );
@@ -102,18 +102,18 @@ export function objectsOf(
 
 /** Whether the object is a hook of Helm's that the add-on does not apply. */
 export function isSkipped({ skippedHooks = [] }: Addon, object: ManifestObject): boolean {
-  return skippedHooks.includes(hookOf(object));
+  return skippedHooks.includes(hookAnnotationOf(object));
 }
 
 /** The object's annotation `helm.sh/hook`, such as `pre-install,pre-upgrade`; empty for an object that is not a hook. */
-export function hookOf({ value }: ManifestObject): string {
+export function hookAnnotationOf({ value }: ManifestObject): string {
   const annotations = valueAt(value, "metadata.annotations");
   const hook = isTree(annotations) ? annotations["helm.sh/hook"] : undefined;
   return typeof hook === "string" ? hook : "";
 }
 
 /** Whether the object's own text has a namespace. */
-export function namesNamespace({ value }: ManifestObject): boolean {
+export function hasExplicitNamespace({ value }: ManifestObject): boolean {
   return Boolean(valueAt(value, "metadata.namespace"));
 }
 
@@ -168,7 +168,7 @@ export function takesMetricsApi({ kind, name, value }: ManifestObject): boolean 
 function skippedHooksIn(manifest: string): string[] {
   // Large files take a second to parse, so a text that cannot have the annotation is not parsed.
   if (!manifest.includes("helm.sh")) return [];
-  const hooks = new Set(readManifest(manifest).objects.map(hookOf));
+  const hooks = new Set(readManifest(manifest).objects.map(hookAnnotationOf));
   return [...hooks].filter((hook) =>
     hook.split(",").every((event) => skippedEvents.test(event.trim())),
   );

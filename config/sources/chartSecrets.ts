@@ -3,7 +3,7 @@ import type { Problem } from "../common/problem";
 import { setSecretCommand } from "../common/setSecret";
 import { isTree } from "../common/tree";
 import type { ChartEntry } from "../facts/charts";
-import { placeholdersIn, withSecrets } from "../facts/staticPods";
+import { placeholderNamesIn, withSecrets } from "../facts/staticPods";
 import { namedTextsIn } from "./namedTexts";
 
 /** The secret values of charts, by name. */
@@ -19,7 +19,7 @@ export function parseChartSecrets(text: string | undefined): ChartSecrets {
 
 /** The names of the secrets that a chart's values use, each once. */
 export function secretNamesIn(values: unknown): string[] {
-  return [...new Set(placeholdersIn(JSON.stringify(values ?? {}), "secret"))];
+  return [...new Set(placeholderNamesIn(JSON.stringify(values ?? {}), "secret"))];
 }
 
 /** Returns a copy of a chart's values in which these secrets fill their placeholders. */

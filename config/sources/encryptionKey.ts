@@ -10,14 +10,14 @@ export const encryptionKeyFile = "encryption.key";
  *
  * @returns `undefined` if the text is no such list.
  */
-export function encryptionKeyIn(text = ""): string | undefined {
+export function normalizedEncryptionKeys(text = ""): string | undefined {
   const keys = text.trim().split(/\s+/);
   return keys.every((key) => /^[A-Za-z0-9+/]{43}=$/.test(key)) ? keys.join(" ") : undefined;
 }
 
 /** Reports an entry that is not a key. @param path the entry's path, for the message. */
 export function encryptionKeyProblems(text: string | undefined, path: string): Problem[] {
-  if (text === undefined || encryptionKeyIn(text) !== undefined) return [];
+  if (text === undefined || normalizedEncryptionKeys(text) !== undefined) return [];
   const message =
     "is not 32 bytes in base64; set the value of `secret` in /etc/kubernetes/files/kubeadm-ha-encryption.yaml on a control plane";
   return [{ path, message }];

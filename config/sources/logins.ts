@@ -3,7 +3,7 @@ import type { Problem } from "../common/problem";
 import { hostsOf, type HostEntry } from "../facts/topology";
 import type { HostSpec, Spec } from "../schema/spec";
 import { findHostKeys, knownHostsName } from "./knownHosts";
-import { readLocalFile, tooLarge, whyUnreadable } from "./readLocalFile";
+import { readLocalFile, tooLargeMessage, whyUnreadable } from "./readLocalFile";
 import { shellPath } from "./shellPath";
 
 /** How to log in to a host by SSH. */
@@ -42,7 +42,7 @@ export function hostKeyProblems({
   if (!usesKnownHosts(ssh)) return [];
   // Only a file that is too large is reported. A missing file counts as empty, because the advised command creates it.
   const unreadable = whyUnreadable(ssh.knownHosts);
-  const isTooLarge = unreadable === tooLarge(ssh.knownHosts);
+  const isTooLarge = unreadable === tooLargeMessage(ssh.knownHosts);
   if (isTooLarge) return [{ path: "ssh.knownHosts", message: unreadable }];
   const keyOf = hostKeyFinder(
     ssh,

@@ -9,7 +9,11 @@ import type { Problem } from "../common/problem";
 import { setSecretCommand } from "../common/setSecret";
 import { etcdAccessFiles } from "../facts/topology";
 import type { EtcdTopology } from "../schema/spec";
-import { encryptionKeyFile, encryptionKeyIn, encryptionKeyProblems } from "./encryptionKey";
+import {
+  encryptionKeyFile,
+  normalizedEncryptionKeys,
+  encryptionKeyProblems,
+} from "./encryptionKey";
 import { allowsUsages, certificatesIn, privateKeyIn, privateKeyText, type Parsed } from "./pem";
 import type { StackFile } from "./stackFile";
 import { settingOf } from "./stackText";
@@ -56,7 +60,7 @@ export function parseOwnKeys(text: string | undefined): ReadonlyMap<OwnKeyName, 
 
 /** Reads the key for Secrets from the secret `pki`; `undefined` if it has none. */
 export function parseEncryptionKey(text: string | undefined): string | undefined {
-  return encryptionKeyIn(pkiFilesIn(text)?.[encryptionKeyFile]);
+  return normalizedEncryptionKeys(pkiFilesIn(text)?.[encryptionKeyFile]);
 }
 
 /**

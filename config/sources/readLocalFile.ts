@@ -27,11 +27,11 @@ export function encodingOf(bytes: Buffer): string {
 export function whyUnreadable(file: string): string | undefined {
   const bytes = bytesOf(file);
   if (bytes === "unreadable") return `cannot read the file ${file}`;
-  return bytes === "too large" ? tooLarge(file) : undefined;
+  return bytes === "too large" ? tooLargeMessage(file) : undefined;
 }
 
 /** The message about a file above the limit. */
-export function tooLarge(file: string): string {
+export function tooLargeMessage(file: string): string {
   return `${file} has more than ${limits.fileBytes / 1024 ** 2} MiB; check that it is the right file`;
 }
 

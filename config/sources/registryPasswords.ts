@@ -1,7 +1,7 @@
 // Reads the secret `registryPasswords`, and checks it against the usernames in the stack file's `registries`.
 import type { Problem } from "../common/problem";
 import { setSecretCommand } from "../common/setSecret";
-import { shortLivedLogin, useCredentialProvider } from "../facts/registries";
+import { shortLivedLoginReason, useCredentialProvider } from "../facts/registries";
 import type { RegistrySpec } from "../schema/registries";
 import { namedTextsIn } from "./namedTexts";
 
@@ -27,7 +27,7 @@ export function registryPasswordsProblems(
   const missing = registries.flatMap((entry, i) => {
     const { host, username } = entry;
     if (username === undefined || Object.hasOwn(secret, host)) return [];
-    const expiry = shortLivedLogin(entry);
+    const expiry = shortLivedLoginReason(entry);
     const fix =
       expiry === undefined
         ? "run"

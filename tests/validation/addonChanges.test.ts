@@ -78,7 +78,7 @@ it("setting the file back undoes what a failed run has changed or pruned, and no
 
 it("an unchanged add-on only renews its patch when metrics-server is applied", async () => {
   const former = [addon("patch", map("metrics", "patched"), map("beside"))];
-  const before = "prove_metrics() { :; }";
+  const before = "require_metrics() { :; }";
   await applyAddons(api, former, { metrics: yamlDocuments([map("metrics")]), before });
   await playFlux(map("beside", "flux"));
   const metrics = yamlDocuments([map("metrics", "2"), map("more")]);

@@ -1,7 +1,7 @@
 import { execFileSync } from "node:child_process";
 
 import { scriptsPath } from "../../components/programs/bundle";
-import { intermediateBefore } from "../../config/facts/etcdReleases";
+import { requiredIntermediateEtcd } from "../../config/facts/etcdReleases";
 import { etcdRelease } from "../../lab/build/recipes/etcdRelease";
 import { buildFirst } from "../support/builtPrograms";
 import { Sandbox } from "../support/sandbox";
@@ -63,5 +63,5 @@ it("etcd 3.7 cannot read a log with entries of 3.5 until the steps have made it 
 
 it.each(["3.6.0", "3.7.0"])("the plan and the hosts want the same release before %s", (release) => {
   const script = `source ${scriptsPath}/shared/versions.sh; lowest_etcd_before ${release[2]}`;
-  expect(machine.run(["bash", "-c", script], "").stdout).toBe(intermediateBefore(release));
+  expect(machine.run(["bash", "-c", script], "").stdout).toBe(requiredIntermediateEtcd(release));
 });

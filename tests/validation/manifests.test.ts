@@ -1,10 +1,10 @@
 import { join } from "node:path";
 
-import { manifestObjects, pruningOf } from "../../components/render/addons/objects";
-import { metricsServerManifest } from "../../components/render/addons/metricsServer";
-import { summariesOf } from "../../components/state/addonSummaries";
 import { podNetworkOf } from "../../components/network/podNetwork";
 import { warningsIn } from "../../components/programs/warnings";
+import { metricsServerManifest } from "../../components/render/addons/metricsServer";
+import { manifestObjects, pruningOf } from "../../components/render/addons/objects";
+import { summariesOf } from "../../components/state/addonSummaries";
 import { merge } from "../../components/text/merge";
 import { yamlDocuments } from "../../components/text/yaml";
 import { clusterScopedKinds, isCustom } from "../../config/facts/kinds";
@@ -450,7 +450,7 @@ describe("the pod network", () => {
       );
     const agents = (): Promise<string> =>
       api.kubectl("-n kube-system get daemonset cilium -o jsonpath={.spec}");
-    const failingTrial = `prove_cluster() { :; }; remove_probes() { :; }
+    const failingTrial = `smoke_test_cluster() { :; }; remove_probes() { :; }
       restart_daemons() { fault "the pod a is not ready"; }
       try_on_this_node pod-network network.cni "$TEXT"`;
 

@@ -33,7 +33,7 @@ async function run(parameters: object, kubeadm = ""): Promise<Record<string, any
   };
   const { code, stdout, stderr } = await api.bash(
     `set -euo pipefail
-    take_failover_back
+    remove_unwanted_failover
     ${kubeadm}
     apply_failover
     kube -n kube-system get daemonsets,deployments,services -o json`,

@@ -22,7 +22,7 @@ import {
   nodeRefusals,
   pressureRefusals,
   recordRefusals,
-  unfitNode,
+  unfitNodeRefusals,
   versionDifferences,
 } from "./refusals";
 
@@ -67,7 +67,7 @@ export async function readCluster(
   const version = versionIn(record);
   const configuration = withImpliedEndpoint(withCanonicalSubnets(record), nodes);
   // A node is unfit if it is not Ready, for example, or has no containerd. It gets an obstacle, and we do not log in to it.
-  const fitNodes = nodes.filter((node) => unfitNode(node).length === 0);
+  const fitNodes = nodes.filter((node) => unfitNodeRefusals(node).length === 0);
   const recordObstacles = recordRefusals(configuration, nodes);
   const nodeObstacles = [
     ...endpointRefusals(configuration, nodes),
@@ -75,7 +75,7 @@ export async function readCluster(
   ];
   const findings = [
     ...recordObstacles,
-    ...nodes.flatMap(unfitNode),
+    ...nodes.flatMap(unfitNodeRefusals),
     ...nodeObstacles,
     ...versionDifferences(version, fitNodes),
     ...fitNodes.flatMap(pressureRefusals),

@@ -93,7 +93,13 @@ export function isLoopback(host: string): boolean {
 }
 
 /** Why a node cannot be adopted at all, so that we do not even log in to its host. */
-export function unfitNode({ name, address, system, runtime, isReady }: NodeFacts): Finding[] {
+export function unfitNodeRefusals({
+  name,
+  address,
+  system,
+  runtime,
+  isReady,
+}: NodeFacts): Finding[] {
   const refusal = (what: string, fix: string): Finding[] => [obstacle(what, fix, [name])];
   if (!isReady) {
     return refusal(

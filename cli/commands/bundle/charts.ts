@@ -10,7 +10,7 @@ import { ociDigestOf } from "../../../config/common/sha256";
 import { chartsOf } from "../../../config/facts/charts";
 import type { Spec } from "../../../config/schema/spec";
 import { readLocalBytes } from "../../../config/sources/readLocalFile";
-import { writeWhole } from "./files";
+import { writeAtomically } from "./files";
 import { layout, type Manifest } from "./manifest";
 import type { BundleSettings } from "./source";
 
@@ -42,7 +42,7 @@ export async function gatherCharts(
       const logins = { registries: spec.registries, passwords };
       // `archiveOf` takes the archive from this machine's cache, or downloads it.
       const archive = archiveOf(helm, { ...chart, repository }, logins);
-      await writeWhole(path.join(directory, file), (to) =>
+      await writeAtomically(path.join(directory, file), (to) =>
         writeFileSync(to, readFileSync(archive.path)),
       );
     }

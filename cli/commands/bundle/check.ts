@@ -6,7 +6,7 @@ import { print, warn } from "../../shared/terminal/print";
 import { withProgress } from "../../shared/terminal/progress";
 import { cacheCharts, chartsToBundle } from "./charts";
 import { purposeOf } from "./contents";
-import { copyAgain, damageIn, damageLines } from "./files";
+import { fixForDamage, damageIn, damageLines } from "./files";
 import { readManifest, type Manifest } from "./manifest";
 import { bundleNeedsOf } from "./needs";
 import { platform } from "./pulumiMachine";
@@ -20,7 +20,7 @@ export async function checkBundle(directory: string, options: SourceOptions): Pr
     if (lines.length > 0)
       print(`${heading}:`, ...[...lines, `fix: ${fix}`].map((line) => `  ${line}`));
   };
-  printIfAny(`${directory} is damaged`, damageLines(damage, manifest), copyAgain);
+  printIfAny(`${directory} is damaged`, damageLines(damage, manifest), fixForDamage);
   if (damage.size === 0) print(`${directory} is whole. It is for ${purposeOf(manifest)}.`);
   if (manifest.pulumi.platform !== platform) {
     warn(

@@ -8,7 +8,7 @@ import { versionOf, versionsOf } from "../upgrade/versionArgument";
 import { cacheCharts } from "./charts";
 import { checkBundle } from "./check";
 import { createBundle } from "./create";
-import { requireWhole } from "./files";
+import { requireUndamaged } from "./files";
 import { layout, readManifest } from "./manifest";
 import { systems } from "./packages/systems";
 import { installPlugins } from "./pulumiMachine";
@@ -100,7 +100,7 @@ function unpackSubcommand(): Command {
     .argument("<directory>", "the bundle")
     .action(async (directory: string) => {
       const manifest = readManifest(directory);
-      await requireWhole(directory, manifest, [layout.pulumi, layout.charts]);
+      await requireUndamaged(directory, manifest, [layout.pulumi, layout.charts]);
       await installPlugins(directory, manifest);
       cacheCharts(directory, manifest.charts);
       const pieces = [...manifest.pulumi.plugins, ...manifest.charts];

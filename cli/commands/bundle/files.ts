@@ -12,7 +12,7 @@ import { withProgress } from "../../shared/terminal/progress";
 import { layout, type Manifest } from "./manifest";
 
 /** Writes a file atomically: `write` gets a temporary name, and the file is renamed when it is complete. */
-export async function writeWhole(
+export async function writeAtomically(
   file: string,
   write: (unfinished: string) => unknown,
 ): Promise<void> {
@@ -144,11 +144,11 @@ export function damageLines(damage: ReadonlyMap<string, string>, { images }: Man
 }
 
 /** What to do about damaged files. */
-export const copyAgain =
+export const fixForDamage =
   "copy these files again; if the original directory is damaged too, delete them there, and run `kubeadm-ha bundle create` again";
 
 /** Checks the bundle's files, or only those below these paths. @throws Failure that names each missing or damaged file. */
-export async function requireWhole(
+export async function requireUndamaged(
   directory: string,
   manifest: Manifest,
   below?: readonly string[],
@@ -158,6 +158,6 @@ export async function requireWhole(
   const lines = damageLines(damage, manifest).map((line) => `\n  ${line}`);
   throw new Failure(
     `the bundle ${directory} is damaged; nothing was changed:${lines.join("")}`,
-    copyAgain,
+    fixForDamage,
   );
 }

@@ -2,7 +2,7 @@
 import { allRolePackages } from "../../../components/render/hosts/packages";
 import { wantedEtcdRelease } from "../../../components/state/intermediateEtcd";
 import { intermediateBetween, type Architecture } from "../../../config/facts/etcdReleases";
-import { withVersion } from "../../../config/facts/kubeadmImages";
+import { withVersionUpgraded } from "../../../config/facts/kubeadmImages";
 import { userPackagesOf } from "../../../config/facts/nodeNeeds";
 import { shownCharts } from "../../shared/downloads/charts";
 import { downloadsOf, type Downloads } from "../../shared/downloads/downloads";
@@ -34,7 +34,7 @@ export function bundleNeedsOf(
   architectures: readonly Architecture[],
   withCharts = true,
 ): BundleNeeds {
-  const specs = versions.map((version) => withVersion(spec, version));
+  const specs = versions.map((version) => withVersionUpgraded(spec, version));
   const downloadsByVersion: Downloads[] = specs.map((current, i) => {
     const previous = specs[i - 1];
     const etcdBefore = previous && wantedEtcdRelease(previous);

@@ -13,7 +13,7 @@ import { runPulumi } from "../../shared/project/pulumi";
 import { installedPackage } from "../../shared/setup/project";
 import { packageDirectory } from "../../shared/terminal/packageDirectory";
 import { withProgress } from "../../shared/terminal/progress";
-import { sizeOf, writeWhole } from "./files";
+import { sizeOf, writeAtomically } from "./files";
 import { layout, type Manifest } from "./manifest";
 import { run } from "./programs";
 
@@ -57,7 +57,7 @@ export async function gatherForPulumi(
   const pack = async (name: string, tarArguments: string[] | Promise<string[]>): Promise<void> => {
     const anonymous = ["--owner=0", "--group=0", "--numeric-owner"];
     const packing = Promise.resolve(tarArguments).then((args) =>
-      writeWhole(path.resolve(directory, name), (to) =>
+      writeAtomically(path.resolve(directory, name), (to) =>
         run("tar", ["-czf", to, ...anonymous, ...args]),
       ),
     );

@@ -8,7 +8,7 @@ import { dump } from "js-yaml";
 import { Failure } from "../../../config/common/failure";
 import { absolutePath } from "../../../config/sources/readLocalFile";
 import { note } from "../../shared/terminal/print";
-import { requireWhole } from "./files";
+import { requireUndamaged } from "./files";
 import { pushImages } from "./images/push";
 import { keyFileOf, layout, readManifest } from "./manifest";
 import { requirePrograms } from "./programs";
@@ -33,7 +33,7 @@ export async function pushBundle(directory: string, options: PushOptions): Promi
     });
   }
   requirePrograms(["skopeo"]);
-  await requireWhole(directory, manifest);
+  await requireUndamaged(directory, manifest);
   const sources = { registries: spec?.registries ?? [], mirror: images ? { images } : {} };
   const { pushed, present } = await pushImages(directory, manifest.images, sources, passwords);
 

@@ -44,7 +44,7 @@ export async function examineAfterwards(
 export function viewAfter(plan: ConversionPlan): View {
   return (host) => {
     // `parts` is what the conversion replaces on this host: any of `containerd`, `kubernetes` and `keys`.
-    const parts = plan.turns.find(({ name }) => name === host.name)?.parts ?? [];
+    const parts = plan.nodesToDrain.find(({ name }) => name === host.name)?.parts ?? [];
     // The host runs `read-node` at most once.
     let nodeOutput: Promise<string> | undefined;
     const readNode = (): Promise<string> => (nodeOutput ??= host.inspect("read-node", {}));
@@ -85,7 +85,7 @@ async function presentKubeletConfig(host: FoundHost, nodeOutput: string): Promis
 async function readWithCopiedKeys(
   host: FoundHost,
   patterns: readonly string[],
-  { keysFolder: keysDirectory }: ConversionPlan,
+  { keysDirectory }: ConversionPlan,
 ): Promise<(readonly [string, string])[]> {
   // If the keys are in /etc/kubernetes/pki already, the plan's directory is "", and nothing is copied.
   const keyPatterns = patterns.filter(
@@ -110,7 +110,7 @@ function textAfter(path: string, text: string, plan: ConversionPlan): string {
 }
 
 /** Replaces the previous directory of the keys in a text, as `with_usual_keys` in conversion.sh does. */
-function withUsualKeys(text: string, { keysFolder: keysDirectory }: ConversionPlan): string {
+function withUsualKeys(text: string, { keysDirectory }: ConversionPlan): string {
   if (keysDirectory === "") return text;
   // The directory must begin a path, and end at a slash or at the end of the path: /etc/ssl does not match in /etc/ssl2.
   const paths = new RegExp(

@@ -31,7 +31,7 @@ export type RunStep = <S extends ConversionStep>(step: S, parameters: Values<S>)
 export interface ReachedNode extends NodeFacts {
   readonly run: RunStep;
   /** Whether a name or an address resolves to localhost on this node. */
-  readonly isItself: (name: string) => Promise<boolean>;
+  readonly resolvesToLocalhost: (name: string) => Promise<boolean>;
 }
 
 /** A running cluster that no stack has yet. */
@@ -136,7 +136,7 @@ export async function openCluster(
       return hosts.map((host, i) => ({
         ...(nodes[i] as NodeFacts),
         run: stepRunnerFor(host.name, logins.loginOf(host)),
-        isItself: (name) => leadsToItself(host, name),
+        resolvesToLocalhost: (name) => leadsToItself(host, name),
       }));
     },
   };

@@ -10,7 +10,7 @@ import { examineAfterwards } from "./afterwards";
 import type { ClusterToConvert, ReachedNode } from "./cluster";
 import type { ConvertOptions } from "./options";
 import {
-  endpointStage,
+  runEndpointStage,
   layoutOf,
   planConversion,
   unfinishedTurnOf,
@@ -35,7 +35,7 @@ export async function convert(
   if (options.dryRun !== true) await cluster.lock();
   // An interrupted conversion of the first host is finished before the planning, because the API may be down until then.
   // The second argument, the directory of the keys, stays empty, because only the API could tell it.
-  const { begun: interruptedNode } = await layoutOf(cluster.onFirst(), "");
+  const { interruptedNode } = await layoutOf(cluster.onFirst(), "");
   if (interruptedNode !== undefined) {
     say(`The conversion of ${interruptedNode} was interrupted, and must be finished first.`);
     if (options.dryRun === true) return;
@@ -66,20 +66,20 @@ export async function convert(
 
   // Packages are downloaded everywhere before any drain. A node without a turn may also need programs, to run the other nodes' turns.
   const lackingPrograms = plan.nodes.filter(({ missingPrograms }) => missingPrograms.length > 0);
-  const nodesToPrepare = [...new Set([...plan.turns, ...lackingPrograms])];
+  const nodesToPrepare = [...new Set([...plan.nodesToDrain, ...lackingPrograms])];
   await withProgress(
     "downloading the packages",
     forAllHosts(nodesToPrepare, (node) => downloadPackages(plan, node)),
   );
-  for (const node of plan.turns) {
+  for (const node of plan.nodesToDrain) {
     await turns.take(node, "drain", "converting", () => node.run("convert-node", {}));
     say(`${node.name} is converted.`);
   }
   if (plan.endpoint !== "") await moveToEndpoint(plan, turns);
   // The cluster's ConfigMaps, such as kubeadm's and kube-proxy's, come last. "" means that the endpoint or the directory stays.
-  if (plan.endpoint !== "" || plan.keysFolder !== "") {
+  if (plan.endpoint !== "" || plan.keysDirectory !== "") {
     const records = {
-      KEYS_FOLDER: plan.keysFolder,
+      KEYS_FOLDER: plan.keysDirectory,
       ENDPOINT: plan.endpoint,
       MOVES_CALICO: plan.movesCalico ? "yes" : "no",
     } as const;
@@ -95,7 +95,7 @@ export async function convert(
 /** Downloads a node's packages, and installs the programs that the conversion needs there. */
 function downloadPackages(plan: ConversionPlan, { run, version }: ReachedNode): Promise<string> {
   return run("stage-conversion", {
-    KEYS_FOLDER: plan.keysFolder,
+    KEYS_FOLDER: plan.keysDirectory,
     CONTAINERD_PACKAGE: plan.containerdPackage,
     KUBERNETES_VERSION: version,
     KUBERNETES_REPOSITORY: kubernetesRepository(version),
@@ -107,10 +107,10 @@ async function moveToEndpoint(plan: ConversionPlan, turns: ConversionTurns): Pro
   for (const node of plan.controlPlanes)
     await withProgress(
       `${node.name}: adding the endpoint to its certificate`,
-      endpointStage(plan, node, "certify"),
+      runEndpointStage(plan, node, "certify"),
     );
   for (const node of plan.nodes)
     await turns.take(node, "restart", "moving to the endpoint", () =>
-      endpointStage(plan, node, "use"),
+      runEndpointStage(plan, node, "use"),
     );
 }

@@ -11,7 +11,7 @@ import {
   textAt,
   usualKeysDirectory,
 } from "../adopt/record";
-import { unfitNode } from "../adopt/refusals";
+import { unfitNodeRefusals } from "../adopt/refusals";
 import type { ClusterToConvert, ReachedNode, RunStep } from "./cluster";
 import type { ConvertOptions } from "./options";
 
@@ -26,9 +26,9 @@ export interface Layout {
   /** kubespray's timer for certificates, if the conversion disables it. */
   readonly timer: string | undefined;
   /** The Node's name, if its conversion has begun and not ended. */
-  readonly begun: string | undefined;
+  readonly interruptedNode: string | undefined;
   /** Why the distribution's package cannot replace the node's containerd, if it is too old. */
-  readonly outdated: string | undefined;
+  readonly whyPackageIsTooOld: string | undefined;
   /** What the user has to change first, each as its text, a tab and its fix. */
   readonly obstacles: readonly string[];
 }
@@ -38,10 +38,10 @@ export interface ConversionPlan {
   readonly nodes: readonly (ReachedNode & Layout)[];
   readonly controlPlanes: readonly [ReachedNode, ...ReachedNode[]];
   /** The nodes that are drained, in their order. */
-  readonly turns: readonly (ReachedNode & Layout)[];
+  readonly nodesToDrain: readonly (ReachedNode & Layout)[];
   readonly containerdPackage: string;
   /** The directory from which the keys are copied; empty if they are in /etc/kubernetes/pki already. */
-  readonly keysFolder: string;
+  readonly keysDirectory: string;
   /** The new endpoint as `host:port`; empty if the endpoint stays. */
   readonly endpoint: string;
   /** Whether Calico gets that endpoint, too. */
@@ -67,8 +67,8 @@ export async function layoutOf(run: RunStep, keysDirectory: string): Promise<Lay
     packages: values("package"),
     missingPrograms: values("missing"),
     timer: values("timer")[0],
-    begun: values("begun")[0],
-    outdated: values("outdated")[0],
+    interruptedNode: values("begun")[0],
+    whyPackageIsTooOld: values("outdated")[0],
     obstacles: values("obstacle"),
   };
 }
@@ -84,9 +84,11 @@ export async function planConversion(
   const keysDirectory = canCopy(certificatesDir) ? certificatesDir : "";
   // An unfit node is one that `adopt` refuses, for example because it is not Ready. A node whose turn was interrupted may be without
   // its kubelet or containerd, and must not count as unfit for that.
-  const unfit = listed.filter((node) => !hasInterruptedDrain(node) && unfitNode(node).length > 0);
+  const unfit = listed.filter(
+    (node) => !hasInterruptedDrain(node) && unfitNodeRefusals(node).length > 0,
+  );
   const clusterObstacles = unfit
-    .flatMap(unfitNode)
+    .flatMap(unfitNodeRefusals)
     .map(({ hosts, what, fix = "" }) => failureText(what, fix, hosts.join()));
   if (certificatesDir !== "" && !canCopy(certificatesDir))
     clusterObstacles.push(uncopiedKeys(certificatesDir));
@@ -113,24 +115,23 @@ export async function planConversion(
   const endpoint = options.endpoint ?? "";
   const plan: ConversionPlan = {
     nodes,
-    keysFolder: keysDirectory,
+    keysDirectory,
     endpoint,
     configuration,
     // The obstacles are filled in at the end, because their checks need the rest of the plan.
     obstacles: [],
     controlPlanes: [first, ...others],
-    turns: nodes
+    nodesToDrain: nodes
       .filter(
-        (node) => node.parts.length > 0 || node.begun !== undefined || hasInterruptedDrain(node),
+        (node) =>
+          node.parts.length > 0 || node.interruptedNode !== undefined || hasInterruptedDrain(node),
       )
       .sort((node, other) => rank(node) - rank(other)),
     // The user's choice wins, then a package that a node has already. Otherwise it is the distribution's, unless that is too old.
     containerdPackage:
       options.containerdPackage ??
       nodes.flatMap(({ packages }) => packages)[0] ??
-      (nodes.some(({ outdated: whyPackageIsTooOld }) => whyPackageIsTooOld)
-        ? "containerd.io"
-        : "containerd"),
+      (nodes.some(({ whyPackageIsTooOld }) => whyPackageIsTooOld) ? "containerd.io" : "containerd"),
     movesCalico: endpoint !== "" && calicoHost !== "",
   };
   const nodeObstacles = nodes.flatMap((node) => obstaclesOf(node, plan.containerdPackage));
@@ -144,8 +145,8 @@ export async function planConversion(
 }
 
 function obstaclesOf(node: ReachedNode & Layout, containerdPackage: string): string[] {
-  const isTooOld = node.outdated !== undefined && containerdPackage === "containerd";
-  const packageObstacle = `${node.outdated}\tuse Docker's package on all nodes: --containerd-package containerd.io`;
+  const isTooOld = node.whyPackageIsTooOld !== undefined && containerdPackage === "containerd";
+  const packageObstacle = `${node.whyPackageIsTooOld}\tuse Docker's package on all nodes: --containerd-package containerd.io`;
   return [...node.obstacles, ...(isTooOld ? [packageObstacle] : [])].map(
     (text) => `${node.name}: ${text.replace("\t", "\n  fix: ")}`,
   );
@@ -157,7 +158,7 @@ function obstaclesOf(node: ReachedNode & Layout, containerdPackage: string): str
  *
  * @throws Failure
  */
-export function endpointStage(
+export function runEndpointStage(
   { endpoint }: ConversionPlan,
   { run, role, address }: ReachedNode,
   stage: "check" | "certify" | "use",
@@ -212,13 +213,13 @@ async function checkEndpoint(plan: ConversionPlan): Promise<void> {
   await forAllHosts(plan.nodes, async (node) => {
     // A node's own name or address is only allowed as the endpoint if that node is the only control plane node.
     const isNodesAddress = [node.name, ...node.addresses].includes(host);
-    const isRefused = isNodesAddress ? !isOnlyControlPlane : await node.isItself(host);
+    const isRefused = isNodesAddress ? !isOnlyControlPlane : await node.resolvesToLocalhost(host);
     if (isRefused) {
       throw new Failure(
         `${node.name}: --endpoint ${host} leads to this node itself, and so to no load balancer that a new node could use`,
         "name a load balancer in front of the API servers (kubeadm-ha/docs/start/adopting.md#a-proxy-on-localhost)",
       );
     }
-    await endpointStage(plan, node, "check");
+    await runEndpointStage(plan, node, "check");
   });
 }

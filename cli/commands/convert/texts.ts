@@ -10,7 +10,7 @@ export const nothingToConvert = `There is nothing to convert: all nodes have pac
 /** What a conversion will do, as lines. */
 export function planLines(plan: ConversionPlan): string[] {
   // The keys' directory and the endpoint are "" if they do not change.
-  const { turns: nodesToDrain, keysFolder: keysDirectory, endpoint, movesCalico } = plan;
+  const { nodesToDrain, keysDirectory, endpoint, movesCalico } = plan;
   const changes = nodesToDrain.length > 0 ? turnLines(plan) : [];
   changes.push(...timerLines(plan));
   if (keysDirectory) {
@@ -38,7 +38,7 @@ function programLines({ nodes }: ConversionPlan): string[] {
   });
 }
 
-function timerLines({ turns: nodesToDrain }: ConversionPlan): string[] {
+function timerLines({ nodesToDrain }: ConversionPlan): string[] {
   const withTimer = nodesToDrain.filter(({ timer }) => timer !== undefined);
   const timer = withTimer[0]?.timer;
   if (timer === undefined) return [];
@@ -69,11 +69,7 @@ export function adoptionLines({ findings, isChecked }: Examination): string[] {
     : ["After the conversion, nothing stands in the way of `kubeadm-ha adopt`."];
 }
 
-function turnLines({
-  turns: nodesToDrain,
-  controlPlanes,
-  containerdPackage,
-}: ConversionPlan): string[] {
+function turnLines({ nodesToDrain, controlPlanes, containerdPackage }: ConversionPlan): string[] {
   const rows = nodesToDrain.map(({ name, parts, version }) => {
     const gets: Readonly<Record<string, string>> = {
       containerd: `the package ${containerdPackage}`,
@@ -97,7 +93,7 @@ function turnLines({
 }
 
 /** What is left for the user after a conversion, as lines. */
-export function nextLines({ keysFolder: keysDirectory, endpoint }: ConversionPlan): string[] {
+export function nextLines({ keysDirectory, endpoint }: ConversionPlan): string[] {
   return [
     "The cluster is converted. What is left for you (kubeadm-ha/docs/start/adopting.md#convert-a-cluster-before-you-adopt-it):",
     "  - Run `kubeadm-ha adopt`. It names the DaemonSets that still ask the API at localhost.",

@@ -95,7 +95,7 @@ async function chooseHosts(
 }
 
 function importAndReport(file: string): readonly WantedHost[] {
-  const { hosts, left: notImported, warnings = [] } = importHosts(file);
+  const { hosts, notImported, warnings = [] } = importHosts(file);
   if (warnings.length > 0) say(...warnings.map((text) => `warning: ${text}`));
   if (notImported.length > 0)
     say(`Not taken over from ${file}:`, ...notImported.map((line) => `  - ${line}`));

@@ -1,6 +1,6 @@
 // Says which objects a restore of etcd would lose, or return to an older version. `kubeadm-ha plan --live --json` prints these types, so
 // their fields must keep their meaning.
-import { groupBy } from "../../../components/plan/groupBy";
+import { groupByNonEmptyKey } from "../../../components/plan/groupByNonEmptyKey";
 import type { Question } from "../../../components/plan/questions";
 import { printableLine } from "../../../components/text/printable";
 import { asFailure, Failure } from "../../../config/common/failure";
@@ -42,10 +42,12 @@ export function newerObjectsIn(printed: string): NewerObjects {
   );
   const namesOfCreated = (wanted: string): string[] =>
     objects.filter(({ isNew, resource }) => isNew && resource === wanted).map(({ name }) => name);
-  const resources = groupBy(objects, ({ resource }) => resource).map(([resource, all]) => {
-    const count = all.filter(({ isNew }) => isNew).length;
-    return { resource, created: count, changed: all.length - count };
-  });
+  const resources = groupByNonEmptyKey(objects, ({ resource }) => resource).map(
+    ([resource, all]) => {
+      const count = all.filter(({ isNew }) => isNew).length;
+      return { resource, created: count, changed: all.length - count };
+    },
+  );
   return {
     snapshot: /^snapshot (.+)$/m.exec(printed)?.[1] ?? "",
     resources: resources.sort((a, b) => a.resource.localeCompare(b.resource)),

@@ -1,7 +1,7 @@
 // The patient is the host that `kubeadm-ha repair` works on, as the last runs of `pulumi up` have left it. Everything here comes from
 // Pulumi's state, so no pending edit of the stack file reaches the host.
 import { unfinishedOf } from "../../../components/plan/unfinished";
-import { acceptedSource } from "../../../components/state/restoreProgress";
+import { lastSnapshotParameters } from "../../../components/state/restoreProgress";
 import type { StackHost, StackState } from "../../../components/state/state";
 import type { Values } from "../../../components/steps/steps";
 import { hostLines } from "../../../components/text/records";
@@ -102,7 +102,7 @@ function unfinishedWorkOf(state: StackState, name: string): Patient["unfinished"
 
 /** Whether a run has accepted a snapshot for a restore, and its final step `verify` has not seen that restore yet. */
 function hasUnverifiedRestore(state: StackState): boolean {
-  const restoreId = acceptedSource(state).RESTORE;
+  const restoreId = lastSnapshotParameters(state).RESTORE;
   return restoreId !== undefined && restoreId !== state.applied("verify")?.RESTORED;
 }
 

@@ -2,7 +2,7 @@
 // either their pool holds them back, or an upgrade has not reached them yet.
 import { compare, lt, valid } from "semver";
 
-import { groupBy } from "../../../components/plan/groupBy";
+import { groupByNonEmptyKey } from "../../../components/plan/groupByNonEmptyKey";
 import { poolOf } from "../../../config/facts/pools";
 import type { Spec } from "../../../config/schema/spec";
 import { namesOf, type NodePart } from "./cluster";
@@ -29,7 +29,10 @@ export function behindOf(spec: Spec, nodes: readonly NodePart[]): Behind[] {
     const holder = pool?.kubeletVersion === kubeletVersion ? pool.name : null;
     return [{ name: worker.name, pool: holder, kubeletVersion }];
   });
-  const groups = groupBy(workers, ({ kubeletVersion, pool }) => `${kubeletVersion} ${pool ?? ""}`);
+  const groups = groupByNonEmptyKey(
+    workers,
+    ({ kubeletVersion, pool }) => `${kubeletVersion} ${pool ?? ""}`,
+  );
   return groups.flatMap(([, group]) => {
     const [first] = group;
     if (first === undefined) return [];

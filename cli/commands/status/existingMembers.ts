@@ -1,6 +1,6 @@
 // For `kubeadm-ha status` with an etcd that the user manages: finds members that accept connections but answer no read. Nothing takes such
 // a member out of service, so every API server keeps sending it requests.
-import { isAtEndpoint } from "../../../config/facts/topology";
+import { isEtcdEndpoint } from "../../../config/facts/topology";
 import { factsOf } from "./cluster";
 import { manualFixes } from "./diagnosis";
 import type { Cause, Observations } from "./observations";
@@ -21,7 +21,7 @@ export function stuckMembersIn({ spec, answers }: Observations): readonly Cause[
     .map((url) => {
       // The member may run on one of the stack's nodes. Then the cause has that node's name.
       const node = [...spec.controlPlanes, ...spec.workers].find((host) =>
-        isAtEndpoint(host, { ...etcd, endpoints: [url] }),
+        isEtcdEndpoint(host, { ...etcd, endpoints: [url] }),
       );
       return {
         host: node?.name ?? new URL(url).hostname,

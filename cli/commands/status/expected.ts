@@ -1,6 +1,6 @@
 // Says which components a cluster must have according to its stack file, so that `kubeadm-ha status` and the alerts expect the same.
 import { argumentsOf, argumentValues } from "../../../config/common/extraArgs";
-import { specOfHost, staticPods } from "../../../config/facts/ownSettings";
+import { specWithOverrides, staticPods } from "../../../config/facts/ownSettings";
 import type { Spec } from "../../../config/schema/spec";
 
 /** A component that elects a leader, and the name of its lease. */
@@ -15,7 +15,7 @@ export function isKubeadmAddonEnabled({ kubernetes }: Spec, addon: "dns" | "prox
 /** Whether a component uses its default lease on any control plane node. Its arguments can turn the election off, or name another lease. */
 export function usesLease(spec: Spec, leader: Leader): boolean {
   return spec.controlPlanes.some((node) => {
-    const component = specOfHost(spec, node).kubernetes.cluster[staticPods[leader]];
+    const component = specWithOverrides(spec, node).kubernetes.cluster[staticPods[leader]];
     return (
       !argumentValues(component, "leader-elect").some((value) => String(value) === "false") &&
       !argumentsOf(component).some(([name]) =>

@@ -14,7 +14,7 @@ import { releaseDownloads, type Download } from "../../shared/downloads/download
 import { archiveFinding } from "../../shared/gaps/files";
 import { uncheckedLabel, type DownloadFinding } from "../../shared/gaps/finding";
 import { HostProbe, linesAfter } from "../../shared/gaps/hostProbe";
-import { ImageCheck, isAbsent } from "../../shared/gaps/images";
+import { ImageCheck, isImageAbsent } from "../../shared/gaps/images";
 import { aptKeyOf } from "../../shared/gaps/needs";
 import { onFirstWorkingHost } from "../../shared/hosts/firstHost";
 import type { StackHosts } from "../../shared/hosts/stackHosts";
@@ -42,7 +42,7 @@ export interface Offer {
 /** Asks the hosts. One control plane node answers for all nodes, and one etcd host for all etcd hosts. */
 export class UpgradeSurvey {
   /** The warnings so far: what could not be checked, and problems such as a refused login. */
-  readonly causes = new Set<string>();
+  readonly warnings = new Set<string>();
 
   constructor(
     private readonly spec: Spec,
@@ -127,8 +127,8 @@ export class UpgradeSurvey {
     const [architecture = ""] = linesAfter("architecture", lines);
     const presentImages = linesAfter("has", lines);
     const check = new ImageCheck(probe, architecture, this.spec, this.passwordsFor(probe.name));
-    const findings = await check.ofImages(
-      images.map(({ source }) => source).filter((image) => isAbsent(image, presentImages)),
+    const findings = await check.checkImages(
+      images.map(({ source }) => source).filter((image) => isImageAbsent(image, presentImages)),
     );
     return this.missingAmong(
       images,
@@ -166,7 +166,7 @@ export class UpgradeSurvey {
       if (wasChecked) missing.push(download);
       // A file that the server simply lacks needs no explanation.
       if (!finding.isAbsent)
-        this.causes.add(wasChecked ? finding.problem : uncheckedLabel + finding.problem);
+        this.warnings.add(wasChecked ? finding.problem : uncheckedLabel + finding.problem);
     }
     return missing;
   }

@@ -177,7 +177,7 @@ async function reportOf(request: UpgradeRequest, survey: UpgradeSurvey): Promise
     warnings: [
       ...remarksOn(from, hops),
       ...(missing.packages.length > 0 ? offer.complaints : []),
-      ...survey.causes,
+      ...survey.warnings,
     ],
   };
 }

@@ -4,7 +4,7 @@
 import { asFailure, Failure } from "../../../config/common/failure";
 import { warn } from "../../shared/terminal/print";
 import { claimsOf, type Inventory, type Move, type MovingVolume } from "./claims";
-import { deletedClaimsOf, groupOf, isBound } from "./group";
+import { deletedClaimsOf, groupOf, isBoundTo } from "./group";
 import { holdersOf } from "./search";
 import type { VolumeSite } from "./site";
 import { whyUnmovable } from "./volume";
@@ -41,7 +41,7 @@ export async function planCallOff(
 
   // In the usual case the source has handed nothing over, so no pod can have written on the target.
   if (sourceHasAllAs("live", "outgoing")) {
-    const rebinds = !claims.every((claim) => isBound(inventory, from, claim));
+    const rebinds = !claims.every((claim) => isBoundTo(inventory, from, claim));
     return { move, rebinds, hasSource: true, losesWrites: false };
   }
 
@@ -51,7 +51,7 @@ export async function planCallOff(
   const targetStates = await directoryStatesOn(site, to, targetPaths);
   const isVerified = targetPaths.every((_, i) => targetStates[i]?.includes("verified"));
   const canFinish = isVerified && deletedClaims.length === 0;
-  const isBoundToTarget = claims.some((claim) => isBound(inventory, to, claim));
+  const isBoundToTarget = claims.some((claim) => isBoundTo(inventory, to, claim));
   const refusal = (reason: string): Failure =>
     new Failure(
       `the move cannot be called off, because ${reason}`,

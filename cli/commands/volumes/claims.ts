@@ -96,7 +96,7 @@ export class ClusterClaims {
   }
 
   /** Checks what stopping the pods of these volumes would do, without changing anything. */
-  async judge(node: string, volumes: readonly LocalVolume[]): Promise<PodCheck> {
+  async checkPods(node: string, volumes: readonly LocalVolume[]): Promise<PodCheck> {
     return JSON.parse(await this.run("judge", { node, claims: claimsOf(volumes) })) as PodCheck;
   }
 

@@ -21,7 +21,7 @@ import {
 } from "../../shared/turns/options";
 import { callOff, planCallOff, unrecordedMoveOf } from "./callOff";
 import { claimsOf, type Inventory } from "./claims";
-import { groupsOn, recordedMoveOf } from "./group";
+import { oneClaimPerGroupOn, recordedMoveOf } from "./group";
 import { listVolumes, volumeTable } from "./list";
 import { carryOutAll, plannedLines, planMoves } from "./moves";
 import { volumeSiteOf, type VolumeSite } from "./site";
@@ -132,7 +132,7 @@ async function runEmpty(node: string, options: Options): Promise<void> {
   if (node === options.to) throw new Failure(`--to must name another node than ${node}`);
   const session = await openSession(options, node, options.to);
   await moveClaims(session, options, `${node} has no local volumes`, (inventory) =>
-    groupsOn(inventory, node),
+    oneClaimPerGroupOn(inventory, node),
   );
 }
 

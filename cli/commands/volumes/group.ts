@@ -40,7 +40,7 @@ export function groupOf(inventory: Inventory, claim: string): readonly LocalVolu
 }
 
 /** Returns one claim of each group on a node. Groups whose move away from that node is unfinished come first. */
-export function groupsOn(inventory: Inventory, node: string): string[] {
+export function oneClaimPerGroupOn(inventory: Inventory, node: string): string[] {
   const groups = inventory.moves
     .filter(({ from }) => from === node)
     .map(({ volumes }) => claimsOf(volumes));
@@ -52,7 +52,7 @@ export function groupsOn(inventory: Inventory, node: string): string[] {
 }
 
 /** Whether the PersistentVolume of a moving claim names this node. */
-export function isBound({ volumes }: Inventory, node: string, claim: string): boolean {
+export function isBoundTo({ volumes }: Inventory, node: string, claim: string): boolean {
   return volumes.some((volume) => volume.claim === claim && volume.node === node);
 }
 

@@ -8,7 +8,7 @@ import { formatList } from "../../../components/plan/words";
 import { asFailure, Failure } from "../../../config/common/failure";
 import type { AffectedApplication } from "../../shared/turns/preview";
 import { claimsOf, type Inventory, type Move, type MovingVolume } from "./claims";
-import { deletedClaimsOf, groupOf, isBound, podsOf, recordedMoveOf } from "./group";
+import { deletedClaimsOf, groupOf, isBoundTo, podsOf, recordedMoveOf } from "./group";
 import { holdersOf } from "./search";
 import type { VolumeSite } from "./site";
 import { chooseTarget } from "./target";
@@ -129,7 +129,7 @@ async function directoryStatesOnSource(
   const places = await site.directories.look(from, paths).catch(asFailure);
   if (places instanceof Failure) {
     const isBoundToTarget =
-      recorded && volumes.some(({ claim }) => isBound(inventory, recorded.to, claim));
+      recorded && volumes.some(({ claim }) => isBoundTo(inventory, recorded.to, claim));
     if (isBoundToTarget) return [];
     throw places;
   }
@@ -203,7 +203,7 @@ async function planCopy(
   const sourcePaths = toCopy.map(({ path }) => path);
   const [sizes, podCheck] = await Promise.all([
     site.directories.measure(from, sourcePaths),
-    site.claims.judge(from, volumes),
+    site.claims.checkPods(from, volumes),
   ]);
   for (const [i, { devices, mounts }] of sizes.entries()) {
     if (devices + mounts === 0) continue;

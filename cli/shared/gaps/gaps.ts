@@ -3,7 +3,7 @@
 import { satisfies } from "semver";
 
 import type { Downloaders } from "../../../components/plan/downloads";
-import { groupBy } from "../../../components/plan/groupBy";
+import { groupByNonEmptyKey } from "../../../components/plan/groupByNonEmptyKey";
 import { asFailure, Failure } from "../../../config/common/failure";
 import { areImagesKnown } from "../../../config/facts/kubeadmImages";
 import { hostEntriesOf, isKubernetesNode, type HostEntry } from "../../../config/facts/topology";
@@ -14,7 +14,7 @@ import type { StackHosts } from "../hosts/stackHosts";
 import { archiveFinding, packageFileFinding } from "./files";
 import { unchecked, type DownloadFinding } from "./finding";
 import { HostProbe, linesAfter } from "./hostProbe";
-import { ImageCheck, isAbsent, type ImageFinding } from "./images";
+import { ImageCheck, isImageAbsent, type ImageFinding } from "./images";
 import { hostDownloadsOf, type HostDownloads } from "./needs";
 
 /** A finding, and the hosts that it concerns. `hosts` is empty if it concerns the whole run. */
@@ -32,7 +32,7 @@ export interface Gaps {
  * A run, and the means to ask its hosts. `Downloaders` adds the hosts that get new packages, images or archives (`prepared`), the nodes on
  * which new pods may start (`withNewPods`), and a patch release that etcd needs before its next minor version (`intermediate`).
  */
-export interface Site extends Downloaders {
+export interface GapSearchInput extends Downloaders {
   readonly spec: Spec;
   readonly hosts: Pick<StackHosts, "run">;
   /** The passwords of `registries` that may be sent to a host. */
@@ -54,7 +54,7 @@ interface AskedHost extends Pick<HostDownloads, "images" | "archives"> {
 }
 
 /** Asks each host which packages it would install. Then one host of each architecture checks the files and images for all of them. */
-export function findGaps(site: Site): Promise<Gap[]> {
+export function findGaps(site: GapSearchInput): Promise<Gap[]> {
   return new GapSearch(site).run();
 }
 
@@ -64,12 +64,12 @@ class GapSearch {
   /** The findings that an add-on's image is only built for other processors, by image. They only count if they concern all nodes. */
   private readonly forOtherProcessors = new Map<string, Gap[]>();
 
-  constructor(private readonly site: Site) {}
+  constructor(private readonly site: GapSearchInput) {}
 
   async run(): Promise<Gap[]> {
     const { spec } = this.site;
     const asked = await this.askHosts();
-    for (const [, group] of groupBy(asked, ({ architecture }) => architecture)) {
+    for (const [, group] of groupByNonEmptyKey(asked, ({ architecture }) => architecture)) {
       const nodes = group.filter(({ isNode }) => isNode);
       await this.orUnchecked(
         namesOf(group),
@@ -130,7 +130,7 @@ class GapSearch {
 
     const architecture = linesAfter("architecture", lines)[0] ?? "";
     const present = linesAfter("has", lines);
-    const lacksImage = (image: string): boolean => isAbsent(image, present);
+    const lacksImage = (image: string): boolean => isImageAbsent(image, present);
     // `has` also names the host's releases of etcd. An archive's URL ends with `/RELEASE/etcd-RELEASE-linux-ARCHITECTURE.tar.gz`.
     const lacksArchive = (url: string): boolean => {
       const release = url.split("/").at(-2) ?? "";
@@ -183,12 +183,12 @@ class GapSearch {
     );
     // Only containerd 2.1 and later can exchange a mirror's login for a token.
     const getsTokens = nodes.every(({ containerd }) => satisfies(containerd, ">=2.1"));
-    for (const finding of await check.ofServers(getsTokens)) this.add(finding, namesOf(nodes));
+    for (const finding of await check.checkServers(getsTokens)) this.add(finding, namesOf(nodes));
 
     // An image that the preparation pulls must be there. An image that only pods pull is judged more leniently.
     const nodeImages = new Set(nodes.flatMap(({ images }) => images));
     const allImages = new Set([...nodeImages, ...nodes.flatMap(({ podImages }) => podImages)]);
-    for (const [image, finding] of await check.ofImages([...allImages])) {
+    for (const [image, finding] of await check.checkImages([...allImages])) {
       const pullers = nodes.filter((node) => [...node.images, ...node.podImages].includes(image));
       if (nodeImages.has(image)) this.add(finding, namesOf(pullers));
       else this.addForPodImage(image, finding, namesOf(pullers));
@@ -212,7 +212,7 @@ class GapSearch {
 
 /** Merges the gaps that have the same cause, and separates what is missing from what could not be checked. */
 export function mergedGaps(gaps: readonly Gap[]): Gaps {
-  const all = groupBy(gaps, ({ problem }) => problem).map(([problem, same]) => ({
+  const all = groupByNonEmptyKey(gaps, ({ problem }) => problem).map(([problem, same]) => ({
     kind: same.find(({ kind }) => kind !== "unchecked")?.kind ?? "unchecked",
     problem,
     hosts: [...new Set(same.flatMap(({ hosts }) => hosts))].sort(),

@@ -38,16 +38,18 @@ interface RegistryDocument {
 }
 
 /** The parts of an image's name, and that name as containerd lists it. */
-export function partsOf(image: string): Record<"registry" | "path" | "reference" | "full", string> {
+export function imagePartsOf(
+  image: string,
+): Record<"registry" | "path" | "reference" | "full", string> {
   const { registry, path, tag = "latest", digest } = parseReference(image);
   const full = `${registry}/${path}${digest === undefined ? `:${tag}` : `@${digest}`}`;
   return { registry, path, reference: digest ?? tag, full };
 }
 
 /** Whether an image is not among those that containerd lists, which may have both a tag and a digest. */
-export function isAbsent(image: string, listed: readonly string[]): boolean {
-  const { full } = partsOf(image);
-  return !listed.some((other) => partsOf(other).full === full);
+export function isImageAbsent(image: string, listed: readonly string[]): boolean {
+  const { full } = imagePartsOf(image);
+  return !listed.some((other) => imagePartsOf(other).full === full);
 }
 
 /** Asks registries from one node. It fetches manifests, and no layers. */
@@ -70,7 +72,7 @@ export class ImageCheck {
    *
    * @param getsTokens whether all nodes are known to have containerd 2.1 or later, which can exchange a mirror's login for a token.
    */
-  async ofServers(getsTokens: boolean): Promise<DownloadFinding[]> {
+  async checkServers(getsTokens: boolean): Promise<DownloadFinding[]> {
     const { mirror, registries } = this.sources;
     // A path in `mirror.images` allows two APIs, `/PATH/v2` and `/v2/PATH`. Only the last is checked here.
     const mirrors = [
@@ -91,7 +93,7 @@ export class ImageCheck {
       .filter((server) => this.serversWithTokens.has(server));
     const withoutLogin = getsTokens ? [] : tokenServers;
     return [
-      // A server's fault counts as missing only if it stops the run. Otherwise `ofImages` shows whether any image needs that server.
+      // A server's fault counts as missing only if it stops the run. Otherwise `checkImages` shows whether any image needs that server.
       ...findings.flatMap((finding) => {
         if (finding === undefined || finding.needsLogin) return [];
         return finding.stopsRun ? finding : unchecked(finding.problem);
@@ -103,7 +105,7 @@ export class ImageCheck {
   }
 
   /** Returns a finding for each of these images that cannot be pulled. */
-  async ofImages(images: readonly string[]): Promise<Map<string, ImageFinding>> {
+  async checkImages(images: readonly string[]): Promise<Map<string, ImageFinding>> {
     const findings = await Promise.all(images.map((image) => this.checkImage(image)));
     const failed = images.flatMap((image, i) =>
       findings[i] ? [[image, findings[i]] as const] : [],
@@ -113,7 +115,7 @@ export class ImageCheck {
       .filter(([image, { isForOthers }]) => !isForOthers && isValidImage(image))
       .map(([image]) => this.questionForContainerd(image));
     const pullable = questions.length === 0 ? [] : await this.host.ask("images", questions);
-    return new Map(failed.filter(([image]) => !pullable.includes(partsOf(image).full)));
+    return new Map(failed.filter(([image]) => !pullable.includes(imagePartsOf(image).full)));
   }
 
   /**
@@ -121,7 +123,7 @@ export class ImageCheck {
    * configures: only a hosts.toml that the user has written counts then, because the run replaces ours.
    */
   private questionForContainerd(image: string): string {
-    const { registry, full } = partsOf(image);
+    const { registry, full } = imagePartsOf(image);
     const isInStackFile =
       mirrorApisOf(registry, this.sources).length > 0 ||
       this.sources.registries.some(({ host }) => host === registry);
@@ -131,7 +133,7 @@ export class ImageCheck {
   /** Like containerd, this asks the mirrors in their order, and then the registry itself. */
   private async checkImage(image: string): Promise<ImageFinding | undefined> {
     if (!isValidImage(image)) return unchecked(`${image}, which is not the name of an image`);
-    const { registry } = partsOf(image);
+    const { registry } = imagePartsOf(image);
     const findings: ImageFinding[] = [];
     for (const api of [...mirrorApisOf(registry, this.sources), `${originOf(registry)}/v2`]) {
       const finding = (await this.checkServerOnce(api)) ?? (await this.checkImageAt(api, image));
@@ -145,7 +147,7 @@ export class ImageCheck {
 
   /** Checks that one server has the image for the node's architecture. @param api the server's URL up to /v2, and perhaps a project. */
   private async checkImageAt(api: string, image: string): Promise<ImageFinding | undefined> {
-    const { path, reference } = partsOf(image);
+    const { path, reference } = imagePartsOf(image);
     const [server] = splitUrl(api);
     // A mirror's project is a part of the repository's name: https://mirror/v2/k8s and "pause" give "k8s/pause".
     const repository = `${api}/${path}`.replace(/^.+?\/v2\//, "");
@@ -300,7 +302,7 @@ function tokenServiceIn(answer: HttpAnswer, defaultScope: string | undefined): U
 }
 
 function isValidImage(image: string): boolean {
-  return isReference(image) && URL.canParse(originOf(partsOf(image).registry));
+  return isReference(image) && URL.canParse(originOf(imagePartsOf(image).registry));
 }
 
 function unusableServerFinding(

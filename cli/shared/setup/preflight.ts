@@ -9,7 +9,7 @@ import {
   type CheckedHost,
 } from "../../../components/resources/hosts/conflicts";
 import { ipv6AddressOf } from "../../../config/facts/dualStack";
-import { specOfHost } from "../../../config/facts/ownSettings";
+import { specWithOverrides } from "../../../config/facts/ownSettings";
 import { adoptionDigestOf, hostEntriesOf, hostsOf } from "../../../config/facts/topology";
 import type { StackSettings } from "../../../config/settings/stackSettings";
 import { loginOf } from "../../../config/sources/logins";
@@ -41,7 +41,7 @@ export async function preflight(
     const { name, address, role } = host;
     const login = loginOf(settings, name);
     const entry = hostsOf(settings.spec).find((candidate) => candidate.name === name) ?? host;
-    const roleParameters = preflightParameters(role, specOfHost(settings.spec, entry));
+    const roleParameters = preflightParameters(role, specWithOverrides(settings.spec, entry));
     const parameters = {
       HOST_NAME: name,
       ADDRESS: address,

@@ -3,7 +3,7 @@ import type { Objection } from "../../../config/common/failure";
 import { configOfHost } from "../../../config/facts/formerLoadBalancer";
 import { hostsOf, type HostEntry } from "../../../config/facts/topology";
 import { firewallParameters, hasFirewall } from "../../render/hosts/firewall";
-import { groupBy } from "../groupBy";
+import { groupByNonEmptyKey } from "../groupByNonEmptyKey";
 import { action, type Action } from "../plan";
 import type { Situation } from "../situation";
 import { formatList } from "../words";
@@ -13,15 +13,15 @@ const loadRulesText = "load its new rules";
 
 /** Returns a line for each group of existing hosts whose firewall changes in the same way. Nothing restarts. */
 export function firewallActions(situation: Situation): Action[] {
-  return groupBy(situation.stayingHosts, (entry) => firewallChangeOf(entry, situation)).map(
-    ([change, entries]) => {
-      const hosts = entries.map(({ host }) => host.name);
-      const text = `change the firewall of ${formatList(hosts)}: ${change}`;
-      // New rules may lock out a client that only the user knows of.
-      const interrupts = change === closePortsText || change === loadRulesText;
-      return action("change", text, hosts, { interrupts });
-    },
-  );
+  return groupByNonEmptyKey(situation.stayingHosts, (entry) =>
+    firewallChangeOf(entry, situation),
+  ).map(([change, entries]) => {
+    const hosts = entries.map(({ host }) => host.name);
+    const text = `change the firewall of ${formatList(hosts)}: ${change}`;
+    // New rules may lock out a client that only the user knows of.
+    const interrupts = change === closePortsText || change === loadRulesText;
+    return action("change", text, hosts, { interrupts });
+  });
 }
 
 /** Says how a host's firewall changes. The text is empty if nothing changes. */

@@ -14,7 +14,7 @@ import { memberParameters } from "../../render/etcd/parameters";
 import { prepareParameters } from "../../render/hosts/preparation";
 import { balancerOf, balancerParameters } from "../../render/loadBalancer/parameters";
 import { intermediateEtcd, wantedEtcdRelease } from "../../state/intermediateEtcd";
-import { groupBy } from "../groupBy";
+import { groupByNonEmptyKey } from "../groupByNonEmptyKey";
 import { action, onHosts, reasonsFor, type Action } from "../plan";
 import type { Situation } from "../situation";
 import { differences, formatList, ofHosts, summarizeChanges, type FlatSettings } from "../words";
@@ -95,7 +95,7 @@ function etcdMemberActions({
   };
   const members = stayingHosts.filter(({ role }) => role === "etcd");
   // Members with the same change share a line, and those without a change get none.
-  return groupBy(members, changeOf).map(([why, entries]) => {
+  return groupByNonEmptyKey(members, changeOf).map(([why, entries]) => {
     const hosts = entries.map(({ host }) => host.name);
     const effects = { restarts: onHosts(hosts, ["etcd"]), apiAway: hasOnlyOne.etcd };
     const text = `restart ${ofHosts("etcd member", hosts)}: ${why}`;
@@ -137,7 +137,7 @@ export function preparationActions({ state, wanted, stayingHosts }: Situation): 
     return summarizeChanges(reasonsFor("containerd", "prepare-node", before, after));
   };
   const nodes = stayingHosts.filter(({ role }) => isKubernetesNode(role));
-  return groupBy(nodes, reasonsOf).map(([why, entries]) => {
+  return groupByNonEmptyKey(nodes, reasonsOf).map(([why, entries]) => {
     const hosts = entries.map(({ host }) => host.name);
     const text = `restart containerd on ${formatList(hosts)} if the host has an HTTP proxy: ${why}`;
     return action("restart", text, hosts, { mayRestart: onHosts(hosts, ["containerd"]) });

@@ -3,7 +3,7 @@ import { isKubernetesNode } from "../../../config/facts/topology";
 import { nodeNeedParameters } from "../../render/hosts/preparation";
 import type { Applied } from "../../state/state";
 import type { PrepareStep } from "../../steps/steps";
-import { groupBy } from "../groupBy";
+import { groupByNonEmptyKey } from "../groupByNonEmptyKey";
 import { action, type Action } from "../plan";
 import type { Situation } from "../situation";
 import { differences, formatList, type FlatSettings } from "../words";
@@ -13,7 +13,7 @@ type Preparation = Applied<PrepareStep>;
 /** Returns a line for each group of existing nodes that get the same changes. None of these changes restarts anything. */
 export function nodeNeedActions({ state, wanted, stayingHosts }: Situation): Action[] {
   const nodes = stayingHosts.filter(({ role }) => isKubernetesNode(role)).map(({ host }) => host);
-  const groups = groupBy(nodes, (node) => {
+  const groups = groupByNonEmptyKey(nodes, (node) => {
     // These are the parameters with which the node was last prepared. Nodes with an empty text get no line.
     const before = state.applied(`${node.name}-prepare`);
     return before ? changesOf(before, nodeNeedParameters(wanted.spec, node)).join("; ") : "";

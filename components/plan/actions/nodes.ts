@@ -11,7 +11,7 @@ import { nodesOf } from "../../../config/facts/topology";
 import type { Spec } from "../../../config/schema/spec";
 import type { NodeUpdate } from "../../state/state";
 import type { NodeService } from "../../steps/node";
-import { groupBy } from "../groupBy";
+import { groupByNonEmptyKey } from "../groupByNonEmptyKey";
 import { namesOf } from "../members";
 import { kubeadmSettings, nodeSettings, otherSettings } from "../nodeSettings";
 import { action, controlPlaneServices, onHosts, reasonsFor, type Action } from "../plan";
@@ -59,7 +59,10 @@ function hostsByText<U extends Update>(
   updates: readonly U[],
   textOf: (update: U) => string | undefined,
 ): [text: string, hosts: string[]][] {
-  return groupBy(updates, textOf).map(([text, group]) => [text, group.map(({ host }) => host)]);
+  return groupByNonEmptyKey(updates, textOf).map(([text, group]) => [
+    text,
+    group.map(({ host }) => host),
+  ]);
 }
 
 /** Says in which order these nodes are updated. Control plane nodes always go one at a time. */

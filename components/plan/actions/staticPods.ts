@@ -1,6 +1,6 @@
 // Writes the lines of a plan about the static pods that the user runs on control plane nodes, such as kube-vip.
 import { podLines, readPodLines, type PodLine } from "../../render/kubernetes/staticPods";
-import { groupBy } from "../groupBy";
+import { groupByNonEmptyKey } from "../groupByNonEmptyKey";
 import { action, onHosts, type Action } from "../plan";
 import type { Situation } from "../situation";
 import { formatList, inTurn, summarizeChanges } from "../words";
@@ -24,7 +24,7 @@ export function staticPodActions(situation: Situation): Action[] {
       const after = readPodLines(podLines(spec, host, secretFiles ?? {}));
       return changesOf(host.name, before, after, knowsSecrets);
     });
-  const podActions = groupBy(changes, ({ text }) => text).map(([text, group]) =>
+  const podActions = groupByNonEmptyKey(changes, ({ text }) => text).map(([text, group]) =>
     podAction(situation, text, group),
   );
   return [...handoverActions(situation), ...podActions];

@@ -16,7 +16,12 @@ import {
   type ReplacementPhase,
 } from "../../../config/constants/keys";
 import { ownKeyNames, pkiPathOf, type OwnKeyName } from "../../../config/sources/ownKeys";
-import { isUnderWay, type KeyState, type KeyVersion, type Replacement } from "../../state/keyState";
+import {
+  isRotationUnderWay,
+  type KeyState,
+  type KeyVersion,
+  type Replacement,
+} from "../../state/keyState";
 import {
   isManaged,
   publicPartOf,
@@ -43,7 +48,7 @@ export function withPhase(state: KeyState, former: FormerKeys, asked: AskedKeys)
   }
 
   // No rotation is in the phase `trust` or `switch`, so the stack file can only begin one.
-  if (!isUnderWay(replacement)) {
+  if (!isRotationUnderWay(replacement)) {
     if (wanted === undefined) return state;
     const hasSameKeys = keys.join() === replacement?.keys.join();
     const namesFinishedRotation =
@@ -129,7 +134,7 @@ function enterPhase(
     replacement: { keys, phase, from: replacement.phase, next },
     ...(keys.includes("encryption") && { secretKeys: { added, writer } }),
   };
-  if (isUnderWay(inPhase.replacement)) return inPhase;
+  if (isRotationUnderWay(inPhase.replacement)) return inPhase;
 
   const ended = { ...inPhase, replacement: { keys, phase, from: replacement.phase, next: {} } };
   if (phase === "none") return ended;

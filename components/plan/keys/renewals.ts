@@ -5,7 +5,7 @@ import { X509Certificate } from "node:crypto";
 import type { GivenKey } from "../../../config/clusterConfig";
 import type { Objection } from "../../../config/common/failure";
 import { ownKeyNames, pkiPathOf, type OwnKeyName } from "../../../config/sources/ownKeys";
-import { isUnderWay, type KeyState, type KeyVersion } from "../../state/keyState";
+import { isRotationUnderWay, type KeyState, type KeyVersion } from "../../state/keyState";
 import {
   isManaged,
   keyMistakes,
@@ -54,7 +54,7 @@ export function withRenewals(state: KeyState, former: FormerKeys, asked: AskedKe
     const fix = `revert keys.extensions to ${state.extensions}, and set renewed certificates in pki (kubeadm-ha/docs/operate/replacing-keys.md)`;
     return [{ problem, fix }];
   }
-  if (isUnderWay(state.replacement) || isUnderWay(former.state.replacement)) {
+  if (isRotationUnderWay(state.replacement) || isRotationUnderWay(former.state.replacement)) {
     const fix = "revert keys.extensions and the certificates in pki until the phase drop has ended";
     return [{ problem: "no CA can be extended during a key rotation", fix }];
   }

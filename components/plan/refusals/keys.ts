@@ -1,7 +1,7 @@
 // Refuses changes that do not go together with a rotation of keys: hosts in maintenance, an upgrade, and a restore.
 import type { Objection } from "../../../config/common/failure";
 import { hostsOf } from "../../../config/facts/topology";
-import { isUnderWay } from "../../state/keyState";
+import { isRotationUnderWay } from "../../state/keyState";
 import type { Situation } from "../situation";
 import { formatList } from "../words";
 
@@ -26,11 +26,11 @@ export function keyRefusals({ state, wanted, replacesEtcdData }: Situation): Obj
   // The last smoke test (`verify`) has recorded the cluster's version.
   const running = state.applied("verify")?.KUBERNETES_VERSION ?? spec.kubernetes.version;
   // A rotation is also under way between two phases.
-  const isRotating = runsPhase || isUnderWay(next.replacement);
+  const isRotating = runsPhase || isRotationUnderWay(next.replacement);
   if (isRotating && running !== spec.kubernetes.version) {
     refusals.push({
       problem: "Kubernetes cannot be upgraded during a key rotation",
-      fix: isUnderWay(former.replacement)
+      fix: isRotationUnderWay(former.replacement)
         ? `revert kubernetes.version to ${running} until the phase drop has ended`
         : "make the two changes in separate runs",
     });

@@ -4,8 +4,8 @@ import { minor } from "semver";
 
 import type { Objection } from "../../../config/common/failure";
 import { kubeletSkew } from "../../../config/constants/versions";
-import { specOfHost } from "../../../config/facts/ownSettings";
-import { groupBy } from "../groupBy";
+import { specWithOverrides } from "../../../config/facts/ownSettings";
+import { groupByNonEmptyKey } from "../groupByNonEmptyKey";
 import { namesOf } from "../members";
 import type { Situation } from "../situation";
 import { formatList } from "../words";
@@ -36,10 +36,10 @@ function groupsOf({ state, stayingHosts, wanted: { spec } }: Situation): WorkerG
     const { name, pool } = worker;
     const running = state.applied(`${name}-update`)?.KUBERNETES_VERSION;
     if (running === undefined || !names.has(name)) return [];
-    // `specOfHost` gives a worker the `kubeletVersion` of its pool, if the pool has one.
-    return [{ name, pool, running, wanted: specOfHost(spec, worker).kubernetes.version }];
+    // `specWithOverrides` gives a worker the `kubeletVersion` of its pool, if the pool has one.
+    return [{ name, pool, running, wanted: specWithOverrides(spec, worker).kubernetes.version }];
   });
-  const groups = groupBy(workers, ({ pool, running }) => `${running} ${pool ?? ""}`);
+  const groups = groupByNonEmptyKey(workers, ({ pool, running }) => `${running} ${pool ?? ""}`);
   return groups.flatMap(([, group]) => {
     const [first] = group;
     return first ? { ...first, hosts: formatList(group.map(({ name }) => name)) } : [];

@@ -3,7 +3,7 @@ import { minor } from "semver";
 
 import type { Objection } from "../../../config/common/failure";
 import { etcdMembersOf, etcdVersionOf, hasEtcd, quorumOf } from "../../../config/facts/topology";
-import { acceptedSource, restoreId } from "../../state/restoreProgress";
+import { lastSnapshotParameters, restoreId } from "../../state/restoreProgress";
 import { restoredMember } from "../actions/restore";
 import { namesOf } from "../members";
 import { runningVersions, type Situation } from "../situation";
@@ -23,7 +23,7 @@ export function restoreRefusals(situation: Situation): Objection[] {
 function abandonedRestore(situation: Situation): Objection[] {
   const { state, stayingHosts } = situation;
   // A restore has begun when its snapshot was accepted. The steps that follow record the restore's id in `RESTORED`.
-  const { RESTORE: id } = acceptedSource(state);
+  const { RESTORE: id } = lastSnapshotParameters(state);
   const hasRejoined = (name: string): boolean => state.applied(`${name}-join`)?.RESTORED === id;
   const isVerified = state.applied("verify")?.RESTORED === id;
   const hasEnded = isVerified || namesOf(stayingHosts, "control-plane").every(hasRejoined);
@@ -42,7 +42,7 @@ function abandonedRestore(situation: Situation): Objection[] {
  */
 function otherSource(situation: Situation): Objection[] {
   const { spec } = situation.wanted;
-  const { RESTORE, FROM, HOST_NAME } = acceptedSource(situation.state);
+  const { RESTORE, FROM, HOST_NAME } = lastSnapshotParameters(situation.state);
   const hasSameSource = FROM === spec.restore?.from && HOST_NAME === restoredMember(spec);
   // A restore's id is a digest of `restore.reason`.
   const isNewRestore = RESTORE !== restoreId(spec.restore);

@@ -11,7 +11,7 @@ import { firstControlPlaneOf } from "../../../config/facts/topology";
 import { summariesOf } from "../../state/addonSummaries";
 import { appliedRelease, wantedEtcdRelease } from "../../state/intermediateEtcd";
 import { restoreId } from "../../state/restoreProgress";
-import { oldestVersion } from "../../state/rollbackProgress";
+import { oldestRollbackVersion } from "../../state/rollbackProgress";
 import { namesOf } from "../members";
 import { runningVersions, type Situation } from "../situation";
 import { formatList } from "../words";
@@ -41,7 +41,7 @@ function olderVersion(situation: Situation): Objection[] {
   const finding = `control planes have Kubernetes ${running} already`;
   const stayAdvice = `set kubernetes.version to ${running} or later, and run \`pulumi up\``;
   // No rollback can go below the version with which the stack began, or below the target of an earlier rollback.
-  const floor = oldestVersion(situation.state) ?? running;
+  const floor = oldestRollbackVersion(situation.state) ?? running;
   if (minor(floor) >= minor(running)) {
     const problem = `${finding}, and cannot go back to an older minor version: only the last upgrade that this stack has made can be rolled back`;
     return [{ problem, fix: stayAdvice }];

@@ -1,6 +1,6 @@
 // Lists the ports of each role, by who must reach them, for the preflight and the firewall. They follow kubernetes.io, "Ports and
 // Protocols".
-import { sharedFormerOf } from "../../../config/facts/formerLoadBalancer";
+import { sharedFormerBalancerOf } from "../../../config/facts/formerLoadBalancer";
 import { portEntriesOf } from "../../../config/facts/forwardedPorts";
 import {
   apiServerPort,
@@ -80,7 +80,7 @@ function balancerPorts(role: Role, spec: Spec): Ports {
   return {
     listening: [port, healthPort, ...forwarded],
     // While the cluster moves to a new endpoint on the same hosts, the former endpoint's port also leads to the API.
-    api: [port, sharedFormerOf(spec)?.port ?? port],
+    api: [port, sharedFormerBalancerOf(spec)?.port ?? port],
     forwarded,
   };
 }

@@ -7,10 +7,13 @@ import { minor } from "semver";
 import type { ClusterConfig } from "../../../config/clusterConfig";
 import { valueAt, type Tree } from "../../../config/common/tree";
 import { ipv6AddressOf } from "../../../config/facts/dualStack";
-import { sharedFormerOf, specOfSeparateFormer } from "../../../config/facts/formerLoadBalancer";
+import {
+  sharedFormerBalancerOf,
+  specOfSeparateFormer,
+} from "../../../config/facts/formerLoadBalancer";
 import { sandboxImageOf } from "../../../config/facts/kubeadmImages";
 import { needsOfNode } from "../../../config/facts/nodeNeeds";
-import { specOfHost } from "../../../config/facts/ownSettings";
+import { specWithOverrides } from "../../../config/facts/ownSettings";
 import { requestsServingCertificates } from "../../../config/facts/servingCertificates";
 import { staticPodImagesOf, staticPodsOf } from "../../../config/facts/staticPods";
 import {
@@ -127,7 +130,7 @@ export function defaultMirror(spec: Spec): string {
 
 function nodeParameters(role: "control-plane" | "worker", host: HostSpec, spec: Spec) {
   // `nodeSpec` has the node's own settings merged in, and its kubelet's version as `kubernetes.version`.
-  const nodeSpec = specOfHost(spec, host);
+  const nodeSpec = specWithOverrides(spec, host);
   const { version, cluster } = spec.kubernetes;
   const images = role === "control-plane" ? controlPlaneImages(spec) : workerImages;
   return {
@@ -234,7 +237,7 @@ function hostsFileEntries(spec: Spec): HostAddress[] {
 function formerEndpointEntries(spec: Spec): HostAddress[] {
   if (spec.formerLoadBalancer === undefined) return [];
   const { endpoint } = spec.formerLoadBalancer;
-  const balancerOnSameHosts = sharedFormerOf(spec);
+  const balancerOnSameHosts = sharedFormerBalancerOf(spec);
   if (balancerOnSameHosts !== undefined)
     return endpointEntries(spec, endpoint, balancerOnSameHosts);
   // If the former load balancer has other hosts, only the settings from before the move list them.

@@ -1,7 +1,7 @@
 // A node's own settings are the overrides in its entry of the stack file. kubeadm has only one configuration for the whole cluster, so
 // this file turns them into kubeadm's patches, and into a configuration that only that node sees.
 import type { Tree } from "../../../config/common/tree";
-import { hasEntries, specOfHost, type Entry } from "../../../config/facts/ownSettings";
+import { hasEntries, specWithOverrides, type Entry } from "../../../config/facts/ownSettings";
 import { nodesOf } from "../../../config/facts/topology";
 import { effectiveSettings } from "../../../config/presets/effectiveSettings";
 import type { HostAddress, Spec } from "../../../config/schema/spec";
@@ -21,7 +21,7 @@ export type Patches = Readonly<Record<string, unknown>>;
  * @param spec the settings without the profile's values, so that the node's own arguments can override the profile too.
  */
 function ownKubeadmCluster(shared: KubeadmCluster, spec: Spec, node: Entry): KubeadmCluster {
-  const { cluster } = effectiveSettings(specOfHost(spec, node)).kubernetes;
+  const { cluster } = effectiveSettings(specWithOverrides(spec, node)).kubernetes;
   return { ...shared, fragments: { ...shared.fragments, cluster } };
 }
 

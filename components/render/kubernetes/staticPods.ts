@@ -2,10 +2,10 @@
 // pod's name, followed by `address VIRTUAL_IP`, `container NAME`, or `file PATH MODE secret|plain BASE64`. user-pods.sh reads them on the
 // host.
 import {
-  fullNameOf,
+  fullPodNameOf,
   podListIn,
   parsePodManifest,
-  placeholdersIn,
+  placeholderNamesIn,
   staticPodsOf,
   withSecrets,
 } from "../../../config/facts/staticPods";
@@ -19,11 +19,11 @@ export function podLines(spec: Spec, host: HostAddress, secrets: ControlPlaneFil
       const pod = parsePodManifest(manifest.text);
       // A container's name is NAMESPACE/POD-NODE/CONTAINER, because the kubelet appends the node's name to a static pod's name.
       const containers = podListIn(pod, "containers").map(
-        (container) => `container ${fullNameOf(pod)}-${host.name}/${String(container["name"])}`,
+        (container) => `container ${fullPodNameOf(pod)}-${host.name}/${String(container["name"])}`,
       );
       // The manifest is the last file, because the kubelet starts the pod at once.
       const texts = [...files, manifest].map(({ path, mode, text }) => {
-        const secrecy = placeholdersIn(text, "secret").length > 0 ? "secret" : "plain";
+        const secrecy = placeholderNamesIn(text, "secret").length > 0 ? "secret" : "plain";
         const encoded = Buffer.from(withSecrets(text, secrets)).toString("base64");
         return `file ${path} ${mode} ${secrecy} ${encoded}`;
       });

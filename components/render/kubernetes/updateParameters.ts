@@ -1,7 +1,7 @@
 // Builds the parameters of a node's update, the step that applies new versions and settings to a node that has joined. The step gets them,
 // and the plan compares them with those of the last run. components/steps/node.ts explains each parameter.
 import { failoverServerOf } from "../../../config/facts/failover";
-import { specOfHost } from "../../../config/facts/ownSettings";
+import { specWithOverrides } from "../../../config/facts/ownSettings";
 import type { NodeSpec, Spec } from "../../../config/schema/spec";
 import type { KeyState } from "../../state/keyState";
 import { nodeServices } from "../../steps/common";
@@ -66,7 +66,7 @@ export function controlPlaneUpdate<T>(
   values: ControlPlaneValues<T>,
 ): ControlPlaneUpdate<T> {
   // `spec` is the stack file as it is written, and `effective` also has the values that `profile` and `failover` add.
-  const { containerd } = specOfHost(effective, node);
+  const { containerd } = specWithOverrides(effective, node);
   return {
     parameters: {
       ADDRESS: node.address,
@@ -103,7 +103,7 @@ export function workerUpdate(
   node: NodeSpec,
   keys: KeyState,
 ): WorkerUpdate {
-  const { kubernetes, containerd } = specOfHost(spec, node);
+  const { kubernetes, containerd } = specWithOverrides(spec, node);
   return {
     parameters: {
       ...versionParameters(spec, node),
@@ -125,7 +125,7 @@ export function workerUpdate(
 
 /** Builds the parameters that all updates share. `spec` must include the profile's values. */
 function nodeUpdateParameters(spec: Spec, node: NodeSpec): ValuesOf<typeof nodeUpdate> {
-  const { kubernetes } = specOfHost(spec, node);
+  const { kubernetes } = specWithOverrides(spec, node);
   return {
     KUBELET_ARGUMENTS: kubeletArguments(kubernetes.kubeletArguments),
     DRAIN_SECONDS: String(kubernetes.rollout.drainSeconds),

@@ -1,6 +1,6 @@
 // Builds the parameters of the steps that configure and verify a load balancer. The other files of this directory render the
 // configurations of HAProxy, nginx and keepalived that go into them.
-import { sharedFormerOf } from "../../../config/facts/formerLoadBalancer";
+import { sharedFormerBalancerOf } from "../../../config/facts/formerLoadBalancer";
 import { forwardedPortsOf } from "../../../config/facts/forwardedPorts";
 import { hasApiGuard } from "../../../config/facts/guards";
 import {
@@ -94,7 +94,7 @@ function keepalivedConfigOf(
     ...vrrp,
     virtualIp,
     // While the cluster moves to a new endpoint on the same hosts, they keep the former virtual IP, too.
-    formerVirtualIp: sharedFormerOf(spec)?.virtualIp,
+    formerVirtualIp: sharedFormerBalancerOf(spec)?.virtualIp,
     own,
     peers: hosts.filter(({ name }) => name !== own.name),
     position: hosts.findIndex(({ name }) => name === own.name),
@@ -109,7 +109,7 @@ function balancerConfig(
   hasOwnCa: boolean,
 ): string {
   const { controlPlanes, etcd, monitoring } = spec;
-  const formerPort = sharedFormerOf(spec)?.port;
+  const formerPort = sharedFormerBalancerOf(spec)?.port;
   const forwarded = forwardedPortsOf(spec);
   if (balancer.kind !== "haproxy")
     return nginxConfig({ ...balancer, formerPort }, controlPlanes, forwarded);

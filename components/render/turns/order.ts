@@ -1,4 +1,4 @@
-import { turnsInPools } from "../../../config/facts/pools";
+import { poolPredecessorsOf } from "../../../config/facts/pools";
 import type { HostAddress, Spec } from "../../../config/schema/spec";
 
 /**
@@ -16,7 +16,7 @@ export function rolloutOrder(
   const controlPlanes = new Set(spec.controlPlanes.map(({ name }) => name));
   const lastControlPlaneIndex = nodes.findLastIndex(({ name }) => controlPlanes.has(name));
   // In a pool with a limit of its own, a worker also waits for an earlier worker of that pool.
-  const predecessorInPool = turnsInPools(spec, nodes);
+  const predecessorInPool = poolPredecessorsOf(spec, nodes);
   return new Map(
     nodes.map(({ name }, i) => {
       // The index is negative for the first node, which waits for no other.

@@ -6,7 +6,7 @@ import type { Spec } from "../../../config/schema/spec";
 import { runStep } from "../../engine/command";
 import { outputOf } from "../../engine/printed";
 import { withoutWarnings } from "../../programs/warnings";
-import { acceptedSource, restoreId } from "../../state/restoreProgress";
+import { lastSnapshotParameters, restoreId } from "../../state/restoreProgress";
 import type { StackState } from "../../state/state";
 import { hostLines } from "../../text/records";
 import { firstAvailable, type Host, type HostWithSecrets } from "../hosts/host";
@@ -52,7 +52,7 @@ export function prepareRestore(
   const others = available.filter((other) => other !== member).map(({ host }) => host);
   const ready = [...after, ...members.map(({ secretsInstalled }) => secretsInstalled)];
   // The source is accepted once `fetch-snapshot` has succeeded for this restore, perhaps in an earlier run that failed later.
-  const accepted = acceptedSource(state);
+  const accepted = lastSnapshotParameters(state);
   const isAccepted = accepted.RESTORE === id;
   const inspections = inspectData(others, isAccepted, { parent, after: ready, state });
   // `fetch-snapshot` compares the source with what the other members have reported. Once the source is accepted, that parameter stays as it

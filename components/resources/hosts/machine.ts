@@ -2,7 +2,7 @@ import type { remote } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 
 import { ipv6AddressOf } from "../../../config/facts/dualStack";
-import { specOfHost } from "../../../config/facts/ownSettings";
+import { specWithOverrides } from "../../../config/facts/ownSettings";
 import { adoptionDigestOf, type Role } from "../../../config/facts/topology";
 import type { StepTarget } from "../../engine/command";
 import { runPreflight } from "../../engine/hostCommands";
@@ -88,7 +88,7 @@ export class Machine extends pulumi.ComponentResource {
 
   private check(resource: "preflight" | "recheck", suspected: string): remote.Command {
     const { host, role, config, clusterId } = this.args;
-    const parameters = preflightParameters(role, specOfHost(config.spec, host));
+    const parameters = preflightParameters(role, specWithOverrides(config.spec, host));
     return runPreflight(this, {
       resource,
       parameters: {

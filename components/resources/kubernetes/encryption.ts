@@ -2,7 +2,7 @@
 // to read with the key, then each begins to write with it, and at last the older Secrets are rewritten.
 import type { remote } from "@pulumi/command";
 
-import { ownArguments } from "../../../config/presets/arguments";
+import { usersArgumentsOf } from "../../../config/presets/arguments";
 import type { Spec } from "../../../config/schema/spec";
 import { runStep } from "../../engine/command";
 import { runError } from "../../engine/plainError";
@@ -19,7 +19,7 @@ import type { Cluster } from "./cluster";
  * @throws RunError if the encryption would begin while a control plane node is in maintenance.
  */
 export function encryptsSecrets(state: StackState, spec: Spec, hasKey = false): boolean {
-  const hasUsersConfiguration = ownArguments(spec, "apiServer").some(
+  const hasUsersConfiguration = usersArgumentsOf(spec, "apiServer").some(
     ([argument]) => argument === encryptionArgument,
   );
   if (hasUsersConfiguration) return false;

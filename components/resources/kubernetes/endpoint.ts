@@ -8,7 +8,7 @@ import type { remote } from "@pulumi/command";
 
 import {
   formerEndpointText,
-  managedFormerOf,
+  managedFormerBalancerOf,
   specOfSeparateFormer,
 } from "../../../config/facts/formerLoadBalancer";
 import { loadBalancerHostsOf, managedLoadBalancerOf } from "../../../config/facts/topology";
@@ -174,7 +174,7 @@ export function leaveEndpoint(
 /** Returns the addresses at which only the former load balancers answer, for a check of DNS. With `hostsEntries`, no host asks DNS. */
 function formerAddresses(spec: Spec): string[] {
   if (spec.network.hostsEntries) return [];
-  const { virtualIp } = managedFormerOf(spec) ?? {};
+  const { virtualIp } = managedFormerBalancerOf(spec) ?? {};
   // The former load balancers only have settings of their own if they run on other hosts than the present load balancers.
   const separateFormerSpec = specOfSeparateFormer(spec);
   const abandonsVirtualIp =

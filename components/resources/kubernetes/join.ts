@@ -2,7 +2,7 @@
 import type { remote } from "@pulumi/command";
 import type * as pulumi from "@pulumi/pulumi";
 
-import { specOfHost } from "../../../config/facts/ownSettings";
+import { specWithOverrides } from "../../../config/facts/ownSettings";
 import type { NodeSpec } from "../../../config/schema/spec";
 import { runStep, type Dependencies, type StepInputs } from "../../engine/command";
 import { digestOf } from "../../engine/placeholders";
@@ -63,7 +63,7 @@ export function joinParameters(
   const role = host.role === "control-plane" ? "control-plane" : "worker";
   // These are kubeadm's patches for the static pods and the kubelet.
   const patches = firstPatches(cluster.spec, spec);
-  const { kubernetes } = specOfHost(cluster.spec, spec);
+  const { kubernetes } = specWithOverrides(cluster.spec, spec);
   // A worker's join only needs the section `rollback` if the cluster has also been restored.
   const isRestoredWorker = role === "worker" && cluster.restoreId !== "";
   const rollback = isRestoredWorker ? kubernetes.rollback : undefined;

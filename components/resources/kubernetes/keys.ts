@@ -4,7 +4,7 @@ import type { remote } from "@pulumi/command";
 
 import { runStep } from "../../engine/command";
 import { keysParameters, tokenParameters } from "../../render/keys/parameters";
-import { isUnderWay, type KeyState } from "../../state/keyState";
+import { isRotationUnderWay, type KeyState } from "../../state/keyState";
 import type { Cluster } from "./cluster";
 import type { JoinedNode } from "./join";
 
@@ -72,7 +72,7 @@ export function endKeyChange(
 function oldKeyThatPodsMayUse(keys: KeyState): "ca" | "sa" | undefined {
   const { replacement: rotation } = keys;
   // A rotation is under way in its phases `trust` and `switch`.
-  if (!isUnderWay(rotation)) return undefined;
+  if (!isRotationUnderWay(rotation)) return undefined;
   const hasNewTokens = tokenParameters(keys).NEW_TOKENS !== undefined;
   // Pods read the CA when they start. And once a new key of the service accounts (`sa`) signs, some pods never read their token again.
   const key = rotation.phase === "trust" && !hasNewTokens ? "ca" : "sa";

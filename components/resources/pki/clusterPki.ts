@@ -8,7 +8,7 @@ import type { StepInputs } from "../../engine/command";
 import { RecordKeeper } from "../../engine/recordKeeper";
 import { adminGroup, joinGroup } from "../../render/keys/accessRbac";
 import { kubeconfig } from "../../render/keys/kubeconfig";
-import { hasOwnCa, type KeyState } from "../../state/keyState";
+import { hasUsersCa, type KeyState } from "../../state/keyState";
 import type { ClientAccess } from "../../state/outputs";
 import type { StackState } from "../../state/state";
 import { droppedKeys } from "../../steps/common";
@@ -18,7 +18,7 @@ import { caValidityHours, Certificates, type Leaf, type LeafArgs } from "./certi
 import { identityDigests } from "./identity";
 import { keyRecordOf } from "./keyRecord";
 import { secretKeysOf } from "./secretKeys";
-import { foreignTrust, trustOf, type Signer, type Trust } from "./signers";
+import { trustWithoutKey, trustOf, type Signer, type Trust } from "./signers";
 
 /** The keys and certificates that a step installs on a host (secret). */
 export type HostCertificates<S extends CertificatesStep> = Omit<
@@ -112,10 +112,10 @@ export class ClusterPki extends RecordKeeper {
     // A `Trust` has the versions of one key that are in use: the `signer` of what hosts get, the `newest`, and a `bundle` of all their
     // certificates. The versions only differ during a rotation. Of an existing etcd's CA, the stack has only the certificates.
     this.ca = trustOf(certificates, keys, "ca");
-    this.hasOwnCa = hasOwnCa(keys);
+    this.hasOwnCa = hasUsersCa(keys);
     this.frontProxyCa = trustOf(certificates, keys, "front-proxy-ca");
     this.etcdTrust = etcdAccess
-      ? foreignTrust(etcdAccess.authorities)
+      ? trustWithoutKey(etcdAccess.authorities)
       : trustOf(certificates, keys, "etcd/ca");
     this.existingEtcdClient = etcdAccess && {
       key: etcdAccess.key,
@@ -155,7 +155,7 @@ export class ClusterPki extends RecordKeeper {
       userName: string,
       organization: string,
     ): pulumi.Output<string> =>
-      this.accessWith(
+      this.clientAccessWith(
         this.clientCertificate(resource, ca, { commonName: userName, organization }),
       ).apply((access) => kubeconfig({ clusterName, userName, endpoint, ...access }));
     // kubeadm binds this group to cluster-admin, so the steps have their rights in every cluster and in every snapshot.
@@ -180,7 +180,7 @@ export class ClusterPki extends RecordKeeper {
       organization: "system:monitoring",
     };
     const monitoring = isMonitored
-      ? this.accessWith(this.clientCertificate("monitoring", newest, monitoringSubject))
+      ? this.clientAccessWith(this.clientCertificate("monitoring", newest, monitoringSubject))
       : undefined;
     this.monitoringAccess = monitoring;
     // The commands of `kubeadm-ha` read these outputs, because a program need not export them, and a failed first run has no stack outputs.
@@ -242,7 +242,7 @@ export class ClusterPki extends RecordKeeper {
     };
   }
 
-  private accessWith({ certificate, key }: Leaf): pulumi.Output<ClientAccess> {
+  private clientAccessWith({ certificate, key }: Leaf): pulumi.Output<ClientAccess> {
     return pulumi.secret(
       pulumi
         .all([this.caCertificate, certificate, key])

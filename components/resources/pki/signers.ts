@@ -50,7 +50,7 @@ export function trustOf(certificates: Certificates, state: KeyState, name: OwnKe
 }
 
 /** Describes CAs whose keys the stack does not have, such as those of an existing etcd. */
-export function foreignTrust(authorities: pulumi.Output<string>): Trust {
+export function trustWithoutKey(authorities: pulumi.Output<string>): Trust {
   const signer = { key: pulumi.output(""), certificate: authorities, suffix: "" };
   return { signer, newest: signer, bundle: authorities };
 }

@@ -21,7 +21,7 @@ import type { Rollout, WrittenPlan } from "../../plan/rollout";
 import { planText, refusalText } from "../../plan/text";
 import { askedOf, unfinishedOf, type Unfinished } from "../../plan/unfinished";
 import { wantedOf } from "../../plan/wanted";
-import { hasOwnCa } from "../../state/keyState";
+import { hasUsersCa } from "../../state/keyState";
 import type { StackState } from "../../state/state";
 import { addonsPart, clusterPart } from "../../steps/repeats";
 import { registryFilesOf } from "../hosts/registries";
@@ -54,7 +54,7 @@ export async function announcePlan(
     registryFiles: await valueIfKnown(registryFilesOf(config)),
     encryptsSecrets,
     keys,
-    hasOwnCa: hasOwnCa(keys.next),
+    hasOwnCa: hasUsersCa(keys.next),
     hasChecksums: (release) => Object.keys(etcdChecksumsOf(config.spec, release)).length > 0,
     isUnknown: hasPlaceholder,
     now: new Date(),

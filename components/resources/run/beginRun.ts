@@ -18,7 +18,7 @@ import type { KeyChange } from "../../plan/keys/keyChange";
 import { backupSettings } from "../../render/etcd/backup";
 import { clusterSettings } from "../../render/kubernetes/clusterSettings";
 import { endpointMoveOf, type EndpointMove } from "../../state/endpointMove";
-import { lastRestoreId, workersWait } from "../../state/restoreProgress";
+import { lastRestoreId, workersWaitForRestore } from "../../state/restoreProgress";
 import type { StackState } from "../../state/state";
 import { requireSshForAddons } from "../addons/send";
 import { withStoredHostKeys, trustNewHostKeys } from "../hosts/hostKeys";
@@ -138,7 +138,7 @@ export async function prepareHosts(
     state,
     clusterId,
     isAdopted,
-    workersWait: workersWait(state, config.spec, isAdopted),
+    workersWait: workersWaitForRestore(state, config.spec, isAdopted),
     parent,
   });
   markBeginning(name, plan.begun, { parent, dependsOn: [hosts.ready] });

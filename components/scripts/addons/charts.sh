@@ -7,8 +7,8 @@
 # The record is a Secret in the release's namespace, which is written when the last hook has succeeded. So it is missing after a first
 # installation that has failed, it goes with its namespace, and a restore takes it back to the time of the objects.
 # Uses addons/helm-release.sh (helm_objects, helm_revisions, take_fields), addons/manifests.sh (apply_manifest, objects_in).
-# Uses addons/pod-security.sh (warn_of_refused_pods), addons/prune.sh (find_object, is_deleted, on_object).
-# Uses addons/uninstall.sh (uninstall_data), addons/workloads.sh (read_states, wait_for_workloads).
+# Uses addons/pod-security.sh (require_admitted_pods), addons/prune.sh (find_object, is_deleted, on_object).
+# Uses addons/uninstall.sh (uninstall_data), addons/workloads.sh (pause_unless, read_states, wait_for_workloads).
 # Uses lib/commands.sh (run_logged, run_or_die), lib/lib.sh (die, note), lib/wait.sh (wait_until), node/node.sh (kube).
 
 # A hook may run, and an add-on may take to get ready, for this long, unless the add-on says otherwise.

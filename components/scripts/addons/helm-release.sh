@@ -4,7 +4,7 @@
 # In the arguments, ADDON is the add-on's JSON, WHAT names it in messages, and OWNER is the value of our annotation on its objects, such as
 # `addons`. OBJECTS are the chart's objects now, and HELMS-OBJECTS are the objects that Helm has installed, both as JSON lines.
 # Uses addons/charts.sh (has_secrets, placed_objects, release_objects, release_record), addons/fields.sh (field_manager).
-# Uses addons/manifests.sh (apply_manifest, installed_objects, manifest_fails, objects_in, record_objects, without_fields).
+# Uses addons/manifests.sh (apply_manifest, censor_chart_errors, installed_objects, manifest_fails, objects_in, record_objects).
 # Uses lib/commands.sh (run_logged), lib/lib.sh (die, warn), node/node.sh (kube).
 
 # During a takeover, the objects have this owner, which no run prunes. It is also the revision in our record of the release (charts.sh)
@@ -93,6 +93,6 @@ edit_objects() {
     if said=$(kube replace --validate=false "--field-manager=$manager" -f - <<<"$edited" 2>&1 >>"$LOG"); then return 0; fi
     [[ $said == *"has been modified"* ]] || break
   done
-  # This ends the step. without_fields censors the error, which may quote a secret value.
-  manifest_fails "$2" "$(without_fields "$edited" "$said")" "$edited"
+  # This ends the step. censor_chart_errors censors the error, which may quote a secret value.
+  manifest_fails "$2" "$(censor_chart_errors "$edited" "$said")" "$edited"
 }

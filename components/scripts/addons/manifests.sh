@@ -109,7 +109,7 @@ apply_manifest() {
         continue
       fi
       if [[ $HAS_SECRETS == yes ]]; then
-        said=$(without_fields "$objects" "$said")
+        said=$(censor_chart_errors "$objects" "$said")
       elif [[ $part == secrets ]]; then
         said=$(censor_secret_errors <<<"$said")
       else
@@ -160,8 +160,8 @@ censor_secret_errors() {
   echo "a Secret is refused${known:+ (${known//,/, })}; \`kubectl apply --server-side --dry-run=server\` shows the whole answer"
 }
 
-# without_fields OBJECTS ERRORS: censors the errors for a chart with secret values. It prints the objects that they name, and known phrases.
-without_fields() {
+# censor_chart_errors OBJECTS ERRORS: censors the errors for a chart with secret values. It prints the objects that they name, and known phrases.
+censor_chart_errors() {
   local named known
   # An object counts as named if the errors have its name in quotes, and its kind in any case. The kind's last letter is dropped, so that
   # a plural such as `networkpolicies` matches too.

@@ -17,9 +17,9 @@ refuse_other_metrics_server() {
     "remove it in the way that it was installed, or set metricsServer: false, then $RUN_AGAIN"
 }
 
-# prove_metrics: ends the step unless metrics-server serves metrics. A single node without metrics is only a warning, because the node may
+# require_metrics: ends the step unless metrics-server serves metrics. A single node without metrics is only a warning, because the node may
 # be in maintenance, and lack its serving certificate.
-prove_metrics() {
+require_metrics() {
   local ready lacking=''
   ready=$(node_states | pick node-state name ready=True)
   if [[ -z $ready ]]; then

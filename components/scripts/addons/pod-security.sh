@@ -1,6 +1,6 @@
 # Finds an add-on's workloads that get no pod because Pod Security refuses their pods. The API server's warning does not tell: it names no
 # object, and it also comes for a namespace whose label allows the pods. So a pod of each workload is created in a dry run.
-# Uses lib/lib.sh (not_checked), node/node.sh (kube).
+# Uses lib/lib.sh (die, not_checked, warn), node/node.sh (kube).
 
 ENFORCE_LABEL=pod-security.kubernetes.io/enforce
 

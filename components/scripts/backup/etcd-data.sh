@@ -1,8 +1,8 @@
 # shellcheck disable=SC2153 # lib.sh sets STATE
 # Finds out, before a restore, which copies of etcd's data this host has, whether they are intact, and how new they are. It changes no copy.
 # Uses backup/restore.sh (databases_aside, has_space, has_whole_pages).
-# Uses backup/snapshots.sh (can_restore, has_valid_checksum, snapshot_names, snapshot_revision), etcd/etcdctl.sh (etcdctl_at, has_data, serves).
-# Uses lib/lib.sh (as_number), lib/records.sh (pick), lib/wait.sh (wait_until).
+# Uses backup/snapshots.sh (can_restore, has_valid_checksum, snapshot_names, snapshot_revision).
+# Uses etcd/etcdctl.sh (etcdctl_at, has_data, serves), lib/lib.sh (as_number), lib/records.sh (pick), lib/wait.sh (wait_until).
 
 MEMBER_DATABASE=$ETCD_DATA/member/snap/db
 # A running etcd locks its database, so a copy is checked in its place.

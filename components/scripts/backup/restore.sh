@@ -2,10 +2,10 @@
 # A restore raises the revision, which would make a wrong source look newer than the right one. So restored data count with their source's
 # revision until etcd writes to them (RESTORED_FROM).
 # Uses backup/repository.sh (cluster_id, has_repository, open_repository, read_copies, restic_to).
-# Uses backup/snapshots.sh (can_restore, has_valid_checksum, load_backup_settings, oldest_first, snapshot_file, snapshot_names, snapshot_revision).
-# Uses etcd/etcdctl.sh (etcd_record, find_healthy_member), lib/commands.sh (cannot_check, run_logged, run_or_die).
-# Uses lib/files.sh (contains, write_if_changed), lib/flush.sh (mark_done), lib/lib.sh (as_number, die, note), lib/records.sh (pick).
-# Uses lib/wait.sh (wait_until).
+# Uses backup/snapshots.sh (can_restore, has_valid_checksum, load_backup_settings, oldest_first, snapshot_file, snapshot_names).
+# Uses backup/snapshots.sh (snapshot_revision), etcd/etcdctl.sh (etcd_record, find_healthy_member).
+# Uses lib/commands.sh (cannot_check, run_logged, run_or_die), lib/files.sh (contains, write_if_changed), lib/flush.sh (mark_done).
+# Uses lib/lib.sh (as_number, die, note), lib/records.sh (pick), lib/wait.sh (wait_until).
 
 # The data that restores have replaced are kept here, in a directory for each restore. Only the teardown deletes them.
 REPLACED_DATA=$STATE/replaced-etcd-data

@@ -117,9 +117,9 @@ kubeadm_configmap_version() {
   read_kubeadm_configmap | sed -n 's/^kubernetesVersion: v//p'
 }
 
-# record_settings VERSION: writes kubeadm's ConfigMap with this version, for API servers that do not have the stack file's version
+# write_kubeadm_configmap VERSION: writes kubeadm's ConfigMap with this version, for API servers that do not have the stack file's version
 # yet.
-record_settings() {
+write_kubeadm_configmap() {
   # shellcheck disable=SC2001 # a whole line
   run_logged kubeadm init phase upload-config kubeadm --config /dev/stdin --kubeconfig "$ADMIN_CONF" \
     <<<"$(sed "s/^kubernetesVersion: .*/kubernetesVersion: v$1/" <<<"$KUBEADM_CONFIG")"

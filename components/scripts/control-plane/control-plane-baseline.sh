@@ -1,13 +1,13 @@
 # Adds a control plane node's static pods, the files that they read, and the cluster's keys to the baseline `update`: the record of what the
 # last update has written (lib/baseline.sh). With the baseline's copies, an update can also undo manual edits that have broken the API.
 # Uses cluster/cluster.sh (cluster_record, key_copies), control-plane/control-plane-files.sh (reads_changed_files).
-# Uses control-plane/static-pods.sh (replace_static_pods, static_pods, without_kubelet, works).
+# Uses control-plane/static-pods.sh (add_wanted_files_to_rendered, replace_static_pods, static_pods, without_kubelet, works).
 # Uses keys/control-plane-keys.sh (is_as_installed), lib/baseline.sh (diff_from, to_baseline), lib/commands.sh (run_logged).
 # Uses lib/files.sh (set_access, write_file), lib/lib.sh (die, note), lib/wait.sh (wait_until).
 # Uses node/node-baseline.sh (refresh_baseline_copies, settings_to_baseline), node/node.sh (mode_of_copy).
 
 # This directory has the baseline's copies of the manifests.
-BASELINE_MANIFESTS=$UPDATED_TEXTS$MANIFESTS
+BASELINE_MANIFESTS=$BASELINE_COPIES$MANIFESTS
 
 control_plane_to_baseline() {
   local name wanted used original copy
@@ -44,8 +44,8 @@ undo_manifest_edits() {
   for name in $(static_pods); do
     file=$MANIFESTS/$name.yaml
     # A pod that a step has stopped on purpose is no manual change.
-    [[ -f $UPDATED_TEXTS$file && ! -f $STOPPED_MANIFESTS/$name.yaml ]] || continue
-    if ! diff_from "$UPDATED_TEXTS$file" "$file" &>/dev/null; then
+    [[ -f $BASELINE_COPIES$file && ! -f $STOPPED_MANIFESTS/$name.yaml ]] || continue
+    if ! diff_from "$BASELINE_COPIES$file" "$file" &>/dev/null; then
       edited+=("$name")
     elif reads_changed_files "$file"; then
       # The files that this pod reads are replaced below, too. The pod must restart now, because nothing would show the change afterwards.

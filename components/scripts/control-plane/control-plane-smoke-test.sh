@@ -3,8 +3,8 @@
 # Uses control-plane/static-pod-rollback.sh (failing_static_pod, last_error, wait_for_static_pods).
 # Uses control-plane/static-pods.sh (running_containers, static_pods, works), lib/wait.sh (wait_until).
 # Uses node/leases.sh (own_lease, wait_for_own_lease), node/node-smoke-test.sh (fault, kubelet_error).
-# Uses smoke-test/cluster-smoke-test.sh (await_hold_seconds, skip_pod_checks_if_refused, through_api_server), smoke-test/kubelet-smoke-test.sh (check_kubelets_answer).
-# Uses smoke-test/test-pods.sh (prove_controllers, remove_probes).
+# Uses smoke-test/cluster-smoke-test.sh (await_hold_seconds, skip_pod_checks_if_refused, through_api_server).
+# Uses smoke-test/kubelet-smoke-test.sh (check_kubelets_answer), smoke-test/test-pods.sh (check_pods_are_placed, remove_probes).
 
 # Whether the cluster created and placed a pod before the change. If not, the smoke test does not demand it afterwards: the change may be a
 # repair, and one repaired control plane node may not be enough.
@@ -70,7 +70,7 @@ control_plane_places_pods() {
 
 # test_pod_is_placed_or_excused: a refusal by admission is only excused if admission did not accept test pods before the change either.
 test_pod_is_placed_or_excused() {
-  if through_api_server "$ADDRESS" prove_controllers '' "$HOST_NAME"; then return 0; fi
+  if through_api_server "$ADDRESS" check_pods_are_placed '' "$HOST_NAME"; then return 0; fi
   [[ $ADMITTED_BEFORE == no ]] && skip_pod_checks_if_refused
 }
 

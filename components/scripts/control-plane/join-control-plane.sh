@@ -2,9 +2,9 @@
 # The parts of the step `join` that only concern control plane nodes. They also let a node join stacked etcd again after it has lost its
 # etcd member. A new etcd member begins as a learner, which does not vote, and is promoted when it has all data.
 # Uses backup/restore.sh (put_data_aside).
-# Uses cluster/cluster.sh (cluster_record, find_stacked_etcd, other_control_planes, require_api_server, mark_node_dedicated).
+# Uses cluster/cluster.sh (cluster_record, find_stacked_etcd, mark_node_dedicated, other_control_planes, require_api_server).
 # Uses control-plane/static-pods.sh (start_static_pods, stop_stacked_etcd).
-# Uses etcd/etcdctl.sh (etcd_members, etcdctl_at, host_of, initial_cluster, learner_started, member_ids, own_entry, promote).
+# Uses etcd/etcdctl.sh (etcd_members, etcdctl_at, host_of, initial_cluster, learner_started, member_ids, own_membership, promote).
 # Uses etcd/etcdctl.sh (remove_members_at, serves), host/adoption.sh (was_adopted), lib/commands.sh (run_logged, run_or_die).
 # Uses lib/lib.sh (die, note), lib/ports.sh (tcp_open), lib/records.sh (pick), lib/wait.sh (wait_until).
 # Uses network/pod-range.sh (follow_pod_range), node/kubelet.sh (kubelet_version).
@@ -95,7 +95,7 @@ return_to_etcd() {
   find_stacked_etcd
   # find_stacked_etcd has chosen the member to ask. `entry` is `voter`, `learner`, or empty if etcd does not list this host.
   id=$(member_ids "$ADDRESS")
-  entry=$(own_entry "$id")
+  entry=$(own_membership "$id")
   [[ -n $entry ]] || refuse_other_peer_url
   # A voter stays a member if it serves, or if it still has its data, which the marker COMPLETE_DATA shows.
   if [[ $entry == voter ]] && { [[ -f $COMPLETE_DATA ]] || serves "$ADDRESS"; }; then

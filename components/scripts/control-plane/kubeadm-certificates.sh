@@ -12,7 +12,7 @@ NEW_CERTIFICATES=/etc/kubernetes/pki/new
 # These certificates are renewed if kubeadm cannot list any, which happens with an external etcd while the API is down.
 OWN_CERTIFICATES="apiserver apiserver-kubelet-client front-proxy-client admin.conf super-admin.conf controller-manager.conf scheduler.conf"
 # This file names the certificates that are being renewed, until the components that use them have been restarted.
-RENEWING=$STATE/renewing-certificates
+RENEWING_FILE=$STATE/renewing-certificates
 
 # add_certificate_names KUBEADM-CONFIG-FILE: gives the API server a new certificate if the present one lacks a name of CERTIFICATE_NAMES. A
 # name that is no longer wanted is no reason for a new certificate.
@@ -80,7 +80,7 @@ certificates_due() {
     | select((.missing or .externallyManaged) | not) | select((.expirationDate | fromdateiso8601) < $limit) | .name') || names=$OWN_CERTIFICATES
   for name in $(future_certificates); do names+=$'\n'$name; done
   # An interrupted run may have renewed some without restarting their components.
-  if [[ -f $RENEWING ]]; then names+=$'\n'$(<"$RENEWING"); fi
+  if [[ -f $RENEWING_FILE ]]; then names+=$'\n'$(<"$RENEWING_FILE"); fi
   printf '%s' "$names"
 }
 
@@ -91,7 +91,7 @@ renew_certificates() {
   names=$(certificates_due "$1")
   [[ -n $names ]] || return 0
   refuse_wrong_clock
-  write_if_changed "$RENEWING" 0600 "$names"
+  write_if_changed "$RENEWING_FILE" 0600 "$names"
   note "renewing certificates: ${names//$'\n'/ }"
   for name in $names; do run_logged kubeadm certs renew "$name" "${@:2}"; done
   # SIGNER_CERTIFICATE exists while the CA is rotated. The kubeconfigs must then trust both CAs, but kubeadm leaves only the signing CA
@@ -104,7 +104,7 @@ renew_certificates() {
 # certificate ends. So an older API server is restarted when its serving certificate is renewed, and when the loopback certificate ends
 # within 30 days.
 api_server_must_restart() {
-  { api_server_is_before_1_36 && grep -qsE '^apiserver( |$)' "$RENEWING"; } || loopback_certificate_ends 30
+  { api_server_is_before_1_36 && grep -qsE '^apiserver( |$)' "$RENEWING_FILE"; } || loopback_certificate_ends 30
 }
 
 # api_server_is_before_1_36: succeeds if this host's API server is older than 1.36.
@@ -129,7 +129,7 @@ restart_with_renewed_certificates() {
   local name names='' stale
   # The user's static pods may read admin.conf too, as kube-vip does.
   restart_pods_older_than /etc/kubernetes/admin.conf
-  [[ ! -f $RENEWING ]] || names=$(<"$RENEWING")
+  [[ ! -f $RENEWING_FILE ]] || names=$(<"$RENEWING_FILE")
   stale=$(stale_components)
   for name in kube-controller-manager kube-scheduler; do
     [[ " $* " != *" $name "* ]] || continue
@@ -141,5 +141,5 @@ restart_with_renewed_certificates() {
     KUBECONFIG_USER=$(<"$KUBECONFIG_USER_FILE")
     login_user_kubeconfig
   fi
-  end_work "$RENEWING"
+  end_work "$RENEWING_FILE"
 }

@@ -2,18 +2,17 @@
 # `update-control-plane` twice on each node: first with the parameter ROLLBACK, which selects a function here, and later as a normal update.
 # - ROLLBACK=in-turns calls roll_back_kubelet in a running cluster. Kubelets go back first, because none may be newer than an API server.
 # - ROLLBACK=in-place calls roll_back_in_place during the restore of a snapshot, while there is no API.
-# Uses cluster/check-upgrade.sh (record_settings, kubeadm_configmap_version), cluster/cluster.sh (find_stacked_etcd).
-# Uses control-plane/control-plane-update.sh (repair_before_change, update_node_and_kubelet_configmap, upload_configmap).
+# Uses cluster/check-upgrade.sh (kubeadm_configmap_version, write_kubeadm_configmap), cluster/cluster.sh (find_stacked_etcd).
+# Uses control-plane/control-plane-update.sh (repair_before_change, save_no_baseline, update_node_and_kubelet_configmap, upload_configmap).
 # Uses control-plane/kubeadm-certificates.sh (issue_component_certificate).
 # Uses control-plane/render-static-pods.sh (delete_rendered_files, render_manifests).
 # Uses control-plane/running-pods.sh (refuse_second_manifests).
 # Uses control-plane/static-pod-rollback.sh (failing_static_pod, wait_for_static_pods).
-# Uses control-plane/static-pods.sh (replace_static_pods, static_pods, without_kubelet, works).
+# Uses control-plane/static-pods.sh (add_wanted_files_to_rendered, replace_static_pods, static_pods, without_kubelet, works).
 # Uses etcd/voters.sh (can_lose_voters, refuse_lost_voters, secure_checkpoint), failover/failover-server.sh (point_controller_manager_here).
-# Uses lib/commands.sh (run_logged), lib/files.sh (write_file), lib/flush.sh (end_work), lib/lib.sh (die, note).
-# Uses lib/versions.sh (later_minor), lib/wait.sh (wait_until), lib/words.sh (in_one_line), node/kubelet.sh (kubelet_version).
-# Uses node/node.sh (is_set_up, joined_before, kube), node/rejoin.sh (rejoin_control_plane, replace_kubelet_in_place).
-# Uses os/debian.sh (has_downloads).
+# Uses lib/files.sh (write_file), lib/flush.sh (end_work), lib/lib.sh (die, note), lib/versions.sh (later_minor), lib/wait.sh (wait_until).
+# Uses lib/words.sh (in_one_line), node/kubelet.sh (kubelet_version), node/node.sh (is_set_up, joined_before, kube).
+# Uses node/rejoin.sh (rejoin_control_plane, replace_kubelet_in_place), os/debian.sh (has_downloads).
 
 # roll_back_kubelet: takes only the kubelet back, and leaves the static pods to the normal update. It also rewrites the ConfigMaps
 # kubeadm-config and kubelet-config in the form that the older kubeadm can read, because the workers go back next.
@@ -26,7 +25,7 @@ roll_back_kubelet() {
   protect_etcd_voters
   # The ConfigMap kubeadm-config keeps the newer version number, because the API servers still have that version.
   cluster_version=$(kubeadm_configmap_version)
-  record_settings "$cluster_version"
+  write_kubeadm_configmap "$cluster_version"
   reissue_kubelet_client
   # With `failover: fast`, the newer controller manager would otherwise reach older API servers through the load balancer.
   point_controller_manager_here

@@ -66,8 +66,8 @@ leaving_ids() {
   etcd_members | except etcd name "$1" | among etcd peer "$(printf 'https://%s:2380 ' "${@:2}")" | pick etcd id
 }
 
-# own_entry ID: prints `voter` or `learner`, or nothing if etcd has no such member with this host's address.
-own_entry() {
+# own_membership ID: prints `voter` or `learner`, or nothing if etcd has no such member with this host's address.
+own_membership() {
   etcd_members | pick etcd learner id="$1" peer="https://${ADDRESS:?}:2380" | sed 's/true/learner/; s/false/voter/'
 }
 
@@ -78,7 +78,7 @@ learner_started() {
 
 # promote ID: makes a learner a voter. Only the leader knows whether the learner has all data, so callers repeat this until it succeeds.
 promote() {
-  [[ $(own_entry "$1") == voter ]] || etcdctl_at "$HEALTHY_MEMBER" member promote "$1"
+  [[ $(own_membership "$1") == voter ]] || etcdctl_at "$HEALTHY_MEMBER" member promote "$1"
 }
 
 # initial_cluster: prints the list of members with which a new member starts. etcd requires that their number and addresses match its own

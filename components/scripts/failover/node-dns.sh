@@ -20,9 +20,9 @@ failover_object() {
   jq -c --arg kind "$1" --arg name "$2" '.items[]? | select(.kind == $kind and .metadata.name == $name)' <<<"$FAILOVER_OBJECTS"
 }
 
-# take_failover_back: removes what the stack file no longer asks for. This must precede a rollback to 1.33, which refuses every change
+# remove_unwanted_failover: removes what the stack file no longer asks for. This must precede a rollback to 1.33, which refuses every change
 # of a Service that has the preference.
-take_failover_back() {
+remove_unwanted_failover() {
   local unwanted
   [[ -z $NODE_DNS ]] || return 0
   read_failover_objects

@@ -26,8 +26,8 @@ follow_keys() {
   install_keys
   trust_in_kubeconfigs
   names=$(certificates_of_other_cas)
-  # renew_certificates renews whatever the file RENEWING names (control-plane/kubeadm-certificates.sh).
-  [[ -z $names ]] || echo "$names" >>"$RENEWING"
+  # renew_certificates renews whatever the file RENEWING_FILE names (control-plane/kubeadm-certificates.sh).
+  [[ -z $names ]] || echo "$names" >>"$RENEWING_FILE"
 }
 
 # install_keys: replaces the keys in use that differ from ours, and notes which static pods must restart for them.

@@ -1,10 +1,10 @@
 # Tries new settings of kube-proxy or the pod network on this node as a canary, before the other nodes get them. Kubernetes alone would roll
 # a DaemonSet out from node to node as soon as a pod has started, even if that pod breaks the network.
 # An argument OBJECTS has Kubernetes objects in JSON, a line each.
-# Uses addons/fields.sh (apply_fields), addons/manifests.sh (manifest_fails, parse_manifest, without_fields).
+# Uses addons/fields.sh (apply_fields), addons/manifests.sh (censor_chart_errors, manifest_fails, parse_manifest).
 # Uses lib/commands.sh (attempt, run_logged), lib/files.sh (write_if_changed), lib/lib.sh (die, not_checked, note), lib/records.sh (pick).
 # Uses lib/wait.sh (wait_until), node/node-smoke-test.sh (fault), node/node.sh (kube).
-# Uses smoke-test/cluster-smoke-test.sh (await_hold_seconds, prove_cluster), smoke-test/test-pods.sh (remove_probes).
+# Uses smoke-test/cluster-smoke-test.sh (await_hold_seconds, smoke_test_cluster), smoke-test/test-pods.sh (remove_probes).
 # Uses smoke-test/user-policies.sh (skipped_checks, warn_of_skipped_checks).
 
 # try_on_this_node NAME SETTING MANIFEST: runs the trial if the manifest changes existing DaemonSets or their ConfigMaps. The other nodes
@@ -26,7 +26,7 @@ try_on_this_node() {
     note "trying the new settings of $1 on this node"
     # The old pods still run. If the network does not work with them, it need not work after the trial: the change may be its repair, and
     # one repaired node is not enough.
-    CHECK_SECONDS=30 prove_cluster "$HOST_NAME" "$HOST_NAME" || worked_before=no
+    CHECK_SECONDS=30 smoke_test_cluster "$HOST_NAME" "$HOST_NAME" || worked_before=no
     skipped_before=$(skipped_checks)
     restart_daemons "$applied" || roll_back_daemons_and_die "$1" "$2" "$former" "$file"
     if [[ $worked_before == yes ]]; then
@@ -47,7 +47,7 @@ apply_settings() {
   if [[ $HAS_SECRETS == no ]]; then
     run_logged apply_fields kubeadm-ha <<<"$1"
   elif ! said=$(apply_fields kubeadm-ha <<<"$1" 2>&1 >>"$LOG"); then
-    manifest_fails "the pod network" "$(without_fields "$1" "$said")" "$1"
+    manifest_fails "the pod network" "$(censor_chart_errors "$1" "$said")" "$1"
   fi
 }
 
@@ -55,7 +55,7 @@ apply_settings() {
 # user's policy does not explain the failure of a check that passed before the change.
 passes_same_checks() {
   local check
-  prove_cluster "$HOST_NAME" "$HOST_NAME" || return 1
+  smoke_test_cluster "$HOST_NAME" "$HOST_NAME" || return 1
   for check in $(skipped_checks); do
     grep -qxF "$check" <<<"$1" || fault "this passed before the change: ${SKIPPED_CHECKS[$check]}" || return 1
   done

@@ -4,7 +4,7 @@
 # Uses lib/files.sh (is_ours, set_access, write_file), lib/lib.sh (note), node/node-rollback.sh (keep_node_files).
 
 # This directory has copies of the files with which the last update or join has succeeded, each under its whole path.
-UPDATED_TEXTS=$BASELINES/update/texts
+BASELINE_COPIES=$BASELINES/update/texts
 # A node that lacks one of these paths has to join again.
 KUBELET_CREDENTIALS=(/etc/kubernetes/kubelet.conf /var/lib/kubelet/pki)
 
@@ -35,7 +35,7 @@ settings_to_baseline() {
 refresh_baseline_copies() {
   local file
   for file; do
-    [[ ! -f $UPDATED_TEXTS$file ]] || write_file "$UPDATED_TEXTS$file" 0600 <"$file" || true
+    [[ ! -f $BASELINE_COPIES$file ]] || write_file "$BASELINE_COPIES$file" 0600 <"$file" || true
   done
 }
 
@@ -49,11 +49,11 @@ undo_kubelet_edits() {
   # A node without its credentials has to join again, which writes these files anew.
   for file in "${KUBELET_CREDENTIALS[@]}"; do [[ -e $file ]] || return 0; done
   for file in "$KUBELET_CONFIG_FILE" "$KUBELET_ARGUMENTS_FILE"; do
-    if [[ -f $UPDATED_TEXTS$file ]] && ! cmp -s "$UPDATED_TEXTS$file" "$file"; then edited+=("$file"); fi
+    if [[ -f $BASELINE_COPIES$file ]] && ! cmp -s "$BASELINE_COPIES$file" "$file"; then edited+=("$file"); fi
   done
   ((${#edited[@]} > 0)) || return 0
   note "undoing manual changes of ${edited[*]}"
   keep_node_files
   # An empty DRAFT keeps write_file from adding the file to the new baseline, which kubelet_to_baseline does later.
-  for file in "${edited[@]}"; do DRAFT='' write_file "$file" 0600 <"$UPDATED_TEXTS$file" || true; done
+  for file in "${edited[@]}"; do DRAFT='' write_file "$file" 0600 <"$BASELINE_COPIES$file" || true; done
 }

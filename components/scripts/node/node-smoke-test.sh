@@ -32,9 +32,9 @@ remember_pods() {
   if room=$(room_for_pods) && is_full "$PODS_BEFORE" "$room"; then WAS_FULL=yes; fi
 }
 
-# prove_kubelet SECONDS: checks after a restart that the kubelet and containerd stay up for so long, that the kubelet reaches the
+# check_restarted_kubelet SECONDS: checks after a restart that the kubelet and containerd stay up for so long, that the kubelet reaches the
 # API, and that it has kept its pods.
-prove_kubelet() {
+check_restarted_kubelet() {
   local lease patience=180
   watch_services
   lease=$(own_lease)
@@ -64,8 +64,8 @@ has_kept_pods() {
   [[ -z $ended || $(read_turn "$HOST_NAME" 2>>"$LOG") == *'"emergency":true'* ]] || fault "the kubelet has ended a pod that ran before: $ended"
 }
 
-# prove_node: checks that a node with other settings or programs can run a new pod. Call it after the check of the restarted kubelet.
-prove_node() {
+# smoke_test_node: checks that a node with other settings or programs can run a new pod. Call it after the check of the restarted kubelet.
+smoke_test_node() {
   local new_pod_works=yes
   has_no_pressure || return 1
   check_room_and_new_pod || new_pod_works=no

@@ -1,8 +1,9 @@
 # Sets a joined node's kubelet up again, for a repair or a rollback. Unlike `kubeadm reset` and a new join, these functions leave the
 # containers and their volumes alone.
 # Uses lib/commands.sh (error_lines, run_logged), lib/files.sh (write_file, write_if_changed), lib/flush.sh (end_work), lib/lib.sh (die).
-# Uses lib/wait.sh (wait_until), node/kubelet.sh (delete_checkpoints, write_kubelet_arguments), node/node-baseline.sh (refresh_baseline_copies).
-# Uses node/node-rollback.sh (delete_previous_node_files, run_installed_kubelet), os/debian.sh (has_downloads, hold_packages, install_downloads).
+# Uses lib/wait.sh (wait_until), node/kubelet.sh (delete_checkpoints, write_kubelet_arguments).
+# Uses node/node-baseline.sh (refresh_baseline_copies), node/node-rollback.sh (delete_previous_node_files, run_installed_kubelet).
+# Uses os/debian.sh (has_downloads, hold_packages, install_downloads).
 
 # rejoin_worker JOIN-CONFIGURATION: lets kubeadm write the kubelet's files and start the kubelet. kubeadm needs the join credential for
 # that.

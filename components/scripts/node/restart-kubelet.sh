@@ -1,7 +1,7 @@
 # Restarts the kubelet of a node that has joined, and takes the change back if the kubelet does not work with it. Every step that restarts a
 # kubelet uses this file. Containers keep running. The pods that the new kubelet would reject have been moved away before (turns/turn.sh).
 # Uses lib/commands.sh (run_logged), lib/files.sh (write_if_changed), lib/flush.sh (end_work), lib/lib.sh (die, note).
-# Uses node/node-smoke-test.sh (prove_kubelet, remember_pods), turns/turn-record.sh (return_this_node).
+# Uses node/node-smoke-test.sh (check_restarted_kubelet, remember_pods), turns/turn-record.sh (return_this_node).
 
 # After so many seconds, a new kubelet has admitted its pods again and probed them.
 SETTLES_SECONDS=10
@@ -10,7 +10,7 @@ SETTLES_SECONDS=10
 # remember_pods. Otherwise FAULT says why.
 restart_kubelet() {
   start_kubelet restart
-  prove_kubelet "${1:-$SETTLES_SECONDS}"
+  check_restarted_kubelet "${1:-$SETTLES_SECONDS}"
 }
 
 # start_kubelet start|restart: also removes the marker that asks for a restart with new keys, because a kubelet reads its keys at every

@@ -7,12 +7,12 @@
 # Uses lib/versions.sh (later_minor), lib/wait.sh (wait_until).
 # Uses node/kubelet.sh (announce_cri_socket, delete_checkpoints, has_other_packages, install_kubelet, kubelet_version).
 # Uses node/kubelet.sh (remove_old_kubelet_flag, write_kubelet_arguments), node/leases.sh (renew_own_lease).
-# Uses node/node-baseline.sh (refresh_baseline_copies, kubelet_to_baseline).
-# Uses node/node-rollback.sh (differs_from_former, delete_previous_node_files, keep_former_kubelet, keep_node_files, restore_previous_node_files).
-# Uses node/node-rollback.sh (run_installed_kubelet), node/node-smoke-test.sh (containerd_error, fault, prove_node).
-# Uses node/patches.sh (has_kubelet_patch), node/restart-kubelet.sh (change_kubelet, restart_kubelet).
-# Uses turns/drain.sh (drain_this_node, is_drained), turns/served-ports.sh (close_served_ports, open_served_ports).
-# Uses turns/turn-record.sh (patch_turn, return_this_node).
+# Uses node/node-baseline.sh (kubelet_to_baseline, refresh_baseline_copies).
+# Uses node/node-rollback.sh (delete_previous_node_files, differs_from_former, keep_former_kubelet, keep_node_files).
+# Uses node/node-rollback.sh (restore_previous_node_files, run_installed_kubelet).
+# Uses node/node-smoke-test.sh (containerd_error, fault, smoke_test_node), node/patches.sh (has_kubelet_patch).
+# Uses node/restart-kubelet.sh (change_kubelet, restart_kubelet), turns/drain.sh (drain_this_node, is_drained).
+# Uses turns/served-ports.sh (close_served_ports, open_served_ports), turns/turn-record.sh (patch_turn, return_this_node).
 
 # The CPU and memory managers remember what they have given to containers, and refuse to start with other settings.
 CHECKPOINTS=(/var/lib/kubelet/{cpu,memory}_manager_state)
@@ -24,9 +24,9 @@ start_node() {
   run_logged systemctl start kubelet
 }
 
-# return_unharmed_node: uncordons the node after a step has failed in its turn (turns/turn.sh), because Pulumi then starts no step
+# uncordon_unless_half_changed: uncordons the node after a step has failed in its turn (turns/turn.sh), because Pulumi then starts no step
 # that would end the turn. A node whose change is only half done stays cordoned.
-return_unharmed_node() {
+uncordon_unless_half_changed() {
   # The load balancers' health checks show whether such a node still serves.
   open_served_ports
   # The copies of the previous files only exist while a change is half done.
@@ -141,7 +141,7 @@ restart_and_smoke_test() {
   if [[ $IS_ROLLED_BACK == no ]] && changes_containerd; then use_containerd new || return 1; fi
   # An older kubelet cannot read the checkpoints of a later minor version.
   [[ $IS_DOWNGRADE == no ]] || delete_checkpoints /var/lib/kubelet/*_state
-  if restart_services && prove_node; then return; fi
+  if restart_services && smoke_test_node; then return; fi
   [[ $FAULT =~ $CHECKPOINT_ERROR ]] || return 1
   if [[ $IS_ROLLED_BACK == no ]] && ! is_drained; then
     # The checkpoints can only be deleted on a drained node. A drain needs a running kubelet, so the previous settings return first.
@@ -151,7 +151,7 @@ restart_and_smoke_test() {
     write_node_settings
   fi
   delete_checkpoints "${CHECKPOINTS[@]}"
-  restart_services && prove_node
+  restart_services && smoke_test_node
 }
 
 restart_services() {

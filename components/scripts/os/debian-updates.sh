@@ -2,7 +2,7 @@
 # `kubeadm-ha maintenance` finds and installs the updates.
 # Uses lib/commands.sh (attempt, run_or_die), lib/files.sh (write_if_changed), lib/lib.sh (as_number), lib/proxy.sh (use_proxy).
 # Uses os/debian-dpkg.sh (dpkg_finish, dpkg_interrupted, dpkg_reinstall_half_unpacked, dpkg_unfinished).
-# Uses os/debian-repositories.sh (containerd_source), os/debian.sh (apt_retry).
+# Uses os/debian-repositories.sh (apt_host_has_source, containerd_source), os/debian.sh (apt_retry).
 
 # unattended-upgrades and needrestart read these files even if they are installed later. The names sort last, so that a file of the host
 # that assigns the whole list does not drop our entries.

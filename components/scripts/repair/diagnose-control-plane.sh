@@ -59,8 +59,8 @@ static_pod_finding() {
   fi
   if [[ ! -f $manifest ]]; then
     report_cause "$1" down "$1 has no manifest: $manifest is missing"
-  elif [[ -f $UPDATED_TEXTS$manifest ]] && ! diff_from "$UPDATED_TEXTS$manifest" "$manifest" &>/dev/null; then
-    # UPDATED_TEXTS has copies of the files with which the last update has succeeded.
+  elif [[ -f $BASELINE_COPIES$manifest ]] && ! diff_from "$BASELINE_COPIES$manifest" "$manifest" &>/dev/null; then
+    # BASELINE_COPIES has copies of the files with which the last update has succeeded.
     report_cause "$1" down "$1 $problem, and $manifest has been changed" "$error"
   elif [[ $error =~ $DAMAGED_IMAGE ]]; then
     report_cause containerd damaged "the image of $1 is damaged" "$error"

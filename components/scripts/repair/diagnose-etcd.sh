@@ -1,8 +1,8 @@
 # The part of the step diagnose for the etcd member on this host, stacked or external. MEMBERS lists all hosts with a member. Each function
 # examine_* reports the cause of a fault with report_cause (findings.sh), which always fails, or succeeds silently.
 # Uses control-plane/static-pods.sh (running_containers), etcd/etcd-release.sh (release_works).
-# Uses etcd/etcdctl.sh (etcd_members, etcdctl_at, find_healthy_member, has_data, member_ids, own_entry, serves), lib/ports.sh (tcp_open).
-# Uses repair/diagnose-control-plane.sh (static_pod_finding), repair/diagnose-node.sh (certificate_problem).
+# Uses etcd/etcdctl.sh (etcd_members, etcdctl_at, find_healthy_member, has_data, member_ids, own_membership, serves).
+# Uses lib/ports.sh (tcp_open), repair/diagnose-control-plane.sh (static_pod_finding), repair/diagnose-node.sh (certificate_problem).
 # Uses repair/findings.sh (best_error_line, pod_log, report_cause, service_finding, service_log, service_state).
 
 # etcd logs these words for data with which it cannot start. A member that was rolled back to a hypervisor's snapshot panics (`tocommit`).
@@ -57,7 +57,7 @@ member_damage() {
     echo "the etcd member has no data"
   elif [[ $1 =~ $DAMAGED_MEMBER ]] && has_crashed; then
     echo "the data of the etcd member are damaged"
-  elif [[ $2 == yes ]] && etcd_members &>/dev/null && [[ $(own_entry "$(member_ids "$ADDRESS")") != voter ]]; then
+  elif [[ $2 == yes ]] && etcd_members &>/dev/null && [[ $(own_membership "$(member_ids "$ADDRESS")") != voter ]]; then
     echo "this host is no voting member of etcd"
   elif [[ $ROLE == control-plane && ! -f $COMPLETE_DATA ]]; then
     # COMPLETE_DATA is a file that a stacked member gets beside its data when it has joined.

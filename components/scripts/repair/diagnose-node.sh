@@ -67,9 +67,9 @@ kubelet_works() {
 }
 
 # lacks_kubelet_files: succeeds if only kubeadm can bring the kubelet's settings back: its configuration is missing, and the baseline
-# (UPDATED_TEXTS) has no copy; or its file of flags is missing or damaged.
+# (BASELINE_COPIES) has no copy; or its file of flags is missing or damaged.
 lacks_kubelet_files() {
-  [[ ! -e $KUBELET_CONFIG_FILE && ! -f $UPDATED_TEXTS$KUBELET_CONFIG_FILE ]] || ! grep -qs '^KUBELET_KUBEADM_ARGS=' "$KUBEADM_FLAGS_FILE"
+  [[ ! -e $KUBELET_CONFIG_FILE && ! -f $BASELINE_COPIES$KUBELET_CONFIG_FILE ]] || ! grep -qs '^KUBELET_KUBEADM_ARGS=' "$KUBEADM_FLAGS_FILE"
 }
 
 # credential_problem: prints what is wrong with the files that the kubelet has got from its join, or nothing.

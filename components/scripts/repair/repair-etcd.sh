@@ -4,7 +4,7 @@
 # Uses backup/snapshots.sh (member_revision), control-plane/join-control-plane.sh (return_to_etcd).
 # Uses control-plane/static-pods.sh (stop_stacked_etcd), etcd/etcd-member.sh (stop_external_etcd).
 # Uses etcd/etcdctl.sh (etcd_members, etcdctl_at, find_healthy_member, hand_over_leadership, host_of, leads, majority_without, member_ids).
-# Uses etcd/etcdctl.sh (own_entry, serves), lib/commands.sh (attempt, run_logged), lib/lib.sh (die), lib/ports.sh (tcp_open).
+# Uses etcd/etcdctl.sh (own_membership, serves), lib/commands.sh (attempt, run_logged), lib/lib.sh (die), lib/ports.sh (tcp_open).
 # Uses lib/records.sh (pick), lib/wait.sh (wait_until), repair/aside.sh (put_aside, refuse_mounts).
 # Uses repair/diagnose-etcd.sh (is_reported_corrupt).
 
@@ -55,14 +55,14 @@ repair_etcd() {
   fi
   [[ $ROLE == control-plane ]] || return 0
   # The join needs etcd's manifest. If that is lost too, the copy from the last successful update is taken.
-  [[ -s $STOPPED_MANIFESTS/etcd.yaml || -f $MANIFESTS/etcd.yaml ]] || run_logged cp "$UPDATED_TEXTS$MANIFESTS/etcd.yaml" "$STOPPED_MANIFESTS/"
+  [[ -s $STOPPED_MANIFESTS/etcd.yaml || -f $MANIFESTS/etcd.yaml ]] || run_logged cp "$BASELINE_COPIES$MANIFESTS/etcd.yaml" "$STOPPED_MANIFESTS/"
   return_to_etcd
   # This file marks the data as those of a member that has joined.
   : >"$COMPLETE_DATA"
 }
 
 is_running_learner() {
-  [[ $(own_entry "$(member_ids "$ADDRESS")") == learner ]] && tcp_open "$ADDRESS" 2379
+  [[ $(own_membership "$(member_ids "$ADDRESS")") == learner ]] && tcp_open "$ADDRESS" 2379
 }
 
 # repair_leadership: moves the leadership away from this member, which other members no longer count as a voter (etcd/voters.sh). While

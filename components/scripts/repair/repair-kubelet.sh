@@ -36,8 +36,8 @@ repair_credential() {
   [[ $has_files == yes ]] || put_aside /var/lib/kubelet "$KUBELET_CONFIG_FILE" "$KUBEADM_FLAGS_FILE"
   write_patches "$PATCHES"
   if [[ $ROLE == worker ]]; then request_credential; else issue_credential "$has_files"; fi
-  # kubeadm may have written other settings than this node's last update did, of which UPDATED_TEXTS has a copy.
-  [[ ! -f $UPDATED_TEXTS$KUBELET_CONFIG_FILE ]] || write_file "$KUBELET_CONFIG_FILE" 0600 <"$UPDATED_TEXTS$KUBELET_CONFIG_FILE" || true
+  # kubeadm may have written other settings than this node's last update did, of which BASELINE_COPIES has a copy.
+  [[ ! -f $BASELINE_COPIES$KUBELET_CONFIG_FILE ]] || write_file "$KUBELET_CONFIG_FILE" 0600 <"$BASELINE_COPIES$KUBELET_CONFIG_FILE" || true
   restart_service kubelet
 }
 
@@ -108,8 +108,8 @@ repair_certificates() {
       issue_again certs "${name/\//-}"
     else
       put_aside /etc/kubernetes "/etc/kubernetes/$name.conf"
-      # The components whose files RENEWING names are restarted at the end.
-      echo "$name.conf" >>"$RENEWING"
+      # The components whose files RENEWING_FILE names are restarted at the end.
+      echo "$name.conf" >>"$RENEWING_FILE"
       issue_again kubeconfig "$name"
       return_to_chosen_server "$name"
     fi

@@ -8,9 +8,10 @@
 # Uses cluster/cluster.sh (nodes_down), lib/lib.sh (as_number, die, note), lib/records.sh (except), lib/wait.sh (wait_until).
 # Uses node/node-smoke-test.sh (fault), node/node.sh (api_answers, kube), smoke-test/ipv6-smoke-test.sh (check_dual_stack).
 # Uses smoke-test/kubelet-smoke-test.sh (check_kubelets_answer).
-# Uses smoke-test/network-smoke-test.sh (create_probe_service, find_own_probe, check_cluster_dns, check_pods_answer_pings, check_service_from_nodes).
-# Uses smoke-test/policy-smoke-test.sh (check_policy_is_enforced), smoke-test/test-pods.sh (prove_controllers, check_pods_start, remove_probes).
-# Uses smoke-test/user-policies.sh (admission_fault, skip_check, let_probes_through, check_or_skip_if_blocked).
+# Uses smoke-test/network-smoke-test.sh (check_cluster_dns, check_pods_answer_pings, check_service_from_nodes, create_probe_service).
+# Uses smoke-test/network-smoke-test.sh (find_own_probe), smoke-test/policy-smoke-test.sh (check_policy_is_enforced).
+# Uses smoke-test/test-pods.sh (check_pods_are_placed, check_pods_start, remove_probes).
+# Uses smoke-test/user-policies.sh (admission_fault, check_or_skip_if_blocked, let_probes_through, skip_check).
 
 # How many seconds each wait of a check may take. A new leader needs up to 20 s, and a component that has crashed waits before it starts
 # again.
@@ -29,10 +30,10 @@ require_cluster_works() {
   if [[ $POD_NETWORK == none ]]; then
     note "no pod network is configured: pods are placed, and not started"
     # Without a pod network, only the controller manager, the scheduler and the kubelets are checked.
-    prove_controllers '' || skip_pod_checks_if_refused || die_of_failed_check
+    check_pods_are_placed '' || skip_pod_checks_if_refused || die_of_failed_check
     check_kubelets_answer "$1" || die_of_failed_check
   else
-    prove_cluster "$1" || die_of_failed_check
+    smoke_test_cluster "$1" || die_of_failed_check
     # POD_NETWORK is `enforcing` if the network enforces NetworkPolicy.
     if [[ $POD_NETWORK == enforcing ]]; then check_policy_is_enforced "$1" || die_of_failed_check; fi
   fi
@@ -74,14 +75,14 @@ fail_check() {
   fault "$1"
 }
 
-# prove_cluster NAMES [NODE]: runs all checks but that of NetworkPolicy. With NODE, only that node gets a test pod.
-prove_cluster() {
+# smoke_test_cluster NAMES [NODE]: runs all checks but that of NetworkPolicy. With NODE, only that node gets a test pod.
+smoke_test_cluster() {
   # SKIPPED_CHECKS collects the checks that are left out because of a user's policy.
   SKIPPED_CHECKS=()
   remove_probes
   create_probe_service || return 1
   # Each kubelet connects to the new Service, which shows that Services work from every node.
-  if ! { prove_controllers "$PROBE_SERVICE_ADDRESS" "${2:-}" && check_pods_start "$1"; }; then skip_pod_checks_if_refused || return 1; fi
+  if ! { check_pods_are_placed "$PROBE_SERVICE_ADDRESS" "${2:-}" && check_pods_start "$1"; }; then skip_pod_checks_if_refused || return 1; fi
   check_kubelets_answer "$1" || return 1
   # Without test pods, none of the remaining checks can run.
   [[ -z ${SKIPPED_CHECKS[pods]:-} ]] || return 0
@@ -92,11 +93,11 @@ prove_cluster() {
   check_or_skip_if_blocked podNetwork "whether pods reach each other" "$BLOCKING" check_pods_answer_pings "$1" || return 1
   check_or_skip_if_blocked dns "the cluster's DNS" "$BLOCKING|dns" check_cluster_dns || return 1
   [[ -z ${DUAL_STACK:-} ]] || check_dual_stack "$1" || return 1
-  # PROBES_TRY is empty if admission has only accepted test pods whose kubelets do not connect to the Service.
-  if [[ -n $PROBES_TRY ]]; then
+  # PROBE_TARGET is empty if admission has only accepted test pods whose kubelets do not connect to the Service.
+  if [[ -n $PROBE_TARGET ]]; then
     check_or_skip_if_blocked services "whether every node reaches a Service" dns check_service_from_nodes "$1"
   else
-    skip_check services "whether every node reaches a Service, because admission refuses test pods that try it: $FORMER_REFUSAL" \
+    skip_check services "whether every node reaches a Service, because admission refuses test pods that try it: $TARGET_REFUSAL" \
       "$EXEMPT_PROBES; Pod Security only allows that at the level privileged"
   fi
 }

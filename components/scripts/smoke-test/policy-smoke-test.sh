@@ -1,9 +1,10 @@
 # The part of the cluster's smoke test (cluster-smoke-test.sh) that checks that the pod network enforces NetworkPolicy. One policy cuts the
 # test pods off, and then lets everything through again. This follows the checks of network-smoke-test.sh, so all that the policy blocks has
 # just worked.
-# Uses lib/commands.sh (attempt), lib/records.sh (among, except, pick), node/node.sh (kube).
-# Uses smoke-test/cluster-smoke-test.sh (all_pass, fail_check, fail_with_write_error), smoke-test/network-smoke-test.sh (pings, resolves).
-# Uses smoke-test/test-objects.sh (probe_labels), smoke-test/user-policies.sh (skip_check, policies_with).
+# Uses lib/commands.sh (attempt), lib/records.sh (except, pick), node/node.sh (kube).
+# Uses smoke-test/cluster-smoke-test.sh (all_pass, fail_check, fail_with_write_error).
+# Uses smoke-test/network-smoke-test.sh (pings, resolves, running_probes), smoke-test/test-objects.sh (probe_labels).
+# Uses smoke-test/user-policies.sh (policies_with, skip_check).
 
 # check_policy_is_enforced NAMES: runs the check for these nodes. This node's test pod tests the other nodes' ingress rules, and its own
 # node's egress rules.

@@ -2,26 +2,26 @@
 # ("probes") is accepted, its pods are created and placed, and they start. A check that fails sets FAULT.
 # Uses lib/commands.sh (attempt), lib/lib.sh (warn), lib/records.sh (among, except, pick), lib/wait.sh (wait_until).
 # Uses node/node-smoke-test.sh (sandbox_image), node/node.sh (kube).
-# Uses smoke-test/cluster-smoke-test.sh (fail_check, drop_down_nodes, kube_at_tested_server, fail_with_write_error).
+# Uses smoke-test/cluster-smoke-test.sh (drop_down_nodes, fail_check, fail_with_write_error, kube_at_tested_server).
 # Uses smoke-test/test-objects.sh (probe_daemon, probe_pod, refusal_in), smoke-test/user-policies.sh (admission_fault, failed_creation).
 
 # shellcheck disable=SC2153 # test-objects.sh sets PROBE.
 # The nodes that have no room for a test pod.
 FULL=''
 
-# prove_controllers ADDRESS [NODE]: creates the test pods in the first form that admission accepts, and waits until they are
-# placed. If ADDRESS is not empty, the pods try to reach the DNS there, and PROBES_TRY says whether admission has allowed that.
+# check_pods_are_placed ADDRESS [NODE]: creates the test pods in the first form that admission accepts, and waits until they are
+# placed. If ADDRESS is not empty, the pods try to reach the DNS there, and PROBE_TARGET says whether admission has allowed that.
 # After a failure, FAILED is the component that does not do its part, and REFUSAL is set if the reason is a policy.
-prove_controllers() {
+check_pods_are_placed() {
   local size
-  FORMER_REFUSAL=''
+  TARGET_REFUSAL=''
   # The forms are each size of PROBE_SIZES (test-objects.sh), first with the address and then without. Only a refusal by admission leads to
-  # the next form. FORMER_REFUSAL keeps the reason against the pods with an address.
-  for PROBES_TRY in ${1:+"$1"} ''; do
+  # the next form. TARGET_REFUSAL keeps the reason against the pods with an address.
+  for PROBE_TARGET in ${1:+"$1"} ''; do
     for size in $PROBE_SIZES; do
       create_probes "$size" "${2:-}" && break 2
       [[ $REFUSAL =~ $ADMISSION_REFUSES ]] || return 1
-      [[ -z $PROBES_TRY ]] || FORMER_REFUSAL=$REFUSAL
+      [[ -z $PROBE_TARGET ]] || TARGET_REFUSAL=$REFUSAL
     done
   done
   # If REFUSAL is still set, admission has refused every form.
@@ -38,7 +38,7 @@ create_probes() {
   local pod FINAL_ERRORS=$ADMISSION_REFUSES
   # PROBE_RUN is a label that tells these pods from those of an earlier test.
   PROBE_RUN=$(date +%s%N) FAILED=kube-apiserver REFUSAL='' PROBES=''
-  pod=$(probe_pod "$(sandbox_image)" "$1" "$PROBES_TRY" | jq --arg node "$2" 'if $node == "" then . else
+  pod=$(probe_pod "$(sandbox_image)" "$1" "$PROBE_TARGET" | jq --arg node "$2" 'if $node == "" then . else
     .affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms =
       [{matchFields: [{key: "metadata.name", operator: "In", values: [$node]}]}] end')
   {

@@ -12,7 +12,7 @@ import {
   externalEtcdFiles,
   loadBalancerHostsOf,
 } from "../../facts/topology";
-import { isPlaceholder } from "../../schema/fragments/fragments";
+import { isSampleValue } from "../../schema/fragments/fragments";
 import { secondsOf } from "../../schema/fragments/scalars";
 import { canonicalList } from "../../schema/ipv6";
 import type { Settings } from "./rule";
@@ -164,6 +164,6 @@ function refuseUnless(
   // An empty text counts as unset, except in an argument of the kubelet, where it replaces the generated argument.
   const isKubeletArgument = path.startsWith("kubeletArguments.");
   const isUnset = value === undefined || value === null || (value === "" && !isKubeletArgument);
-  if (isUnset || isAllowed(value) || isPlaceholder(kubernetes, path)) return [];
+  if (isUnset || isAllowed(value) || isSampleValue(kubernetes, path)) return [];
   return [{ path: `kubernetes.${path}`, message }];
 }

@@ -2,7 +2,7 @@
 import { lt } from "semver";
 
 import type { Problem } from "../../common/problem";
-import { badEtcdRelease, lowestEtcdVersion } from "../../facts/etcdReleases";
+import { etcdReleaseFault, lowestEtcdVersion } from "../../facts/etcdReleases";
 import { etcdMembersOf, etcdVersionOf, hasEtcd } from "../../facts/topology";
 import { hasGoneHost } from "./lostHosts";
 import type { Settings } from "./rule";
@@ -48,7 +48,7 @@ export function etcdVersionProblems({
     const message = `${version} is too old; kubeadm ${kubernetes.version} requires etcd ${lowest} or later`;
     return [{ path, message }];
   }
-  const reason = badEtcdRelease(version);
+  const reason = etcdReleaseFault(version);
   return reason === undefined
     ? []
     : [{ path, message: `${version} is not safe to use: ${reason}; choose a later release` }];

@@ -1,6 +1,6 @@
 import type { Problem } from "../../common/problem";
 import { hasFastFailover, type Timers } from "../../facts/failover";
-import { specOfHost } from "../../facts/ownSettings";
+import { specWithOverrides } from "../../facts/ownSettings";
 import { isKubernetesNode } from "../../facts/topology";
 import { timersOf } from "../../presets/timers";
 import type { Settings } from "./rule";
@@ -18,7 +18,7 @@ export function timerProblems(
     .map(({ role, host }) => ({
       role,
       name: host.name,
-      timers: timersOf(specOfHost(settings, host)),
+      timers: timersOf(specWithOverrides(settings, host)),
     }));
   const [slowest] = nodes.toSorted((a, b) => b.timers.lease - a.timers.lease);
   if (slowest === undefined) return [];

@@ -1,5 +1,5 @@
 import type { Problem } from "../../common/problem";
-import { managedFormerOf, sharedFormerOf } from "../../facts/formerLoadBalancer";
+import { managedFormerBalancerOf, sharedFormerBalancerOf } from "../../facts/formerLoadBalancer";
 import { managedLoadBalancerOf } from "../../facts/topology";
 import { loadBalancerPortProblems } from "./loadBalancer";
 import type { Settings } from "./rule";
@@ -11,7 +11,7 @@ import type { Settings } from "./rule";
 export function formerLoadBalancerProblems(
   settings: Settings<"loadBalancer" | "formerLoadBalancer" | "etcd">,
 ): Problem[] {
-  const former = managedFormerOf(settings);
+  const former = managedFormerBalancerOf(settings);
   if (former === undefined) return [];
   const present = managedLoadBalancerOf(settings);
   const problem = (key: string, message: string): Problem[] => [
@@ -24,7 +24,7 @@ export function formerLoadBalancerProblems(
       path: portProblem.path.replace("loadBalancer", "formerLoadBalancer"),
     }));
   // If both endpoints are on the same hosts, the present load balancer also serves the former port, and nothing else needs a check.
-  if (present !== undefined && sharedFormerOf(settings) !== undefined)
+  if (present !== undefined && sharedFormerBalancerOf(settings) !== undefined)
     return portProblems({ ...present, port: former.port });
   if (former.hosts.length > 0 && former.onControlPlanes)
     return problem("hosts", "cannot be used with onControlPlanes: true; remove one of them");

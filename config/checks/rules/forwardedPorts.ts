@@ -1,6 +1,6 @@
 // Validation rules for the ports that the load balancers forward to the nodes: `loadBalancer.ports`, and the two ports of `ingress`.
 import type { Problem } from "../../common/problem";
-import { sharedFormerOf } from "../../facts/formerLoadBalancer";
+import { sharedFormerBalancerOf } from "../../facts/formerLoadBalancer";
 import { portEntriesOf } from "../../facts/forwardedPorts";
 import { apiServerPort, ingressPorts, nginxHealthPort } from "../../facts/ports";
 import { managedLoadBalancerOf } from "../../facts/topology";
@@ -41,7 +41,7 @@ function ownersOfPorts(settings: PortSettings): Map<number, string> {
       port === apiServerPort ? "the API servers' port" : "a port of the cluster's own components",
     );
   // While the cluster moves to a new endpoint on the same hosts, those hosts still serve the former endpoint's port.
-  const former = sharedFormerOf(settings);
+  const former = sharedFormerBalancerOf(settings);
   if (former) owners.set(former.port, "formerLoadBalancer.port");
   if ("port" in loadBalancer) owners.set(loadBalancer.port, "loadBalancer.port");
   if (loadBalancer.kind === "haproxy")

@@ -3,7 +3,7 @@ import { gt, minor } from "semver";
 
 import type { Problem } from "../../common/problem";
 import { kubeletSkew, supportedMinors } from "../../constants/versions";
-import { specOfHost as withOverrides } from "../../facts/ownSettings";
+import { specWithOverrides } from "../../facts/ownSettings";
 import { poolEntriesOf } from "../../facts/pools";
 import { argumentNameProblems } from "./argumentNames";
 import { kubernetesFragmentProblems } from "./fragments";
@@ -39,7 +39,7 @@ export function heldKubeletProblems(
     if (kubeletVersion === undefined) return [];
     // `kubeletVersionProblems` reports a version that is not allowed at all.
     if (skewProblem(kubeletVersion, settings.kubernetes.version) !== undefined) return [];
-    const settingsAtPoolVersion = withOverrides(settings, { kubeletVersion });
+    const settingsAtPoolVersion = specWithOverrides(settings, { kubeletVersion });
     return kubeletProblems(settingsAtPoolVersion)
       .filter(({ path }) => !reportedPaths.has(path))
       .map(({ path, message }) => ({

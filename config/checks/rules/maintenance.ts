@@ -1,7 +1,7 @@
 // Validation rules for hosts with `maintenance: true`, which stay in the cluster, but may be down and are not contacted.
 import type { Problem } from "../../common/problem";
 import { isOfFormerLoadBalancer } from "../../facts/formerLoadBalancer";
-import { etcdHostsOf, isAtEndpoint, loadBalancerHostsOf, quorumOf } from "../../facts/topology";
+import { etcdHostsOf, isEtcdEndpoint, loadBalancerHostsOf, quorumOf } from "../../facts/topology";
 import type { Settings } from "./rule";
 
 /** Checks that no host is in maintenance and permanently lost at the same time. */
@@ -16,7 +16,7 @@ export function goneInMaintenanceProblems({ hosts }: Settings<"hosts">): Problem
 function existingEtcdProblems({ hosts, etcd }: Settings<"hosts" | "etcd">): Problem[] {
   if (etcd.topology !== "existing") return [];
   const unavailable = hosts
-    .filter(({ role, host }) => role !== "load-balancer" && isAtEndpoint(host, etcd))
+    .filter(({ role, host }) => role !== "load-balancer" && isEtcdEndpoint(host, etcd))
     .filter(({ host }) => host.gone || host.maintenance);
   // The problem is reported at the first node in maintenance. If all unavailable nodes are gone instead, this rule has nothing to say.
   const first = unavailable.find(({ host }) => host.maintenance);

@@ -9,7 +9,7 @@ import {
   ownClusterPaths,
   ownComponentKeys,
   pathInEntry,
-  specOfHost as withOverrides,
+  specWithOverrides,
   staticPods,
   type Entry,
 } from "../../facts/ownSettings";
@@ -50,13 +50,13 @@ export function poolSettingProblems(
 ): Problem[] {
   const ofPools = poolEntriesOf(settings).flatMap(({ path, pool }) => {
     // The base already has the pool's kubelet version, because kubeletVersions.ts reports what that version alone breaks.
-    const base = withOverrides(settings, { kubeletVersion: pool.kubeletVersion });
+    const base = specWithOverrides(settings, { kubeletVersion: pool.kubeletVersion });
     return kubeletAndContainerdProblems(base, path, pool);
   });
   const ofWorkers = settings.hosts.flatMap(({ path, host }) => {
     if (poolNameOf(host) === undefined) return [];
     const entry: Entry = host;
-    const base = withOverrides(settings, poolOf(settings, host) ?? {});
+    const base = specWithOverrides(settings, poolOf(settings, host) ?? {});
     return kubeletAndContainerdProblems(base, path, entry);
   });
   return [...ofPools, ...ofWorkers];
@@ -75,7 +75,7 @@ function kubeletAndContainerdProblems(
   return newProblems(
     kubeletAndContainerdRules,
     base,
-    withOverrides(base, entryWithoutCluster),
+    specWithOverrides(base, entryWithoutCluster),
     entryPath,
   );
 }

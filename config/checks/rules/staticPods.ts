@@ -7,14 +7,14 @@ import { setSecretCommand } from "../../common/setSecret";
 import { valueAt } from "../../common/tree";
 import { staticPods as kubeadmStaticPods } from "../../facts/ownSettings";
 import {
-  fullNameOf,
+  fullPodNameOf,
   hostPathsIn,
   isPodFilePath,
   podListIn,
   manifestPathOf,
   parsePodManifest,
   placeholders,
-  placeholdersIn,
+  placeholderNamesIn,
   podFor,
   type HostPod,
   type PodHost,
@@ -88,7 +88,7 @@ export function staticPodSecretProblems(
   );
   return withoutDuplicates(
     texts.flatMap(([path, text]) =>
-      placeholdersIn(text, "secret")
+      placeholderNamesIn(text, "secret")
         .filter((name) => !names.includes(name))
         .map((name) => ({
           path,
@@ -167,7 +167,7 @@ function unusedValueProblems(
 ): Problem[] {
   const used = pods
     .flatMap(({ manifest, files }) => [manifest, ...files.map(({ text }) => text)])
-    .flatMap((text) => placeholdersIn(text, "values"));
+    .flatMap((text) => placeholderNamesIn(text, "values"));
   return Object.keys(staticPodValues)
     .filter((name) => !used.includes(name))
     .map((name) => ({
@@ -182,11 +182,11 @@ function manifestProblems(pods: readonly HostPod[]): Problem[] {
     const path = `staticPods[${i}].manifest`;
     try {
       const pod = parsePodManifest(manifest.text);
-      const isTwice = names.includes(fullNameOf(pod));
-      names.push(fullNameOf(pod));
+      const isTwice = names.includes(fullPodNameOf(pod));
+      names.push(fullPodNameOf(pod));
       const message =
         staticPodFaultOf(pod) ??
-        (isTwice ? `another entry has the pod ${fullNameOf(pod)}, too; rename one` : undefined);
+        (isTwice ? `another entry has the pod ${fullPodNameOf(pod)}, too; rename one` : undefined);
       return message === undefined ? [] : [{ path, message }];
     } catch (error) {
       if (!(error instanceof YAMLException)) throw error;
@@ -202,7 +202,7 @@ export function staticPodFaultOf(pod: unknown): string | undefined {
   const name = valueAt(pod, "metadata.name");
   if (valueAt(pod, "apiVersion") !== "v1" || valueAt(pod, "kind") !== "Pod")
     return "must have apiVersion: v1 and kind: Pod";
-  if (!isName(name) || !fullNameOf(pod).split("/").every(isName))
+  if (!isName(name) || !fullPodNameOf(pod).split("/").every(isName))
     return "must have a metadata.name, and it and the namespace must be DNS names in lowercase";
   if (isReserved(name)) return `${name} is one of the cluster's own static pods; rename the pod`;
   const containers = podListIn(pod, "containers");

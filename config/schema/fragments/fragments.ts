@@ -42,7 +42,7 @@ const decidedPaths = [
  * Whether a setting has the sample value that `kubeadm config print init-defaults` prints: the name `kubernetes`, or the version with the
  * patch number 0. Such a value is not dropped here, so that the user can get a warning. It never reaches kubeadm.
  */
-export function isPlaceholder(kubernetes: Spec["kubernetes"], path: string): boolean {
+export function isSampleValue(kubernetes: Spec["kubernetes"], path: string): boolean {
   const sampleValues: Tree = {
     "cluster.clusterName": "kubernetes",
     "cluster.kubernetesVersion": kubernetes.version.replace(/\d+$/, "0"),
@@ -56,7 +56,7 @@ export function readKubernetes(
 ): SettingsAndProblems<Spec["kubernetes"]> {
   const { version, allowUnknownKeys } = kubernetes;
   const timeoutPath = "cluster.apiServer.timeoutForControlPlane";
-  const dropped = decidedPaths.filter((path) => !isPlaceholder(kubernetes, path));
+  const dropped = decidedPaths.filter((path) => !isSampleValue(kubernetes, path));
   // Files for kubeadm's v1beta3 have this timeout. v1beta4 has no such key, and always waits for the default time.
   const hasDefaultTimeout = secondsOf(valueAt(kubernetes, timeoutPath)) === 240;
   if (kubeadmApi(version) === "v1beta4" && hasDefaultTimeout) dropped.push(timeoutPath);

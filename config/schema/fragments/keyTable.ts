@@ -38,7 +38,7 @@ export function keyTable(fragment: Fragment): Key {
 }
 
 /** The paths of the objects that have a key of this name, in all fragments. They tell the user where a misplaced key belongs. */
-export function placesOf(name: string): readonly string[] {
+export function parentPathsOfKey(name: string): readonly string[] {
   for (const fragment of Object.keys(fragmentPaths)) keyTable(fragment as Fragment);
   return [...byPath.values()].filter(({ children }) => children.has(name)).map(({ path }) => path);
 }

@@ -4,7 +4,7 @@ import { nearestKey } from "../../common/nearestKey";
 import { isTree, type Tree } from "../../common/tree";
 import { kubeadmApi } from "../../constants/versions";
 import { choices, durations, limitedMaps, requiredKeys, runcOptions } from "./choices";
-import { keyTable, placesOf, type Fragment, type Key } from "./keyTable";
+import { keyTable, parentPathsOfKey, type Fragment, type Key } from "./keyTable";
 import { versionProblem } from "./knownNames";
 import { readArguments, type Report } from "./readArguments";
 import { commaAdvice, readScalar, readText, wrongType, type Reading } from "./scalars";
@@ -176,7 +176,7 @@ function unknownKeyMessage(
   known: readonly string[],
   path: string,
 ): string {
-  const [place, ...otherPlaces] = placesOf(name);
+  const [place, ...otherPlaces] = parentPathsOfKey(name);
   const nearest = nearestKey(name, known);
   const differsOnlyInCase = nearest?.toLowerCase() === name.toLowerCase();
   // A key that exists in exactly one place is probably misplaced.

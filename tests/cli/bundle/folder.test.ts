@@ -7,7 +7,7 @@ import { list } from "tar";
 
 import { checkBundle } from "../../../cli/commands/bundle/check";
 import { createBundle } from "../../../cli/commands/bundle/create";
-import { listFiles, prune, requireWhole, sumsOf } from "../../../cli/commands/bundle/files";
+import { listFiles, prune, requireUndamaged, sumsOf } from "../../../cli/commands/bundle/files";
 import { readManifest, type Manifest } from "../../../cli/commands/bundle/manifest";
 import { bundleNeedsOf } from "../../../cli/commands/bundle/needs";
 import { packagePrograms } from "../../../cli/commands/bundle/packages/gather";
@@ -314,8 +314,8 @@ describe("a bundle's folder", () => {
   it("is refused if a file that a command needs has other bytes, even of the same size", async () => {
     const manifest = await bundleFor("{}");
     write("bundle/images/a/manifest.json", "wrong");
-    await expect(requireWhole("bundle", manifest, ["web/"])).resolves.toBeUndefined();
-    await expect(requireWhole("bundle", manifest, ["images/"])).rejects.toThrow(
+    await expect(requireUndamaged("bundle", manifest, ["web/"])).resolves.toBeUndefined();
+    await expect(requireUndamaged("bundle", manifest, ["images/"])).rejects.toThrow(
       /is damaged; nothing was changed:\n {2}images\/a\/manifest.json, a part of the image .* is damaged\n/,
     );
   });

@@ -47,7 +47,7 @@ function after(parts: string[], more: Partial<ConversionPlan> = {}): FoundHost {
   const plan = {
     turns,
     configuration,
-    keysFolder: "/srv/keys",
+    keysDirectory: "/srv/keys",
     containerdPackage: "containerd.io",
   };
   return viewAfter({

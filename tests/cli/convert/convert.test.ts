@@ -51,8 +51,10 @@ const cluster: ClusterToConvert = {
   read: () => record("read").then(() => ({ configuration, nodes, calicoHost })),
   examine: () => Promise.resolve({ findings, isChecked: true }),
   reach: (all) => {
-    const isItself = (name: string) => Promise.resolve(name === "local.test");
-    return Promise.resolve(all.map((node) => ({ ...node, run: on(node.name), isItself })));
+    const resolvesToLocalhost = (name: string) => Promise.resolve(name === "local.test");
+    return Promise.resolve(
+      all.map((node) => ({ ...node, run: on(node.name), resolvesToLocalhost })),
+    );
   },
 };
 

@@ -1,5 +1,5 @@
 import { imagesIn } from "../../../cli/shared/downloads/imagesIn";
-import { findGaps, type Site } from "../../../cli/shared/gaps/gaps";
+import { findGaps, type GapSearchInput } from "../../../cli/shared/gaps/gaps";
 import { gapLines, gapsOf } from "../../../cli/shared/gaps/ofPlan";
 import { readStack } from "../../../cli/shared/project/stack";
 import { Failure } from "../../../config/common/failure";
@@ -23,7 +23,7 @@ const args = stackFile(
 const spec = { ...specOf(args), name: "prod" };
 const settings = { spec, lostHosts: [], ...loginsOf(spec) };
 const hosts = { prepared: ["w1", "w2"], withNewPods: ["w1", "w2"], unknown: [] };
-const site = (): Site | undefined => jest.mocked(findGaps).mock.calls[0]?.[0];
+const site = (): GapSearchInput | undefined => jest.mocked(findGaps).mock.calls[0]?.[0];
 
 async function linesOf(downloads: object): Promise<string[] | undefined> {
   const gaps = await gapsOf({ component: "c", downloads } as any, {});

@@ -1,6 +1,6 @@
 // Rollbacks through whole runs: what is refused, which steps run, and in which order.
 import { wantedEtcdRelease } from "../../../components/state/intermediateEtcd";
-import { withVersion } from "../../../config/facts/kubeadmImages";
+import { withVersionUpgraded } from "../../../config/facts/kubeadmImages";
 import { beginRun, edited, type State } from "../../support/plans";
 import { standardInput } from "../../support/product";
 import { expectOrder, up, type Run } from "../../support/runs";
@@ -168,7 +168,7 @@ describe("a rollback", () => {
   it("leaves etcd's release to a later version in a bundle", () => {
     const spec = specOf(back);
     const releases = ["1.36.8", "1.38.0"].map((version) =>
-      wantedEtcdRelease(withVersion(spec, version)),
+      wantedEtcdRelease(withVersionUpgraded(spec, version)),
     );
     expect(releases).toEqual(["3.7.0", "3.7.3"]);
   });

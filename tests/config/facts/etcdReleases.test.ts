@@ -2,7 +2,7 @@ import { lt, minor as minorOf } from "semver";
 
 import { supportedMinors } from "../../../config/constants/versions";
 import {
-  badEtcdRelease,
+  etcdReleaseFault,
   defaultEtcdVersion,
   lowestEtcdVersion,
   parseChecksums,
@@ -21,7 +21,7 @@ describe("the default etcd release", () => {
       const kubernetes = `1.${minor}.99`;
       const version = defaultEtcdVersion(kubernetes);
       expect(lt(version, lowestEtcdVersion(kubernetes))).toBe(false);
-      expect(badEtcdRelease(version)).toBeUndefined();
+      expect(etcdReleaseFault(version)).toBeUndefined();
     },
   );
 
@@ -65,13 +65,13 @@ describe("an etcd release that is not safe to use", () => {
     ["3.6.0", "issue 20340"],
     ["3.6.3", "issue 20340"],
   ])("%s is reported with the reason", (version, reason) => {
-    expect(badEtcdRelease(version)).toContain(reason);
+    expect(etcdReleaseFault(version)).toContain(reason);
   });
 
   it.each(["3.5.6", "3.5.9", "3.5.24", "3.6.4", "3.6.16", "3.7.0", "3.7.3"])(
     "does not include %s",
     (version) => {
-      expect(badEtcdRelease(version)).toBeUndefined();
+      expect(etcdReleaseFault(version)).toBeUndefined();
     },
   );
 });

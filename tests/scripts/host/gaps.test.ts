@@ -7,7 +7,7 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-import { findGaps, mergedGaps, type Site } from "../../../cli/shared/gaps/gaps";
+import { findGaps, mergedGaps, type GapSearchInput } from "../../../cli/shared/gaps/gaps";
 import { gapLines } from "../../../cli/shared/gaps/ofPlan";
 import { programOf } from "../../../components/programs/bundle";
 import { assignments } from "../../../components/text/assignments";
@@ -120,7 +120,11 @@ const readRoute = async (host: string, _: string, parameters: any): Promise<stri
   return stdout;
 };
 
-async function gaps(settings: object, site: Partial<Site> = {}, shape = {}): Promise<string[]> {
+async function gaps(
+  settings: object,
+  site: Partial<GapSearchInput> = {},
+  shape = {},
+): Promise<string[]> {
   const spec = { ...specOf(stackFile({ controlPlanes: 1, ...shape })), ...settings };
   const passwordsFor = (): Record<string, string> => ({
     [withLogin]: password,

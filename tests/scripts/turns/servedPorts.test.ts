@@ -28,7 +28,7 @@ it("closes only the ports that another node serves, also twice and after a reboo
 
 it.each([
   ["at the end of the turn", "return_node() { :; }; return_this_node"],
-  ["after a failure", "patch_turn() { :; }; return_unharmed_node"],
+  ["after a failure", "patch_turn() { :; }; uncordon_unless_half_changed"],
   [
     "if a repeated step finds no other node",
     "SERVED_PORTS='192.0.2.1 443 192.0.2.2'; close_served_ports",

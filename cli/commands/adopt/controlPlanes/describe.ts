@@ -10,8 +10,8 @@ import type { Describer, Description } from "../description";
 import { Findings, type Report } from "../findings";
 import type { FoundCluster } from "../foundCluster";
 import { certificateNameSettings, reportRenewals } from "./certificates";
-import { encryptionKeys } from "./encryption";
-import { moveFiles, reportMovedFiles, StackFiles } from "./files";
+import { checkAndRecoverEncryptionKeys } from "./encryption";
+import { copyFilesIntoStack, reportMovedFiles, StackFiles } from "./files";
 import { imageSettings, withRenderedImage } from "./images";
 import { intentOf, withDerivedProbes } from "./intent";
 import { reportOutcome, type Change } from "./outcome";
@@ -25,7 +25,7 @@ import type { Rendering } from "./rendering";
 import { reportSecrets } from "./secrets";
 import {
   withoutCommon,
-  clusterOf,
+  clusterConfigurationWithExtras,
   commonEditsOf,
   commonItems,
   extrasOf,
@@ -69,7 +69,7 @@ async function describeManifests(
   const running = nodes.flatMap((node) => node.running);
   reportUnusedRecord(cluster, running, report);
   files.reportUnequal(report);
-  const pki = encryptionKeys(
+  const pki = checkAndRecoverEncryptionKeys(
     nodesWithExtras.flatMap(({ changes }) => changes.map(({ intent }) => intent)),
     nodes.map(({ existingStackFiles }) => existingStackFiles),
     report,
@@ -94,7 +94,12 @@ async function describeManifests(
   const commonExtras = commonItems(nodesWithExtras.map(({ extras }) => extras));
   const certificates = certificateSettings(cluster, report);
   const sharedWithoutPatches = withoutEmpty({
-    cluster: [recorded, images, certificateNames, clusterOf(commonExtras)].reduce(merge, {}),
+    cluster: [
+      recorded,
+      images,
+      certificateNames,
+      clusterConfigurationWithExtras(commonExtras),
+    ].reduce(merge, {}),
     allowUnknownKeys: unknownKeysOf(
       nodesWithExtras.flatMap(({ extras }) => extras),
       version,
@@ -109,7 +114,7 @@ async function describeManifests(
   const commonEdits = commonEditsOf(nodesWithEdits.map(({ edits }) => edits));
   const shared = {
     ...sharedWithoutPatches,
-    ...withoutEmpty({ patches: patchesOf(commonEdits), files: files.of("plain") }),
+    ...withoutEmpty({ patches: patchesOf(commonEdits), files: files.ofKind("plain") }),
   };
 
   // The third rendering has all settings, and shows what the takeover changes on each node.
@@ -141,7 +146,7 @@ async function describeManifests(
   return {
     settings: withoutEmpty({ kubernetes: shared }),
     entries: withoutEmpty(Object.fromEntries(entries)),
-    secrets: withoutEmpty({ secretFiles: files.of("secret"), pki }),
+    secrets: withoutEmpty({ secretFiles: files.ofKind("secret"), pki }),
   };
 }
 
@@ -168,7 +173,7 @@ async function withEdits(
   commonExtras: readonly Extra[],
 ) {
   const ownExtras = withoutCommon(commonExtras, node.extras);
-  const ownSettings = withoutEmpty({ cluster: clusterOf(ownExtras) });
+  const ownSettings = withoutEmpty({ cluster: clusterConfigurationWithExtras(ownExtras) });
   const rendering = await node.renderer.render(sharedWithoutPatches, ownSettings);
   const changes = node.changes.map((change) => withDerivedFields(change, node, rendering));
   const edits = changes.flatMap(({ intent }) => podEditsOf(intent, rendering.of(intent.component)));
@@ -188,7 +193,7 @@ async function intendedChanges(
     const defaultPod = defaultManifests.of(manifest.component);
     const intent = intentOf(manifest, defaultPod, baseSettings.etcdEndpoints === undefined, report);
     // The files that the flags name, such as an audit policy, are added to `files`, and the flags then name the stack's copies.
-    const moved = await moveFiles(host, intent, files, report);
+    const moved = await copyFilesIntoStack(host, intent, files, report);
     sources.push(...moved.sources);
     changes.push({
       running: manifest,

@@ -9,7 +9,10 @@ import {
   controlPlaneFilesPath,
   encryptionFile,
 } from "../../../../config/sources/controlPlaneFiles";
-import { encryptionKeyFile, encryptionKeyIn } from "../../../../config/sources/encryptionKey";
+import {
+  encryptionKeyFile,
+  normalizedEncryptionKeys,
+} from "../../../../config/sources/encryptionKey";
 import type { Report } from "../findings";
 import { flagOf, type StaticPod } from "./staticPod";
 
@@ -23,7 +26,7 @@ const generatedFile = `${controlPlaneFilesPath}/${encryptionFile}`;
  * @param filesPerNode each node's files in `controlPlaneFilesPath`: their texts, by path.
  * @returns the entry for the secret `pki` with the keys of `generatedFile`, or no entry if the nodes have no such keys.
  */
-export function encryptionKeys(
+export function checkAndRecoverEncryptionKeys(
   pods: readonly StaticPod[],
   filesPerNode: readonly ReadonlyMap<string, string>[],
   report: Report,
@@ -62,7 +65,7 @@ export function encryptionKeys(
 /** Returns kubeadm-ha's keys in an EncryptionConfiguration, separated by spaces; `undefined` if there is none, or one is malformed. */
 function validKeysOf(configuration: string): string | undefined {
   const uncheckedKeys = encryptionKeysIn(configuration);
-  return encryptionKeyIn(uncheckedKeys);
+  return normalizedEncryptionKeys(uncheckedKeys);
 }
 
 /** Whether each configuration has these keys and no others. */

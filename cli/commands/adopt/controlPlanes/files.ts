@@ -11,7 +11,7 @@ import type { FoundHost } from "../foundCluster";
 import type { Intent } from "./intent";
 import { filesInFlag, filesInText, pathsIn, type Mention } from "./namedFiles";
 import { isPublicFile } from "./secrets";
-import { onHost, type StaticPod } from "./staticPod";
+import { hostLocationOf, type StaticPod } from "./staticPod";
 
 /** The files that kubeadm or the system puts on every control plane node. The stack needs no copy of them. */
 const standardFiles = new RegExp(
@@ -50,7 +50,7 @@ export class StackFiles {
   }
 
   /** The files for `kubernetes.files`, or those for the secret `secretFiles`. */
-  of(kind: "plain" | "secret"): Readonly<Record<string, string>> {
+  ofKind(kind: "plain" | "secret"): Readonly<Record<string, string>> {
     return Object.fromEntries(
       [...this.texts].filter(([, text]) => isPublicFile(text) === (kind === "plain")),
     );
@@ -92,7 +92,7 @@ export class StackFiles {
 }
 
 /** A component whose flags name the stack's files. */
-export interface Moved {
+export interface ComponentWithCopiedFiles {
   readonly intent: Intent;
   /** The files that were copied, by their paths on the host. */
   readonly sources: readonly string[];
@@ -101,12 +101,12 @@ export interface Moved {
 }
 
 /** Copies the files of one component into the stack, and points its flags at the copies. A file that cannot be copied is reported. */
-export async function moveFiles(
+export async function copyFilesIntoStack(
   host: FoundHost,
   intent: Intent,
   files: StackFiles,
   report: Report,
-): Promise<Moved> {
+): Promise<ComponentWithCopiedFiles> {
   const { component } = intent;
   const sources: string[] = [];
   const inUse: string[] = [];
@@ -115,7 +115,7 @@ export async function moveFiles(
   // A file may name further files, as a kubeconfig names its CA, so this is recursive. `parents` stops a cycle.
   const copy = async (path: string, parents: readonly string[]): Promise<string> => {
     // `path` is what the container sees, and `source` is the same file on the host. A file of the image has no source.
-    const source = onHost(intent, path)?.path;
+    const source = hostLocationOf(intent, path)?.path;
     if (source === undefined || standardFiles.test(source) || parents.includes(path)) return path;
     const text = (await host.readFiles([source])).get(source);
     if (text === undefined) {

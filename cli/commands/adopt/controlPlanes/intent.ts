@@ -10,7 +10,7 @@ import {
   containerOf,
   flagOf,
   hostMountsOf,
-  onHost,
+  hostLocationOf,
   treeAt,
   type Component,
   type StaticPod,
@@ -195,7 +195,7 @@ function reportRedirectedDirectories(
     const isData = name === "etcd-data";
     // Another --data-dir has been reported already, as one of `requiredFlags`.
     if (isData && flagOf(running, "data-dir") !== mountPath) continue;
-    const path = onHost(running, mountPath)?.path;
+    const path = hostLocationOf(running, mountPath)?.path;
     if (path === mountPath) continue;
     report(
       "obstacle",

@@ -6,7 +6,7 @@ import { podPatches } from "../../../../components/render/kubernetes/ownSettings
 import { Failure } from "../../../../config/common/failure";
 import type { Tree } from "../../../../config/common/tree";
 import { kubeadmApi, kubeadmValidityHours } from "../../../../config/constants/versions";
-import { specOfHost } from "../../../../config/facts/ownSettings";
+import { specWithOverrides } from "../../../../config/facts/ownSettings";
 import { readKubernetes } from "../../../../config/schema/fragments/fragments";
 import { containerd, kubernetes } from "../../../../config/schema/kubernetes";
 import { network } from "../../../../config/schema/network";
@@ -81,7 +81,7 @@ export class Renderer {
     const sharedSettings = kubernetes.parse({ ...shared, version: baseSettings.kubernetesVersion });
     const parsedWith = (cluster: Tree = {}): typeof sharedSettings =>
       readKubernetes({ ...sharedSettings, cluster }).settings;
-    // `specOfHost` merges the node's own `cluster` over the shared one, as in a run. The section `containerd` only satisfies its type.
+    // `specWithOverrides` merges the node's own `cluster` over the shared one, as in a run. The section `containerd` only satisfies its type.
     const spec = {
       kubernetes: parsedWith(sharedSettings.cluster),
       containerd: containerd.parse({}),
@@ -91,7 +91,7 @@ export class Renderer {
       address: host.address,
       cluster: parsedWith(own.cluster).cluster,
     };
-    const { cluster } = specOfHost(spec, entry).kubernetes;
+    const { cluster } = specWithOverrides(spec, entry).kubernetes;
     const parameters = {
       KUBEADM_CONFIG: initConfiguration(
         {

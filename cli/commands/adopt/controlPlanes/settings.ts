@@ -46,7 +46,9 @@ export function extrasOf(
   // A change to one of kubeadm's volumes needs a patch, and so do etcd's volumes, because etcd has no `extraVolumes`.
   const kubeadmVolumes = treeAt(defaultPod.pod, "spec.volumes");
   const volumes = hostMountsOf(intent)
-    .filter((mount) => component !== "etcd" && mount.isPlain && !(mount.name in kubeadmVolumes))
+    .filter(
+      (mount) => component !== "etcd" && mount.fitsExtraVolumes && !(mount.name in kubeadmVolumes),
+    )
     .map(({ name, hostPath, mountPath, readOnly, pathType }) => ({
       list: "extraVolumes" as const,
       name,
@@ -108,7 +110,7 @@ function includesEqual<T>(list: readonly T[], item: T): boolean {
 }
 
 /** The part of the ClusterConfiguration with these extras. Flags are a map, which is shorter, unless one is repeated. */
-export function clusterOf(extras: readonly Extra[]): Tree {
+export function clusterConfigurationWithExtras(extras: readonly Extra[]): Tree {
   const listPathOf = ({ component, list }: Extra): string => `${staticPods[component]}.${list}`;
   const parts = [...new Set(extras.map(listPathOf))].map((path) => {
     const inList = extras.filter((extra) => listPathOf(extra) === path);
@@ -142,7 +144,7 @@ export function patchesOf(edits: readonly PodEdit[]): Tree {
 export function unknownKeysOf(extras: readonly Extra[], version: string): readonly string[] {
   const paths = extras.flatMap((extra) =>
     argumentNameProblems({
-      kubernetes: kubernetes.parse({ version, cluster: clusterOf([extra]) }),
+      kubernetes: kubernetes.parse({ version, cluster: clusterConfigurationWithExtras([extra]) }),
     }),
   );
   return [...new Set(paths.map(({ path }) => path))];

@@ -30,7 +30,7 @@ export interface HostMount {
   readonly readOnly: boolean;
   readonly pathType: string;
   /** Whether `extraVolumes` can express the mount: it has no further options, and the container mounts the volume only once. */
-  readonly isPlain: boolean;
+  readonly fitsExtraVolumes: boolean;
 }
 
 /** Flags whose repetition continues a list. Joined into one flag, they also fit v1beta3, and kubeadm cannot change their order. */
@@ -130,7 +130,7 @@ export function hostMountsOf(staticPod: StaticPod): readonly HostMount[] {
       mountPath: String(mountPath),
       readOnly: readOnly === true,
       pathType: typeof type === "string" ? type : "",
-      isPlain:
+      fitsExtraVolumes:
         Object.keys(options).length === 0 &&
         mounts.filter((other) => other["name"] === name).length === 1,
     };
@@ -138,7 +138,7 @@ export function hostMountsOf(staticPod: StaticPod): readonly HostMount[] {
 }
 
 /** Translates a path in the container to its mount and its path on the host; `undefined` if no mount of the host has it. */
-export function onHost(
+export function hostLocationOf(
   staticPod: StaticPod,
   path: string,
 ): { readonly mount: HostMount; readonly path: string } | undefined {

@@ -7,14 +7,14 @@ import { posix } from "node:path";
 import { valueAt } from "../../../../config/common/tree";
 import { controlPlaneFilesPath } from "../../../../config/sources/controlPlaneFiles";
 import type { Report } from "../findings";
-import type { Moved } from "./files";
+import type { ComponentWithCopiedFiles } from "./files";
 import { withPodChanges, type Intent } from "./intent";
 import { pathsIn } from "./namedFiles";
 import {
   containerOf,
   flagOf,
   hostMountsOf,
-  onHost,
+  hostLocationOf,
   treeAt,
   type HostMount,
   type StaticPod,
@@ -33,14 +33,14 @@ const creatingTypes: Readonly<Record<string, string>> = {
  * @param defaultPod the pod that kubeadm renders without any setting.
  */
 export function withPortableVolumes(
-  { intent, inUse: pathsInUse, sources: copiedHostFiles }: Moved,
+  { intent, inUse: pathsInUse, sources: copiedHostFiles }: ComponentWithCopiedFiles,
   running: StaticPod,
   defaultPod: StaticPod,
   report: Report,
 ): Intent {
   // Returns the names of the volumes that contain these paths of the container.
   const volumesOf = (paths: readonly string[]): ReadonlySet<string | undefined> =>
-    new Set(paths.map((path) => onHost(intent, path)?.mount.name));
+    new Set(paths.map((path) => hostLocationOf(intent, path)?.mount.name));
   const pathsInVariables = pathsIn(JSON.stringify(containerOf(intent)["env"] ?? {}));
   const pathsInFlags = [...running.flags.values()].flat().flatMap(pathsIn);
   const logPaths = ["audit-log-path", "log-file"].flatMap((name) => flagOf(intent, name) ?? []);

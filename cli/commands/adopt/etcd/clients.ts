@@ -5,7 +5,7 @@ import { isIPv4 } from "node:net";
 import { Failure } from "../../../../config/common/failure";
 import { httpsAddress } from "../../../../config/schema/values";
 import { forAllHosts } from "../../../shared/hosts/pool";
-import { flagOf, onHost, staticPodIn } from "../controlPlanes/staticPod";
+import { flagOf, hostLocationOf, staticPodIn } from "../controlPlanes/staticPod";
 import type { FoundHost } from "../foundCluster";
 
 const manifest = "/etc/kubernetes/manifests/kube-apiserver.yaml";
@@ -48,8 +48,8 @@ async function readClient(host: FoundHost): Promise<Client> {
     );
   }
   const read = async (flag: string): Promise<HostFile> => {
-    // `onHost` translates the path in the container into the path on the host.
-    const path = onHost(pod, flagOf(pod, flag) ?? "")?.path ?? "";
+    // `hostLocationOf` translates the path in the container into the path on the host.
+    const path = hostLocationOf(pod, flagOf(pod, flag) ?? "")?.path ?? "";
     const text = (await host.readFiles([path])).get(path);
     if (text !== undefined) return { path, text };
     throw new Failure(`${host.name}: the API server has no file of the host as its --${flag}`, {

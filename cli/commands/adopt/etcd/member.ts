@@ -5,7 +5,7 @@ import { etcdPorts } from "../../../../config/facts/ports";
 import { certificatesIn } from "../../../../config/sources/pem";
 import type { FoundHost } from "../foundCluster";
 import { listIn, pathIn, serviceIn, type Service } from "./service";
-import { refuseFor, Unmanageable } from "./unmanageable";
+import { throwIfUnmanageable, Unmanageable } from "./unmanageable";
 
 /** A member that our service can replace. */
 export interface Member {
@@ -57,7 +57,7 @@ export async function readMember(host: FoundHost): Promise<Member> {
     reasons.push(`does not serve clients at ${clientUrl}`);
   if (server !== undefined && server.checkIP(address) === undefined)
     reasons.push(`has a server certificate without its address, ${address}`);
-  refuseFor(reasons.map((reason) => `${name} ${reason}`));
+  throwIfUnmanageable(reasons.map((reason) => `${name} ${reason}`));
   // The casts are safe, because a missing certificate is one of the reasons above.
   return {
     host,

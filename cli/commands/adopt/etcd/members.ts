@@ -3,7 +3,7 @@
 import { lt } from "semver";
 
 import { Failure } from "../../../../config/common/failure";
-import { badEtcdRelease, lowestEtcdVersion } from "../../../../config/facts/etcdReleases";
+import { etcdReleaseFault, lowestEtcdVersion } from "../../../../config/facts/etcdReleases";
 import { etcdPorts } from "../../../../config/facts/ports";
 import { machineAddress } from "../../../../config/schema/values";
 import { sectionsIn } from "../../../shared/hosts/sections";
@@ -12,7 +12,7 @@ import type { FoundCluster } from "../foundCluster";
 import { addressesBehind, endpointsOf, type Client } from "./clients";
 import { readMember, type Member } from "./member";
 import { pathIn } from "./service";
-import { refuseFor, Unmanageable } from "./unmanageable";
+import { throwIfUnmanageable, Unmanageable } from "./unmanageable";
 
 /** An etcd whose members our service can replace. */
 export interface RunningEtcd {
@@ -45,7 +45,7 @@ export async function findMembers(
   // A dedicated host is a machine that is no Kubernetes node.
   const isDedicated = (address: string): boolean =>
     machineAddress.safeParse(address).success && !nodes.some((node) => node.address === address);
-  refuseFor([
+  throwIfUnmanageable([
     ...endpointsOf(clients)
       .filter((url) => !url.endsWith(`:${etcdPorts.clients}`))
       .map((url) => `${url} does not have the port ${etcdPorts.clients}`),
@@ -60,7 +60,7 @@ export async function findMembers(
   const answers = await askEtcdctl(first as Member);
   const listedMembers = parseMemberList(answers.get("members") ?? "");
   const memberAddresses = listedMembers.map((entry) => entry.address);
-  refuseFor([
+  throwIfUnmanageable([
     ...listedMembers
       .filter((member) => !isDedicated(member.address))
       .map(
@@ -72,7 +72,7 @@ export async function findMembers(
       .map((endpoint) => `the endpoint ${endpoint} is no member's address`),
   ]);
   const versions = healthyVersions(listedMembers, answers);
-  refuseFor([
+  throwIfUnmanageable([
     ![1, 3, 5, 7].includes(listedMembers.length) &&
       `it has ${listedMembers.length} members, not 1, 3, 5 or 7`,
     ...versionReasons(versions, cluster.version),
@@ -105,7 +105,7 @@ async function readMembers(
     else if (result.reason instanceof Unmanageable) reasons.push(...result.reason.reasons);
     else throw result.reason;
   }
-  refuseFor(reasons);
+  throwIfUnmanageable(reasons);
   return members;
 }
 
@@ -122,7 +122,7 @@ async function askEtcdctl({ host, service }: Member): Promise<ReadonlyMap<string
   // This section has the output of `etcdctl auth status`, or its error. The only good answer is "Authentication Status: false".
   const status = answers.get("authentication");
   if (status === undefined) throw new Unmanageable([`${host.name} has no etcdctl`]);
-  refuseFor([
+  throwIfUnmanageable([
     /Status: true|permission denied|user name (is empty|not found)/.test(status) &&
       "its authentication with users and roles is enabled",
     /unknown (command|flag|method)|Unimplemented|Incorrect Usage/.test(status) &&
@@ -183,7 +183,7 @@ function versionReasons(versions: readonly string[], kubernetes: string): string
       `its version is ${version}, and Kubernetes ${kubernetes} needs a release from ${lowest} on`,
     ];
   }
-  const flaw = badEtcdRelease(version);
+  const flaw = etcdReleaseFault(version);
   return flaw === undefined ? [] : [`its version, ${version}, is not safe: ${flaw}`];
 }
 

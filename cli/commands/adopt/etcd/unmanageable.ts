@@ -9,7 +9,7 @@ export class Unmanageable extends Error {
 }
 
 /** Throws `Unmanageable` if there is a reason. `false` is skipped, so that callers can write `condition && "reason"`. */
-export function refuseFor(reasons: readonly (string | false)[]): void {
+export function throwIfUnmanageable(reasons: readonly (string | false)[]): void {
   const given = [...new Set(reasons.filter((reason) => reason !== false))];
   if (given.length > 0) throw new Unmanageable(given);
 }

@@ -16,7 +16,7 @@ import type { Finding } from "../description";
 import { loss, findingIfAny, note, obstacle } from "../findings";
 import { whileDrained } from "../fixes";
 import type { FoundCluster } from "../foundCluster";
-import { readDump, tomlTree, type Dump } from "./containerdDump";
+import { readDump, tomlTree, type ContainerdDump } from "./containerdDump";
 import { filesIn, linesOf, type Inventory } from "./inventory";
 import {
   isAmong,
@@ -39,14 +39,15 @@ const registrySections = ["mirrors", "configs", "auths"].map((key) => `registry.
 /** A node's containerd. */
 export interface Containerd extends ProgramSettings {
   /** The settings of {@link registrySections}, which may have passwords. */
-  readonly ofRegistries: readonly Leaf[];
+  readonly registryLeaves: readonly Leaf[];
   /** Whether containerd reads the files of registries from the directory that kubeadm-ha uses. */
-  readonly readsOurFolder: boolean;
+  readonly readsOurRegistryDirectory: boolean;
 }
 
 /** Returns the settings with which our configuration means the same as this node's. Settings of its drop-ins are left out. */
 export function readContainerd(inventory: Inventory, cluster: FoundCluster): Containerd {
-  const dumpOf = (name: string): Dump | undefined => readDump(inventory.part(`containerd-${name}`));
+  const dumpOf = (name: string): ContainerdDump | undefined =>
+    readDump(inventory.part(`containerd-${name}`));
   const now = dumpOf("now");
   const defaults = dumpOf("defaults");
   // This dump is missing if the drop-ins cannot be read beside our file. `dropInObstacles` then says why.
@@ -56,7 +57,12 @@ export function readContainerd(inventory: Inventory, cluster: FoundCluster): Con
       `containerd is missing, or cannot read ${configFile} or what that imports`,
       "`containerd config dump` on the host says why",
     );
-    return { leaves: [], remarks: [unreadable], ofRegistries: [], readsOurFolder: false };
+    return {
+      leaves: [],
+      remarks: [unreadable],
+      registryLeaves: [],
+      readsOurRegistryDirectory: false,
+    };
   }
 
   // A setting is custom if it comes neither from containerd's defaults, nor from our own file, nor from a drop-in.
@@ -87,8 +93,8 @@ export function readContainerd(inventory: Inventory, cluster: FoundCluster): Con
   );
   return {
     leaves: [...copied, ...sandbox.leaves, ...registryDirectory.leaves],
-    ofRegistries: custom.filter(isOfRegistries),
-    readsOurFolder: registryDirectory.isOurs,
+    registryLeaves: custom.filter(isOfRegistries),
+    readsOurRegistryDirectory: registryDirectory.isOurs,
     remarks: [
       ...serviceRemarks(inventory, now),
       ...dropInRemarks(inventory, now, fromDropIns),
@@ -146,7 +152,7 @@ function nonDefault(leaves: readonly Leaf[], defaults: readonly Leaf[]): Leaf[] 
 }
 
 /** Ignores the sections of plugins that no longer exist, which files of an older containerd have. Such sections have no effect. */
-function nonDefaultOutsideCri({ others }: Dump, defaults: Dump): Leaf[] {
+function nonDefaultOutsideCri({ others }: ContainerdDump, defaults: ContainerdDump): Leaf[] {
   return nonDefault(others, defaults.others).filter(
     ({ keys: [top, plugin] }) =>
       top !== "plugins" || defaults.others.some(({ keys }) => keys[1] === plugin),
@@ -164,7 +170,11 @@ function pauseImageOf({ version, configuration }: FoundCluster): string {
 }
 
 /** Keeps a custom pause image. Another tag of kubeadm's own image is not kept, because it would stay through all upgrades. */
-function sandboxOf(now: Dump, defaults: Dump, cluster: FoundCluster): ProgramSettings {
+function sandboxOf(
+  now: ContainerdDump,
+  defaults: ContainerdDump,
+  cluster: FoundCluster,
+): ProgramSettings {
   const image = String(valueIn(now.cri, "sandbox_image"));
   const wanted = pauseImageOf(cluster);
   if (image === wanted) return { leaves: [], remarks: [] };
@@ -184,7 +194,7 @@ function sandboxOf(now: Dump, defaults: Dump, cluster: FoundCluster): ProgramSet
  */
 function registryDirectoryOf(
   inventory: Inventory,
-  now: Dump,
+  now: ContainerdDump,
   hasSections: boolean,
 ): ProgramSettings & { readonly isOurs: boolean } {
   const docker = "/etc/docker/certs.d";
@@ -218,7 +228,7 @@ function registryDirectoryOf(
 }
 
 /** Checks how containerd runs: its cgroup driver, the file that it reads, and whether its containers survive its restart. */
-function serviceRemarks(inventory: Inventory, now: Dump): Finding[] {
+function serviceRemarks(inventory: Inventory, now: ContainerdDump): Finding[] {
   const [, ...args] = linesOf(inventory.part("containerd-command"));
   // `drivers` are the cgroup drivers of the running containers. They differ from the file if containerd was not restarted after an edit.
   const drivers = inventory.facts("driver");
@@ -254,7 +264,11 @@ function serviceRemarks(inventory: Inventory, now: Dump): Finding[] {
   return remarks;
 }
 
-function dropInRemarks(inventory: Inventory, now: Dump, fromDropIns: readonly Leaf[]): Finding[] {
+function dropInRemarks(
+  inventory: Inventory,
+  now: ContainerdDump,
+  fromDropIns: readonly Leaf[],
+): Finding[] {
   const notYetInEffect = fromDropIns.filter((leaf) => !isAmong(leaf, [...now.cri, ...now.others]));
   return [
     ...findingIfAny(filesIn(inventory, dropInDirectory), (list) =>

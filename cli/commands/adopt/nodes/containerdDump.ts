@@ -8,7 +8,7 @@ import { runcOptions } from "../../../../config/schema/fragments/choices";
 import { isAt, isZero, leavesOf, leafPathOf, type Leaf } from "./leaves";
 
 /** What `containerd config dump` has printed. */
-export interface Dump {
+export interface ContainerdDump {
   /** Whether the dump is from containerd 2 or later, which splits the CRI into several plugins. */
   readonly isSplit: boolean;
   /** The CRI's settings, with the keys that `containerd.settings` has for them. */
@@ -34,7 +34,7 @@ function bigIntAsNumber(_key: string, value: unknown): unknown {
 }
 
 /** Parses a dump; `undefined` if the text is not a configuration of containerd. */
-export function readDump(text: string): Dump | undefined {
+export function readDump(text: string): ContainerdDump | undefined {
   const tree = tomlTree(text);
   if (!isTree(tree?.["plugins"])) return undefined;
   const all = leavesOf(tree).filter((leaf) => !isAt(leaf, "version") && !isAt(leaf, "imports"));

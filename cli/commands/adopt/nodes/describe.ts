@@ -19,7 +19,7 @@ import { describeKubeProxy } from "./kubeProxy";
 import { commonLeaves, isAmong, leavesOf, leafPathOf, treeOf, type Leaf } from "./leaves";
 import { readMetadata } from "./metadata";
 import { describePackages } from "./packages";
-import { accepted, type Accepted } from "./refused";
+import { dropRefusedSettings, type Accepted } from "./refused";
 import { describeRegistries } from "./registries";
 import { describeReservedPorts } from "./reservedPorts";
 import { withoutRuntimeSpec } from "./runtimeSpec";
@@ -109,15 +109,15 @@ async function readNode(
     ...(keepsCgroupV1 && { failCgroupV1: false }),
   });
   const containerd = await withoutRuntimeSpec(inventory, readContainerd(inventory, cluster));
-  // `accepted` drops what a stack file would refuse, and adds a finding for that.
+  // `dropRefusedSettings` drops what a stack file would refuse, and adds a finding for that.
   const settings = {
-    kubelet: accepted("kubernetes.kubelet", { ...found, leaves }, version),
-    kubeletArguments: accepted(
+    kubelet: dropRefusedSettings("kubernetes.kubelet", { ...found, leaves }, version),
+    kubeletArguments: dropRefusedSettings(
       "kubernetes.kubeletArguments",
       readKubeletArguments(inventory, isDualStack(cluster.configuration)),
       version,
     ),
-    containerdSettings: accepted("containerd.settings", containerd, version),
+    containerdSettings: dropRefusedSettings("containerd.settings", containerd, version),
   };
   const { entry, remarks } = readMetadata(inventory.host);
   return {

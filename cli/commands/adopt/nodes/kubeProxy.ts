@@ -13,7 +13,7 @@ import { textAt } from "../record";
 import { describeAbsent } from "./absentAddon";
 import { editsOf } from "./kubeProxyPod";
 import { isAmong, isAt, isZero, leavesOf, leafPathOf, treeOf, type Leaf } from "./leaves";
-import { accepted } from "./refused";
+import { dropRefusedSettings } from "./refused";
 import { yamlTree } from "./yamlTree";
 
 /** The settings for which 0 or false is not the same as no value. */
@@ -48,7 +48,7 @@ export async function describeKubeProxy(cluster: FoundCluster): Promise<Descript
     leaves,
     remarks,
     unknown: unknownKeys,
-  } = accepted("kubernetes.kubeProxy", { leaves: custom, remarks: [] }, cluster.version);
+  } = dropRefusedSettings("kubernetes.kubeProxy", { leaves: custom, remarks: [] }, cluster.version);
   // kube-proxy's image is the fourth in the list, after those of the three control plane components.
   const image = kubeadmImages(cluster.version, cluster.configuration, false)[3] ?? "";
   const losses = [

@@ -27,7 +27,7 @@ export interface Accepted extends ProgramSettings {
 }
 
 /** Returns the leaves that `setting` accepts, and a loss for each of the others. */
-export function accepted(
+export function dropRefusedSettings(
   setting: keyof typeof programs,
   { leaves, remarks }: ProgramSettings,
   version: string,

@@ -44,7 +44,7 @@ export async function describeRegistries(
   const sourcesPerNode = await Promise.all(
     nodes.map(async ([inventory, containerd]) => [
       // Files in our directory only count if containerd reads that directory now.
-      ...(containerd.readsOurFolder ? sourcesInFiles(inventory) : []),
+      ...(containerd.readsOurRegistryDirectory ? sourcesInFiles(inventory) : []),
       ...(await sourcesInSections(inventory, containerd)),
     ]),
   );
@@ -223,7 +223,7 @@ function sourcesInFiles(inventory: Inventory): RegistrySource[] {
 /** Reads the sections `registry.mirrors`, `configs` and `auths`. Each has one table for each registry. */
 async function sourcesInSections(
   inventory: Inventory,
-  { ofRegistries: registryLeaves }: Containerd,
+  { registryLeaves }: Containerd,
 ): Promise<RegistrySource[]> {
   const tree = treeOf(registryLeaves);
   const tables = (section: string): [string, Tree][] => {

@@ -52,7 +52,7 @@ export async function adoptOwnCluster(options: OwnClusterOptions): Promise<void>
   // A cluster of format 1 gets a new id, and `withNewId` shows its hosts with that id.
   const hosts = (await withProgress("reading the hosts", identities)).map(withNewId);
   const clusterId = clusterIdOf(hosts);
-  if (clusterId === undefined || !hosts.some(({ texts: sections }) => sections.has("pki/ca.key"))) {
+  if (clusterId === undefined || !hosts.some(({ sections }) => sections.has("pki/ca.key"))) {
     throw new Failure(
       `no control plane of ${fileName} has the keys of a cluster of kubeadm-ha; nothing was changed`,
       "check their addresses. A cluster that kubeadm-ha has released or not created needs `kubeadm-ha adopt ADDRESS --stack NEW-NAME`",

@@ -4,11 +4,11 @@ import { X509Certificate } from "node:crypto";
 
 import { coerce, minor } from "semver";
 
-import { groupBy } from "../../../../components/plan/groupBy";
+import { groupByNonEmptyKey } from "../../../../components/plan/groupByNonEmptyKey";
 import { encryptionArgument } from "../../../../components/render/kubernetes/encryption";
-import { specOfHost } from "../../../../config/facts/ownSettings";
+import { specWithOverrides } from "../../../../config/facts/ownSettings";
 import { etcdHostsOf, loadBalancerHostsOf } from "../../../../config/facts/topology";
-import { ownArguments } from "../../../../config/presets/arguments";
+import { usersArgumentsOf } from "../../../../config/presets/arguments";
 import type { Spec } from "../../../../config/schema/spec";
 import type { StackSettings } from "../../../../config/settings/stackSettings";
 import { encryptionFile } from "../../../../config/sources/controlPlaneFiles";
@@ -24,14 +24,15 @@ export function effectsOf(
   hosts: readonly HostIdentity[],
 ): Finding[] {
   // Each host has printed sections (read-identity.sh). "api-server" has that manifest's lines with the image and the encryption flag.
-  const controlPlanes = hosts.filter(({ texts: sections }) => sections.has("api-server"));
-  const sectionOf = ({ texts: sections }: HostIdentity, name: string): string =>
-    sections.get(name) ?? "";
+  const controlPlanes = hosts.filter(({ sections }) => sections.has("api-server"));
+  const sectionOf = ({ sections }: HostIdentity, name: string): string => sections.get(name) ?? "";
   const controlPlanesWhere = (test: (node: HostIdentity) => boolean): string[] =>
     controlPlanes.filter(test).map(({ host }) => host.name);
   const { version } = spec.kubernetes;
   // kubeadm-ha only uses its own key for Secrets if the user's arguments name no other configuration.
-  const usesOurKey = ownArguments(spec, "apiServer").every(([name]) => name !== encryptionArgument);
+  const usesOurKey = usersArgumentsOf(spec, "apiServer").every(
+    ([name]) => name !== encryptionArgument,
+  );
   const runsOtherVersion = (node: HostIdentity): boolean =>
     !sectionOf(node, "api-server").includes(`:v${version}\n`);
   const beginsToEncrypt = (node: HostIdentity): boolean => {
@@ -111,14 +112,14 @@ function findingIfHosts(hosts: readonly string[], kind: Finding["kind"], what: s
 
 /** What the first run does to workers whose kubelet has another version than the stack file gives them. */
 function kubeletEffects(spec: Spec, hosts: readonly HostIdentity[]): Finding[] {
-  const effects = hosts.flatMap(({ host, role, texts }): Finding[] => {
-    const running = coerce(texts.get("kubelet"))?.version;
-    const wanted = specOfHost(spec, host).kubernetes.version;
+  const effects = hosts.flatMap(({ host, role, sections }): Finding[] => {
+    const running = coerce(sections.get("kubelet"))?.version;
+    const wanted = specWithOverrides(spec, host).kubernetes.version;
     if (role !== "worker" || running === undefined || running === wanted) return [];
     return [{ ...effectOf(running, wanted), hosts: [host.name] }];
   });
   // Workers with the same effect share one finding.
-  return groupBy(effects, ({ what }) => what).flatMap(([, all]) =>
+  return groupByNonEmptyKey(effects, ({ what }) => what).flatMap(([, all]) =>
     all.slice(0, 1).map((first) => ({ ...first, hosts: all.flatMap((each) => each.hosts) })),
   );
 }

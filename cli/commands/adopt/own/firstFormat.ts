@@ -16,7 +16,7 @@ export function idAfterFirstFormat(formerId: string): string {
 
 /** Presents a host of format 1 as if its marker, the file that names its cluster, had the new id already. Other hosts stay as they are. */
 export function withNewId(host: HostIdentity): HostIdentity {
-  const { marker, texts: sections } = host;
+  const { marker, sections } = host;
   // A host only prints the section "first-format" if it has format 1. That section has the digest of its settings.
   if (marker === undefined || !sections.has("first-format")) return host;
   return { ...host, marker: { ...marker, cluster: idAfterFirstFormat(marker.cluster) } };
@@ -25,7 +25,7 @@ export function withNewId(host: HostIdentity): HostIdentity {
 /** The entries of `adopt.hosts` for the hosts of format 1. */
 export function digestsOf(hosts: readonly HostIdentity[]): ReadonlyMap<string, string> {
   return new Map(
-    hosts.flatMap(({ host, texts: sections }) => {
+    hosts.flatMap(({ host, sections }) => {
       const digest = sections.get("first-format")?.trim();
       return digest === undefined ? [] : [[host.name, digest] as const];
     }),
@@ -77,7 +77,7 @@ export function firstFormatFindings(
   state: FormerState | undefined,
   allHosts: readonly HostIdentity[],
 ): Finding[] {
-  const firstFormatHosts = allHosts.filter(({ texts: sections }) => sections.has("first-format"));
+  const firstFormatHosts = allHosts.filter(({ sections }) => sections.has("first-format"));
   const findingIfHosts = (
     affected: readonly HostIdentity[],
     finding: Omit<Finding, "hosts">,
@@ -111,7 +111,7 @@ export function firstFormatFindings(
     ),
     // A host prints the section "member" once it has joined, and "edited" with the files that are newer than its join.
     ...findingIfHosts(
-      [...nodes, ...withRole("etcd")].filter(({ texts: sections }) => !sections.has("member")),
+      [...nodes, ...withRole("etcd")].filter(({ sections }) => !sections.has("member")),
       {
         kind: "obstacle",
         what: "has not finished its join",
@@ -119,7 +119,7 @@ export function firstFormatFindings(
       },
     ),
     ...nodes.flatMap((node) => {
-      const editedFiles = node.texts.get("edited")?.trim().split("\n");
+      const editedFiles = node.sections.get("edited")?.trim().split("\n");
       if (editedFiles === undefined) return [];
       return findingIfHosts([node], {
         kind: "note",

@@ -20,7 +20,7 @@ export interface HostIdentity extends HostEntry {
   /** `undefined` on a new or reinstalled machine. */
   readonly marker: Marker | undefined;
   /** The sections of the step `read-identity`, by name. Some are secret. */
-  readonly texts: ReadonlyMap<string, string>;
+  readonly sections: ReadonlyMap<string, string>;
 }
 
 /** The time that one host has to answer. */
@@ -51,7 +51,7 @@ export function readIdentities(
         });
       });
     const sections = sectionsIn(printed);
-    return { ...entry, marker: markerIn(sections.get("marker")), texts: sections };
+    return { ...entry, marker: markerIn(sections.get("marker")), sections };
   });
 }
 

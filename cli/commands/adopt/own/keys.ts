@@ -2,7 +2,10 @@
 // stack's secret `pki`, so that the next `pulumi up` does not generate new ones.
 import { encryptionKeysIn } from "../../../../components/render/kubernetes/encryption";
 import type { Spec } from "../../../../config/schema/spec";
-import { encryptionKeyFile, encryptionKeyIn } from "../../../../config/sources/encryptionKey";
+import {
+  encryptionKeyFile,
+  normalizedEncryptionKeys,
+} from "../../../../config/sources/encryptionKey";
 import {
   pkiFileNamesOf,
   ownKeyNames,
@@ -30,7 +33,7 @@ export interface Keys {
  */
 export function keysOf(spec: Spec, stackEntries: Files, hosts: readonly HostIdentity[]): Keys {
   // A new or reinstalled control plane node has no keys.
-  const nodesWithKeys = hosts.filter(({ texts: sections }) => sections.has("pki/ca.key"));
+  const nodesWithKeys = hosts.filter(({ sections }) => sections.has("pki/ca.key"));
   const names = nodesWithKeys.map(({ host }) => host.name);
   const isStacked = spec.etcd.topology === "stacked";
   const keyNames = ownKeyNames.filter((name) => isStacked || name !== "etcd/ca");
@@ -56,7 +59,7 @@ export function keysOf(spec: Spec, stackEntries: Files, hosts: readonly HostIden
   const filesOnHosts: Record<string, string> = {};
   for (const file of keyNames.flatMap(pkiFileNamesOf)) {
     const path = `/etc/kubernetes/pki/${file}`;
-    const sections = nodesWithKeys.map(({ texts: sections }) => sections.get(`pki/${file}`));
+    const sections = nodesWithKeys.map(({ sections }) => sections.get(`pki/${file}`));
     const text = commonText(path, sections);
     if (text !== undefined) filesOnHosts[file] = text;
     else reportObstacle(`no control plane has ${path}`, "put a copy of the file there");
@@ -76,7 +79,7 @@ export function keysOf(spec: Spec, stackEntries: Files, hosts: readonly HostIden
   const etcdCa = isStacked ? undefined : inStack.get("etcd/ca")?.publicPart.trim();
   if (etcdCa !== undefined) {
     const trustedBundles = nodesWithKeys.flatMap(
-      ({ texts: sections }) => sections.get("pki/etcd/ca.crt") ?? [],
+      ({ sections }) => sections.get("pki/etcd/ca.crt") ?? [],
     );
     if (trustedBundles.some((bundle) => !bundle.includes(etcdCa))) reportWrongEntry("etcd/ca.key");
   }
@@ -84,11 +87,11 @@ export function keysOf(spec: Spec, stackEntries: Files, hosts: readonly HostIden
   // The key that encrypts Secrets is added or compared in the same way, if the cluster has one.
   const encryptionKey = commonText(
     "the key for Secrets",
-    nodesWithKeys.map(({ texts: sections }) => encryptionKeysIn(sections.get("encryption") ?? "")),
+    nodesWithKeys.map(({ sections }) => encryptionKeysIn(sections.get("encryption") ?? "")),
   );
   if (encryptionKey !== undefined) {
     if (!(encryptionKeyFile in stackEntries)) added[encryptionKeyFile] = encryptionKey;
-    else if (encryptionKeyIn(stackEntries[encryptionKeyFile]) !== encryptionKey) {
+    else if (normalizedEncryptionKeys(stackEntries[encryptionKeyFile]) !== encryptionKey) {
       reportWrongEntry(encryptionKeyFile);
     }
   }

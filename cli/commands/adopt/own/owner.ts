@@ -130,7 +130,7 @@ function membersIn(
   hosts: readonly HostIdentity[],
   record: MemberRecord,
 ): ReadonlyMap<string, { readonly address: string; readonly generation: number }> {
-  const lines = hosts.flatMap(({ texts: sections }) => sections.get(record)?.split("\n") ?? []);
+  const lines = hosts.flatMap(({ sections }) => sections.get(record)?.split("\n") ?? []);
   return new Map(
     lines.flatMap((line) => {
       // A line is "NAME ADDRESS …/GENERATION …". The lists of version 0.1.0 have the role before the address, and no generation.
@@ -146,8 +146,7 @@ function membersIn(
 /** Refuses a section `restore` that no host has carried out. Each host keeps the id of its last restore. */
 function restoreFindings({ spec }: StackSettings, hosts: readonly HostIdentity[]): Finding[] {
   const id = restoreId(spec.restore);
-  if (id === "" || hosts.some(({ texts: sections }) => sections.get("restored")?.trim() === id))
-    return [];
+  if (id === "" || hosts.some(({ sections }) => sections.get("restored")?.trim() === id)) return [];
   return [
     {
       kind: "obstacle",

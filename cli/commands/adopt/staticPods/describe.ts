@@ -6,7 +6,7 @@ import { valueAt } from "../../../../config/common/tree";
 import {
   podListIn,
   parsePodManifest,
-  placeholdersIn,
+  placeholderNamesIn,
   podFor,
   withSecrets,
 } from "../../../../config/facts/staticPods";
@@ -16,7 +16,7 @@ import type { Describer } from "../description";
 import { Findings } from "../findings";
 import type { FoundCluster, FoundHost } from "../foundCluster";
 import { endpointIn } from "../record";
-import { readPods, stillYours, type FoundPod } from "./read";
+import { readPods, unmanagedText, type FoundPod } from "./read";
 import { PodSecrets } from "./secrets";
 import { PodValues, templateOf, wordPattern } from "./template";
 
@@ -77,7 +77,7 @@ function onAllHosts<T>(
     if (copies.every((copy) => copy !== undefined)) return [copies];
     const names = hosts.filter((_, i) => copies[i] !== undefined).map(({ name }) => name);
     const reason = "not all control planes have it";
-    findings.about(...names)("note", stillYours(`${noun} ${path}`, reason));
+    findings.about(...names)("note", unmanagedText(`${noun} ${path}`, reason));
     return [];
   });
 }
@@ -96,7 +96,8 @@ function entryOf(context: Context, copies: readonly FoundPod[]): StaticPodSpec {
       const { path = "", mode } = fileCopies[0] ?? {};
       const texts = fileCopies.map(({ text }) => secrets.hideInFile(path, text));
       // The mode is left out if it is the default, 0644. A file with a secret has another default, so its mode is written out.
-      const hasDefaultMode = mode === "0644" && placeholdersIn(texts.join(), "secret").length === 0;
+      const hasDefaultMode =
+        mode === "0644" && placeholderNamesIn(texts.join(), "secret").length === 0;
       return { path, ...(!hasDefaultMode && { mode }), text: template(texts) };
     },
   );
@@ -139,7 +140,7 @@ function reportEffects(context: Context, pod: StaticPodSpec, copies: readonly Fo
     const { manifest, files } = podFor(pod, { ...host, staticPodValues }, hosts);
     const current = copies[i];
     const changed: string[] = [];
-    if (withSecrets(manifest.text, secrets.entries) !== current?.running)
+    if (withSecrets(manifest.text, secrets.entries) !== current?.textOnHost)
       changed.push(manifest.path);
     for (const { path, text, mode } of files) {
       const currentFile = current?.files.find((file) => file.path === path);
@@ -157,7 +158,7 @@ function reportEffects(context: Context, pod: StaticPodSpec, copies: readonly Fo
     "note",
     `the static pod ${pod.name} and its files are in the setting staticPods, so change them there from now on`,
   );
-  const withoutDefault = placeholdersIn(text, "values").filter(
+  const withoutDefault = placeholderNamesIn(text, "values").filter(
     (name) => pod.values?.[name] === undefined,
   );
   if (withoutDefault.length > 0)

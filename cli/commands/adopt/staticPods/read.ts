@@ -26,7 +26,7 @@ export interface FoundPod {
   readonly name: string;
   readonly manifest: PodFile;
   /** The manifest's text on the host. `manifest` differs from it if that text mounts super-admin.conf. */
-  readonly running: string;
+  readonly textOnHost: string;
   readonly files: readonly PodFile[];
 }
 
@@ -51,7 +51,7 @@ export async function readPods(host: FoundHost, report: Report): Promise<FoundPo
     const name = posix.basename(path).replace(/\.yaml$/, "");
     const hindrance = whyManifestIsUnfit(path, name, text);
     if (hindrance !== undefined) {
-      report("note", stillYours(`the static pod ${path}`, hindrance));
+      report("note", unmanagedText(`the static pod ${path}`, hindrance));
       continue;
     }
     const files: PodFile[] = [];
@@ -59,13 +59,13 @@ export async function readPods(host: FoundHost, report: Report): Promise<FoundPo
       const found = await mountedFiles(host, posix.resolve("/", mounted), report);
       files.push(...found.filter((file) => !files.some((other) => other.path === file.path)));
     }
-    pods.push({ name, running: textOnHost, manifest: { path, text, mode: "0600" }, files });
+    pods.push({ name, textOnHost, manifest: { path, text, mode: "0600" }, files });
   }
   return pods;
 }
 
 /** The text of the note about a pod or a file that the stack cannot take, and that the user keeps managing. */
-export function stillYours(what: string, reason: string): string {
+export function unmanagedText(what: string, reason: string): string {
   return `you still manage ${what}, because ${reason}: a control plane that is added or reset later does not get it`;
 }
 
@@ -106,7 +106,10 @@ async function mountedFiles(host: FoundHost, mounted: string, report: Report): P
     .filter(({ path }) => isPodFilePath(path))
     .toSorted((a, b) => a.path.localeCompare(b.path, "en"));
   if (listed.length > mostFiles) {
-    report("note", stillYours(`the directory ${mounted}`, `it has more than ${mostFiles} files`));
+    report(
+      "note",
+      unmanagedText(`the directory ${mounted}`, `it has more than ${mostFiles} files`),
+    );
     return [];
   }
   const isSmall = ({ bytes }: (typeof listed)[number]): boolean => Number(bytes) <= largestBytes;
@@ -117,7 +120,7 @@ async function mountedFiles(host: FoundHost, mounted: string, report: Report): P
     const hindrance =
       text === undefined ? "it is too large for a stack file" : whyFileIsUnfit(file, owner);
     if (hindrance === undefined) return [file];
-    report("note", stillYours(`the file ${path}`, hindrance));
+    report("note", unmanagedText(`the file ${path}`, hindrance));
     return [];
   });
 }

@@ -13,7 +13,7 @@ import { targetIn, type Target, type WantedHost } from "../../../shared/setup/ta
 export interface HostList {
   readonly hosts: readonly WantedHost[];
   /** A line for each thing that is not imported. The lines have the names of settings, but no values, which may be passwords. */
-  readonly left: readonly string[];
+  readonly notImported: readonly string[];
   /** What is probably a mistake in the file, each with its fix. */
   readonly warnings?: readonly string[];
 }
@@ -88,18 +88,18 @@ export class Section {
   }
 
   /** Counts keys as imported. */
-  use(...keys: readonly string[]): void {
+  markAsRead(...keys: readonly string[]): void {
     for (const key of keys) this.read.add(key);
   }
 
   /** The keys that have a value and were not read, here and in the maps below. */
-  get unread(): string[] {
+  get unreadKeys(): string[] {
     const keysOfThisMap = Object.keys(this.tree).filter(
       (key) => !this.read.has(key) && (this.peek(key) ?? "") !== "",
     );
     const all = [
       ...keysOfThisMap.map((key) => this.prefix + key),
-      ...this.children.flatMap((child) => child.unread),
+      ...this.children.flatMap((child) => child.unreadKeys),
     ];
     return [...new Set(all)];
   }
@@ -133,6 +133,6 @@ export function keyFileFrom(file: string, key: string | undefined): string | und
 }
 
 /** The line that lists keys which are not imported; no line if there are none. */
-export function lineAbout(what: string, keys: readonly string[]): string[] {
+export function notImportedLine(what: string, keys: readonly string[]): string[] {
   return keys.length === 0 ? [] : [`${what}: ${[...new Set(keys)].join(", ")}`];
 }

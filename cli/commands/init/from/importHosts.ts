@@ -20,21 +20,21 @@ export function importHosts(file: string): HostList {
   return { ...list, ...withUsableRoles(list, file) };
 }
 
-function withUsableRoles({ hosts, left: notImported }: HostList, file: string): HostList {
+function withUsableRoles({ hosts, notImported }: HostList, file: string): HostList {
   const count = hosts.filter(({ role }) => role === "control-plane").length;
   if (count === 0) throw new Failure(`${file} has no control plane`);
   // With dedicated etcd hosts, the number of control plane nodes need not be odd.
   if (count % 2 === 0 && !hosts.some(({ role }) => role === "etcd")) {
-    return withOddControlPlanes({ hosts, left: notImported }, count);
+    return withOddControlPlanes({ hosts, notImported }, count);
   }
   // Without a worker, pods would have no node.
   const hasNodeForPods = hosts.some(
     ({ role, schedulable }) => role === "worker" || schedulable === true,
   );
-  if (hasNodeForPods) return { hosts, left: notImported };
+  if (hasNodeForPods) return { hosts, notImported };
   return {
     hosts: hosts.map((host) => ({ ...host, schedulable: host.role === "control-plane" })),
-    left: [
+    notImported: [
       ...notImported,
       "the control planes' taints: there is no worker, so they will run your pods",
     ],
@@ -45,7 +45,7 @@ function withUsableRoles({ hosts, left: notImported }: HostList, file: string): 
  * Makes the number of control plane nodes odd, because each has an etcd member. With two, as is common in kubespray's inventories, a
  * worker is promoted if there is one. Otherwise the last control plane node becomes a worker.
  */
-function withOddControlPlanes({ hosts, left: notImported }: HostList, count: number): HostList {
+function withOddControlPlanes({ hosts, notImported }: HostList, count: number): HostList {
   const firstWorker = hosts.find(({ role }) => role === "worker");
   const lastControlPlane = hosts.findLast(({ role }) => role === "control-plane");
   const isPromoted = count === 2 && firstWorker !== undefined;
@@ -57,7 +57,7 @@ function withOddControlPlanes({ hosts, left: notImported }: HostList, count: num
       // A promoted worker keeps running the users' pods.
       host === changed ? { ...host, role, schedulable: isPromoted } : host,
     ),
-    left: [
+    notImported: [
       ...notImported,
       `the role of ${name}: etcd needs an odd number of control planes, so it will ${isPromoted ? "also be one" : "be a worker"}`,
     ],
@@ -76,7 +76,7 @@ function parseHostList(text: string, file: string): HostList {
   const documents = parseYamlDocuments(text, file).filter(isTree);
   const list = hostsInDocuments(documents, file);
   return documents.length > 1
-    ? { ...list, left: [...list.left, "its other YAML documents"] }
+    ? { ...list, notImported: [...list.notImported, "its other YAML documents"] }
     : list;
 }
 

@@ -1,12 +1,12 @@
 import { Failure } from "../../../../config/common/failure";
 import type { Target, WantedHost } from "../../../shared/setup/target";
-import { keyFileFrom, lineAbout, Section, type HostList } from "./hostList";
+import { keyFileFrom, notImportedLine, Section, type HostList } from "./hostList";
 
 /** Reads the hosts of a k0sctl.yaml for `kubeadm-ha init --from`, and lists the hosts and settings that are not imported. */
 export function k0sctlHosts(manifest: unknown, file: string): HostList {
   // A `Section` remembers which keys were read, so that the others can be listed. `peek` does not count a key as read.
   const top = new Section(manifest, file);
-  top.use("apiVersion", "kind");
+  top.markAsRead("apiVersion", "kind");
   const skippedHosts: string[] = [];
   const entries = top.section("spec").list("hosts");
   const hosts = entries.flatMap((entry, i): WantedHost[] => {
@@ -16,7 +16,7 @@ export function k0sctlHosts(manifest: unknown, file: string): HostList {
         `spec.hosts[${i}], which ${sshClient ? "has reset: true" : "is not reached by SSH"}`,
       );
       // The host is reported as a whole, so its keys are not listed again.
-      entry.use(...entry.unread);
+      entry.markAsRead(...entry.unreadKeys);
       return [];
     }
     const ssh = entry.section(sshClient);
@@ -39,7 +39,7 @@ export function k0sctlHosts(manifest: unknown, file: string): HostList {
       },
     ];
   });
-  return { hosts, left: [...skippedHosts, ...lineAbout("settings", top.unread)] };
+  return { hosts, notImported: [...skippedHosts, ...notImportedLine("settings", top.unreadKeys)] };
 }
 
 /** k0s taints a controller that is also a worker, unless it has `noTaints`, or the flag for which that key stands. */

@@ -1,12 +1,12 @@
 import { Failure } from "../../../../config/common/failure";
 import type { WantedHost } from "../../../shared/setup/target";
-import { keyFileFrom, lineAbout, Section, type HostList } from "./hostList";
+import { keyFileFrom, notImportedLine, Section, type HostList } from "./hostList";
 
 /** Reads the hosts of a KubeOne manifest for `kubeadm-ha init --from`, and lists the settings that are not imported. */
 export function kubeOneHosts(manifest: unknown, file: string): HostList {
   // A `Section` remembers which keys were read, so that the others can be listed. `peek` does not count a key as read.
   const top = new Section(manifest, file);
-  top.use("apiVersion", "kind");
+  top.markAsRead("apiVersion", "kind");
   const controlPlanes = top.section("controlPlane").list("hosts");
   if (controlPlanes.length === 0) {
     throw new Failure(`${file} has no controlPlane.hosts`, {
@@ -18,7 +18,7 @@ export function kubeOneHosts(manifest: unknown, file: string): HostList {
       // KubeOne taints a control plane node, unless its entry has an empty list of taints.
       const taints = entry.peek("taints");
       const schedulable = Array.isArray(taints) && taints.length === 0;
-      if (schedulable) entry.use("taints");
+      if (schedulable) entry.markAsRead("taints");
       return { ...hostOf(entry, file), role: "control-plane", schedulable };
     }),
     ...top
@@ -26,7 +26,7 @@ export function kubeOneHosts(manifest: unknown, file: string): HostList {
       .list("hosts")
       .map((entry): WantedHost => ({ ...hostOf(entry, file), role: "worker" })),
   ];
-  return { hosts, left: lineAbout("settings", top.unread) };
+  return { hosts, notImported: notImportedLine("settings", top.unreadKeys) };
 }
 
 function hostOf(entry: Section, file: string): Omit<WantedHost, "role"> {

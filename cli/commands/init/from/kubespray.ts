@@ -8,7 +8,7 @@ import type { Tree } from "../../../../config/common/tree";
 import { absolutePath } from "../../../../config/sources/readLocalFile";
 import { jumpInArguments } from "../../../shared/setup/jumpOption";
 import type { Target, WantedHost } from "../../../shared/setup/target";
-import { keyFileFrom, lineAbout, Section, type HostList } from "./hostList";
+import { keyFileFrom, notImportedLine, Section, type HostList } from "./hostList";
 import type { Inventory } from "./inventory";
 
 /** The hosts of a kubespray inventory. The names that older releases have for the groups work too. */
@@ -58,7 +58,7 @@ export function kubesprayHosts(inventory: Inventory, file: string): HostList {
     sections.push(host);
     // The first of these variables that has a value wins. An `access_ip` that only repeats the address is not reported as left out.
     const address = host.address("ip", "access_ip");
-    if (host.peek("access_ip") === address) host.use("access_ip");
+    if (host.peek("access_ip") === address) host.markAsRead("access_ip");
     // A key whose path is a template is skipped. `init` looks for a key anyway, so that is no reason to stop.
     const isTemplate = (variable: string): boolean =>
       JSON.stringify(host.peek(variable) ?? "").includes("{{");
@@ -85,16 +85,16 @@ export function kubesprayHosts(inventory: Inventory, file: string): HostList {
   return {
     hosts,
     warnings,
-    left: [
-      ...lineAbout("hosts that are no nodes", skippedNames),
+    notImported: [
+      ...notImportedLine("hosts that are no nodes", skippedNames),
       ...(etcdMoves
         ? [`the group etcd (${[...etcd].join(", ")}): etcd will run on the control planes`]
         : []),
-      ...lineAbout(
+      ...notImportedLine(
         "variables",
-        sections.flatMap(({ unread: unreadKeys }) => unreadKeys),
+        sections.flatMap(({ unreadKeys }) => unreadKeys),
       ),
-      ...lineAbout("the directories beside it", variableDirectories),
+      ...notImportedLine("the directories beside it", variableDirectories),
     ],
   };
 }

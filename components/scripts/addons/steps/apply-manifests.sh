@@ -12,7 +12,7 @@
 # Uses addons/built-in-addons.sh (refuse_other_classes), addons/charts.sh (has_secrets, install_with, placed_objects, release_objects).
 # Uses addons/helm-release.sh (end_takeover), addons/ingress.sh (apply_ingress).
 # Uses addons/manifests.sh (apply_manifest, apply_part, installed_objects, object_lines, objects_in, record_objects, recorded_objects).
-# Uses addons/metrics-server.sh (prove_metrics, refuse_other_metrics_server), addons/pod-security.sh (warn_of_refused_pods).
+# Uses addons/metrics-server.sh (refuse_other_metrics_server, require_metrics), addons/pod-security.sh (warn_of_refused_pods).
 # Uses addons/prune.sh (prune_objects, without_lines), cluster/cluster.sh (write_cluster_record), lib/commands.sh (attempt).
 # Uses lib/lib.sh (die), node/node.sh (kube).
 : "${HOST_NAME:?}" "${METRICS_SERVER?}" "${ADDONS:?}" "${MAY_DELETE?}" "${INGRESS_RULES:=}"
@@ -61,7 +61,7 @@ main() {
   prune_objects addons "$wanted"
   HAS_SECRETS=$(has_secrets "$ADDONS") warn_of_refused_pods "$due_objects"
   # The check of metrics-server comes this late, because its pods need the pod network, which an add-on may have installed.
-  [[ -z $metrics ]] || prove_metrics
+  [[ -z $metrics ]] || require_metrics
   end_takeovers
   complete_record "$metrics_mark"
 }

@@ -3,7 +3,7 @@
 # FROM is restore.from, and RESTORE is the restore's id, by which a repeated run sees that the work is done.
 # CREDENTIALS and ACCESS_RBAC describe the credentials that are valid today. CURRENT_CAS and CURRENT_PROXY_CAS are only given if the
 # cluster's keys have ever changed, and HAS_REVOKED if credentials were revoked.
-# Uses backup/restore.sh (disarm_former_alarm, put_data_aside, replace_data, took_part), cluster/check-upgrade.sh (record_settings).
+# Uses backup/restore.sh (disarm_former_alarm, put_data_aside, replace_data, took_part), cluster/check-upgrade.sh (write_kubeadm_configmap).
 # Uses cluster/cluster.sh (cluster_record, install_pki, record_adopted_cluster, write_cluster_record).
 # Uses control-plane/kubeadm-upgrade.sh (update_kubeadm_rbac), control-plane/static-pods.sh (start_static_pods, stop_stacked_etcd).
 # Uses control-plane/user-pods.sh (end_all_user_pods, install_user_pods), etcd/etcd-programs.sh (find_own_etcd).
@@ -125,7 +125,7 @@ record_running_settings() {
   local version
   # The version is that of the running API server, because the stack file may already have the version of the next upgrade.
   version=$(kube get --raw /version | jq -r .gitVersion)
-  record_settings "${version#v}"
+  write_kubeadm_configmap "${version#v}"
 }
 
 # accept_replaced_machines: deletes the Nodes of machines that were replaced since the snapshot, so that they join again. It then updates

@@ -3,7 +3,7 @@
 # - NODES has a line `name uid labels taints` for each wanted node. A `-` means no labels, no taints, or as the uid that it has not joined.
 # - CONTROL_PLANES has lines `name scheduling`, and POOLS `name limit workers…`. NODES_IN_MAINTENANCE and LOST_HOSTS have names.
 # - ONLY_METADATA is set by `kubeadm-ha repair`, and keeps the step from removing nodes.
-# Uses cluster/cluster.sh (cluster_record, find_stacked_etcd, node_states, nodes_down, mark_node_dedicated, unconfirmed_members).
+# Uses cluster/cluster.sh (cluster_record, find_stacked_etcd, mark_node_dedicated, node_states, nodes_down, unconfirmed_members).
 # Uses cluster/cluster.sh (write_cluster_record), etcd/etcdctl.sh (remove_members_at), lib/commands.sh (repair_advice, run_logged).
 # Uses lib/lib.sh (as_number, die, note), lib/members.sh (removed_members), lib/records.sh (among, except, index_by_name, pick).
 # Uses lib/wait.sh (wait_until), network/cilium.sh (has_own_cilium, wait_for_cilium), node/node.sh (delete_node, kube).

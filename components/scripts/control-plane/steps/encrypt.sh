@@ -5,12 +5,12 @@
 # Uses cluster/cluster.sh (other_control_planes, require_api_server).
 # Uses control-plane/static-pod-rollback.sh (failing_static_pod, wait_for_static_pods).
 # Uses control-plane/static-pods.sh (end_containers, without_kubelet), lib/files.sh (write_if_changed), lib/lib.sh (die, note).
-# Uses node/update-node.sh (return_unharmed_node).
+# Uses node/update-node.sh (uncordon_unless_half_changed).
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${ETCD_TOPOLOGY:?}"
 
 # If the step fails, `die` calls this function, which uncordons the node.
 # shellcheck disable=SC2034 # die reads it.
-AFTER_FAILURE=return_unharmed_node
+AFTER_FAILURE=uncordon_unless_half_changed
 
 main() {
   local others

@@ -8,7 +8,7 @@
 # Uses control-plane/static-pods.sh (replace_static_pods, without_kubelet), etcd/etcd-upgrade.sh (running_versions).
 # Uses etcd/etcdctl.sh (can_restart, release_member), host/images.sh (fetch_image), lib/commands.sh (cannot_check, run_logged).
 # Uses lib/flush.sh (end_work, flush_to_disk), lib/lib.sh (die, note), lib/proxy.sh (use_proxy), lib/versions.sh (older).
-# Uses lib/wait.sh (wait_until), node/node-baseline.sh (refresh_baseline_copies), node/update-node.sh (return_unharmed_node).
+# Uses lib/wait.sh (wait_until), node/node-baseline.sh (refresh_baseline_copies), node/update-node.sh (uncordon_unless_half_changed).
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${ETCD_TOPOLOGY:?}" "${INTERMEDIATE_ETCD:?}" "${IMAGE:?}" "${REGISTRY_MIRROR?}" "${PROXY_EXCEPTIONS:?}"
 
 # This directory has the manifest in `former/` and in `new/` until the new manifest works.
@@ -16,7 +16,7 @@ INTERMEDIATE=$STATE/intermediate-etcd
 
 # If the step fails, `die` calls this function, which uncordons the node.
 # shellcheck disable=SC2034 # die reads it.
-AFTER_FAILURE=return_unharmed_node
+AFTER_FAILURE=uncordon_unless_half_changed
 
 main() {
   local release

@@ -5,20 +5,21 @@
 # Uses cluster/cluster.sh (find_stacked_etcd, login_user_kubeconfig, other_control_planes, require_api_server).
 # Uses control-plane/control-plane-baseline.sh (control_plane_to_baseline, refresh_baseline_manifests).
 # Uses control-plane/control-plane-files.sh (install_files, reads_changed_files).
-# Uses control-plane/control-plane-smoke-test.sh (smoke_test_control_plane, remember_control_plane).
-# Uses control-plane/control-plane-update.sh (repair_before_change, update_node_and_kubelet_configmap, upload_configmap).
+# Uses control-plane/control-plane-smoke-test.sh (remember_control_plane, smoke_test_control_plane).
+# Uses control-plane/control-plane-update.sh (repair_before_change, save_no_baseline, update_node_and_kubelet_configmap, upload_configmap).
 # Uses control-plane/kubeadm-certificates.sh (add_certificate_names, api_server_must_restart, renew_certificates).
 # Uses control-plane/kubeadm-certificates.sh (restart_with_renewed_certificates).
 # Uses control-plane/kubeadm-upgrade.sh (update_kubeadm_rbac, use_own_api_server).
 # Uses control-plane/render-static-pods.sh (delete_rendered_files, render_manifests, verifies_kubelets).
 # Uses control-plane/running-pods.sh (require_running_as_written).
 # Uses control-plane/static-pod-rollback.sh (failing_static_pod, keep_former_manifests, roll_back_manifests_and_die, wait_for_static_pods).
-# Uses control-plane/static-pods.sh (static_pods, without_kubelet), control-plane/teardown-control-plane.sh (remove_login_kubeconfig).
+# Uses control-plane/static-pods.sh (add_wanted_files_to_rendered, static_pods, without_kubelet).
+# Uses control-plane/teardown-control-plane.sh (remove_login_kubeconfig).
 # Uses control-plane/version-rollback.sh (await_former_kube_proxy, roll_back_in_place, roll_back_kubelet).
 # Uses etcd/etcdctl.sh (can_restart, release_member).
 # Uses failover/failover-server.sh (replace_pods_and_set_server, return_to_chosen_server, server_for_update, uses_server).
-# Uses keys/control-plane-keys.sh (follow_keys, install_keys), lib/commands.sh (run_logged), lib/flush.sh (end_work).
-# Uses lib/lib.sh (die, note), node/kubelet.sh (kubelet_version), node/update-node.sh (return_unharmed_node).
+# Uses keys/control-plane-keys.sh (follow_keys, install_keys), lib/flush.sh (end_work), lib/lib.sh (die, note).
+# Uses node/kubelet.sh (kubelet_version), node/update-node.sh (uncordon_unless_half_changed).
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${CLUSTER_ID:?}" "${KUBERNETES_VERSION:?}" "${KUBEADM_CONFIG:?}" "${CERTIFICATE_NAMES:?}"
 : "${CERTIFICATES_UNTIL:?}" "${KUBECONFIG_USER?}" "${ETCD_TOPOLOGY:?}" "${KUBELET_ARGUMENTS?}" "${DRAIN_SECONDS:?}"
 : "${CONTAINERD_PACKAGE:?}" "${OPEN_FILES:?}" "${VERIFY_KUBELETS:=}" "${PROFILE:=}" "${PATCHES:=}" "${OWN_CONFIG:=}" "${KEYS_STAGE:=}"
@@ -26,7 +27,7 @@
 
 # If the step fails, `die` calls this function, which uncordons the node unless its change is half done.
 # shellcheck disable=SC2034 # die reads it.
-AFTER_FAILURE=return_unharmed_node
+AFTER_FAILURE=uncordon_unless_half_changed
 
 main() {
   case $ROLLBACK in

@@ -4,12 +4,12 @@
 # Uses control-plane/user-pods-smoke-test.sh (endpoint_still_answers, keep_former_pods, return_to_former_pods, user_pods_work).
 # Uses control-plane/user-pods.sh (changed_user_pods, install_user_pods, wanted_pod_files), lib/baseline.sh (text_to_baseline, to_baseline).
 # Uses lib/files.sh (write_if_changed), lib/flush.sh (end_work), lib/lib.sh (die, note), node/node.sh (is_set_up, joined_before).
-# Uses node/update-node.sh (return_unharmed_node).
+# Uses node/update-node.sh (uncordon_unless_half_changed).
 : "${HOST_NAME:?}" "${CLUSTER_ID:?}" "${ENDPOINT:?}" "${PODS?}"
 
 # If the step fails, `die` calls this function, which uncordons the node.
 # shellcheck disable=SC2034 # die reads it.
-AFTER_FAILURE=return_unharmed_node
+AFTER_FAILURE=uncordon_unless_half_changed
 
 main() {
   local changed

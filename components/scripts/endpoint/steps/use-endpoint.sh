@@ -2,12 +2,12 @@
 # containers keep running. On a control plane node, the components get the node's own API server instead, as newer releases of kubeadm
 # arrange it, unless `failover: fast` has pointed them at the load balancer.
 # Uses endpoint/control-plane-servers.sh (move_control_plane), endpoint/servers.sh (move_node, uses_endpoint), lib/lib.sh (note).
-# Uses node/update-node.sh (return_unharmed_node).
+# Uses node/update-node.sh (uncordon_unless_half_changed).
 : "${HOST_NAME:?}" "${CLUSTER_ID:?}" "${ROLE:?}" "${ADDRESS:?}" "${ENDPOINT:?}"
 
 # If the step fails, `die` calls this function, which uncordons the node.
 # shellcheck disable=SC2034 # die reads it.
-AFTER_FAILURE=return_unharmed_node
+AFTER_FAILURE=uncordon_unless_half_changed
 
 main() {
   if uses_endpoint; then return; fi

@@ -5,7 +5,7 @@
 # Uses etcd/etcd-member.sh (refuse_unknown_data, require_majority, start_etcd, start_once, stop_external_etcd).
 # Uses etcd/etcd-release.sh (install_release).
 # Uses etcd/etcdctl.sh (can_restart, etcd_members, etcdctl_at, find_healthy_member, has_data, initial_cluster, learner_started, member_ids).
-# Uses etcd/etcdctl.sh (own_entry, promote, release_member, remove_members_at, serves).
+# Uses etcd/etcdctl.sh (own_membership, promote, release_member, remove_members_at, serves).
 # Uses etcd/former-etcd.sh (awaits_takeover, forget_former_etcd, is_being_replaced, keep_former_files, read_former_etcd).
 # Uses etcd/former-etcd.sh (remember_former_etcd, replace_former_files, return_former_files, start_former_etcd).
 # Uses host/first-format.sh (convert_etcd_member), lib/baseline.sh (service_to_baseline, to_baseline).
@@ -36,7 +36,7 @@ main() {
   # With its data in place a member can only return to its own cluster.
   if [[ -n $id ]]; then start_if_down; fi
   require_majority
-  if [[ -n $id ]]; then entry=$(own_entry "$id"); fi
+  if [[ -n $id ]]; then entry=$(own_membership "$id"); fi
   if [[ $entry == voter ]]; then
     note "already a member"
     update_member
@@ -74,7 +74,7 @@ install_intermediate_release() {
   wait $! || exit 1
   start_if_down
   require_majority
-  [[ $(own_entry "$id") == voter ]] || return 0
+  [[ $(own_membership "$id") == voter ]] || return 0
   ETCD_ENVIRONMENT=$(<"$ETCD_SETTINGS")
   ETCD_UNIT=$(sed "s|$RELEASES/v$release/|$RELEASES/v$ETCD_VERSION/|" "$ETCD_SERVICE")
   # An interrupted run may have written the unit without a restart.

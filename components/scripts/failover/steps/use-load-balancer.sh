@@ -3,12 +3,12 @@
 # if its server changes.
 # Uses control-plane/static-pods.sh (end_containers), endpoint/servers.sh (move_component, move_node, trusted_api_answers).
 # Uses failover/failover-server.sh (allowed_server, record_server, uses_server), lib/flush.sh (end_work), lib/lib.sh (die).
-# Uses lib/wait.sh (wait_until), node/update-node.sh (return_unharmed_node).
+# Uses lib/wait.sh (wait_until), node/update-node.sh (uncordon_unless_half_changed).
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${KUBERNETES_VERSION:?}" "${CONTROL_PLANES:?}" "${FAILOVER_SERVER:=}"
 
 # If the step fails, `die` calls this function, which uncordons the node.
 # shellcheck disable=SC2034 # die reads it.
-AFTER_FAILURE=return_unharmed_node
+AFTER_FAILURE=uncordon_unless_half_changed
 
 main() {
   # CHOSEN_SERVER_FILE exists while the node has `failover: fast`. Without the setting and the file, there is nothing to take back.

@@ -2,7 +2,7 @@
 # MEMBERS and VIRTUAL_IP mean the same as in begin-maintenance. Load balancers are checked by verify-load-balancer.
 # Uses control-plane/static-pods.sh (works), etcd/etcdctl.sh (serves), host/maintenance.sh (going_down), lib/commands.sh (run_logged).
 # Uses lib/lib.sh (die), lib/wait.sh (wait_until), node/leases.sh (lease_of, node_ready, renews_lease).
-# Uses node/node-smoke-test.sh (prove_kubelet, prove_node).
+# Uses node/node-smoke-test.sh (check_restarted_kubelet, smoke_test_node).
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${ROLE:?}" "${MEMBERS?}" "${VIRTUAL_IP?}"
 
 main() {
@@ -23,7 +23,7 @@ main() {
   if [[ $ROLE == control-plane || $ROLE == worker ]]; then
     require 180 "its node is not Ready" "kubectl describe node $HOST_NAME, and journalctl -u kubelet on this host" node_reports
     # This is the node's smoke test: the kubelet stays up for TEST_POD_SECONDS, and runs a test pod. A failure leaves its reason in FAULT.
-    { prove_kubelet "$TEST_POD_SECONDS" && prove_node; } ||
+    { check_restarted_kubelet "$TEST_POD_SECONDS" && smoke_test_node; } ||
       die "not healthy after its maintenance: $FAULT" "journalctl -u kubelet on this host; then $RUN_MAINTENANCE_AGAIN"
   fi
 }

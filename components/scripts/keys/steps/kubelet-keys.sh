@@ -1,12 +1,12 @@
 # Gives the kubelet of a control plane node the cluster's new keys during a rotation. A worker does that in its update. A control plane node
 # cannot, because the control plane nodes that are updated after it may still sign with the previous keys.
 # Uses cluster/cluster.sh (login_user_kubeconfig), keys/kubelet-certificates.sh (follow_kubelet_keys).
-# Uses node/update-node.sh (return_unharmed_node).
+# Uses node/update-node.sh (uncordon_unless_half_changed).
 : "${HOST_NAME:?}" "${KEYS_STAGE:=}" "${NEW_TOKENS:=}"
 
 # If the step fails, `die` calls this function, which uncordons the node.
 # shellcheck disable=SC2034 # die reads it.
-AFTER_FAILURE=return_unharmed_node
+AFTER_FAILURE=uncordon_unless_half_changed
 
 main() {
   # KEYS_STAGE counts the changes of keys. With NEW_TOKENS, the kubelet restarts once for this stage, so that its pods get new tokens.

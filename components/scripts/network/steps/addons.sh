@@ -4,10 +4,11 @@
 # are for the smoke test in daemon-trial.sh. CLIENT_ENVIRONMENT and NODE_DNS are for failover/node-dns.sh.
 # Uses addons/charts.sh (install_with, placed_objects, release_objects).
 # Uses addons/manifests.sh (apply_manifest, objects_in, record_objects, recorded_objects, with_owner), addons/prune.sh (prune_objects).
-# Uses cluster/cluster.sh (cluster_record, nodes_down, write_cluster_record), failover/node-dns.sh (apply_failover, take_failover_back).
-# Uses lib/commands.sh (run_logged), lib/files.sh (write_if_changed), lib/lib.sh (as_number, die), lib/versions.sh (older).
-# Uses network/daemon-trial.sh (try_on_this_node), network/pod-networks.sh (network_daemons).
-# Uses node/node.sh (kube, kubeadm_images, remember_images), smoke-test/kubelet-smoke-test.sh (allow_node_smoke_tests).
+# Uses cluster/cluster.sh (cluster_record, nodes_down, write_cluster_record).
+# Uses failover/node-dns.sh (apply_failover, remove_unwanted_failover), lib/commands.sh (run_logged), lib/files.sh (write_if_changed).
+# Uses lib/lib.sh (as_number, die), lib/versions.sh (older), network/daemon-trial.sh (try_on_this_node).
+# Uses network/pod-networks.sh (network_daemons), node/node.sh (kube, kubeadm_images, remember_images).
+# Uses smoke-test/kubelet-smoke-test.sh (allow_node_smoke_tests).
 : "${HOST_NAME:?}" "${CNI_MANIFEST?}" "${KUBEADM_CONFIG:?}" "${KUBE_PROXY_CONFIG:?}" "${DRAIN_RBAC:?}"
 : "${DNS_ADDRESS:?}" "${DNS_DOMAIN:?}" "${POD_NETWORK_HELP:?}" "${DUAL_STACK:=}" "${CNI_CHART:=}"
 : "${CLIENT_ENVIRONMENT:=}" "${NODE_DNS:=}"
@@ -21,7 +22,7 @@ main() {
   remember_images
   # What `failover: fast` adds to kube-proxy and CoreDNS is removed before their updates if it is no longer wanted, and otherwise set again
   # after them.
-  take_failover_back
+  remove_unwanted_failover
   update_kube_proxy
   update_coredns
   apply_failover

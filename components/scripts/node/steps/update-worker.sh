@@ -2,14 +2,14 @@
 # from kubeadm's ConfigMap, and the step prepare-node has put containerd's settings on the host.
 # Uses host/hardened-files.sh (follow_profile), keys/kubelet-certificates.sh (follow_kubelet_keys), lib/commands.sh (repair_advice).
 # Uses lib/lib.sh (die), node/node-baseline.sh (undo_kubelet_edits), node/node.sh (kube), node/patches.sh (write_patches).
-# Uses node/update-node.sh (return_unharmed_node, start_node, update_node).
+# Uses node/update-node.sh (start_node, uncordon_unless_half_changed, update_node).
 : "${HOST_NAME:?}" "${KUBERNETES_VERSION:?}" "${KUBELET_ARGUMENTS?}" "${DRAIN_SECONDS:?}" "${CONTAINERD_PACKAGE:?}" "${OPEN_FILES:?}"
 : "${PROFILE:=}" "${PATCHES:=}" "${KEYS_STAGE:=}" "${NEW_TOKENS:=}" "${CLUSTER_VERSION:=}" "${SERVED_PORTS:=}"
 : "${CLIENT_ENVIRONMENT:=}"
 
 # If the step fails, `die` calls this function, which uncordons the node unless its change is half done.
 # shellcheck disable=SC2034 # die reads it.
-AFTER_FAILURE=return_unharmed_node
+AFTER_FAILURE=uncordon_unless_half_changed
 
 main() {
   undo_kubelet_edits

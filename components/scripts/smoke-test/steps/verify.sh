@@ -13,8 +13,9 @@
 # Uses node/node.sh (api_answers, kube, node_versions).
 # Uses smoke-test/cluster-smoke-test.sh (all_pass_now, kube_at_tested_server, require_cluster_works, require_endpoint, through_api_server).
 # Uses smoke-test/ipv6-smoke-test.sh (verify_ipv6_nodes).
-# Uses smoke-test/kubelet-smoke-test.sh (allow_node_smoke_tests, kubelet_answers, check_kubelets_answer), smoke-test/test-objects.sh (refusal_in).
-# Uses smoke-test/test-pods.sh (warn_of_full_nodes), smoke-test/user-policies.sh (failed_creation, skipped_checks, warn_of_skipped_checks).
+# Uses smoke-test/kubelet-smoke-test.sh (allow_node_smoke_tests, check_kubelets_answer, kubelet_answers).
+# Uses smoke-test/test-objects.sh (refusal_in), smoke-test/test-pods.sh (warn_of_full_nodes).
+# Uses smoke-test/user-policies.sh (failed_creation, skipped_checks, warn_of_skipped_checks).
 : "${HOST_NAME:?}" "${NODES:?}" "${KUBERNETES_VERSION:?}" "${ENDPOINT:?}" "${DNS_ADDRESS:?}" "${DNS_DOMAIN:?}"
 : "${POD_NETWORK:?}" "${POD_NETWORK_HELP:?}" "${ETCD_MEMBERS?}" "${EXISTING_ETCD:=}" "${DUAL_STACK:=}" "${HELD_KUBELETS:=}"
 

@@ -1,8 +1,8 @@
-import { encryptionKeys } from "../../../../cli/commands/adopt/controlPlanes/encryption";
+import { checkAndRecoverEncryptionKeys } from "../../../../cli/commands/adopt/controlPlanes/encryption";
 import { StackFiles } from "../../../../cli/commands/adopt/controlPlanes/files";
-import { Findings } from "../../../../cli/commands/adopt/findings";
 import { filesInFlag, filesInText } from "../../../../cli/commands/adopt/controlPlanes/namedFiles";
 import { isPublicFile, reportSecrets } from "../../../../cli/commands/adopt/controlPlanes/secrets";
+import { Findings } from "../../../../cli/commands/adopt/findings";
 import {
   encryptionConfiguration,
   encryptionKeyOf,
@@ -89,7 +89,11 @@ it.each([
   const folder = new Map([["/etc/kubernetes/files/kubeadm-ha-encryption.yaml", text]]);
   const flags = new Map([["encryption-provider-config", values]]);
   expect(
-    encryptionKeys([{ component: "kube-apiserver", flags, pod: {} }], [folder], findings.about()),
+    checkAndRecoverEncryptionKeys(
+      [{ component: "kube-apiserver", flags, pod: {} }],
+      [folder],
+      findings.about(),
+    ),
   ).toEqual({});
   expect(findings.all).toMatchObject([
     { kind: "obstacle", what: expect.stringContaining("its name is reserved") },

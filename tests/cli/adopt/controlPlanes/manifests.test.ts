@@ -7,7 +7,7 @@ import {
 } from "../../../../cli/commands/adopt/controlPlanes/images";
 import { intentOf } from "../../../../cli/commands/adopt/controlPlanes/intent";
 import {
-  clusterOf,
+  clusterConfigurationWithExtras,
   commonEditsOf,
   extrasOf,
   patchesOf,
@@ -45,7 +45,9 @@ describe.each(["1.30.3", "1.37.2"])("a manifest of kubeadm %s", (version) => {
   const intent = (component: Component, ...edits: readonly Replacement[]) =>
     intentOf(pod(component, ...edits), pod(component), true, findings.about("cp1"));
   const settings = (component: Component, ...edits: readonly Replacement[]) =>
-    clusterOf(extrasOf(intent(component, ...edits), pod(component), kubeadmApi(version)));
+    clusterConfigurationWithExtras(
+      extrasOf(intent(component, ...edits), pod(component), kubeadmApi(version)),
+    );
 
   it("needs no settings as it is", () => {
     expect([settings(api), settings("etcd"), said()]).toEqual([{}, {}, []]);

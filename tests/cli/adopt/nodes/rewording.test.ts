@@ -1,5 +1,5 @@
 // jest is used as a global, because only then its mocks are moved above the imports.
-import { accepted } from "../../../../cli/commands/adopt/nodes/refused";
+import { dropRefusedSettings } from "../../../../cli/commands/adopt/nodes/refused";
 
 jest.mock("../../../../config/checks/rules/fragments", () => {
   const real = jest.requireActual("../../../../config/checks/rules/fragments");
@@ -12,7 +12,7 @@ jest.mock("../../../../config/checks/rules/fragments", () => {
 
 it("a key that only containerd knows is accepted, whatever the words of its problem are", () => {
   const leaves = [{ keys: ["brand_new"], value: true }];
-  expect(accepted("containerd.settings", { leaves, remarks: [] }, "1.34.1")).toEqual({
+  expect(dropRefusedSettings("containerd.settings", { leaves, remarks: [] }, "1.34.1")).toEqual({
     leaves,
     remarks: [],
     unknown: ["containerd.settings.brand_new"],

@@ -39,21 +39,23 @@ function settingsOf(shape: Partial<Shape> = {}, more: Partial<SpecInput> = {}): 
   return { ...separateLostHosts(spec), ...loginsOf(spec) };
 }
 
-type Changes = Record<string, { marker?: object | null; texts?: Record<string, string | null> }>;
+type Changes = Record<string, { marker?: object | null; sections?: Record<string, string | null> }>;
 
 /** The hosts of a healthy cluster, except for some. */
 function found({ spec }: StackSettings, changes: Changes = {}): HostIdentity[] {
   return hostEntriesOf(spec).map(({ host, role }) => {
-    const { marker, texts } = changes[host.name] ?? {};
-    if (marker === null) return { host, role, marker: undefined, texts: new Map() };
+    const { marker, sections } = changes[host.name] ?? {};
+    if (marker === null) return { host, role, marker: undefined, sections: new Map() };
     const all = {
       ...(role === "control-plane" && ofControlPlane),
       ...(role === "etcd" && { "etcd-members": "etcd3 192.168.1.33 m/192.168.1.33/1\n" }),
-      ...texts,
+      ...sections,
     };
     return {
       ...{ host, role, marker: { cluster: id, name: host.name, role, ...marker } },
-      texts: new Map(Object.entries(all).filter((one): one is [string, string] => one[1] !== null)),
+      sections: new Map(
+        Object.entries(all).filter((one): one is [string, string] => one[1] !== null),
+      ),
     };
   });
 }
@@ -93,27 +95,27 @@ describe("the hosts and the stack file", () => {
       expect.stringMatching(/^obstacle w1: .*would remove this node/),
     ]);
     expect(
-      check({ etcd1: { texts: { "etcd-members": "etcd4 192.168.1.34 -\n" } } }, external),
+      check({ etcd1: { sections: { "etcd-members": "etcd4 192.168.1.34 -\n" } } }, external),
     ).toEqual([expect.stringMatching(/^obstacle etcd4: .*would remove this etcd member/)]);
     const workers = hosts("w", 1, 100).map((one) => ({ ...one, gone: true }));
     expect(check({}, settingsOf({}, { workers }))).toEqual([]);
   });
 
   it("refuse a file with an earlier generation", () => {
-    const texts = { nodes: "w1 192.168.1.101 m/192.168.1.101/2 worker\n" };
-    expect(check({ cp3: { texts } })).toEqual([expect.stringContaining("a later generation")]);
+    const sections = { nodes: "w1 192.168.1.101 m/192.168.1.101/2 worker\n" };
+    expect(check({ cp3: { sections } })).toEqual([expect.stringContaining("a later generation")]);
   });
 
   it("say so if no API server tells the members", () => {
-    expect(check({ cp1: { texts: { nodes: null } } }, settingsOf({ controlPlanes: 1 }))).toEqual([
-      expect.stringMatching(/^note : the cluster's list of nodes cannot be read/),
-    ]);
+    expect(check({ cp1: { sections: { nodes: null } } }, settingsOf({ controlPlanes: 1 }))).toEqual(
+      [expect.stringMatching(/^note : the cluster's list of nodes cannot be read/)],
+    );
   });
 
   it("accept only the section of the last restore", () => {
     const settings = settingsOf({}, { restore: { from: "latest", reason: "March" } });
     const restored = (text: string) =>
-      check({ cp2: { texts: { restored: `${text}\n` } } }, settings);
+      check({ cp2: { sections: { restored: `${text}\n` } } }, settings);
     expect(restored(restoreId(settings.spec.restore))).toEqual([]);
     expect(restored("0123456789abcdef")).toEqual([expect.stringMatching(/^obstacle .*`restore`/)]);
   });
@@ -132,7 +134,7 @@ describe("the keys", () => {
 
   it("are those of the control planes, with the key for Secrets", () => {
     const encryption = encryptionConfiguration([key]);
-    expect(keys({}, { cp2: { texts: { encryption } } })).toEqual({
+    expect(keys({}, { cp2: { sections: { encryption } } })).toEqual({
       ...{ added: { ...pki, "encryption.key": key }, lacksEtcdCa: false, findings: [] },
     });
   });
@@ -157,13 +159,13 @@ describe("the keys", () => {
     [
       'pki["encryption.key"] of the stack file',
       { "encryption.key": Buffer.alloc(32, 2).toString("base64") },
-      { cp1: { texts: { encryption: encryptionConfiguration([key]) } } },
+      { cp1: { sections: { encryption: encryptionConfiguration([key]) } } },
       stacked,
     ],
     [
       "differ in /etc/kubernetes/pki/sa.key",
       {},
-      { cp2: { texts: { "pki/sa.key": "x" } } },
+      { cp2: { sections: { "pki/sa.key": "x" } } },
       stacked,
     ],
   ])("are refused: %s", (message, given, changes, settings) => {
@@ -181,7 +183,7 @@ describe("the first run restarts", () => {
   };
 
   describe("a kubelet that is behind", () => {
-    const w1 = (version: string) => ({ w1: { texts: { kubelet: `Kubernetes v${version}\n` } } });
+    const w1 = (version: string) => ({ w1: { sections: { kubelet: `Kubernetes v${version}\n` } } });
     const held = settingsOf(
       {},
       {
@@ -221,8 +223,8 @@ describe("the first run restarts", () => {
     ],
     ["changes to Kubernetes 1.37.2", { "api-server": "image: kube-apiserver:v1.37.20\n" }],
     ["begins to encrypt Secrets", { encryption: encryptionConfiguration([key]) }],
-  ])("a control plane: %s", (message, texts) => {
-    expect(restarts(stacked, { cp2: { texts } })).toEqual([
+  ])("a control plane: %s", (message, sections) => {
+    expect(restarts(stacked, { cp2: { sections } })).toEqual([
       expect.stringMatching(new RegExp(`^restart cp2: .*${message}`)),
     ]);
   });

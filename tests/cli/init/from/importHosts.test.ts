@@ -14,7 +14,7 @@ const sample = (name: string) => readFileSync(path.join(__dirname, name), "utf8"
 /** Each host as a line, and what is left. */
 function read(content: string | Buffer, name = "file") {
   writeFileSync(path.join(folder, name), content);
-  const { hosts, left } = importHosts(path.join(folder, name));
+  const { hosts, notImported: left } = importHosts(path.join(folder, name));
   const lines = hosts.map(({ role, schedulable, name, target, address, keyFile, jump }) => {
     const via = typeof jump === "object" ? targetText(jump) : jump;
     const words = [role + (schedulable ? "+" : ""), name, targetText(target), address, keyFile];

@@ -2,7 +2,7 @@
  * Groups items by their keys, in the order of first appearance. An item whose key is empty or `undefined` is left out. For example, a plan
  * groups hosts by the text of their change, and a host without a change gets no line.
  */
-export function groupBy<T>(
+export function groupByNonEmptyKey<T>(
   items: readonly T[],
   keyOf: (item: T) => string | undefined,
 ): [string, T[]][] {
