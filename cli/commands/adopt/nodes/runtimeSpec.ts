@@ -50,13 +50,13 @@ export async function withoutRuntimeSpec(
 /** The limit of open files, if that limit is the only difference between the node's spec and containerd's default spec. */
 function onlyLimitIn(spec: unknown, defaultSpec: unknown): number | undefined {
   if (!isTree(spec) || !isTree(defaultSpec)) return undefined;
-  const has = uncompared.reduce<Tree>(without, spec);
-  const gets = uncompared.reduce<Tree>(without, defaultSpec);
+  const nodeFields = uncompared.reduce<Tree>(without, spec);
+  const defaultFields = uncompared.reduce<Tree>(without, defaultSpec);
   const limits = listAt(spec, "process.rlimits");
   const hard = valueAt(limits[0], "hard");
   // The setting is one number, so the soft limit must equal the hard one. The schema then checks its range.
   const isPlain =
-    isDeepStrictEqual(has, gets) &&
+    isDeepStrictEqual(nodeFields, defaultFields) &&
     isDeepStrictEqual(limits, [{ type: "RLIMIT_NOFILE", hard, soft: hard }]);
   return isPlain ? containerd.safeParse({ openFiles: hard }).data?.openFiles : undefined;
 }
