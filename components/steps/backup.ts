@@ -38,6 +38,7 @@ export const backupSteps = defineSteps({
     parameters: { ADDRESS: required(), CALENDAR: required() },
     runsAgainFor: { REPOSITORY: required(), ...afterRestore },
   },
+  /** Takes a snapshot of this host's etcd member, sends it to the backup repository if there is one, and prints its name. */
   backup: { roles: etcdMembers, isLong: true, parameters: { ADDRESS: required() } },
   /** Warns if the newest backup is too old. `VERIFIED` is the smoke test's output, so the step runs again after each smoke test. */
   "check-backups": {
@@ -46,6 +47,7 @@ export const backupSteps = defineSteps({
     parameters: { ...members, INTERVAL_HOURS: required() },
     runsAgainFor: { VERIFIED: required() },
   },
+  /** Prints the backups that this host can restore, for `kubeadm-ha backup list`. */
   "list-backups": { roles: etcdMembers, parameters: {} },
   /** Sends Pulumi's state and the stack file to the backup repository. */
   "keep-stack": {

@@ -107,6 +107,7 @@ export const controlPlaneSteps = defineSteps({
   },
   // systemd starts the next two steps. The second approves the kubelets' requests for serving certificates.
   "renew-certificates": { roles: controlPlanes, isStartedOnHost: true, parameters: {} },
+  /** Watches for the kubelets' requests for serving certificates, and approves those that it can verify. */
   "approve-kubelets": { roles: controlPlanes, isStartedOnHost: true, parameters: {} },
   /** Prints a kubeconfig with a new key and certificate for a person. */
   "issue-kubeconfig": {

@@ -35,6 +35,7 @@ export const conversionSteps = defineSteps({
       KUBERNETES_REPOSITORY: required(),
     },
   },
+  /** Takes a node out of service before it is converted, if the other API servers are ready. */
   "begin-conversion-turn": {
     program,
     isLong: true,
@@ -42,6 +43,7 @@ export const conversionSteps = defineSteps({
   },
   /** Installs the staged packages and files on a drained node, and restarts its services. */
   "convert-node": { program, isLong: true, parameters: {} },
+  /** Puts a converted node back into service, once that node and all API servers are ready. */
   "end-conversion-turn": { program, isLong: true, parameters: turn },
   /** Moves a node from a proxy on localhost, or from another address, to the new API endpoint. */
   "convert-endpoint": {

@@ -126,6 +126,7 @@ export const etcdSteps = defineSteps({
     parameters: { CLUSTER_ID: required(), MEMBERS: required() },
     runsAgainFor: { CHECKED: required(), ...afterRestore },
   },
+  /** Installs the service that keeps a control plane node's API server away from the sick members of an external etcd. */
   "configure-etcd-guard": {
     roles: controlPlanes,
     resources: ["etcd-guard"],
@@ -133,6 +134,7 @@ export const etcdSteps = defineSteps({
     /** `GUARD_PROGRAM` is the script that keeps the node's API server away from unhealthy members: see `etcdGuard`. */
     parameters: { GUARD_PROGRAM: required() },
   },
+  /** Prints what etcd's members say of themselves, for `kubeadm-ha etcd members`. */
   "list-etcd-members": { roles: etcdMembers, parameters: members },
   /** `program` sends the current script along, because the installed script of version 1.1.0 would defragment all members at each call. */
   "defragment-etcd": {

@@ -141,11 +141,13 @@ export const hostSteps = defineSteps({
     /** `FILES` has a line for each file: its path, its mode, and its text in Base64. */
     parameters: { ROLE: required<Role>(), CLUSTER_ID: required(), FILES: required(), ...adoptee },
   },
+  /** Installs the scripts and packages of a dedicated load balancer, whose services only start in `configure-load-balancer`. */
   "prepare-load-balancer": {
     ...prepareFields,
     roles: loadBalancers,
     parameters: prepareParameters,
   },
+  /** Installs the programs and the user for a member of an external etcd, and leaves a running etcd as it is. */
   "prepare-etcd": {
     ...prepareFields,
     roles: etcdHosts,
@@ -220,6 +222,7 @@ export const hostSteps = defineSteps({
   },
   /** Writes the file that keeps the teardown from erasing a host. `claimProgram` builds its script. Only this step gets no `HOST_NAME`. */
   claim: { parameters: { CLUSTER_ID: required() } },
+  /** Loads the rules of the setting `firewall`, now and at each boot. */
   "configure-firewall": {
     roles: everyHost,
     resources: ["firewall", "admit-hosts", "dismiss-hosts"],
@@ -235,6 +238,7 @@ export const hostSteps = defineSteps({
     /** `CLUSTER_REPEATED` changes after a failed run, which may have admitted a host that has since left the stack file. */
     runsAgainFor: { ADDRESS: optional(), CLUSTER_REPEATED: optional() },
   },
+  /** Starts the exporter of the setting `monitoring`, and restricts who may reach the ports with metrics. */
   "configure-monitoring": {
     roles: everyHost,
     resources: ["monitoring"],
@@ -248,6 +252,7 @@ export const hostSteps = defineSteps({
       EXPORTER_UNIT: required(),
     },
   },
+  /** Undoes `configure-monitoring`. */
   "remove-monitoring": { roles: everyHost, parameters: {} },
   /** Writes the Prometheus metrics that no exporter has. systemd starts this step. */
   "write-metrics": { roles: everyHost, isStartedOnHost: true, parameters: { ADDRESS: required() } },

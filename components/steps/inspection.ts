@@ -8,14 +8,17 @@ const program = "inspection";
 export const inspectionSteps = defineSteps({
   /** `PATTERNS` has a line for each absolute path, in which `*` stands for any part of a name. */
   "read-files": { program, parameters: { PATTERNS: required() } },
+  /** Prints the mode, owner and size of up to a hundred files at or below a path, for `kubeadm-ha adopt`. */
   "list-files": { program, parameters: { FILE_PATH: required() } },
   /** Prints what the Kubernetes API has at a path. */
   "read-object": { program, parameters: { API_PATH: required() } },
   /** Asks the API, in a dry run, whether it would create the smoke test's pods with this image. */
   "try-test-pods": { program, needs: ["test-objects"], parameters: { IMAGE: required() } },
+  /** Prints the members of a stacked etcd in JSON, for `kubeadm-ha adopt`. */
   "list-stacked-members": { program, parameters: { ADDRESS: required() } },
   /** Prints the digest of the host's settings, which `kubeadm-ha adopt` writes into the stack file. */
   "digest-settings": { program, parameters: {} },
+  /** Prints or follows a host's journal and log files, for `kubeadm-ha logs`. */
   "show-logs": {
     program,
     // A person may follow a log.
@@ -44,7 +47,9 @@ export const inspectionSteps = defineSteps({
       PATCHES: required(),
     },
   },
+  /** Prints the certificates that kubeadm has issued on a control plane node, without private keys. */
   "read-certificates": { program, parameters: {} },
+  /** Prints the host's etcd service as it runs, for `kubeadm-ha adopt`. */
   "read-etcd-service": { program, needs: ["debian"], parameters: {} },
   /** Asks the user's etcd for its members. */
   "ask-etcd": {
@@ -71,6 +76,7 @@ export const inspectionSteps = defineSteps({
       LAST_LINES: required(),
     },
   },
+  /** Prints what `kubeadm-ha support` collects of the cluster's objects. */
   "describe-cluster": { program, parameters: { ADDRESS: required() } },
   /** Prints how the kubelet and containerd run, and how they were installed. */
   "read-node": { program, needs: ["dates", "debian"], parameters: {} },

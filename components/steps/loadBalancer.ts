@@ -26,6 +26,7 @@ const virtualIp = {
 
 /** The steps that configure and verify a load balancer. */
 export const loadBalancerSteps = defineSteps({
+  /** Configures HAProxy or nginx without closing a connection, and then the virtual IP. */
   "configure-load-balancer": {
     roles: loadBalancers,
     resources: ["configure"],
@@ -52,6 +53,7 @@ export const loadBalancerSteps = defineSteps({
       NODE_GUARD_PROGRAM: harmless(optional()),
     } satisfies WithEffects<"load-balancer">,
   },
+  /** Checks that a load balancer reaches every API server whose host is up, and that the virtual IP leads to an API server. */
   "verify-load-balancer": {
     roles: loadBalancers,
     resources: ["verify"],

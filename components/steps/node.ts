@@ -49,6 +49,7 @@ export const nodeUpdate = {
 
 /** The steps with which nodes get their secrets, join, and follow later changes of the stack file. */
 export const nodeSteps = defineSteps({
+  /** Installs the cluster's keys and certificates on a control plane node, and the files that its components' settings name. */
   "certificates-control-plane": {
     roles: controlPlanes,
     resources: ["certificates"],
@@ -82,6 +83,7 @@ export const nodeSteps = defineSteps({
     /** `AFTER_MAINTENANCE`, here and below, changes when the node returns from `maintenance: true`. */
     runsAgainFor: { ...afterRestore, AFTER_MAINTENANCE: optional() },
   },
+  /** Installs the cluster's CA certificate and the join credential on a worker. */
   "certificates-worker": {
     roles: workers,
     resources: ["certificates"],
@@ -176,6 +178,7 @@ export const nodeSteps = defineSteps({
       POSTPONED: harmless(required()),
     } satisfies WithEffects<NodeService>,
   },
+  /** Brings a worker to the Kubernetes version and the settings of the stack file. */
   "update-worker": {
     roles: workers,
     isLong: true,

@@ -103,6 +103,7 @@ export const operationSteps = defineSteps({
       ROUND: optional(),
     },
   },
+  /** Begins `kubeadm-ha maintenance` on a host: takes the host out of service, installs updates, and restarts or reboots as needed. */
   "begin-maintenance": {
     roles: everyHost,
     isLong: true,
@@ -119,7 +120,9 @@ export const operationSteps = defineSteps({
       ...servedPorts,
     },
   },
+  /** Follows `begin-maintenance`, and waits until the host's part of the cluster works again. */
   "verify-host": { roles: everyHost, isLong: true, parameters: duties },
+  /** Ends the maintenance of a host, and uncordons its node unless the user had cordoned it. */
   "end-maintenance": { roles: everyHost, parameters: { ROLE: required<Role>() } },
   /** Checks what a host can download. For this step, a host of any role gets the shared scripts of a control plane node. */
   "read-route": {

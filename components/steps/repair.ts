@@ -40,6 +40,7 @@ export const repairSteps = defineSteps({
       WAIT_SECONDS: optional(),
     },
   },
+  /** Applies remedies to the host, such as restarting a service or putting damaged data aside, and prints where it has put files. */
   repair: {
     program: "role",
     needs: [...diagnosisScripts, "aside", "repair-containerd", "repair-kubelet", "repair-etcd"],
@@ -47,16 +48,18 @@ export const repairSteps = defineSteps({
     disturbs: true,
     parameters: {
       ...host,
-      /** The remedies to apply, separated by spaces; empty to only mark the beginning of a repair. */
+      /** The remedies in their order, separated by spaces, such as `restart:kubelet`; empty to only mark the beginning of a repair. */
       REMEDIES: required(),
+      /** Only runs the remedies' safety checks, and applies no remedy. */
       ONLY_CHECK: optional<"yes">(),
-      /** A worker that joins again gets the join credential, and the configuration and the patches of its join. */
+      // The parameters below are copies of what the host's steps got in earlier runs. Only some remedies need them.
+      /** For a worker that joins again: the join credential. kubeadm's configuration and patches for the join follow. */
       JOIN_KUBECONFIG: optional(),
       JOIN_CONFIG: optional(),
       ...patches,
-      /** A control plane node that issues certificates gets the configuration of its update. */
+      /** For a control plane node that issues its certificates again: kubeadm's configuration. Such a node gets the patches too. */
       KUBEADM_CONFIG: optional(),
-      /** A host with a corrupt binary gets the package sources of its preparation. */
+      /** This and the next three are for downloading the package of a corrupt binary: the package sources, as `prepare` got them. */
       APT_SOURCE: optional(),
       KUBERNETES_REPOSITORY: optional(),
       KUBELET_REPOSITORY: optional(),

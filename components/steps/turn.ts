@@ -26,6 +26,7 @@ const turnStep = {
 
 /** The steps around each disturbance of a node. They run on a control plane node. */
 export const turnSteps = defineSteps({
+  /** Begins a node's turn: checks that the applications can do without the node, and moves the pods that must leave. */
   "begin-turn": {
     ...turnStep,
     disturbs: true,
@@ -40,6 +41,7 @@ export const turnSteps = defineSteps({
       ...userCommands,
     },
   },
+  /** Ends a node's turn: lets the node take pods again, and waits for its applications. */
   "end-turn": {
     ...turnStep,
     /** `TURN_BEGUN` says whether `begin-turn` has done anything that this step must end. */

@@ -55,7 +55,7 @@ function accountWarnings(
   for (const { binding, kind, name, namespace } of subjects) {
     if (kind !== "ServiceAccount" || typeof namespace !== "string" || namespace === "") continue;
     const account = accountsWithoutNamespace.find((candidate) => candidate.name === name);
-    // The binding is right if any add-on has an account of that name in the binding's namespace.
+    // `namespace` is the subject's: where the binding expects the account. The binding is right if any add-on has that account there.
     const exists = allAccounts.some(
       (candidate) => candidate.name === name && candidate.namespace === namespace,
     );

@@ -1,5 +1,10 @@
 // Reads the stack file's add-ons, and answers questions about their objects. An add-on is a manifest that `pulumi up` applies to the
 // cluster: from a file, from the stack file itself, or rendered from a Helm chart.
+//
+// Helm's hooks, the objects with the annotation `helm.sh/hook`, are handled in two ways:
+// - A chart's hooks are kept apart from its manifest, in `release.hooks`, and run at their events.
+// - A plain manifest, such as the saved output of `helm template`, has no events. Its hooks for an installation or an upgrade are applied
+//   like any other object. Those that are only for tests, deletions or rollbacks are left out, through `skippedHooks`.
 import { isTree, valueAt } from "../common/tree";
 import { clusterScopedKinds, isCustom, type GroupKind } from "../facts/kinds";
 import type { Spec } from "../schema/spec";
@@ -13,7 +18,7 @@ export interface Addon {
   readonly manifest: string;
   /** The namespace for objects that name none. Default: `default`. */
   readonly namespace?: string;
-  /** Objects whose annotation `helm.sh/hook` has one of these values are not applied. Default: none. */
+  /** For a plain manifest: objects whose annotation `helm.sh/hook` has one of these values are not applied. Default: none. */
   readonly skippedHooks?: readonly string[];
   /** Whether the add-on is only installed if it is missing, and then left to another owner. Default: false. */
   readonly bootstrap?: true;
@@ -25,7 +30,7 @@ export interface Addon {
   readonly release?: Release;
 }
 
-/** The events of Helm whose hooks always run. */
+/** The events of Helm whose hooks run for every chart, around its installation or upgrade. */
 export const changeEvents = ["pre-install", "post-install", "pre-upgrade", "post-upgrade"] as const;
 
 /** The events of a chart's removal, whose hooks only run with {@link Release.uninstallHooks}. */
@@ -50,7 +55,7 @@ export interface Release {
   readonly secrets: readonly string[];
 }
 
-/** Helm's events that are not part of an installation or an upgrade. */
+/** Helm's events that are not part of an installation or an upgrade. A plain manifest's hooks for these are skipped. */
 const skippedEvents = /^((pre|post)-(delete|rollback)|test(-success|-failure)?)$/i;
 
 /**

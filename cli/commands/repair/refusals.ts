@@ -1,4 +1,5 @@
-// The errors with which `kubeadm-ha repair` refuses to begin or gives up, each with what the user can do then.
+// The errors with which `kubeadm-ha repair` refuses to begin or gives up, each with what the user can do then. The `patient` is the host
+// under repair, as Pulumi's state describes it. A `Finding` names a `part` of that host that does not work, and the cause as a `code`.
 import { Failure } from "../../../config/common/failure";
 import { commandFor } from "../../shared/terminal/commandFor";
 import { withProgress } from "../../shared/terminal/progress";
@@ -10,13 +11,18 @@ import { inspectMembers, othersSeeQuorum, quorumFailure } from "./withoutQuorum"
 
 /** With such a cause, every action would fail or do harm. */
 const obstacles: readonly Finding["code"][] = [
+  // The machine at the host's address is not the one that the stack has prepared.
   "other-machine",
+  // `kubeadm-ha maintenance` has not ended on the host.
   "maintenance",
+  // A step, a reboot or `kubeadm-ha drill` is under way on the host.
   "busy",
   "disk-missing",
   "disk-read-only",
   "disk-full",
+  // The host's clock differs from the clock of the user's machine.
   "clock",
+  // Two files define the same static pod.
   "second-manifest",
 ];
 
@@ -37,6 +43,7 @@ export async function unfixableFailure(
     if (await othersSeeQuorum(context))
       return new Failure(cutOffFromEtcd.text, { host, fix: cutOffFromEtcd.fix });
     const inspecting = inspectMembers(context, new Date());
+    // The command's report keeps the result: what data the members have, and which of them a restore could use.
     report.withoutQuorum = await withProgress("checking the members' data", inspecting);
     return quorumFailure(report.withoutQuorum, patient.members.length);
   }
@@ -57,8 +64,14 @@ export async function unfixableFailure(
   return new Failure(`${part} still does not work`, { host, fix });
 }
 
-/** Refuses to start an etcd member that an unfinished restore has stopped, because its old data must not find a quorum. @throws Failure */
+/**
+ * Refuses to start an etcd member that an unfinished restore may have stopped. The member may still have the data from before the restore.
+ * Together with other such members it could form a quorum, and serve those data again.
+ *
+ * @throws Failure
+ */
 export function refuseDuringRestore({ patient }: RepairContext, { actions }: RepairPlan): void {
+  // The action `etcd` puts the member's data aside, so that it joins again. `restart:etcd` restarts the member with the data that it has.
   const startsEtcd = actions.includes("etcd") || actions.includes("restart:etcd");
   if (patient.unfinished !== "restore" || !startsEtcd) return;
   throw new Failure("a restore has not ended, and may have stopped this member", {
@@ -80,6 +93,8 @@ export function leftToPulumiFailure(
       fix: `after a manual upgrade, set kubernetes.version, and run \`pulumi up\`; otherwise run the command that \`${commandFor(options, "drift", host)}\` prints`,
     });
   }
+  // `configFile` is optional in the options and a required key of the target, so it is named again for the compiler. `applied` is Pulumi's
+  // state, and `cluster` is the name of the cluster's component, with which the names of its resources begin.
   const target = { ...options, configFile: options.configFile, component: applied.cluster };
   const resources = plan.leftToPulumi.map((step) => `${host}-${step}`);
   return new Failure(

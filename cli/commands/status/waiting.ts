@@ -1,6 +1,7 @@
 // Asks the hosts what waits for `kubeadm-ha maintenance`: updates of packages, restarts of services, and reboots. `kubeadm-ha status`
-// shows the answers. Logins are slow, so most hosts have already answered during the health check (observe.ts). This file logs in to the
-// workers, and to the hosts that had to ask apt first.
+// shows the answers. Logins are slow, so most hosts have already answered during the health check (observe.ts). That check skips the
+// workers, and does not wait for apt to list a host's updates. This file logs in to the hosts whose answer is therefore missing. It also
+// asks each node whose disk for local volumes is nearly full for its largest volumes.
 import { volumesDirectoryOf } from "../../../config/facts/topology";
 import type { Spec } from "../../../config/schema/spec";
 import { maintainedHostsOf } from "../../shared/hosts/maintainedHosts";
@@ -11,14 +12,14 @@ import type { Answers, HostFacts, WaitingFacts } from "./facts";
 import { isVolumeDiskLow } from "./lowDisks";
 import { observePart } from "./observe";
 
-/** What waits for `kubeadm-ha maintenance` on a host. */
+/** One host's answer: its pending `updates`, `restarts` and `reboot` ({@link WaitingFacts}), with the host's name. */
 export interface HostWaiting extends WaitingFacts {
   readonly name: string;
   /** Only there if a drop-in of containerd is wrong, which shows at containerd's next start. */
   readonly dropInProblem?: string;
 }
 
-/** What waits for `kubeadm-ha maintenance`. Hosts with `maintenance: true` are in none of the lists. */
+/** What waits for `kubeadm-ha maintenance` in the whole cluster. Hosts with `maintenance: true` are in none of the lists. */
 export interface Waiting {
   /** The hosts that have answered, also those where nothing waits. */
   readonly hosts: readonly HostWaiting[];
@@ -28,9 +29,9 @@ export interface Waiting {
   readonly skipped: readonly string[];
 }
 
-/** What waits, and the other facts that the hosts have sent with that answer. */
+/** What waits in the whole cluster, and the other facts that the hosts have sent with their answers. */
 export interface WaitingAnswers extends Waiting {
-  /** By host. Only here do workers say something about their disks, clocks and certificates. */
+  /** All that each host has reported, by its name. Only here do workers say something about their disks, clocks and certificates. */
   readonly facts?: ReadonlyMap<string, HostFacts>;
 }
 
@@ -54,6 +55,7 @@ export async function waitingIn(
   allWorkers: boolean,
   earlierAnswers: Answers,
 ): Promise<WaitingAnswers> {
+  // These are all hosts of the stack file, except those with `maintenance: true`.
   const all = maintainedHostsOf(spec);
   const workers = all.filter(({ role }) => role === "worker");
   const skipped = allWorkers ? [] : workers.slice(loginsAtOnce);
@@ -72,6 +74,7 @@ export async function waitingIn(
   const available = wanted.filter(({ name, role }) => !isUnavailable(name, role));
   const facts = new Map(available.map(({ name }) => [name, factsOf(earlierAnswers, name)]));
   const withoutAnswer = available.filter(({ name }) => !facts.get(name)?.waiting);
+  // The nodes keep local volumes in this directory, and report how full its disk is. It is `undefined` without the setting `localStorage`.
   const volumesDirectory = volumesDirectoryOf(spec);
   await inPool(withoutAnswer, async (host) =>
     facts.set(

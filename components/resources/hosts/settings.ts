@@ -6,15 +6,18 @@ import { withoutPlaceholders } from "../../engine/placeholders";
 import { RecordKeeper } from "../../engine/recordKeeper";
 
 /**
- * Stores the list of a cluster's machines in the state, so that the next run can tell which machines have changed.
+ * Stores a record of the cluster's machines in the state, as JSON in the output `settings`: each host's name, address and login, and what
+ * tells a machine from its replacement. The next run compares the record with its own settings to see which machines have changed.
  *
- * If a program passes the settings as arguments, there is no stack file that the commands of `kubeadm-ha` could read. The component then
- * also stores the arguments and the SSH key. All is saved before any host is contacted, so a first run that fails has saved it, too.
+ * If a program passes the settings as arguments, there is no stack file that the commands of `kubeadm-ha` could read. The record of the
+ * kind `settings` then also has those arguments, and the output `sshPrivateKey` has the SSH key. That record is saved before any host is
+ * contacted, so a first run that fails has saved it, too.
  */
 export class StoredSettings extends RecordKeeper {
   /**
    * @param cluster the name of the cluster's component.
-   * @param kind `settings` for the record at the beginning of a run, `trusted-keys` for a second record with the pinned SSH host keys.
+   * @param kind `settings` for the record at the beginning of a run. With `ssh.trustOnFirstUse`, a second record of the kind
+   *   `trusted-keys` follows once the hosts have shown their SSH host keys.
    */
   constructor(
     cluster: string,
@@ -24,8 +27,9 @@ export class StoredSettings extends RecordKeeper {
   ) {
     super(settingsType, `${cluster}-${kind}`, opts);
     const { sshPrivateKey } = config;
+    // `config.args` only exists if a program has passed the settings as arguments. The second record repeats neither them nor the SSH key.
     const args = kind === "settings" ? config.args : undefined;
-    // In a preview, a machine's address may be a placeholder. The output is then unknown.
+    // In a preview, an address that Pulumi does not know yet is a placeholder. `withoutPlaceholders` then makes the whole record unknown.
     const settings = withoutPlaceholders(JSON.stringify(recordOf({ ...config, args })));
     this.registerOutputs({ settings, ...(args && sshPrivateKey && { sshPrivateKey }) });
   }

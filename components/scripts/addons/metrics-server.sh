@@ -21,6 +21,7 @@ refuse_other_metrics_server() {
 # be in maintenance, and lack its serving certificate.
 require_metrics() {
   local ready lacking=''
+  # This selects the names of the Nodes that are Ready.
   ready=$(node_states | pick node-state name ready=True)
   if [[ -z $ready ]]; then
     warn "no node is Ready, so metrics-server was not verified" "install a pod network, then try \`kubectl top nodes\`"

@@ -47,6 +47,7 @@ prune_objects() {
   records=$(records_among <<<"$leaving")
   DEPENDENTS=$(data_with_owners)
   GOING=$(going_with_contents "$leaving") || exit
+  # `except` selects the leaving objects whose kind is not in DATA_KINDS. Below, `pick` selects the others, one kind after the other.
   prune_each < <(except object kind "$DATA_KINDS" <<<"$leaving" | without_lines "$records")
   run_uninstall_hooks "$OWNER" "$records" post-delete
   prune_each < <(records_among <<<"$records" && for entry in $DATA_KINDS; do pick object line kind="$entry" <<<"$leaving"; done)

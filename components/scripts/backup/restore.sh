@@ -87,6 +87,7 @@ fetch_snapshot() {
   local size id whose
   has_repository || die "there is no snapshot $1 on this host; nothing was changed" \
     "\`kubeadm-ha backup list\` shows which host has it: set restore.host"
+  # This selects the size, restic's id and the owner of the newest copy with that name.
   read -r size id whose <<<"$(pick copy 'bytes id owner' name="$1" <<<"$COPIES" | tail -n 1)"
   [[ -n $size ]] || die "there is no snapshot $1 on this host, and none of this cluster in the repository; nothing was changed" \
     "\`kubeadm-ha backup list\` shows all snapshots"

@@ -138,6 +138,7 @@ problem() {
 # require_kubelet_versions: ends the step if a member's Node reports no valid version. Workers in maintenance are not checked.
 require_kubelet_versions() {
   local compared unknown
+  # This selects the names of all control plane nodes, and of all members that are not in maintenance, which the identity `-` marks.
   compared=$(pick member name role=control-plane <<<"$MEMBERS" && pick member name identity!=- <<<"$MEMBERS")
   unknown=$(node_versions | among node-version name "$compared" | pick node-version name version="$NO_VERSION")
   [[ -z $unknown ]] || die "what these Nodes report as their kubelet's version is no version: ${unknown//$'\n'/ }" \

@@ -1,5 +1,7 @@
 # The basics of the steps on control plane nodes, in addition to node/node.sh: the cluster's record, its Nodes, the login user's kubeconfig,
 # and the keys. The cluster's record is the ConfigMap kube-system/kubeadm-ha, with the cluster's id, its fixed settings and its members.
+# Lists have a line for each item, and a layout (lib/records.sh) names their columns: `member` is `name address identity role ipv6`.
+# `pick LAYOUT COLUMNS CONDITION...` prints columns of the lines that match. `except LAYOUT COLUMN WORDS` drops the lines with those words.
 # Uses control-plane/control-plane-files.sh (install_files), etcd/etcdctl.sh (find_healthy_member), host/adoptee.sh (is_former_id).
 # Uses keys/key-digests.sh (shares_key), lib/commands.sh (run_logged), lib/files.sh (write_if_changed), lib/lib.sh (die, note).
 # Uses lib/records.sh (except, pick), lib/wait.sh (wait_until), node/node.sh (api_answers, kube, mode_of_copy).
@@ -20,6 +22,7 @@ apply_objects() {
 # find_stacked_etcd [EXCEPT-ADDRESS]: sets HEALTHY_MEMBER to the address of a control plane node whose etcd serves, or ends the step. It
 # tries the recorded nodes, and the wanted nodes in MEMBERS.
 find_stacked_etcd() {
+  # This selects the name and address of each control plane node, and awk drops the duplicates.
   ETCD_HOSTS=$(printf '%s\n' "$(cluster_record members)" "${MEMBERS:-}" |
     pick member 'name address' role=control-plane | awk '!seen[$0]++')
   find_healthy_member "${1:-}" || die "etcd has no quorum, or no member can be reached" \
@@ -37,6 +40,7 @@ recorded_id() {
 }
 
 # create_cluster_record RBAC-VERSION [--from-literal=FIELD=TEXT]: creates the record with CLUSTER_ID and SETTINGS, and without members.
+# RBAC-VERSION is the release of kubeadm whose roles the cluster has. An update creates those roles again if its kubeadm is another release.
 create_cluster_record() {
   kube -n kube-system create configmap kubeadm-ha --dry-run=client -o yaml \
     --from-literal=clusterId="${CLUSTER_ID:?}" --from-literal=settings="${SETTINGS:?}" --from-literal=members= \
@@ -65,7 +69,8 @@ write_cluster_record() {
   rm "$patch"
 }
 
-# node_states: prints a line of the layout `node-state` for each Node. The column `ready` is True, False or Unknown.
+# node_states: prints `NAME READY` (the layout `node-state`) for each Node. READY is True, False or Unknown. A kubelet can store any text
+# there, so as_word, a jq function that JQ_COLUMNS defines, replaces the spaces and line breaks that would begin another column or line.
 node_states() {
   kube get nodes -o json | jq -r "$JQ_COLUMNS"'.items[]
     | "\(.metadata.name) \([.status.conditions[]? | select(.type == "Ready").status][0] // "" | as_word)"'
@@ -88,7 +93,7 @@ mark_node_dedicated() {
 }
 
 # unconfirmed_members: prints the names of the members that are only known from a restored snapshot. No run has seen their machines since,
-# because they are in maintenance, have left the stack file, or are workers that wait for the restore.
+# because they are in maintenance, have left the stack file, or are workers, which a run with a restore only contacts after the restore.
 unconfirmed_members() {
   local names
   names=$(cluster_record unconfirmed) || return 1
@@ -163,13 +168,15 @@ install_pki() {
   while read -r original copy; do install -m "$(mode_of_copy "$copy")" "$original" "$copy"; done < <(key_copies)
 }
 
-# key_copies: prints a line for each of those keys, with its path in our directory and in kubeadm's. With an external etcd, control plane
-# nodes lack the key of etcd's CA. So kubeadm cannot issue the API server's certificate for etcd, and gets ours.
+# key_copies: prints a line for each key and certificate that install_pki copies: its path in our directory (PKI), and its path in
+# kubeadm's. With an external etcd, control plane nodes lack the key of etcd's CA. So kubeadm cannot issue the API server's certificate for
+# etcd, and gets ours.
 key_copies() {
   local file
   for file in ca.crt ca.key front-proxy-ca.crt front-proxy-ca.key sa.key sa.pub etcd/ca.crt; do
     echo "$PKI/$file /etc/kubernetes/pki/$file"
   done
+  # signer.crt only exists while the CA is rotated, and ca.crt has two certificates. It has the one with which the controller manager signs.
   [[ ! -f $PKI/signer.crt ]] || echo "$PKI/signer.crt $SIGNER_CERTIFICATE"
   if [[ $ETCD_TOPOLOGY == stacked ]]; then
     echo "$PKI/etcd/ca.key /etc/kubernetes/pki/etcd/ca.key"

@@ -18,6 +18,7 @@ is_complete_control_plane() {
   # etcd_members asks the member at the address HEALTHY_MEMBER.
   HEALTHY_MEMBER=$ADDRESS
   local id
+  # This selects the id of this host's member, if that member has started and is no longer a learner.
   id=$(etcd_members 2>>"$LOG" | pick etcd id name="$HOST_NAME" status=started learner=false) && [[ -n $id ]]
 }
 

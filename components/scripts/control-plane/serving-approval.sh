@@ -53,6 +53,7 @@ check_serving_request() {
     print_objection "it is not a single request in PEM" || return 1
   [[ $(openssl req -noout -subject -nameopt RFC2253 <<<"$pem" 2>>"$LOG") == "subject=CN=system:node:$node,O=system:nodes" ]] ||
     print_objection "its subject is not O=system:nodes, CN=system:node:$node" || return 1
+  # This selects the node's IPv6 address from the members' lines. Without dual stack it is empty.
   ipv6=$(pick member ipv6 name="$node" <<<"$2")
   requests_only_these_names "$node" "$address" "$ipv6" "$pem" ||
     print_objection "it asks for $(requested_names "$pem"), and the stack has only $node and $address${ipv6:+ and $ipv6} for this node"

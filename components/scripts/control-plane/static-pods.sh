@@ -1,4 +1,4 @@
-# Stops, starts and replaces kubeadm's static pods on a control plane node, one by one. The node's other pods keep running.
+# Stops, starts and replaces chosen static pods of kubeadm on a control plane node, such as etcd. The node's other pods keep running.
 # Uses control-plane/control-plane-files.sh (install_files), control-plane/running-pods.sh (refuse_second_manifests).
 # Uses etcd/etcdctl.sh (serves), failover/failover-server.sh (end_cut_off_controller_manager, stand_in_for_kubelet).
 # Uses lib/commands.sh (run_logged), lib/lib.sh (die), lib/wait.sh (wait_until), node/node.sh (api_answers).
@@ -37,6 +37,7 @@ is_healthy() {
 
 # stop_stacked_etcd: stops this node's etcd member, and the API server that needs it.
 stop_stacked_etcd() {
+  # The step ends if a second file in MANIFESTS, such as etcd.yaml.bak, defines one of our pods: the kubelet would run the pod from there.
   refuse_second_manifests
   install -d -m 0700 "$STOPPED_MANIFESTS"
   without_kubelet stop_static_pods kube-apiserver etcd
@@ -98,14 +99,17 @@ without_kubelet() {
   systemctl stop "$unit.timer" >>"$LOG" 2>&1 || true
   systemd-run --quiet --collect --unit="$unit" --on-active=3min systemctl start kubelet >>"$LOG" 2>&1 || true
   run_logged systemctl stop kubelet
-  # With `failover: fast`, a silent node soon counts as dead, so a background job renews the node's Lease. Both tests detect that setting.
+  # With `failover: fast`, a silent node soon counts as dead, so a background job renews the node's Lease. CHOSEN_SERVER_FILE exists once
+  # the node has that setting. FAILOVER_SERVER is a parameter of the steps that apply the setting, so it also covers the first such run.
   if [[ -f $CHOSEN_SERVER_FILE || -n ${FAILOVER_SERVER:-} ]]; then
     stand_in_for_kubelet &>/dev/null &
     stand_in=$!
   fi
   "$@"
-  # With `failover: fast`, a controller manager must not run on if the command has ended the only API server that it reaches.
+  # With `failover: fast`, this ends the controller manager if this node's API server is down, and no other one answers in its place. The
+  # controller manager would otherwise remain the leader, miss the nodes' Leases, and take all nodes for dead.
   end_cut_off_controller_manager
+  # The argument is the verb for systemctl: `start`, as opposed to `restart`.
   start_kubelet start
   [[ -z $stand_in ]] || kill "$stand_in" 2>/dev/null || true
   trap - EXIT
@@ -142,6 +146,7 @@ have_ended() {
 running_containers() {
   local containers tasks label='labels."io.kubernetes' namespace=kube-system pod='' name=$1
   [[ $1 != */* ]] || IFS=/ read -r namespace pod name <<<"$1"
+  # `label` opens a double quote, which each use closes. So a filter reads: labels."io.kubernetes.pod.namespace"==kube-system
   containers=$(ctr -n k8s.io containers ls -q \
     "$label.pod.namespace\"==$namespace,${pod:+$label.pod.name\"==$pod,}$label.container.name\"==$name" 2>>"$LOG") || return 1
   tasks=$(running_tasks) || return 1

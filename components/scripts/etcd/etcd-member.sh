@@ -33,6 +33,7 @@ require_majority() {
 die_without_majority() {
   local advice="bring back enough etcd members for quorum, then $RUN_AGAIN; if they are lost: kubeadm-ha/docs/repair/disaster-recovery.md"
   local name address running=() count=0
+  # The loop reads the name and address of each member in MEMBERS.
   while read -r name address; do
     count=$((count + 1))
     if is_our_etcd "$address"; then running+=("$name"); fi

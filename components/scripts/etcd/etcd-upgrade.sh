@@ -16,6 +16,7 @@ running_versions() {
 # advertise a client URL that this host cannot use.
 answering_members() {
   local client
+  # `pick` selects the other members' client URLs, and skips the `-` of a member that has never started.
   for client in "$HEALTHY_MEMBER" $(etcd_members | pick etcd client client!=- client!="https://$HEALTHY_MEMBER:2379"); do
     if tcp_open "$(host_of "$client")" 2379; then printf '%s\n' "$(host_of "$client")"; fi
   done

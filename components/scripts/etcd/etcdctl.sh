@@ -33,6 +33,7 @@ serves() {
 # find_healthy_member [EXCEPT-ADDRESS]: sets HEALTHY_MEMBER, the address that the functions below ask.
 find_healthy_member() {
   local address
+  # `pick` selects the addresses in ETCD_HOSTS, a line `NAME ADDRESS` each, other than EXCEPT-ADDRESS.
   for address in $(pick host address address!="${1:-}" <<<"$ETCD_HOSTS"); do
     if serves "$address"; then
       HEALTHY_MEMBER=$address

@@ -14,6 +14,7 @@ existing_voters() {
     for client in $ETCD_ENDPOINTS; do echo "$(host_of "$client") $client $(host_of "$client")"; done
     return
   fi
+  # The loop reads the name, the peer URLs and the client URLs of each member that is not a learner.
   while read -r name peer client; do
     peer=$(host_of "https://${peer#*://}") client=${client%%,*}
     [[ $client != *://@(127.*|localhost|0.0.0.0):* ]] || client=https://$peer:${client##*:}

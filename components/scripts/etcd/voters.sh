@@ -27,6 +27,7 @@ refuse_lost_voters() {
   lost=$(lost_voters) || cannot_check "the voters in etcd's checkpoint $(newest_checkpoint); etcd was not restarted" \
     "if that file is damaged, run \`kubeadm-ha repair $HOST_NAME --put-aside etcd\`"
   [[ -n $lost ]] || return 0
+  # This selects the name of the host that has the first address in `lost`.
   name=$(pick host name address="${lost%%$'\n'*}" <<<"${ETCD_HOSTS:-}")
   die "etcd has lost the voter on ${name:-$lost}, so a restart of the member on $HOST_NAME could cost its quorum; etcd was not restarted" \
     "run \`kubeadm-ha repair ${name:-HOST}\`, then $RUN_AGAIN"

@@ -2,8 +2,9 @@
 # The part of the preflight that concerns firewalls: the host's own firewall, the setting `firewall`, and a public host that has neither.
 # Uses host/steps/preflight.sh (finding), lib/lib.sh (not_checked, warn).
 
-# report_firewall: prints `firewall KIND` if a new host, which has no marker yet, has a firewall of its own. That may already allow the
-# ports, so the Pulumi program only says what to allow (components/render/hosts/firewallAdvice.ts).
+# report_firewall: prints `firewall KIND` if a new host, which has no marker yet, has a firewall of its own. KIND is `ufw`, `firewalld`, or
+# `rules` for plain rules of nftables or iptables. That firewall may already allow the cluster's ports, so the Pulumi program, which reads
+# this line, only says what to allow (components/render/hosts/firewallAdvice.ts).
 report_firewall() {
   local kind
   if [[ $(ufw status 2>/dev/null) == "Status: active"* ]]; then
@@ -20,8 +21,9 @@ report_firewall() {
   [[ -f $MARKER ]] || printf 'firewall %s\n' "$kind"
 }
 
-# refuses_the_rest: succeeds if the host denies by default: a policy, or a rule without a condition, refuses incoming or forwarded packets.
-# The forward chain of iptables, which nft lists too, does not count, because flannel and kube-proxy add rules there for their packets.
+# refuses_the_rest: succeeds if the host denies by default, that is, refuses all incoming or forwarded packets that no rule has accepted.
+# A chain does that by its policy, or by a rule without a condition. iptables' chain FORWARD, which nft lists in the table `ip filter` or
+# `ip6 filter`, does not count: flannel and kube-proxy add rules to that chain which accept their packets before its policy applies.
 refuses_the_rest() {
   local rules
   if ! rules=$(nft list ruleset 2>/dev/null); then
@@ -31,8 +33,9 @@ refuses_the_rest() {
     grep -qE '^-(P INPUT|A INPUT -j) (DROP|REJECT)' <<<"$rules"
     return
   fi
-  # `checked` is set from a chain's hook to its closing brace: for input, and on a node (POD_SUBNET) for forward too. In such a chain, awk
-  # looks for the policy `drop`, or for a rule that has nothing but a counter before `reject` or `drop`.
+  # `checked` is set from a chain's hook to its closing brace. Input chains are always checked, and forward chains only on a node, which
+  # forwards its pods' packets: `pods` is empty on other hosts. In a checked chain, awk looks for the policy `drop`, or for a rule that has
+  # nothing but a counter before `reject` or `drop`.
   awk -v pods="$POD_SUBNET" '
     /^table / { table = $2 " " $3 }
     / hook input / || (pods != "" && / hook forward / && table !~ /^ip6? filter$/) { checked = 1; if (/policy drop/) found = 1 }
@@ -41,8 +44,8 @@ refuses_the_rest() {
     END { exit !found }' <<<"$rules"
 }
 
-# warn_of_public_address: warns if the host has a public address. IPv4 addresses are public unless they are private, shared, link-local or
-# reserved for tests (RFC 6890). IPv6 addresses are public if they are in 2000::/3.
+# warn_of_public_address: warns of the host's first public address. An IPv4 address counts as public unless it is private, loopback,
+# link-local, for benchmarks (198.18.0.0/15) or for carrier-grade NAT (100.64.0.0/10). An IPv6 address is public if it is in 2000::/3.
 warn_of_public_address() {
   local address
   address=$(ip -oneline address show scope global | awk '
@@ -62,7 +65,7 @@ check_source_addresses() {
     admitted+=$(ip -4 -oneline address show to "$network" | awk '{ sub("/.*", "", $4); printf "%s ", $4 }')
   done
   for peer in $FIREWALL_PEERS; do
-    # A missing route is reported by check_suspected.
+    # A peer without a route is skipped, because another part of the preflight (check_suspected) reports missing routes.
     [[ $(ip -4 route get "$peer" 2>/dev/null) =~ \ src\ ([0-9.]+) ]] || continue
     source=${BASH_REMATCH[1]}
     [[ $admitted != *" $source "* ]] || continue

@@ -12,6 +12,7 @@ wanted_members() {
   local name identity line
   local -A recorded_lines=()
   index_by_name recorded_lines member line "$1"
+  # `pick` selects each member's name, its identity, which is `-` in maintenance, and its whole line.
   pick member 'name identity line' <<<"$MEMBERS" | while read -r name identity line; do
     [[ $identity != - ]] || line=${recorded_lines[$name]:-}
     [[ -z $line ]] || printf '%s\n' "$line"

@@ -89,6 +89,7 @@ end_daemons() {
   local pods namespace pod
   ENDED_DAEMONS=0
   pods=$(own_daemons "$1") || return 1
+  # The loop reads the namespace and name of each pod in `pods`.
   while read -r namespace pod; do
     [[ -n $pod ]] || continue
     attempt kube -n "$namespace" delete pod "$pod" --ignore-not-found --timeout=120s

@@ -56,6 +56,7 @@ kubelet_has_fast_failover() {
 has_kept_pods() {
   local ran_before ended
   PODS_NOW=$(own_pods 2>>"$LOG") || fault "the API does not list the node's pods" || return 1
+  # This selects the UIDs of the node's pods that were running.
   ran_before=$(pick own-pod uid phase=Running <<<"$PODS_BEFORE")
   # A failed pod only has a reason if the kubelet has ended the pod. The pod's own deadline does not count.
   ended=$(among own-pod uid "$ran_before" <<<"$PODS_NOW" |

@@ -30,6 +30,7 @@ others_agree() {
   local revision name address hash hashes=()
   HASHES=''
   revision=$(member_revision "$HEALTHY_MEMBER") || return 1
+  # The loop reads the name and peer URL of each member that is not a learner.
   while read -r name address; do
     address=$(host_of "$address")
     if [[ $address == "$ADDRESS" ]] || ! serves "$address"; then continue; fi

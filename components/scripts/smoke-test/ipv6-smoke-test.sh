@@ -16,6 +16,7 @@ nodes_have_ipv6() {
   STILL_FAILING=$1
   found=$(kube get nodes -o json |
     jq -r '.items[] | select(any(.status.addresses[]?; .type == "InternalIP" and (.address | contains(":")))).metadata.name') || return 1
+  # `except` selects the NAMES that are not in `found`.
   STILL_FAILING=$(except host name "$found" <<<"$1")
   [[ -z $STILL_FAILING ]]
 }

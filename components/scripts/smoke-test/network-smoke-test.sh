@@ -41,6 +41,7 @@ create_probe_service() {
 # the host.
 find_own_probe() {
   local pid
+  # `pick` selects the names of this node's test pods that have an address.
   pid=$(pod_process "$(pick test-pod pod node="$HOST_NAME" address!=- <<<"$PROBES" | sed -n 1p)") ||
     fail_check "not checked: the pod network, because containerd on $HOST_NAME does not answer" "journalctl -u containerd" || return 1
   IN_POD=()

@@ -17,6 +17,7 @@ check_policy_is_enforced() {
     skip_check networkPolicy "whether a NetworkPolicy is enforced, because the test pods are blocked without it" "see the other warnings"
     return
   fi
+  # This selects `NODE ADDRESS` for each running test pod.
   pods=$(running_probes "$1" | pick test-pod 'node address')
   # A host always reaches its own pods. So this node is left out if it has no test pod to send from, which an empty IN_POD shows.
   ((${#IN_POD[@]} > 0)) || pods=$(except host name "$HOST_NAME" <<<"$pods")

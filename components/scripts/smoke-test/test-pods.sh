@@ -84,6 +84,7 @@ probes_exist() {
 }
 
 probes_are_placed() {
+  # `pick` selects the test pods that still wait for the scheduler.
   probes_exist && [[ -z $(pick test-pod pod state=waiting <<<"$PROBES") ]]
 }
 

@@ -9,7 +9,7 @@ import type { Extra, PodEdit } from "./settings";
 /** Removes whatever looks like a secret from a text. So a text that this function changes seems to have a secret. */
 const redact = redactor([]);
 
-/** Matches the line `kind:`, in YAML or JSON, of the configurations that have no field for a secret, such as an audit `Policy`. */
+/** Matches the line `kind:`, in YAML or JSON, of the configurations that normally have no secret, such as an audit `Policy`. */
 const publicKinds =
   /^\s*\{?\s*"?kind"?: *["']?(Policy|(Admission|PodSecurity|WebhookAdmission|ResourceQuota|Authentication|Authorization|EgressSelector|Tracing|KubeScheduler|LeaderMigration)?Configuration)\b/m;
 
@@ -20,6 +20,7 @@ const publicBlocks = /-----BEGIN (CERTIFICATE|PUBLIC KEY)-----[\w\s+/=]+-----END
 export function isPublicFile(text: string): boolean {
   const rest = text.replace(publicBlocks, "");
   if (rest.trim() === "") return true;
+  // A scheduler's configuration is of a public kind, but can have the private key for an extender in the field `keyData`.
   return publicKinds.test(rest) && !/\bkeyData\b/.test(rest) && redact(rest) === rest;
 }
 
@@ -31,10 +32,11 @@ function looksSecret(name: string, value: string): boolean {
   return redact(text) !== text;
 }
 
-/** The fields of an edit whose values look like secrets. */
+/** Returns the dotted paths of the fields that look like secrets in an edit, which is a new `value` for the field at `path` of a Pod. */
 function secretFieldsOf({ path, value }: Edit): readonly string[] {
   if (typeof value === "string") {
-    // A variable's path ends in env.NAME.value, and NAME says whether it is secret. Any other field is judged by its last key.
+    // A variable's path ends in env.NAME.value, and NAME, the key before the last, says whether the value is secret. For any other field,
+    // the last key says so. For example, `name` is "TOKEN" if the path ends in env.TOKEN.value, and "image" if it ends in image.
     const name = path.at(path.at(-3) === "env" && path.at(-1) === "value" ? -2 : -1) ?? "";
     return looksSecret(name, value) ? [path.join(".")] : [];
   }
@@ -50,7 +52,13 @@ function secretFieldsOf({ path, value }: Edit): readonly string[] {
   );
 }
 
-/** Reports values that look like secrets. A stack cannot encrypt a flag or a variable, so the user must accept them as plain text. */
+/**
+ * Reports values that look like secrets. A stack cannot encrypt a flag or a variable, so each is reported as a "loss": a finding that
+ * keeps `adopt` from writing the stack file until the user removes its cause, or passes `--accept-losses`.
+ *
+ * @param extras the flags, variables and volumes that go into the components' `extraArgs`, `extraEnvs` and `extraVolumes`.
+ * @param edits the other changes of the components' static pods, which go into `patches`.
+ */
 export function reportSecrets(
   extras: readonly Extra[],
   edits: readonly PodEdit[],

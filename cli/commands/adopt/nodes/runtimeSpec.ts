@@ -12,7 +12,10 @@ import { leafPathOf } from "./leaves";
 
 const setting = "containerd.runtimes.runc.base_runtime_spec";
 
-/** The fields that differ between versions of containerd, or that the kubelet sets for each container. */
+/**
+ * The fields that are left out when two specs are compared. `process.rlimits` has the limit of open files, so it may differ, and
+ * {@link onlyLimitIn} checks it separately. The others differ between versions of containerd, or the kubelet sets them for each container.
+ */
 const uncompared = [
   "ociVersion",
   "process.rlimits",

@@ -44,7 +44,7 @@ main() {
   install -d -m 0700 "$ETCD_DATA"
   # COPIED is the size of the old data if they move to another file system, which frees that much on etcd's disk.
   require_space "$ETCD_DATA" $(($(stat -c %s "$source") - $(as_number "${COPIED:-0}")))
-  # The restored etcd must begin above every revision that any host has seen.
+  # The restored etcd must begin above every revision that any host has seen. `pick` selects those revisions from FOUND.
   # shellcheck disable=SC2046 # numbers
   write_if_changed "$HIGHEST_REVISION" 0600 "$(highest_revision $(pick etcd-data revision <<<"$FOUND"))"
   # After a failed restore of the same snapshot, both paths are links to one file, which `mv` refuses.

@@ -10,6 +10,7 @@ main() {
   [[ $(owner) != *" control-plane" ]] || refuse_second_manifests
   found=$(inspect_etcd_data "$ADDRESS")
   echo "$found"
+  # `pick` selects the lines about data that could not be checked.
   [[ -n $(pick etcd-data line state=unchecked <<<"$found") ]] || return 0
   # Data stay unchecked for one of two reasons: the host has no etcdutl, or no room for a copy of the database.
   if can_restore; then fix="make room in $STATE for a copy of etcd's database"; fi

@@ -17,5 +17,6 @@ main() {
   open_repository
   # This sets COPIES to the repository's snapshots of etcd, and its copies of the stack's state and stack file.
   read_copies etcd stack
+  # This selects the name and size of each copy.
   pick copy 'name bytes' <<<"$COPIES" | sed 's/^/repository /'
 }

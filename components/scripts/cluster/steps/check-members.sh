@@ -43,6 +43,7 @@ main() {
   superseded=$(superseded_members "$recorded")
   STAYING=$(staying_members "$recorded")
   refuse_changed_ipv6 "$recorded"
+  # `pick` selects the names from the removed members' lines.
   leaving=$replaced$'\n'$(pick member name <<<"$removed")
   # An external etcd's members are checked on its own hosts (check-etcd-members).
   if [[ $ETCD_TOPOLOGY == stacked ]]; then

@@ -25,6 +25,7 @@ declare -gA ANNOTATIONS=()
 main() {
   local name labels taints
   local -A scheduling_of=()
+  # This selects the names of all Nodes.
   REGISTERED=$(node_states | pick node-state name)
   refuse_missing_nodes
   read_annotations

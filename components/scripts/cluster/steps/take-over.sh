@@ -1,5 +1,6 @@
 # Adopts a running cluster: runs once in the place of `kubeadm init`, on the first control plane node, before any component is restarted.
-# The step checks that the stack has this cluster's keys, takes a snapshot of etcd, and writes kubeadm-ha's record into the cluster.
+# The step checks that the stack has this cluster's keys. Unless a restore follows, it then takes a snapshot of etcd, and writes
+# kubeadm-ha's record into the cluster. The cluster is either new to kubeadm-ha, or was already ours in a stack whose Pulumi state was lost.
 # Uses backup/snapshots.sh (snapshot_before, snapshot_before_takeover).
 # Uses cluster/cluster.sh (key_copies, record_adopted_cluster, recorded_id), etcd/etcdctl.sh (serves).
 # Uses etcd/existing-etcd.sh (save_existing_etcd), host/adoptee.sh (is_former_id), host/adoption.sh (was_adopted).
@@ -10,10 +11,13 @@
 
 main() {
   local id
+  # is_set_up says that kubeadm has configured this host's kubelet. joined_before says that the host is marked as a node of the cluster
+  # CLUSTER_ID, either by an earlier init or join, or by the step `prepare` when it adopted the host.
   { is_set_up && joined_before; } || die "this host is no member of a cluster, so there is nothing to take over" \
     "put a control plane of the running cluster first in controlPlanes; for a new cluster, remove the section adopt and use another stack"
   refuse_other_keys
-  # RESTORE_FOLLOWS is given if the stack had this cluster before its state was lost, and the stack file asks for a restore.
+  # RESTORE_FOLLOWS is given if the cluster was already ours, and the stack file asks to restore etcd from a backup. etcd may then be down,
+  # so everything below, which needs the API or etcd, is skipped.
   if [[ -n $RESTORE_FOLLOWS ]]; then
     note "this cluster is ours already, and is about to be restored: its API need not answer"
     return
@@ -28,7 +32,8 @@ main() {
       "go on with that stack, or run \`kubeadm-ha release\` there first"
   [[ -z $CREDENTIALS ]] || refuse_revoked_credentials "$CREDENTIALS"
   [[ $ETCD_TOPOLOGY != stacked ]] || snapshot_first "$id"
-  # ETCD_ENDPOINTS is only given for an etcd that the user runs.
+  # ETCD_ENDPOINTS is only given for an etcd that the user runs, and only with backups enabled. was_adopted succeeds if the step `prepare`
+  # has adopted this host, and so created the directory BEFORE_ADOPTION. It fails on a host that kubeadm-ha itself has set up.
   if [[ -n $ETCD_ENDPOINTS ]] && was_adopted; then save_existing_etcd "$BEFORE_ADOPTION/etcd.db"; fi
   record_adopted_cluster
 }
@@ -47,8 +52,9 @@ refuse_other_keys() {
   done < <(key_copies)
 }
 
-# snapshot_first RECORDED-ID: takes a snapshot of etcd. If the cluster was already ours, and only Pulumi's state is rebuilt, the snapshot
-# from before the first adoption is kept.
+# snapshot_first RECORDED-ID: takes a snapshot of the stacked etcd, unless backups are disabled. If the record has our id, the cluster was
+# already ours, and gets an ordinary snapshot, so that BEFORE_ADOPTION/etcd.db remains the copy from before its first adoption. Otherwise
+# snapshot_before_takeover also keeps the new snapshot as that file.
 snapshot_first() {
   serves "$ADDRESS" || die "the etcd member on this host does not serve; the cluster was not changed" "repair it, then $RUN_AGAIN"
   # shellcheck disable=SC2034 # snapshot_before uses it

@@ -42,6 +42,7 @@ list_turns() {
 # load balancer may drop it meanwhile. It gets time to return before the next member's turn. During NOSPACE it may not be ready at all.
 defragment_in_turn() {
   local member name peer client api_server=''
+  # This selects the name, the peer URL and the client URL of the member MEMBER_ID.
   member=$(etcd_members | pick etcd 'name peer client' id="$MEMBER_ID")
   [[ -n $member ]] || die "etcd no longer has the member $MEMBER_ID" "$RUN_AGAIN"
   read -r name peer client <<<"$member"

@@ -42,6 +42,7 @@ main() {
 # others_answer: succeeds if a member of this stack runs on another host. If anything else listens there, the step ends.
 others_answer() {
   local name address found=no
+  # The loop reads the name and address of each member in MEMBERS but this host.
   while read -r name address; do
     tcp_open "$address" 2380 || tcp_open "$address" 2379 || continue
     wait_until 30 "$name to identify itself" is_our_etcd "$address" ||

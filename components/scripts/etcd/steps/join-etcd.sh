@@ -258,6 +258,7 @@ finish_learner() {
 add_learner() {
   local members learner
   members=$(etcd_members) || return 1
+  # The first `pick` selects the id of the member with this host's peer URL, and the second the peer URL of any learner.
   [[ -z $(pick etcd id peer="$PEER_URL" <<<"$members") ]] || return 0
   learner=$(pick etcd peer learner=true <<<"$members")
   if [[ -n $learner ]]; then

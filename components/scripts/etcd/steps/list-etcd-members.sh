@@ -11,6 +11,7 @@ main() {
   local listed='' address
   require_etcdctl
   if find_healthy_member; then listed=$(etcd_members 2>>"$LOG") || true; fi
+  # This selects four columns of etcd's list, and prints `member ID NAME PEER-URL IS-LEARNER` for each member.
   pick etcd 'id name peer learner' <<<"$listed" | sed 's/^/member /'
   # Every address that the stack file or etcd knows is asked, all at the same time.
   for address in $( (pick host address <<<"$MEMBERS" && pick etcd peer <<<"$listed" | sed 's|^https://||; s|[:,].*||') | sort -u); do

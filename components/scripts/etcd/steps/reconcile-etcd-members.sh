@@ -25,6 +25,7 @@ all_healthy() {
 # no harm, because etcd has quorum without it.
 unhealthy() {
   local name address
+  # The loop reads the name and address of each member that is not in maintenance.
   while read -r name address; do
     reports_health "$address" || is_silent "$address" 2379 || printf '%s\n' "$name"
   done < <(pick joined-etcd 'name address' mode!=maintenance <<<"$MEMBERS")

@@ -35,6 +35,7 @@ main() {
 refuse_other_members() {
   local members others
   members=$(etcd_members)
+  # This selects the peer URLs of the members whose address is not in MEMBERS (`except`), and of the learners (`pick`).
   others=$({
     except etcd peer "$(pick host address <<<"$MEMBERS" | peer_urls)" <<<"$members"
     pick etcd line learner=true <<<"$members"

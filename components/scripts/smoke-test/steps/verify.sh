@@ -24,6 +24,7 @@ main() {
   # The add-ons are applied after this step, and may repair a webhook of theirs that does not answer, so such a webhook is no failure.
   # shellcheck disable=SC2034 # user-policies.sh reads it.
   ADDONS_FOLLOW=yes
+  # The first `pick` selects the addresses of the nodes in maintenance. The second drops the nodes that have never joined, whose UID is `-`.
   peer_urls_in_maintenance=$(pick joined-node address mode=maintenance <<<"$NODES" | peer_urls)
   NODES=$(pick joined-node line uid!=- <<<"$NODES")
   names=$(pick joined-node name <<<"$NODES")
