@@ -105,7 +105,7 @@ export const controlPlaneSteps = defineSteps({
     /** `WAITING` names the nodes in maintenance that have not run `encrypt`. `KEY` is the number of the key in use, after a rotation. */
     runsAgainFor: { ...afterRestore, WAITING: required(), KEY: optional() },
   },
-  // systemd starts the next two steps. The second approves the kubelets' requests for serving certificates.
+  /** Renews the control plane node's certificates that are due. systemd starts this step, and the next one. */
   "renew-certificates": { roles: controlPlanes, isStartedOnHost: true, parameters: {} },
   /** Watches for the kubelets' requests for serving certificates, and approves those that it can verify. */
   "approve-kubelets": { roles: controlPlanes, isStartedOnHost: true, parameters: {} },
