@@ -50,7 +50,7 @@ export function bundleNeedsOf(
     ...new Set(downloadsByVersion.flatMap(pick)),
   ];
   // Only Kubernetes' packages have a version.
-  const packageVersions = distinct(({ packages }) =>
+  const debianVersions = distinct(({ packages }) =>
     packages.flatMap(({ version }) => version ?? []),
   );
   return {
@@ -64,7 +64,7 @@ export function bundleNeedsOf(
         ...userPackagesOf(spec),
       ]),
     ],
-    kubelets: packageVersions.filter((version) => !versions.includes(version)),
+    kubelets: debianVersions.filter((version) => !versions.includes(version)),
     archives: distinct(({ archives }) => archives.map(({ source }) => source)).filter((url) =>
       architectures.some((architecture) => url.endsWith(`-${architecture}.tar.gz`)),
     ),

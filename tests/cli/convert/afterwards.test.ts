@@ -43,9 +43,9 @@ const host: FoundHost = {
 };
 
 function after(parts: string[], more: Partial<ConversionPlan> = {}): FoundHost {
-  const turns = [{ name: "cp1", parts }];
+  const nodesToDrain = [{ name: "cp1", parts }];
   const plan = {
-    turns,
+    nodesToDrain,
     configuration,
     keysDirectory: "/srv/keys",
     containerdPackage: "containerd.io",
