@@ -24,11 +24,11 @@ export async function gatherArchives(
   urls: readonly string[],
   spec: Spec,
 ): Promise<Manifest["archives"]> {
-  const gathered = new Map<string, string>();
+  const pathsByUrl = new Map<string, string>();
   const bundleFileFrom = async (url: string): Promise<string> => {
     const name = `${layout.files}/etcd${url.slice(etcdReleases.length)}`;
     const file = path.join(directory, name);
-    gathered.set(url, name);
+    pathsByUrl.set(url, name);
     const isPresent = sizeOf(file) !== undefined;
     if (!isPresent) await download(url, file);
     return file;
@@ -54,15 +54,15 @@ export async function gatherArchives(
       );
     }
   }
-  return [...gathered].map(([origin, file]) => ({ origin, file }));
+  return [...pathsByUrl].map(([origin, file]) => ({ origin, file }));
 }
 
 /** Downloads a file with curl. An interrupted download resumes where it has ended. */
 async function download(url: string, file: string): Promise<void> {
   mkdirSync(path.dirname(file), { recursive: true });
   // curl gives up an attempt after 20 seconds without a connection, or after 60 seconds without data.
-  const patience = ["--retry", "3", "--connect-timeout", "20", "--speed-time", "60"];
-  const args = ["-fsSL", ...patience, "--continue-at", "-", "--output", `${file}.part`, url];
+  const retryOptions = ["--retry", "3", "--connect-timeout", "20", "--speed-time", "60"];
+  const args = ["-fsSL", ...retryOptions, "--continue-at", "-", "--output", `${file}.part`, url];
   try {
     await withProgress(`downloading ${url}`, run("curl", args));
   } catch (error) {

@@ -71,11 +71,11 @@ async function lookUp(
   volumes: readonly LocalVolume[],
 ): Promise<Map<string, Lookup>> {
   const nodes = [...new Set(volumes.map(({ node }) => node))];
-  const answers = await inPool(nodes, (node) => {
+  const answersByNode = await inPool(nodes, (node) => {
     const volumesOfNode = volumes.filter((volume) => volume.node === node);
     return askNode(site, node, volumesOfNode);
   });
-  const lookups = new Map(answers.flat());
+  const lookups = new Map(answersByNode.flat());
   const isAbsent = ({ claim }: LocalVolume): boolean => lookups.get(claim)?.kind === "absent";
   const isOnSilentNode = ({ claim }: LocalVolume): boolean => {
     const lookup = lookups.get(claim);

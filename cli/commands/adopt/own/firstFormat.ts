@@ -90,12 +90,12 @@ export function firstFormatFindings(
   // With fewer than `enough` hosts, restarting one of them makes the API unavailable.
   const rollingRestart = (
     affected: readonly HostIdentity[],
-    enough: number,
+    hostsForAvailability: number,
     what: string,
   ): Finding[] =>
     restart(
       affected,
-      `${what}${affected.length < enough ? "; the API is unavailable meanwhile" : ", one host at a time"}`,
+      `${what}${affected.length < hostsForAvailability ? "; the API is unavailable meanwhile" : ", one host at a time"}`,
     );
   const nodes = withRole("control-plane", "worker");
   const isOtherCluster =
