@@ -1,5 +1,6 @@
-// Turns the arguments of `HighlyAvailableCluster`, which may contain Outputs, into plain values that can be validated. A preview does not
-// know the address of a machine that has yet to be created. Such a "late" value gets a placeholder (components/engine/placeholders.ts).
+// Turns the arguments of `HighlyAvailableCluster`, which may contain Pulumi Outputs, into plain values that can be validated. To "settle"
+// an Output is to wait until it has a value, or is certain to stay unknown. For example, a preview does not know the address of a machine
+// that has yet to be created. Such a "late" value gets a placeholder (components/engine/placeholders.ts).
 import * as pulumi from "@pulumi/pulumi";
 import { Netmask } from "netmask";
 
@@ -31,7 +32,7 @@ export async function settleSettings(settings: object): Promise<SettledSettings>
   });
   const pending = [...outputs].map(async ([path, output]) => [path, await settle(output)] as const);
   const settled = new Map(await Promise.all(pending));
-  // The placeholders must avoid every address in the known settings.
+  // These are the settings without the unknown Outputs. Placeholder addresses come from a network that none of these settings uses.
   const knownSettings = mapLeaves(settings, (value, path) =>
     outputs.has(path) ? settled.get(path)?.known?.value : value,
   );
@@ -58,13 +59,17 @@ export async function settleSettings(settings: object): Promise<SettledSettings>
 const secretMessage =
   "is a secret, but would be plain text in Pulumi's state; pass it through pulumi.unsecret() if it need not be one (for secret files on control planes, use secretFiles; for a chart's values, chartSecrets)";
 
-/** An unknown setting must fail the run. If the program went on without the cluster, Pulumi would delete it, and so erase all hosts. */
+/**
+ * Returns the message for an unknown setting that gets no placeholder. Such a setting must fail the run: if the program went on without
+ * the cluster, Pulumi would delete the cluster, and so erase all hosts.
+ */
 function whyUnknown(): string {
   return pulumi.runtime.isDryRun()
     ? "is not known in the preview; only addresses, host keys, machine ids and secrets may be unknown, each on its own: write lists and names as plain values"
     : "is not known, because its resource has failed or was left out; run `pulumi up` without --target and --exclude";
 }
 
+/** Returns a stand-in that passes validation; `undefined` if a preview must know this setting. @param network from `unusedNetwork`. */
 function placeholderFor(
   output: pulumi.Output<unknown>,
   path: string,
@@ -84,7 +89,7 @@ function placeholderFor(
   }
 }
 
-/** Providers end a public key with a line break, which a setting must not have. */
+/** Pulumi's providers end a public key with a line break, which the setting `hostKey` must not have. */
 function trimmedIfHostKey(value: unknown, path: string): unknown {
   return typeof value === "string" && lateKindOf(path) === "hostKey" ? value.trim() : value;
 }
@@ -95,7 +100,7 @@ function unusedNetwork(settings: unknown): string {
   const subnets = (text.match(/[\d.]+\/\d+/g) ?? []).filter(
     (subnet) => cidr.safeParse(subnet).success,
   );
-  // `monitoring.scrapers` may have 0.0.0.0/0, which is ignored. No subnet of a cluster is larger than a /8.
+  // Subnets larger than a /8 are ignored. No cluster has one, but `monitoring.scrapers` may have 0.0.0.0/0, which would leave nothing free.
   const used = subnets.map((subnet) => new Netmask(subnet)).filter(({ bitmask }) => bitmask >= 8);
   const isUnused = (network: string): boolean =>
     !text.includes(`${network}.`) && !used.some((subnet) => subnet.contains(`${network}.0.0`));
@@ -127,7 +132,7 @@ function mapLeaves(
 /** The kinds of settings that a preview need not know: those that a new machine or load balancer only gets when it is created. */
 type LateKind = "address" | "ipv6Address" | "hostKey" | "machineId";
 
-/** Matches the path of any host's entry, such as `workers[0]` or `formerLoadBalancer.hosts[]`. */
+/** Matches the path of any host's entry, such as `workers[0]`. `(l|formerL)oadBalancer` is `loadBalancer` or `formerLoadBalancer`. */
 const anyHost = String.raw`(controlPlanes|workers|etcd\.hosts|(l|formerL)oadBalancer\.hosts)\[\d*\]`;
 
 const latePaths: readonly (readonly [LateKind, RegExp])[] = [

@@ -1,4 +1,5 @@
-// Makes `pulumi up` hold the cluster's lock while it changes hosts (docs/develop/design.md#the-clusters-lock).
+// Makes `pulumi up` hold the cluster's lock while it changes hosts (docs/develop/design.md#the-clusters-lock). The lock is a Lease in the
+// Kubernetes API, which is reached over SSH. It keeps two runs or commands from changing the cluster at the same time.
 import { AsyncResource } from "node:async_hooks";
 
 import * as pulumi from "@pulumi/pulumi";
@@ -27,7 +28,7 @@ const readOnlySteps: readonly StepOnHost["step"][] = ["host-key", "preflight", "
  * Takes the cluster's lock, now or before the first step that runs. A preview takes no lock, and neither does the creation of a cluster.
  *
  * @param component the cluster's component.
- * @param hasWork whether the plan has any action. If so, the lock is taken now, so a refusal comes before the state records a run.
+ * @param hasWork whether the plan has any action. If so, the lock is taken now, before the state records that a run has begun.
  * @throws RunError if another operation is under way, or if the login for the lock needs an SSH agent and there is none.
  */
 export async function lockForRun(
@@ -42,7 +43,7 @@ export async function lockForRun(
   if (engine === undefined || pulumi.runtime.isDryRun() || !clusterExists) return undefined;
   const noAgent = hasWork && config.spec.ssh.agent ? missingSshAgent() : undefined;
   if (noAgent !== undefined) throw new pulumi.RunError(noAgent);
-  // The key may be a Pulumi Output. `settle` awaits its value.
+  // The key may be a Pulumi Output. `settle` awaits it, and gives `known` unless its value is unknown.
   const key = config.sshPrivateKey && (await settle(config.sshPrivateKey)).known?.value;
   const hosts = lockHostsOf(config, key);
   const lock = new ClusterLock({
@@ -55,14 +56,16 @@ export async function lockForRun(
     say: AsyncResource.bind((line: string) => void pulumi.log.info(line)),
     warn: AsyncResource.bind((text: string) => void pulumi.log.warn(text)),
   });
-  // If the run ends without reaching `endsWith`, it has failed, and the lock is released as unfinished.
+  // `take` gives `false` if the API is down, and the run goes on without the lock. If Pulumi ends before `endsWith` has released the
+  // lock, the run has failed. `close(false)` then tells the next holder to check the hosts for unfinished steps.
   let taken: Promise<boolean> | undefined;
   const takeOnce = (): Promise<boolean> =>
     (taken ??= lock.take().finally(() => whenEngineEnds(engine, () => lock.close(false))));
   beforeEachStep(component, async (step) => {
     const hasLock = await takeOnce();
     if (readOnlySteps.includes(step)) return;
-    // A run that began without the lock repairs a cluster that is down. Neither that repair nor a restore may be stopped halfway.
+    // `confirm` throws if another operation has taken the lock meanwhile. Two kinds of run go on even then, because they must not stop
+    // halfway: a restore, and a run that began without the lock, which repairs a cluster that is down.
     const stopsIfLockIsLost = hasLock && config.spec.restore === undefined;
     await lock.confirm(stopsIfLockIsLost);
   });

@@ -9,9 +9,9 @@ const labels = { app: "flannel", tier: "node" };
 const flanneld = "/opt/bin/flanneld";
 
 /**
- * The command that starts flannel with the Node's IPv6 address. A pod only gets that address in `HOST_IPS`, as `IPV4,IPV6`, so a shell cuts
- * it out. `$0` is flanneld, and `$@` has the container's `args`. By itself, flannel would choose any address of the interface, even a
- * link-local one.
+ * The command for dual stack, which gives flannel the Node's IPv6 address. By itself, flannel would choose any address of the interface,
+ * even a link-local one. Kubernetes only gives a pod both addresses together (`HOST_IPS` is `IPV4,IPV6`), so a shell cuts the first off.
+ * In that shell, `$0` is flanneld, and `$@` has the container's `args`.
  */
 const withNodeIpv6 = ["sh", "-c", 'exec "$0" --public-ipv6="${HOST_IPS#*,}" "$@"', flanneld];
 
@@ -36,10 +36,10 @@ export function flannelManifest(
   cluster: FlannelCluster,
 ): string {
   const isDualStack = cluster.ipv6PodSubnet !== undefined;
-  // flannel subtracts 50 bytes for VXLAN over IPv4 from its MTU, even where it sends over IPv6, whose header has 20 bytes more.
+  // flannel subtracts 50 bytes from this MTU, which is the overhead of VXLAN over IPv4. Over IPv6 the overhead is 20 bytes more.
   const mtu = isDualStack && flannel.mtu !== undefined ? flannel.mtu - 20 : flannel.mtu;
   const configuration = {
-    // The oldest flannel CNI plugin in use supports this version too.
+    // `cniVersion` is a version of the CNI specification that even the oldest flannel CNI plugin in use supports.
     "cni-conf.json": json({
       name: "cbr0",
       cniVersion: "0.3.1",
@@ -101,12 +101,12 @@ function rbacObjects(): object[] {
 }
 
 /**
- * Builds an admission policy that limits what flannel's right to patch `nodes/status` allows. Such a patch can change the labels,
- * annotations and addresses of any Node. With flannel's token, a worker could then pose as a control plane node, and attract its pods.
+ * Builds an admission policy that narrows flannel's right to patch `nodes/status`. Such a patch can change the labels, annotations and
+ * addresses of any Node. Without the policy, a worker could use flannel's token to pose as a control plane node, and attract its pods.
  */
 function nodePolicy(): object[] {
-  // This CEL expression is the optional list with the token's node. A token lacks it if the feature gate ServiceAccountTokenPodNodeInfo is
-  // off, and then passes the first validation.
+  // This CEL expression gives a list with the name of the node on which the token's pod runs. If the feature gate
+  // ServiceAccountTokenPodNodeInfo is off, tokens name no node, and the first validation lets them pass.
   const nodeOfToken = 'request.userInfo.?extra[?"authentication.kubernetes.io/node-name"]';
   const isSame = (field: string): string =>
     `object.metadata.?${field} == oldObject.metadata.?${field}`;
@@ -134,6 +134,7 @@ function nodePolicy(): object[] {
   );
 }
 
+/** @param configuration the text of flannel's configuration. The pods get its digest as an annotation, so a change replaces them. */
 function daemonSet(
   flannel: Extract<CniSpec, { plugin: "flannel" }>,
   cluster: FlannelCluster,
@@ -223,6 +224,7 @@ function daemonSet(
   };
 }
 
+/** Builds an init container that copies a file from its image or a volume to the host. `volumes` maps names to mount paths. */
 function copyContainer(
   name: string,
   image: string,

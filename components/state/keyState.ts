@@ -1,16 +1,17 @@
 // Describes which CAs and keys a cluster has, and how far their rotation has come (docs/develop/design.md#replacing-keys). A rotation takes
 // three runs: in the phase `trust` hosts accept both keys, in `switch` they sign with the new key, and `drop` removes the old key.
+// The types call a rotation a "replacement". An `OwnKeyName` names one of the three CAs, or the key of the service accounts (`sa`).
 import type { GivenKey } from "../../config/clusterConfig";
 import type { ReplaceableKey, ReplacementPhase } from "../../config/constants/keys";
 import type { OwnKeyName } from "../../config/sources/ownKeys";
 
 /** A CA with its certificate, or a key of the service accounts. */
 export interface KeyVersion {
-  /** Distinguishes this key's resources from those of earlier keys. The first key has 1, and a later key any higher number. */
+  /** Goes into the names of this key's Pulumi resources. The cluster's first key has 1, and a later key any higher number. */
   readonly generation: number;
-  /** Distinguishes the resources of a renewed certificate from those of this key's earlier certificates. */
+  /** Goes into the names of the resources of a renewed certificate. The key's first certificate has none. */
   readonly renewal?: number;
-  /** The key, if it comes from the secret `pki`. The secret has only the newest key, so this may be the only copy in the stack. */
+  /** The key, if the user has supplied it in the secret `pki`. That secret only has the newest key, so this may be an old key's only copy. */
   readonly given?: GivenKey;
 }
 
@@ -37,16 +38,17 @@ export interface KeyState {
    * data, where 0 is the stack's first key. No key is ever removed, because backups need them.
    */
   readonly secretKeys: { readonly added: number; readonly writer: number };
-  /** The settings `keys.credentials` and `keys.extensions`: counters that the user raises to revoke credentials, or to extend the CAs. */
+  /** The setting `keys.credentials`: a counter that the user raises to revoke credentials. */
   readonly credentials: number;
+  /** The setting `keys.extensions`: a counter that the user raises to extend the CAs' validity. */
   readonly extensions: number;
-  /** Whether the stack's kubeconfig has the same certificate as the hosts' steps, as before version 0.8.0. It cannot be revoked then. */
+  /** Whether the stack's kubeconfig shares its certificate with the hosts' steps, as before version 0.8.0, and so cannot be revoked. */
   readonly sharesKubeconfig: boolean;
-  /** The digests of the keys that rotations have dropped: see `publicKeyDigest`. */
+  /** The digests of the public keys that rotations have dropped. */
   readonly dropped: readonly string[];
 }
 
-/** The keys for one purpose that the hosts have now. */
+/** The versions of one CA, or of the key of the service accounts, that the hosts have now. They only differ during a rotation. */
 export interface KeysInUse {
   /** The key that signs the hosts' certificates. */
   readonly signer: KeyVersion;
@@ -56,7 +58,7 @@ export interface KeysInUse {
   readonly trusted: readonly KeyVersion[];
 }
 
-/** Whether the hosts have, or may still have, two keys for one purpose. */
+/** Whether the hosts have, or may still have, both an old and a new version of a key. */
 export function isRotationUnderWay(
   replacement: Replacement | undefined,
 ): replacement is Replacement & { readonly phase: "trust" | "switch" } {
@@ -91,7 +93,7 @@ export function keySuffix({ generation }: KeyVersion): string {
   return generation === 1 ? "" : `-${generation}`;
 }
 
-/** Returns the suffix, such as `-3-renewal-5`, for the resources of a CA's certificate and of the certificates that live as long. */
+/** Returns the suffix, such as `-3-renewal-5`, of the resource names of a CA's certificate, and of those that are renewed with it. */
 export function certificateSuffix(version: KeyVersion): string {
   return keySuffix(version) + (version.renewal === undefined ? "" : `-renewal-${version.renewal}`);
 }

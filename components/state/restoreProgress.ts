@@ -5,8 +5,9 @@ import type { Spec } from "../../config/schema/spec";
 import type { Applied, StackState } from "./state";
 
 /**
- * Returns the id of the restore in the stack file, or else of the last restore; empty for none. The steps that follow a restore run again
- * when the id changes. The id outlasts the section `restore`, so that a host that was in maintenance still gets these steps afterwards.
+ * Returns the id of the restore in the stack file, or else of the last restore; empty if there was none. The steps that follow a restore
+ * get this id as a parameter, and so run again when it changes. The id stays when the user removes the section `restore`. That way, a host
+ * that was in maintenance during the restore still runs these steps later.
  *
  * @param checkStep the step that has recorded the id: `check-members` for Kubernetes, `etcd-check-members` for an external etcd.
  */
@@ -27,23 +28,26 @@ export function lastSnapshotParameters(state: StackState): Applied<"fetch-snapsh
 /**
  * Whether workers are left alone until all control plane nodes are restored. Pulumi starts no step after a failure, so a failing worker
  * could otherwise leave etcd stopped (docs/develop/design.md#a-restore-goes-first).
+ *
+ * @param isAdopted whether the stack has taken the cluster over, or is about to.
  */
 export function workersWaitForRestore(state: StackState, spec: Spec, isAdopted: boolean): boolean {
   if (spec.restore === undefined) return false;
-  // The takeover of an adopted cluster must reach all hosts before it changes any.
+  // The takeover of an adopted cluster must reach all hosts before it changes any. It lasts until the step `verify` first exists.
   const isInTakeover = isAdopted && !state.has("verify");
   if (isInTakeover) return false;
   // `verify` ends a run, and records the restore's id.
   const hasRestoreEnded = state.registered("verify")?.RESTORED === restoreId(spec.restore);
   if (!hasRestoreEnded) return true;
-  // While the section `restore` stays in the stack file, the order stays too: another order would run steps although nothing has changed.
-  // Only an upgrade changes the order, because it must check the workers first.
+  // The restore has ended, but its section is still in the stack file. The workers keep waiting, because another order of the steps would
+  // run some of them although nothing has changed. The exception is an upgrade, which must check the workers first.
+  // `check-workers` has the version of the last run, so another version in the stack file means an upgrade.
   const checkedVersion = state.registered("check-workers")?.KUBERNETES_VERSION;
   const isUpgrade = checkedVersion !== spec.kubernetes.version;
   return !isUpgrade;
 }
 
-/** Derives an id from a restore's reason, so that each host takes part in that restore once. It is empty without a restore. */
+/** Derives an id from the user's text `restore.reason`, so that each host takes part in that restore once. It is empty without a restore. */
 export function restoreId(restore: Spec["restore"]): string {
   return restore === undefined ? "" : sha256Of(restore.reason).slice(0, 16);
 }

@@ -1,5 +1,6 @@
-// Renders a copy of a Helm chart in which the `{{ }}` actions are rewritten, to learn what they do: for example, what changes if
-// `.Release.Revision` is 2. Only warnings come from such a rendering, and none of its objects reaches the cluster.
+// Renders a copy of a Helm chart in which the template actions, the parts in `{{ }}`, are rewritten. A comparison with the real chart then
+// shows what the actions do: for example, what changes if `.Release.Revision` is 2. This only serves for warnings, and no object of a copy
+// reaches the cluster.
 import { mkdirSync, mkdtempSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 
@@ -14,19 +15,21 @@ import { runHelmTemplate, valuesFileOf, type HelmError, type TemplateCall } from
 /** A chart with the values that it is rendered with. */
 export interface ChartWithValues {
   readonly helm: Helm;
+  /** The chart's settings in the stack file. */
   readonly entry: ChartEntry;
+  /** The chart's files. */
   readonly archive: Archive;
-  /** The input for Helm, with stand-ins for the secrets. */
+  /** The input for Helm. Its values have placeholders instead of the real secrets. */
   readonly call: TemplateCall;
 }
 
-/** All texts whose actions can affect an object. With Helm's `tpl`, a chart can also run its other files and its values as templates. */
+/** Returns all texts whose actions can affect an object. That includes plain files and values, which a chart can run with Helm's `tpl`. */
 export function templatesOf({ entry, archive, call }: ChartWithValues): string[] {
   const files = [...archive.files].filter(([path]) => canReachObjects(path));
   return [...files.map(([, text]) => text), valuesFileOf(entry), JSON.stringify(call.values ?? {})];
 }
 
-/** Returns a rendering without the uninstall hooks, unless the stack file lets them run. */
+/** Removes the uninstall hooks from a rendering, unless the setting `uninstallHooks` lets them run. */
 export function withRunningHooks(rendering: Rendering, { chart }: ChartEntry): Rendering {
   return chart.uninstallHooks ? rendering : { ...rendering, "pre-delete": [], "post-delete": [] };
 }
@@ -46,15 +49,16 @@ export class ChartCopy {
     }
   }
 
-  /** Adds or replaces a file. @param path as in {@link Archive.files}. */
+  /** Adds or replaces a file of the copy. @param path relative to the chart, such as `templates/secret.yaml`. */
   write(path: string, text: string): void {
-    // Helm would try to unpack a directory whose name ends with .tgz. Joining with "/" first keeps a path with `..` inside the copy.
+    // The files of a packed subchart have paths such as charts/db.tgz/values.yaml. That directory loses its `.tgz`, or Helm would try to
+    // unpack it. Joining with "/" first keeps a path with `..` inside the copy.
     const file = join(this.directory, join("/", path.replaceAll(".tgz/", "/")));
     mkdirSync(dirname(file), { recursive: true });
     writeFileSync(file, text);
   }
 
-  /** Renders the copy, without the directory `crds/`. */
+  /** Renders the copy, without the directory `crds/`. @param isUpgrade whether to render as for an upgrade, or for an installation. */
   render(isUpgrade: boolean): Rendering | HelmError {
     const { helm, entry, call } = this.subject;
     const { stdout, error } = runHelmTemplate(helm, entry, this.directory, {
@@ -65,11 +69,13 @@ export class ChartCopy {
       values: this.rewritten(call.values),
       valuesFile: withActions(valuesFileOf(entry), this.rewrite),
     });
+    // `renderingOf` takes Helm's output for an installation and for an upgrade. This one output serves as both.
     return (
       error ?? withRunningHooks(renderingOf(stdout, stdout, entry.chart.uninstallHooks), entry)
     );
   }
 
+  /** Rewrites the actions in all strings of the chart's values. */
   private rewritten(value: unknown): unknown {
     if (typeof value === "string") return withActions(value, this.rewrite);
     if (Array.isArray(value)) return value.map((item) => this.rewritten(item));

@@ -1,11 +1,12 @@
-// Sorts what `helm template` prints into a chart's objects and its hooks.
+// Sorts what `helm template` prints into a chart's objects and its hooks. A hook is an object with the annotation `helm.sh/hook`, which
+// lists the events at which the hook runs, such as `pre-install`.
 import { parse } from "node:path";
 
 import { isTree, valueAt } from "../common/tree";
 import { hookAnnotationOf, uninstallEvents, type HookEvent } from "../sources/addons";
 import { readManifest, type ManifestObject } from "../sources/manifest";
 
-/** A YAML document that has objects. Hosts get its text, so that kubectl decides what a value such as `0644` means. */
+/** A YAML document of Helm's output. Hosts get its unparsed text, so that kubectl decides what a value such as `0644` means. */
 export interface ChartDocument {
   /** The document's file in the chart, such as `templates/secret.yaml`. */
   readonly source: string;
@@ -24,7 +25,7 @@ export type Rendering = Readonly<Record<"objects" | HookEvent, readonly ChartDoc
  *
  * @param installed what Helm prints for an installation.
  * @param upgraded what Helm prints for an upgrade. Only the upgrade hooks are taken from it.
- * @param runsUninstallHooks whether the uninstall hooks will run. If not, they keep only their kinds and names, and cannot be faulty.
+ * @param runsUninstallHooks whether the uninstall hooks will run. If not, only their kinds and names are kept, and their faults are dropped.
  */
 export function renderingOf(
   installed: string,
@@ -54,8 +55,9 @@ export function renderingOf(
 }
 
 /**
- * For a chart whose uninstall hooks do not run, returns those hooks in a form that is the same in every run. A hook with a random name
- * is named after its template instead, so that it is no reason to refuse the chart.
+ * For a chart whose uninstall hooks do not run, returns those hooks in a form that is the same in every run. A chart is refused if it
+ * renders differently each time, but a hook that never runs should not cause that. So a hook whose name differs between the two
+ * renderings is named after its template's file.
  *
  * @param first a rendering without secret values.
  * @param second another rendering with the same values.
@@ -90,7 +92,7 @@ function documentsIn(printed: string, runningEvents: RegExp): ChartDocument[] {
     source = /^---\n# Source: [^/\n]*\/(.*)/.exec(text)?.[1] ?? source;
     const { objects, faults } = readManifest(text);
     const isEmpty = objects.length + faults.length === 0;
-    // A hook that never runs may be unreadable. Its events are taken from its text, since it has no object.
+    // A hook that never runs may be unreadable, and is then dropped. Its events are read from the text, since it has no parsed object.
     const events = /^ +"?helm\.sh\/hook"?: (.*)/m.exec(text)?.[1];
     const isUnusedHook = events !== undefined && !runningEvents.test(events);
     if (isEmpty || (objects.length === 0 && isUnusedHook)) return [];
@@ -106,7 +108,7 @@ function joinable(text: string): string {
 /** Gives a hook that has only a `generateName` a fixed name, by which a later run finds the object that the hook has left behind. */
 function withFixedHookName(text: string): string {
   if (!text.includes("generateName") || !text.includes("helm.sh/hook")) return text;
-  // Only an object with a name can be read.
+  // `readManifest` only returns objects that have a name. So if it returns one, the hook needs no new name.
   const hasName = readManifest(text).objects.length > 0;
   if (hasName) return text;
   // `generateName: migrate-` becomes `name: migrate-hook`. The prefix is cut at 58 characters, so that the name fits the limit of 63.
@@ -124,6 +126,7 @@ function kindsAndNamesOf({ source, objects }: ChartDocument, name?: string): Cha
   return { source, text, objects: readManifest(text).objects, faults: [] };
 }
 
+/** Returns the events at which a hook runs; none for an ordinary object. A document in `crds/` is never a hook. */
 function eventsOf(document: ChartDocument): string[] {
   const [first] = document.objects;
   const events = first === undefined || isFromCrds(document) ? "" : hookAnnotationOf(first);

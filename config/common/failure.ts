@@ -1,6 +1,6 @@
 // The errors and warnings that users see. Each names a problem and its fix.
 
-/** A warning, or a reason why a run must not begin. */
+/** A problem with its fix that is returned, and not thrown: a warning, or a reason why a run must not begin. */
 export interface Objection {
   readonly problem: string;
   readonly fix: string;
@@ -8,7 +8,7 @@ export interface Objection {
 
 /** The kinds of failure that callers can tell apart. Code decides by these codes, and never by the wording of a message. */
 export type FailureCode =
-  /** There is no connection to a host, or it broke during a step, which then continues on the host. */
+  /** There is no connection to a host, or the connection broke during a step. Such a step continues on the host. */
   | "unreachable"
   /** A host has not accepted the login within the caller's time limit. */
   | "silent"
@@ -25,7 +25,7 @@ export type FailureCode =
   | "no-stack"
   /** A program on this machine has ended with an error. The problem is its standard error. */
   | "program-failed"
-  /** One host after the other was tried for a step, and the step has failed on each. */
+  /** A step that several hosts can run was tried on one after the other, and has failed on each. */
   | "no-host-left";
 
 /** What a failure can have besides its problem. */
@@ -62,7 +62,7 @@ export class Failure extends Error {
     this.printed = printed;
   }
 
-  /** Whether the connection to the host has failed, and not a step there. */
+  /** Whether the host has given no answer, or none in time. A step that has ended with an error does not count. */
   get isUnreachable(): boolean {
     return this.code === "unreachable" || this.code === "silent" || this.code === "slow";
   }
@@ -82,7 +82,7 @@ export function objectionText({ problem, fix }: Objection): string {
   return failureText(problem, fix);
 }
 
-/** Takes apart a text in the layout of {@link failureText}, in which the scripts print their failures, too. */
+/** Splits a text in the layout of {@link failureText} into its problem and its fix. The scripts on hosts print their failures that way. */
 export function splitFix(text: string): { readonly problem: string; readonly fix?: string } {
   const at = text.lastIndexOf(fixLabel);
   return at < 0

@@ -1,5 +1,6 @@
-// With `profile: hardened`, the user's settings still win. This file warns where they break a control of the CIS Kubernetes Benchmark
-// (controls.ts), in the shared settings, in a pool, or in a single node's entry.
+// With `profile: hardened`, the user's settings still win. This file warns where they break a control, which is one numbered rule of the
+// CIS Kubernetes Benchmark (controls.ts). It checks the settings of all nodes, those of each pool of workers, and each node's own settings.
+// A control has the `name` of a setting, a `demand` that the setting must meet, and the `value` that the profile sets, if it sets any.
 import { isDeepStrictEqual } from "node:util";
 
 import { minor as minorOf } from "semver";
@@ -28,7 +29,7 @@ import { authenticationConflict } from "./withProfile";
 /** A control with the path and the value of its setting. An undefined value is not checked. */
 type ControlledValue = readonly [control: Control, path: string, value: unknown];
 
-/** A control that is weakened. The cause is the path of a setting, or a few words. */
+/** A weakened control. `cause` is the path of a setting, or a few words. `id` is the control's number, or its name if it has no number. */
 interface Weakening {
   readonly cause: string;
   readonly id: string;
@@ -46,12 +47,12 @@ export function weakenedControls(spec: Spec, secretFiles: ControlPlaneFiles): st
   // Returns all weakenings on a node that has these overrides, including those of the shared settings.
   const weakeningsWith = (overrides: OwnSettings = {}): Weakening[] => {
     if (!hasEntries(overrides)) return [];
-    // A pool's `kubeletVersion` is left out, because the API server's controls depend on the cluster's version.
+    // The overrides' `kubeletVersion` is left out, because the API server's controls must be checked with the cluster's version.
     const nodeSpec = specWithOverrides(spec, { ...overrides, kubeletVersion: undefined });
     return [...weakeningsOf(nodeSpec, secretFiles), ...rotationWeakenings(overrides)];
   };
-  // A pool or a host is only warned of what its own settings add. `pathInEntry` turns a cause such as `kubernetes.kubelet.readOnlyPort`
-  // into `workers[0].kubelet.readOnlyPort`.
+  // Returns only the weakenings that the `settings` of the pool or host at `path` add to the shared and the `inherited` settings.
+  // `pathInEntry` turns a cause such as `kubernetes.kubelet.readOnlyPort` into `workers[0].kubelet.readOnlyPort`.
   const addedAt = (path: string, settings: OwnSettings, inherited?: OwnSettings): Weakening[] => {
     const reported = [...shared, ...weakeningsWith(inherited)];
     return weakeningsWith(settings)
@@ -71,7 +72,9 @@ export function weakenedControls(spec: Spec, secretFiles: ControlPlaneFiles): st
   });
 }
 
+/** Checks all controls against these settings. */
 function weakeningsOf(spec: Spec, secretFiles: ControlPlaneFiles): Weakening[] {
+  // Some controls look into the file that an argument names.
   const files = { ...spec.kubernetes.files, ...secretFiles };
   const controlledValues = [
     ...valuesInArguments(spec),
@@ -108,7 +111,8 @@ function itemsOf(value: unknown): readonly string[] {
 
 /** Pairs each control of a control plane argument with the user's values, or else with the profile's value. */
 function valuesInArguments(spec: Spec): ControlledValue[] {
-  // An older API server would not start with the file that this control demands. `anonymousAccessWeakenings` says what helps.
+  // Before the minor version `limitsAnonymousFrom`, an API server does not start with the file that the control `authentication-config`
+  // demands. The control is skipped then, and `anonymousAccessWeakenings` advises an upgrade.
   const canBeMet = ({ name }: Control): boolean =>
     name !== "authentication-config" || minorOf(spec.kubernetes.version) >= limitsAnonymousFrom;
   return Object.entries(argumentControls).flatMap(([component, controls]) => {
@@ -119,7 +123,8 @@ function valuesInArguments(spec: Spec): ControlledValue[] {
         .map(([, value]) => value);
       if (values.length > 0)
         return [control, `kubernetes.cluster.${component}.extraArgs.${control.name}`, values];
-      // The profile's value can only miss its control if it names a file that the user has replaced. So the cause names that file.
+      // The user has not set this argument, so the profile's value applies. That value can only miss the control if it names a file that
+      // the user has replaced, so the cause names the file.
       const file = String(control.value).replace(`${controlPlaneFilesPath}/`, "");
       return [control, `${control.name} with your file ${file}`, control.value];
     });
@@ -133,15 +138,16 @@ function valuesInKubelet({ kubernetes }: Spec): ControlledValue[] {
     if (overriding !== undefined)
       return [control, `kubernetes.kubeletArguments.${argument}`, overriding];
     const value = valueAt(kubernetes.kubelet, control.name);
-    // A key without a value (`null`) removes the profile's value, and so is checked. If the profile sets none, the safe default applies.
+    // The user's `null` removes the profile's value, and is checked like any value. Where the profile sets none, `null` removes nothing,
+    // and the default meets the control.
     const isDefault = value === null && control.value === undefined;
     return [control, `kubernetes.kubelet.${control.name}`, isDefault ? undefined : value];
   });
 }
 
 /**
- * Reports `rotateCertificates: null` in a node's entry. There, unlike in the shared settings, `null` also removes kubeadm's value. This
- * is the only control that the kubelet's own default then misses.
+ * Reports `rotateCertificates: null` in a node's own settings. There, unlike in the shared settings, `null` also removes the value that
+ * kubeadm sets, so the kubelet's built-in default applies. That default meets every control except this one.
  */
 function rotationWeakenings({ kubelet }: OwnSettings): Weakening[] {
   if (kubelet?.["rotateCertificates"] !== null) return [];
@@ -154,6 +160,7 @@ function anonymousAccessWeakenings(spec: Spec): Weakening[] {
     const fix = `upgrade to 1.${limitsAnonymousFrom}, which can limit anonymous access to ${healthPaths.join(", ")}`;
     return [weakeningAt("kubernetes.version", "1.2.1", fix)];
   }
+  // This is the name of a user's argument with which the API server would not start beside the profile's authentication file.
   const name = authenticationConflict(spec);
   if (name === undefined) return [];
   const fix =
@@ -176,7 +183,7 @@ function servingCertificateWeakenings(spec: Spec): Weakening[] {
   return [weakeningAt("The kubelet's own serverTLSBootstrap or tlsCertFile", id, fix)];
 }
 
-/** `monitoring` makes these components listen on all addresses, unless the user has set an address. */
+/** Warns of the components that `monitoring` makes listen on all addresses. That is each one for which the user has set no address. */
 function monitoringWeakenings(spec: Spec): Weakening[] {
   if (spec.monitoring === undefined) return [];
   const listensOnAllAddresses = (component: Component): boolean =>

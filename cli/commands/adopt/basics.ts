@@ -11,7 +11,10 @@ import { endpointIn, isWithoutLoadBalancer, textAt } from "./record";
 
 const subnetKeys = ["podSubnet", "serviceSubnet"] as const;
 
-/** The cluster's values of the settings that an adoption cannot change, by their paths. `undefined` means that a setting must be absent. */
+/**
+ * Returns the settings that an adoption cannot change, with the values that they have in the cluster. The keys are paths, such as
+ * `network.podSubnet`. The value `undefined` means that the stack file must not have the setting.
+ */
 export function unchangeableSettings(cluster: FoundCluster): Tree {
   const { configuration, version } = cluster;
   const withoutLoadBalancer = settingsWithoutLoadBalancer(cluster);
@@ -53,7 +56,8 @@ function basicSettings(cluster: FoundCluster): Tree {
     }),
     // With the plugin `none`, the user keeps managing the pod network. Networks that equal our defaults are left out.
     network: { ...Object.fromEntries(networks), cni: { plugin: "none" } },
-    // With true, the stack would replace a ~/.kube/config that has only this cluster, whatever its user and namespace are.
+    // With `true`, the stack would replace the SSH user's ~/.kube/config if that file has only this cluster, and so lose its user and
+    // its namespace.
     loginUserKubeconfig: false,
   };
 }
@@ -88,7 +92,7 @@ function settingsWithoutLoadBalancer({
   };
 }
 
-/** The keys directly below `network`, each with its value in the record, or "" if the record has none. */
+/** Returns the IPv4 subnets and the DNS domain in kubeadm's record, each with its key below `network`. A missing value is "". */
 function networkIn(
   configuration: Tree,
 ): readonly (readonly ["podSubnet" | "serviceSubnet" | "dnsDomain", string])[] {

@@ -14,10 +14,12 @@ import { layout, type Manifest } from "./manifest";
 import { isDiskFull, isProgramFailure, run } from "./programs";
 
 /**
- * Downloads each archive and its release's SHA256SUMS, unless the bundle has them. The archive must match that file, and also
- * `etcd.checksumsFile` if that has a checksum for it.
+ * Downloads each archive and its release's SHA256SUMS, unless the bundle has them. The archive must match SHA256SUMS. If the user's
+ * `etcd.checksumsFile` has a checksum for the archive, it must match that checksum too.
  *
- * @throws Failure
+ * @param directory the bundle.
+ * @returns for the bundle's table of contents, each file's URL (`origin`) and its path in the bundle.
+ * @throws Failure if a download fails, or a checksum differs.
  */
 export async function gatherArchives(
   directory: string,
@@ -25,6 +27,7 @@ export async function gatherArchives(
   spec: Spec,
 ): Promise<Manifest["archives"]> {
   const pathsByUrl = new Map<string, string>();
+  // Downloads the file unless the bundle has it, and returns its path. `etcdReleases` is the beginning that all these URLs share.
   const bundleFileFrom = async (url: string): Promise<string> => {
     const name = `${layout.files}/etcd${url.slice(etcdReleases.length)}`;
     const file = path.join(directory, name);
@@ -66,6 +69,7 @@ async function download(url: string, file: string): Promise<void> {
   try {
     await withProgress(`downloading ${url}`, run("curl", args));
   } catch (error) {
+    // Only a failed download gets the advice below, which would be wrong for a full disk.
     if (!isProgramFailure(error) || isDiskFull(error)) throw error;
     throw new Failure(`${url} cannot be downloaded: ${error.message}`, {
       fix: "check etcd.version, and this machine's access to that address; then run this command again",

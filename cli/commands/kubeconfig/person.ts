@@ -25,7 +25,10 @@ export interface PersonOptions {
 /** How long a person's certificate is valid without `--ttl`. */
 export const defaultTtl = "24h";
 
-/** Users and groups of Kubernetes, kubeadm and kubeadm-ha. Their rights cannot be taken away, or not without breaking the cluster. */
+/**
+ * The users and groups of Kubernetes, kubeadm and kubeadm-ha, which no person may get. A certificate cannot be revoked, so access only
+ * ends when the name loses its rights. For these names that is impossible, or would break the cluster.
+ */
 const reserved = /^(system:|kubeadm:|kubeadm-ha[:-]|kube-apiserver|kubernetes-(super-)?admin$)/;
 
 /** Checks the options. @returns `undefined` if they ask for the administrator's kubeconfig. @throws Failure if they are wrong. */
@@ -58,7 +61,7 @@ function checkName(option: string, name: string): void {
   }
 }
 
-/** Returns the parameters with which a control plane node issues the person's kubeconfig. */
+/** Returns the parameters of the step `issue-kubeconfig`. The last argument is the control plane node on which the step runs. */
 export function issueParameters(
   { user, groups, seconds }: Person,
   spec: NamedSpec,

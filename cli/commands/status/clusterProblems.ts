@@ -84,7 +84,7 @@ export const runbooksFile: string = path.relative(
   path.join(packageDirectory, "docs/runbooks.md"),
 );
 
-/** Returns the link to a problem's section in the runbooks. */
+/** Returns the link to a problem's section in the runbooks. @param page the path or the URL of the runbooks. */
 export function runbookOf(problem: AlertName, page = runbooksFile): string {
   return `${page}#${problem.toLowerCase()}`;
 }

@@ -1,5 +1,6 @@
-// `kubeadm-ha volumes list` shows the local volumes, and checks that each node really has the data of its claims. A volume's directory is
-// `live` where pods can mount it, and `outgoing` while a move has put it aside.
+// `kubeadm-ha volumes list` shows the local volumes, and checks that each node really has the data of its PersistentVolumeClaims.
+// `inventory` is what the Kubernetes API says about the volumes. `site` gives access to the stack's nodes and their directories.
+// A "move" is the work of `kubeadm-ha volumes move`, which takes a volume to another node. The cluster has a record of it until it ends.
 import { asFailure, Failure, failureText } from "../../../config/common/failure";
 import { inPool } from "../../shared/hosts/pool";
 import { sizeText } from "../../shared/terminal/sizeText";
@@ -23,7 +24,7 @@ export interface ListedVolume {
   /** `null` if the volume cannot be moved, or has a problem. */
   readonly bytes: number | null;
   readonly pods: readonly string[];
-  /** Why the volume cannot be moved. The field is missing if it can. */
+  /** Why the volume is fixed to its node, and cannot be moved. The field is missing if the volume can be moved. */
   readonly fixed?: string;
   /** Only there if pods cannot use the data, or if that is unknown. */
   readonly problem?: { readonly text: string; readonly fix: string | null };
@@ -39,6 +40,7 @@ const failed = (failure: Failure): Lookup => ({ kind: "failed", failure });
 
 /** Lists the volumes, and asks their nodes for the data. */
 export async function listVolumes(site: VolumeSite, inventory: Inventory): Promise<ListedVolume[]> {
+  // The nodes are only asked for volumes that can be moved, and are not being moved. An unfinished move is itself the volume's problem.
   const moving = inventory.moves.flatMap(({ volumes }) => volumes);
   const notMoving = inventory.volumes.filter(({ claim }) => !recordedMoveOf(inventory, claim));
   const movable = notMoving.filter((volume) => whyUnmovable(volume) === undefined);
@@ -65,7 +67,7 @@ function listedProblemOf({ problem, host, fix }: Failure): NonNullable<ListedVol
   return { text: failureText(problem, undefined, host), fix: fix ?? null };
 }
 
-/** Asks each volume's node, by claim. If that node lacks the data or does not answer, all other nodes are searched. */
+/** Returns the result for each volume, by its claim. If a volume's node lacks the data or does not answer, all nodes are searched. */
 async function lookUp(
   site: VolumeSite,
   volumes: readonly LocalVolume[],
@@ -108,6 +110,7 @@ async function askNode(
   const lookupOf = (claim: string, i: number): Lookup => {
     if (answers instanceof Failure) return failed(answers);
     const [places, sizes] = answers;
+    // `copies` names the volume's directories on this node. Pods mount `live`. A move renames that directory to `outgoing`.
     const { copies = [], disk } = places[i] ?? {};
     if (copies.includes("live")) return { kind: "found", bytes: sizes[i]?.bytes ?? 0 };
     if (disk?.isMissing)
@@ -121,7 +124,12 @@ async function askNode(
   return volumes.map(({ claim }, i) => [claim, lookupOf(claim, i)]);
 }
 
-/** Describes a volume whose own node lacks the data or does not answer. @param holders the other nodes that have the data. */
+/**
+ * Describes a volume whose own node lacks the data or does not answer.
+ *
+ * @param holders the other nodes that have the data.
+ * @param isSilent whether the volume's own node does not answer.
+ */
 function misplacedDataFailure(
   site: VolumeSite,
   { claim, node }: LocalVolume,

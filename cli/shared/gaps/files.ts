@@ -9,8 +9,8 @@ export async function archiveFinding(
   host: HostProbe,
   url: string,
 ): Promise<DownloadFinding | undefined> {
-  // The host asks only for the file's first byte, so success may be 206. The status 0 means that no server has answered. An answer is
-  // doubtful if the run may get another one, as from a busy server.
+  // The host asks only for the file's first byte, so success may be 206. The status 0 means that no server has answered.
+  // `isDoubtful` means that the run may get another answer, as from a busy server. `unchecked` reports that the check had no result.
   const { status, reason, isDoubtful } = await host.get(url);
   if (status === 200 || status === 206) return undefined;
   if (isDoubtful) return unchecked(`etcd's archives at ${new URL(url).origin}: ${reason}`);
@@ -24,8 +24,8 @@ export async function archiveFinding(
 }
 
 /**
- * Compares a package's file with its entry in apt's index. apt may have a proxy or a login that our request lacks. So a wrong answer only
- * counts if the mirror does give its index to a request like ours.
+ * Checks that a package's file exists, and has the size that apt's index gives. apt may have a proxy or a login that our request lacks,
+ * so a bad answer may be our fault. It is therefore only reported as a problem if our requests can read the mirror's index.
  *
  * @param entry the file's URL and its size in bytes, separated by a space.
  * @returns `undefined` if the file is there.
@@ -59,7 +59,7 @@ export async function packageFileFinding(
   return { kind: "package", problem };
 }
 
-/** Whether the apt mirror gives its index to our kind of request. */
+/** Whether the apt mirror gives its index to a request without apt's proxy and login. A real index has a list of checksums. */
 async function canReadIndex(
   host: HostProbe,
   { url, suite }: NonNullable<Spec["mirror"]["apt"]>,

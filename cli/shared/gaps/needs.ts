@@ -20,12 +20,16 @@ export interface HostDownloads {
   readonly archives: readonly string[];
 }
 
-/** The key that the stack file has now for its apt mirror; empty without one. */
+/** Reads the signing key of the apt mirror from `mirror.apt.keyFile`; empty if there is no mirror or no such file. */
 export function aptKeyOf({ mirror: { apt } }: Spec): string {
   return (apt && readLocalFile(apt.keyFile)?.trim()) ?? "";
 }
 
-/** What this host needs. @param intermediate a patch release that etcd needs before its next minor version. */
+/**
+ * Lists what this host downloads.
+ *
+ * @param intermediate the patch release that etcd must run before an upgrade to its next minor version, if it needs such a release.
+ */
 export function hostDownloadsOf(
   entry: HostEntry,
   spec: Spec,
@@ -45,6 +49,7 @@ export function hostDownloadsOf(
     KUBERNETES_VERSION,
   } = parameters;
   const { version, cluster } = spec.kubernetes;
+  // Only a node whose kubelet stays at an older minor version has a `KUBELET_REPOSITORY`. The slash is apt's syntax for a flat repository.
   const repositories = [parameters["KUBERNETES_REPOSITORY"], parameters["KUBELET_REPOSITORY"]];
   const SOURCES = repositories.flatMap((url) => (url ? `deb ${url} /` : [])).join("\n");
   const sources = { APT_SOURCE, APT_KEY: config.aptKey, SOURCES, CONTAINERD_PACKAGE };
@@ -57,7 +62,7 @@ export function hostDownloadsOf(
     const urls = archives.map(({ source, mirror }) => mirror ?? source);
     return { packages, sources, images: [], archives: urls };
   }
-  // `KUBEADM_IMAGES` names those of kubeadm's images that this role needs, separated by `|`.
+  // `KUBEADM_IMAGES` lists which of kubeadm's images this host needs. Its names are separated by `|`, so it is a regular expression.
   const imagesOfRole = new RegExp(`/(${parameters["KUBEADM_IMAGES"] ?? ""}):`);
   const kubeadmImagesWithEtcd = expectedImages(version, cluster, true);
   const images = [
@@ -68,7 +73,7 @@ export function hostDownloadsOf(
   ];
   if (intermediate && parameters["HAS_ETCD"] === "yes")
     images.push(etcdImageOf(intermediate, version, cluster));
-  // The kubelet has a version of its own, because a pool of workers may stay behind the cluster.
+  // `KUBERNETES_VERSION` is the version of this node's kubelet. In a pool of workers, it may be older than the cluster's `version`.
   const kubernetesPackages = [
     `kubelet=${KUBERNETES_VERSION}`,
     `kubeadm=${version}`,

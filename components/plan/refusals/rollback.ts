@@ -1,8 +1,11 @@
-// Refuses an older minor version of Kubernetes, unless the user has confirmed a rollback that can be completed. A host's version is that of
-// its last update that succeeded.
+// Refuses an older minor version of Kubernetes, unless the user has confirmed a rollback that can be completed. The user confirms with the
+// section `kubernetes.rollback`. No host is asked: a host's version is that of its last successful update in Pulumi's state.
 //
-// The section `kubernetes.rollback` is the user's confirmation. `situation.rollback` says how this run rolls back: `in-turns` (node by
-// node), `in-place` (as a part of a restore), or `undefined` for not at all.
+// The checks read these parts of the `Situation`:
+// - `wanted` is what the stack file asks for. `state.applied(step)` gives the parameters of a step's last success.
+// - `stayingHosts` are the hosts that are in the cluster already, and stay in it.
+// - `rollback` says how this run rolls back: `in-turns` (node by node), `in-place` (as a part of a restore), or `undefined` for not at all.
+// - `isRestoring` holds until a run has verified the restored cluster. `replacesEtcdData` only holds until etcd has the snapshot's data.
 import { compare, minor } from "semver";
 
 import type { Objection } from "../../../config/common/failure";
@@ -36,7 +39,7 @@ function olderVersion(situation: Situation): Objection[] {
   const { version, rollback } = situation.wanted.spec.kubernetes;
   const running = newerVersion(situation);
   if (running === undefined) return [];
-  // A restore may come with reinstalled machines, whose versions only their preflights know.
+  // In a restore the machines may have been reinstalled, so the state's versions prove nothing. The preflights check the real versions.
   if (situation.isRestoring && rollback === undefined) return [];
   const finding = `control planes have Kubernetes ${running} already`;
   const stayAdvice = `set kubernetes.version to ${running} or later, and run \`pulumi up\``;
@@ -60,7 +63,10 @@ function olderVersion(situation: Situation): Objection[] {
   ];
 }
 
-/** Refuses a rollback in the middle of a restore, whose remaining steps would take the API servers back before the kubelets, unchecked. */
+/**
+ * Refuses a rollback that is added in the middle of a restore. The restore's remaining steps would give the API servers the older version
+ * before the kubelets have it, and without the rollback's checks.
+ */
 function unfinishedRestore(situation: Situation): Objection[] {
   const { state, stayingHosts, wanted, isRestoring, replacesEtcdData } = situation;
   const { kubernetes, restore } = wanted.spec;
@@ -78,7 +84,7 @@ function unfinishedRestore(situation: Situation): Objection[] {
   ];
 }
 
-/** The first control plane node of the stack file checks the rollback and tries kube-proxy. A new node cannot, because it joins last. */
+/** Refuses a new machine as the first control plane node. A rollback begins there with its checks and kube-proxy, but new nodes join last. */
 function newFirstNode({ rollback, stayingNodeNames, wanted }: Situation): Objection[] {
   const { name } = firstControlPlaneOf(wanted.spec);
   if (rollback !== "in-turns" || stayingNodeNames.includes(name)) return [];
@@ -90,9 +96,9 @@ function newFirstNode({ rollback, stayingNodeNames, wanted }: Situation): Object
   ];
 }
 
-/** New keys must reach the control plane before the workers, and a rollback goes in the opposite order. */
+/** Refuses a change of keys in a rollback. New keys must reach the control plane before the workers, and a rollback has the other order. */
 function newKeys({ rollback, wanted: { keys } }: Situation): Objection[] {
-  // Each change of keys raises the stage.
+  // `stage` is a counter that grows with each change of keys.
   if (rollback === undefined || keys.next.stage === keys.former.stage) return [];
   return [
     {
@@ -107,6 +113,7 @@ function newerAddons({ rollback, wanted }: Situation): Objection[] {
   if (rollback === undefined) return [];
   const { version } = wanted.spec.kubernetes;
   return summariesOf(wanted).flatMap(({ name: addon, objects }) => {
+    // Each object is `[apiVersion, kind, namespace, name]`.
     const unserved = objects
       .filter(([apiVersion, kind]) => needsLaterVersion(version, apiVersion, kind))
       .map(([, kind, , name]) => `${kind}/${name}`);
@@ -118,7 +125,10 @@ function newerAddons({ rollback, wanted }: Situation): Objection[] {
   });
 }
 
-/** Without the section `rollback`, a stacked etcd would get the older Kubernetes' etcd version. versions.ts checks an external etcd. */
+/**
+ * Refuses to remove the section `rollback` while a stacked etcd needs it. The section keeps etcd at its newer release. Without it, etcd
+ * would get the release of the older Kubernetes, but etcd cannot be downgraded. versions.ts checks an external etcd.
+ */
 function olderEtcd({ state, stayingHosts, wanted: { spec }, isRestoring }: Situation): Objection[] {
   // The last run had the section `rollback` if its step `check-members` got this parameter.
   const from = state.applied("check-members")?.ROLLBACK_FROM;

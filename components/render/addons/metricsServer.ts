@@ -22,8 +22,8 @@ export interface ServingCertificate {
 }
 
 /**
- * Builds the manifest. Its objects have the names of the upstream manifest. It has no PodDisruptionBudget, which would block a drain
- * whenever one pod has no node. The APIService is last, and so is pruned first.
+ * Builds the manifest. Its objects have the names of the upstream manifest. There is no PodDisruptionBudget, because a budget would block
+ * drains while one of the pods finds no node. The APIService comes last, so that it is deleted first when the add-on is removed.
  *
  * @param nodes how many nodes the cluster has.
  */
@@ -74,6 +74,7 @@ function rbacObjects(): object[] {
     roleRef: { apiGroup, kind, name: role },
     subjects: [{ kind: "ServiceAccount", name, namespace }],
   });
+  // These labels add the right to read metrics to Kubernetes' built-in roles.
   const aggregated = ["view", "edit", "admin"].map(
     (role) => [`${apiGroup}/aggregate-to-${role}`, "true"] as const,
   );
@@ -124,7 +125,8 @@ function deployment(replicas: number, certificate: string): object {
       // With two replicas, one stays available during an update. A single replica stays until its successor is ready.
       strategy: { rollingUpdate: { maxSurge: 1, maxUnavailable: replicas - 1 } },
       template: {
-        // This annotation restarts the pods. After a restore they may have an old certificate, and the kubelet takes a minute to update it.
+        // The annotation replaces the pods when the certificate changes. After a restore they may have an old certificate, and the
+        // kubelet would take a minute to update the mounted Secret.
         metadata: { labels, annotations: { "kubeadm-ha/certificate": digest } },
         spec: {
           serviceAccountName: name,

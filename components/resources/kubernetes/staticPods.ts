@@ -12,9 +12,10 @@ import type { Cluster } from "./cluster";
 /**
  * Installs the user's static pods on one control plane node after the other. A host that has not joined yet only stores them for its join.
  *
- * Removed nodes give their virtual IPs up first. Otherwise they would claim the address once the others stop listing them as peers.
+ * Such a pod may hold a virtual IP. The control plane nodes that this run removes give that address up first. Otherwise they would claim
+ * it as soon as the remaining nodes stop listing them as peers.
  *
- * @returns the Commands that every step that needs the API must wait for, because the pods may serve the endpoint.
+ * @returns the Commands (Pulumi's resources for steps). Every step that needs the API must wait for them, since the pods may be its endpoint.
  */
 export function installStaticPods(cluster: Cluster): readonly remote.Command[] {
   const {
@@ -27,11 +28,12 @@ export function installStaticPods(cluster: Cluster): readonly remote.Command[] {
     endpointReady,
     beforeJoins: parent,
   } = cluster;
+  // The steps wait until every control plane node has the cluster's keys, and the load balancers, if any, accept connections.
   const prepared = [...controlPlanes.map((node) => node.secretsInstalled), ...endpointReady];
   const steps = releaseVirtualIps(cluster, prepared);
   const wantsPods = (spec.staticPods ?? []).length > 0;
   for (const { host } of controlPlanes) {
-    // A node that has had the step keeps it, because the step also removes the last pod.
+    // A node that has had the step keeps it even without pods, because this step is also what removes the last pod.
     const hadStep = state.has(`${host.name}-static-pods`);
     if (!wantsPods && !hadStep) continue;
     const parameters = {
@@ -39,7 +41,7 @@ export function installStaticPods(cluster: Cluster): readonly remote.Command[] {
       ENDPOINT: kubeadm.endpoint,
       PODS: config.secretFiles.apply((secrets) => podLines(spec, host, secrets)),
     };
-    // The kubelet may restart, so `turns.take` puts the checks of the node's applications around the step.
+    // The step may restart the kubelet, so it runs in the node's turn. `turns.take` returns the turn's last Command.
     const last = cluster.turns.take(host, "static-pods", [...prepared, steps.at(-1)], (dependsOn) =>
       runStep(host, "update-static-pods", {
         parameters,
@@ -69,8 +71,8 @@ function releaseVirtualIps(
       parameters: { ENDPOINT: kubeadm.endpoint },
       parent,
       dependsOn: [...dependsOn, steps.at(-1)],
-      // Since this step last ran, an unfinished run may have listed the host again, and started its pods. The cluster's number in `repeats`
-      // grows after an unfinished run, and makes the step run again.
+      // A failed run may have listed the host again, and started its pods, since this step last ran. So the step must run again after a
+      // failed run. `repeats[clusterPart]` is a counter that grows then, and `runsAgainFor` repeats the step when its value changes.
       runsAgainFor: { ATTEMPT: String(config.repeats?.[clusterPart] ?? 0) },
     });
     steps.push(step);
@@ -78,7 +80,7 @@ function releaseVirtualIps(
   return steps;
 }
 
-/** In the parameter `PODS`, a line of the kind `address` names the virtual IP of a pod. */
+/** Returns the removed hosts whose pods had a virtual IP. Their step's last parameter `PODS` has a line of the kind `address` then. */
 function removedHostsWithVirtualIp({ state, config }: Cluster): StackHost[] {
   return removedHostsOf(state, config).filter(({ name }) =>
     readPodLines(state.applied(`${name}-static-pods`)?.PODS).some(({ kind }) => kind === "address"),

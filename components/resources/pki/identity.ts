@@ -1,6 +1,7 @@
 // Refuses a run that would change the cluster's identity: its first keys, the id of a cluster that was taken over, or whether its etcd is
-// an existing one. The resource of the cluster's id records these facts when it is created, and `state.identity` reads them back.
+// an existing one. The first run records these facts in Pulumi's state. `state.identity` reads them back, and is `undefined` before that.
 // A key is "given" if the user supplies it in the secret `pki`. The stack generates all other keys.
+// `ownKeyNames` are the keys that can be given: the three CAs, and `sa`. `generatedNames` has the resource that generates each of them.
 import * as pulumi from "@pulumi/pulumi";
 
 import type { GivenEncryptionKey, GivenKey, GivenKeys } from "../../../config/clusterConfig";
@@ -30,8 +31,8 @@ const otherCertificate: Objection = {
 };
 
 /**
- * Compares the secret `pki` with the keys that the cluster was created with, in a stack that has no record of key changes yet. The user
- * may also give a key that the stack has generated. That key still counts as generated.
+ * Compares the secret `pki` with the keys that the cluster was created with. It is only called while the stack has no record of key
+ * changes (keyRecord.ts). The user may copy a generated key into the secret. That is no change, and the key still counts as generated.
  *
  * @returns the keys that the stack does not generate.
  * @throws RunError if a key differs. Pulumi deletes nothing after a program has failed.
@@ -48,6 +49,7 @@ export function checkedGivenKeys(state: StackState, given: GivenKeys = new Map()
   return new Map([...given].filter(([name]) => !state.has(generatedNames[name])));
 }
 
+/** Returns the problem if the user has removed, added or changed this given key since the cluster was created. */
 function givenKeyProblem(
   state: StackState,
   name: OwnKeyName,
@@ -59,7 +61,7 @@ function givenKeyProblem(
     return wasGiven ? keyFileProblem(name, "key", keyMistakes.removed) : undefined;
   // A new stack accepts any given key, unless a failed first run has generated that key already.
   if (recorded === undefined && !state.has(generatedNames[name])) return undefined;
-  // The public part is no text if it comes from a resource that a preview does not know yet.
+  // `publicPart` is a CA's certificate, or the public key of `sa`. It is an Output, and no string, while a preview does not know it.
   if (typeof key.publicPart !== "string") return keyFileProblem(name, "key", keyMistakes.unknown);
 
   const previousDigests = wasGiven ? recorded : generatedDigests(state, name);
@@ -72,7 +74,7 @@ function givenKeyProblem(
   return undefined;
 }
 
-/** Returns the digests of the given keys, which the id of a new cluster records. */
+/** Returns the digests of the given keys, which a new cluster records as its identity. @param encryption the given key for Secrets. */
 export function identityDigests(given: GivenKeys, encryption?: GivenEncryptionKey): KeyDigests {
   const digests = [...given].flatMap(([name, { publicPart }]) =>
     typeof publicPart === "string" ? Object.entries(digestsOf(name, publicPart)) : [],
@@ -82,7 +84,8 @@ export function identityDigests(given: GivenKeys, encryption?: GivenEncryptionKe
 }
 
 /**
- * Refuses a change of the given key for Secrets. With another key, no API server could read the Secrets, nor those in a backup.
+ * Refuses to add, change or remove the given key that encrypts Kubernetes' Secrets. With another key, no API server could read the
+ * Secrets, whether in etcd or in a backup.
  *
  * @throws RunError if the key differs from the key that the stack began with.
  */
@@ -119,8 +122,8 @@ function digestsOf(name: OwnKeyName, publicPart: string): KeyDigests {
 }
 
 /**
- * Refuses a change to or from an existing etcd. The step `check-members` would be too late, because by then the API servers have the other
- * etcd's files.
+ * Refuses a change of `etcd.topology` to or from `existing`. A refusal in the step `check-members` would be too late, because the API
+ * servers have the other etcd's files by then.
  *
  * @throws RunError for such a change.
  */
@@ -158,7 +161,7 @@ export function adoptedId(
   );
 }
 
-/** The stack would generate the missing keys, and no running node would accept them. */
+/** Refuses a takeover without the running cluster's keys. The stack would generate the missing keys, and no node would accept them. */
 function requireKeys({ etcd }: Spec, keys: GivenKeys): void {
   const needed = [
     "ca",

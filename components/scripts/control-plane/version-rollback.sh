@@ -2,6 +2,7 @@
 # `update-control-plane` twice on each node: first with the parameter ROLLBACK, which selects a function here, and later as a normal update.
 # - ROLLBACK=in-turns calls roll_back_kubelet in a running cluster. Kubelets go back first, because none may be newer than an API server.
 # - ROLLBACK=in-place calls roll_back_in_place during the restore of a snapshot, while there is no API.
+# KUBERNETES_VERSION is the older version. render_manifests lets kubeadm write the static pods of that version into the directory RENDERED.
 # Uses cluster/check-upgrade.sh (kubeadm_configmap_version, write_kubeadm_configmap), cluster/cluster.sh (find_stacked_etcd).
 # Uses control-plane/control-plane-update.sh (repair_before_change, save_no_baseline, update_node_and_kubelet_configmap, upload_configmap).
 # Uses control-plane/kubeadm-certificates.sh (issue_component_certificate).
@@ -18,7 +19,9 @@
 # kubeadm-config and kubelet-config in the form that the older kubeadm can read, because the workers go back next.
 roll_back_kubelet() {
   local cluster_version running_kubelet
+  # The node is only half rolled back after this step, so its baseline stays as it is.
   save_no_baseline
+  # This makes sure that the kubelet, the API and etcd work. It sets HOST_HAS_JOINED to `no` on a host that has yet to join.
   repair_before_change
   [[ $HOST_HAS_JOINED == yes ]] || return 0
   render_manifests
@@ -27,10 +30,12 @@ roll_back_kubelet() {
   cluster_version=$(kubeadm_configmap_version)
   write_kubeadm_configmap "$cluster_version"
   reissue_kubelet_client
-  # With `failover: fast`, the newer controller manager would otherwise reach older API servers through the load balancer.
+  # With `failover: fast`, the controller manager uses the load balancer. It is pointed at this node's API server, because it must not
+  # talk to the other API servers once they are older than itself.
   point_controller_manager_here
   running_kubelet=$(kubelet_version)
-  # The kubelet's smoke test needs this node's API server. If that server is down, the normal update takes the kubelet back instead.
+  # The kubelet's update ends with a smoke test, which needs this node's API server. If that server is down, only the ConfigMap is written
+  # now, and the normal update takes the kubelet back.
   if later_minor "$running_kubelet" "$KUBERNETES_VERSION" && wait_until 30 "the API server" works kube-apiserver; then
     update_node_and_kubelet_configmap
     # A broken static pod is no error here, because it may be the reason for the rollback.
@@ -41,8 +46,8 @@ roll_back_kubelet() {
   delete_rendered_files
 }
 
-# protect_etcd_voters: etcd 3.6 can forget voting members when it restarts (etcd/voters.sh). etcd only restarts late in a rollback, but the
-# danger is removed now, so that a refusal comes before any node has gone back.
+# protect_etcd_voters: etcd 3.6 can forget voting members when it restarts (etcd/voters.sh). This lets the member save its voters, and
+# ends the step if it would still lose any. etcd only restarts late in a rollback, but a refusal must come before any node has gone back.
 protect_etcd_voters() {
   if [[ $ETCD_TOPOLOGY == stacked ]] && can_lose_voters; then
     find_stacked_etcd
@@ -55,6 +60,7 @@ protect_etcd_voters() {
 # there is no API yet.
 roll_back_in_place() {
   save_no_baseline
+  # A new or reinstalled machine has nothing to roll back.
   is_set_up && joined_before || return 0
   if is_rolled_back_in_place; then
     note "has Kubernetes $KUBERNETES_VERSION already"
@@ -65,6 +71,7 @@ roll_back_in_place() {
   add_wanted_files_to_rendered
   note "rolling back to Kubernetes $KUBERNETES_VERSION in place"
   reissue_kubelet_client
+  # without_kubelet stops the kubelet while the function runs.
   without_kubelet replace_control_plane
   delete_rendered_files
 }
@@ -74,7 +81,8 @@ is_rolled_back_in_place() {
   ! has_downloads "$KUBELET_PACKAGES" && grep -qs "kube-apiserver:v$KUBERNETES_VERSION$" "$MANIFESTS/kube-apiserver.yaml"
 }
 
-# replace_control_plane: installs the rendered manifests and the older kubelet. The static pods that the restore has stopped stay stopped.
+# replace_control_plane: installs the rendered manifests and the older kubelet. The restore has stopped some static pods by moving their
+# manifests to STOPPED_MANIFESTS. These manifests are replaced there, so their pods stay stopped.
 replace_control_plane() {
   local name running=()
   for name in $(static_pods); do
@@ -82,31 +90,32 @@ replace_control_plane() {
       # write_file fails if the text is unchanged, which is no error.
       write_file "$STOPPED_MANIFESTS/$name.yaml" 0600 <"$RENDERED/$name.yaml" || true
     elif [[ $name == etcd ]]; then
-      # An etcd that is not stopped is the member that is restored, which keeps its manifest.
+      # If etcd is not stopped here, this is the member that gets the snapshot. It keeps its manifest.
       continue
     else
       running+=("$name")
     fi
-    # A later update must not take the older manifest for a manual edit, and restore the baseline's copy of the newer one.
+    # The baseline has a copy of the newer manifest. A later update would take the older one for a manual edit, and put that copy back.
     rm -f "$BASELINE_MANIFESTS/$name.yaml"
   done
   # This deletes the backup copies of the manifests that an interrupted update may have left.
   end_work "$FORMER_MANIFESTS"
   replace_static_pods "$RENDERED" "${running[@]}"
-  # OWN_CONFIG is kubeadm's configuration with this node's own settings, and is empty if the node has none.
+  # rejoin_control_plane is the function that gives the kubelet its configuration without the API. OWN_CONFIG is kubeadm's configuration
+  # with this node's own settings, and is empty if the node has none.
   replace_kubelet_in_place rejoin_control_plane "${OWN_CONFIG:-$KUBEADM_CONFIG}"
 }
 
 # reissue_kubelet_client: makes sure that the API server's client certificate for kubelets names an administrators' group. A newer kubeadm
-# issues the certificate without a group, and relies on a role binding that older snapshots lack.
+# issues the certificate without a group, and relies on a role binding instead. An etcd snapshot from before the upgrade lacks that binding.
 reissue_kubelet_client() {
   local name=apiserver-kubelet-client subject
   subject=$(openssl x509 -noout -subject -in "$KUBEADM_PKI/$name.crt" 2>>"$LOG" || true)
   if [[ $subject != *@(cluster-admins|system:masters)* ]]; then issue_component_certificate "$name" "$SETTINGS_FILE"; fi
 }
 
-# await_former_kube_proxy CLUSTER-VERSION: in a rollback from this version, waits until no kube-proxy has the version any more. The normal
-# update calls this before it restarts static pods.
+# await_former_kube_proxy CLUSTER-VERSION: waits until all pods of kube-proxy have gone back from this version, if it is newer than the
+# stack file's minor version. The normal update calls this before it restarts static pods.
 await_former_kube_proxy() {
   local nodes
   later_minor "$1" "$KUBERNETES_VERSION" || return 0

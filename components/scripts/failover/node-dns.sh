@@ -1,32 +1,33 @@
 # Applies the parts of `failover: fast` that lie in kube-system: a CoreDNS pod on each node, the DNS Service's preference for that pod, and
 # the environment of kube-proxy. The step `addons` calls this file. kubeadm replaces its objects whole, so each run sets our fields again.
-# These fields have their own field manager, so applying an empty object removes them.
+# We set them by server-side apply, as the field manager FAILOVER_MANAGER. Applying an object without fields thus removes only our fields.
 # shellcheck disable=SC2016 # These variables are jq's.
-# With `failover: fast`, CLIENT_ENVIRONMENT has the variables for the API's clients, a line each, and NODE_DNS is set if the nodes also get
-# their own CoreDNS.
+# CLIENT_ENVIRONMENT has lines NAME=VALUE, the environment variables that kube-proxy and CoreDNS get as clients of the API. It is empty
+# without `failover: fast`. NODE_DNS is not empty if each node also gets its own CoreDNS pod.
 # Uses lib/commands.sh (run_logged), lib/lib.sh (die, warn), node/node.sh (kube), smoke-test/network-smoke-test.sh (dns_service).
 
 NODE_DNS_NAME=coredns-on-node
 NODE_DNS_LABEL=kubeadm-ha/dns
 FAILOVER_MANAGER=kubeadm-ha-failover
 
-# read_failover_objects: reads the workloads, Services and budgets of kube-system into FAILOVER_OBJECTS, a list in JSON.
+# read_failover_objects: reads kube-system's DaemonSets, Deployments, Services and PodDisruptionBudgets into FAILOVER_OBJECTS, a JSON list.
 read_failover_objects() {
   FAILOVER_OBJECTS=$(kube -n kube-system get daemonsets,deployments,services,poddisruptionbudgets --show-managed-fields -o json)
 }
 
-# failover_object KIND NAME: prints this object of the list, or nothing.
+# failover_object KIND NAME: prints this object of FAILOVER_OBJECTS, or nothing.
 failover_object() {
   jq -c --arg kind "$1" --arg name "$2" '.items[]? | select(.kind == $kind and .metadata.name == $name)' <<<"$FAILOVER_OBJECTS"
 }
 
-# remove_unwanted_failover: removes what the stack file no longer asks for. This must precede a rollback to 1.33, which refuses every change
-# of a Service that has the preference.
+# remove_unwanted_failover: removes what the stack file no longer asks for. This must precede a rollback to Kubernetes 1.33, which refuses
+# every change of a Service that has `trafficDistribution: PreferSameNode`.
 remove_unwanted_failover() {
   local unwanted
   [[ -z $NODE_DNS ]] || return 0
   read_failover_objects
-  # Of the objects with fields of ours, the Service always loses them, and kube-proxy only if `failover: fast` is off altogether.
+  # The nodes get no DNS of their own, so the Service loses our fields. kube-proxy only loses them if `failover: fast` is off altogether.
+  # `unwanted` has these objects with nothing but their names. Our own DaemonSet is deleted instead.
   unwanted=$(jq -c --arg manager "$FAILOVER_MANAGER" --arg environment "$CLIENT_ENVIRONMENT" --arg daemon "$NODE_DNS_NAME" '.items[]?
     | select(any(.metadata.managedFields[]?; .manager == $manager) and .metadata.name != $daemon and (.kind == "Service" or $environment == ""))
     | {apiVersion, kind, metadata: (.metadata | {name, namespace})}' <<<"$FAILOVER_OBJECTS")
@@ -45,9 +46,9 @@ apply_failover() {
   [[ -z $NODE_DNS ]] || apply_node_dns "$environment"
 }
 
-# apply_node_dns ENVIRONMENT: applies the DaemonSet of CoreDNS. Its pods are copies of the Deployment's, so they have the same image,
-# Corefile and edits of the user's. Each node keeps its old pod until the new pod is Ready. All nodes may do that at once, so a node that is
-# down holds up no other.
+# apply_node_dns ENVIRONMENT: applies a DaemonSet of CoreDNS, and lets the DNS Service prefer the pod on the client's node. ENVIRONMENT is
+# a container's `env` in JSON. The pods are copies of those of the Deployment coredns, with its image, its Corefile and the user's edits.
+# In an update, each node keeps its old pod until the new pod is Ready. All nodes update at once, so a node that is down delays no other.
 apply_node_dns() {
   local deployment service obstacle
   deployment=$(failover_object Deployment coredns)
@@ -72,7 +73,8 @@ apply_node_dns() {
     spec: {trafficDistribution: "PreferSameNode"}}')"
 }
 
-# node_dns_obstacle DEPLOYMENT: prints the first of the user's edits that would break if more pods had CoreDNS's labels.
+# node_dns_obstacle DEPLOYMENT: prints why no more pods may have CoreDNS's labels, or nothing. DEPLOYMENT is CoreDNS's, in JSON.
+# JQ_SELECTORS defines `selects`, which tests whether a label selector matches these labels.
 node_dns_obstacle() {
   jq -r --argjson pod "$(jq -c .spec.template <<<"$1")" "$JQ_SELECTORS"'first(
     (select($pod.spec.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution)

@@ -1,13 +1,14 @@
 # Moves a node between the two packages of containerd: the distribution's `containerd` and Docker's `containerd.io`, which cannot be
 # installed side by side. The preparation only downloads the wanted package. The node's update installs it, and goes back if the node fails.
+# CONTAINERD_PACKAGE is the wanted package. FAULT is a global variable with the reason why the last check or installation has failed.
 # Uses host/containerd-version.sh (containerd_version), host/containerd.sh (restart_containerd).
 # Uses lib/baseline.sh (drop_from_baseline, to_baseline), lib/commands.sh (error_lines, run_logged, unmask).
 # Uses lib/files.sh (write_if_changed), lib/flush.sh (end_work, flush_to_disk), lib/lib.sh (die), lib/versions.sh (older).
 # Uses node/node-smoke-test.sh (fault), node/node.sh (joined_before).
 # Uses os/debian.sh (download_replacement, downloaded_names, missing_packages, packages_replaced_by, purge_removed, replace_with_downloads).
 
-# prepare-node downloads the wanted package into new/, and the packages that it replaces into former/, for a rollback. When both downloads
-# are complete, it creates the file for-<package>.
+# prepare-node downloads the wanted package into the subdirectory new/, and the packages that it replaces into former/, for a rollback.
+# When both downloads are complete, it creates the file for-<package> here. That file exists until the change has ended.
 RUNTIME_DOWNLOADS=$STATE/containerd-packages
 
 # present_containerd: prints the name of the installed package of containerd, or the name of the wanted package if neither is installed.
@@ -22,8 +23,8 @@ present_containerd() {
   printf '%s' "$CONTAINERD_PACKAGE"
 }
 
-# prepare_containerd_change PRESENT-PACKAGE: downloads the wanted package if it differs. A node that has not joined yet runs no pods, so
-# the package is installed there at once.
+# prepare_containerd_change PRESENT-PACKAGE: downloads the wanted package, unless it is the present one. A node that has not joined yet
+# runs no pods, so the package is installed there at once.
 prepare_containerd_change() {
   local present=$1
   may_roll_containerd_back "$present" || rm -rf "$RUNTIME_DOWNLOADS"
@@ -68,8 +69,8 @@ use_containerd() {
     # `fault` sets FAULT, and always fails.
     fault "the package cannot be installed: $(tail -n 40 "$LOG" | error_lines | tail -n 3 | cut -c 1-300 | paste -sd ' ')" || return 1
   fi
-  # The replaced package is purged now, and the configuration and the service are restored after that. If somebody purged the package
-  # later, that would disable the service, and might delete the configuration. DRAFT='' keeps the file out of this step's baseline.
+  # The replaced package is only removed so far. If somebody purged it later, that would disable the service, and might delete the
+  # configuration. So it is purged now, and both are put back. DRAFT='' keeps write_if_changed from adding the file to this step's baseline.
   text=$(cat "$CONTAINERD_TOML" 2>>"$LOG") || true
   purge_removed containerd containerd.io
   [[ -z $text ]] || DRAFT='' write_if_changed "$CONTAINERD_TOML" 0644 "$text"
@@ -77,7 +78,7 @@ use_containerd() {
   run_logged systemctl enable containerd
 }
 
-# resume_containerd_change: finishes a change that was interrupted between the two packages, which has left the node without containerd.
+# resume_containerd_change: finishes a change that was interrupted after the old package was removed, and before the new one was installed.
 resume_containerd_change() {
   changes_containerd || return 0
   [[ -n $(missing_packages "$(present_containerd)") ]] || return 0
@@ -85,7 +86,8 @@ resume_containerd_change() {
   restart_containerd
 }
 
-# end_containerd_change: deletes the downloads, and replaces the previous packages with the new ones in the list that the teardown removes.
+# end_containerd_change: deletes the downloads. In OUR_PACKAGES, the file that lists what the teardown removes, the new packages take the
+# place of the previous ones.
 end_containerd_change() {
   local ours
   ours=$(grep -svxFf <(downloaded_names "$RUNTIME_DOWNLOADS/former") "$OUR_PACKAGES") || true
@@ -93,8 +95,8 @@ end_containerd_change() {
   end_work "$RUNTIME_DOWNLOADS"
 }
 
-# refuse_old_containerd: ends the step if containerd is too old for Kubernetes. The preflight cannot always know which version a package
-# source has. A package that is about to replace the installed one is only checked in this node's update.
+# refuse_old_containerd: ends the step if containerd is older than LOWEST_CONTAINERD, which is empty if Kubernetes sets no such limit. The
+# preflight cannot always know which version a package source has. While the package is about to change, the node's update checks it instead.
 refuse_old_containerd() {
   local version
   version=$(containerd_version)

@@ -1,8 +1,9 @@
 # Finds, installs, repairs and removes packages on Debian and Ubuntu, for all steps. Only this file and debian-*.sh know apt and dpkg.
-# Other scripts use only the variables up to PACKAGE_NOISE and the functions whose names do not begin with apt_ or dpkg_, so another family
-# of Linux has to define just these.
+# A port to another family of Linux has to define what other scripts use of this file: the variables from here down to PACKAGE_NOISE, and
+# the functions whose names do not begin with apt_ or dpkg_.
 # A package is given as NAME, or as NAME=VERSION with the version of its program, such as kubelet=1.37.2.
 # The step's parameter APT_SOURCE is the stack's mirror as a line `deb [OPTIONS] URL …`. It is empty if the stack has no mirror.
+# OUR_PACKAGES is the file that lists the packages that our steps have installed. The teardown removes them.
 # Uses lib/commands.sh (attempt, run_logged, run_or_die), lib/lib.sh (die, note).
 # Uses os/debian-dpkg.sh (dpkg_finish, dpkg_interrupted, dpkg_packages_in, dpkg_reinstall_half_unpacked, dpkg_resume_from, dpkg_unfinished).
 # Uses os/debian-repositories.sh (apt_write_sources).
@@ -14,7 +15,8 @@ HOSTS_TEMPLATE=/etc/cloud/templates/hosts.debian.tmpl
 # These texts go into the advice for a host that cannot reach a repository.
 USE_MIRROR="set mirror.apt"
 MIRROR_ADVICE="; \`kubeadm-ha plan --live\` lists all that the mirror lacks"
-# These regular expressions are for error_lines: how an error of the package manager begins, and which of its lines explain nothing.
+# error_lines picks the lines of a failed command's output that explain the failure. These regular expressions tell it how an error of the
+# package manager begins, and which lines explain nothing.
 PACKAGE_ERROR='E: |dpkg: error'
 PACKAGE_NOISE='^ +- (SHA|MD5|Filesize)'
 
@@ -27,11 +29,11 @@ OUR_APT_DIRECTORY=$STATE/sources.list.d
 # This file has the entry of apt's source list that containerd.io comes from.
 CONTAINERD_SOURCE=$STATE/containerd.list
 SOURCE_ADVICE="check that the package source answers and has all files ($OUR_APT_DIRECTORY on the host), then $RUN_AGAIN${APT_SOURCE:+$MIRROR_ADVICE}"
-# The first pattern matches apt's report of an expired key (from gpgv, or from Debian 13's sqv), and sqv's report of a key that was renewed
-# after the repository was signed. The second recognizes Kubernetes' source in such a report, by its address, or its key's name or id.
+# APT_OUTDATED_KEY matches apt's report of an expired key, or of a key that was renewed after the repository was signed. The wording is that
+# of gpgv, or of sqv on Debian 13. APT_OF_KUBERNETES recognizes Kubernetes' source in such a report: by its address, or its key's name or id.
 APT_OUTDATED_KEY='EXPKEYSIG|KEYEXPIRED|Expired on |No binding signature at time'
 APT_OF_KUBERNETES='(pkgs|packages)\.k8s\.io|isv:kubernetes|234654DA9A296436'
-# This pattern matches the repositories that add_repositories adds.
+# This pattern matches the repositories of Kubernetes and Docker, which add_repositories (debian-repositories.sh) adds.
 APT_UPSTREAM='(pkgs\.k8s\.io|download\.docker\.com)'
 # These are the lines `deb …` that we add to OUR_APT_DIRECTORY: the mirror's line, or else the lines that add_repositories appends.
 OUR_APT_ENTRIES=${APT_SOURCE:-}
@@ -41,7 +43,7 @@ APT_GET=(apt-get -q -y -o DPkg::Lock::Timeout=1800 -o Acquire::Retries=3 -o APT:
   -o APT::Keep-Downloaded-Packages=false -o Dir::Etc::sourcelist=/dev/null -o "Dir::Etc::sourceparts=$OUR_APT_DIRECTORY"
   -o Dpkg::Options::=--force-confdef -o Dpkg::Options::=--force-confold)
 
-# --- Questions of the preflight. A preflight gets only the functions that it calls, so these use nothing else of this file.
+# --- Questions of the preflight. The preflight is sent only the functions that it calls, so these must use nothing else of this file.
 
 # is_supported_system "ID VERSION_ID": succeeds if kubeadm-ha supports the system with these values in /etc/os-release.
 is_supported_system() {
@@ -55,7 +57,8 @@ supported_systems() {
   printf 'Debian 12 and 13, Ubuntu 22.04, 24.04 and 26.04'
 }
 
-# distributions_containerd "ID VERSION_ID": prints the version of the package containerd, where updates do not change that.
+# distributions_containerd "ID VERSION_ID": prints the minor version of the distribution's package containerd. It prints nothing for a
+# system whose updates can change that version.
 distributions_containerd() {
   case $1 in
     "debian 12") printf 1.6 ;;
@@ -120,6 +123,7 @@ package_of() {
 # lists what the teardown removes.
 install_packages() {
   local missing
+  # An interrupted installation is finished first. The function apt_install is passed along, and installs the half-unpacked packages again.
   if dpkg_interrupted; then
     dpkg_finish
     dpkg_reinstall_half_unpacked apt_install
@@ -146,7 +150,7 @@ missing_packages() {
   for package; do
     read -r status version < <(dpkg-query -W -f '${db:Status-Status} ${Version}\n' "${package%%=*}" 2>/dev/null || echo none)
     if [[ $package == *=* ]]; then
-      # A package's version is that of its program, a hyphen and a revision.
+      # A package's version is that of its program, a hyphen and a revision. So kubelet=1.37.2 is printed as kubelet=1.37.2-*.
       [[ $version == "${package#*=}"-* ]] || status=other
       package+='-*'
     fi
@@ -187,7 +191,7 @@ download_replacement() {
   local name
   note "downloading ${*:2}"
   mkdir -p "$1/partial"
-  # APT::Get::Remove overrides apt_install's --no-remove, with which apt would refuse a conflicting package. Nothing is removed here.
+  # APT::Get::Remove overrides apt_install's --no-remove, with which apt would refuse a conflicting package. A download removes nothing.
   OUR_PACKAGES=/dev/null run_or_die "not all of these can be downloaded: ${*:2}" "$SOURCE_ADVICE" \
     apt_install -o "Dir::Cache::archives=$1" -o APT::Get::Remove=true --download-only --reinstall "${@:2}"
   # apt does not fail for an installed package that no source has.
@@ -222,7 +226,7 @@ replace_with_downloads() {
 purge_removed() {
   local name
   for name; do
-    # The state `c` means that only the configuration files are left.
+    # The pattern matches dpkg's three-letter status. A `c` in the middle means that only the configuration files are left.
     ! grep -qxF "$name" <(dpkg_packages_in '.c.') || attempt apt_retry dpkg --purge "$name"
   done
 }
@@ -286,7 +290,8 @@ apt_install_once() {
   apt_write_sources
   # The lists are updated first, because the server may no longer have the packages of older lists.
   update_errors=$("${APT_GET[@]}" update 2>&1 | grep '^[EW]: ') || true
-  # OUR_PACKAGES is written before the installation, which may be interrupted. `Inst NAME [VERSION]` is an update, and no new package.
+  # The new packages are recorded first, because the installation may be interrupted. The simulation prints `Inst NAME …` for each
+  # package. If an old version in brackets follows the name, the package is only updated, and so is not ours.
   "${APT_GET[@]}" --simulate "${install[@]}" 2>/dev/null |
     awk '$1 == "Inst" && $3 !~ /^\[/ { print $2 }' >>"$OUR_PACKAGES" || true
   "${APT_GET[@]}" "${install[@]}" && return
@@ -295,9 +300,9 @@ apt_install_once() {
   return 1
 }
 
-# apt_retry COMMAND...: runs the command, and prints the output of its last try. It is repeated in two cases:
-# - It meets a lock, for up to APT_SECONDS. After a boot apt-daily holds locks; apt waits only for some of them, and apt-mark for none.
-# - It fails otherwise, at most twice, because a server may fail now and then. apt-mark asks no server, and is not repeated then.
+# apt_retry COMMAND...: runs the command, and prints the output of its last try. The command is repeated in two cases:
+# - While it meets a lock, for up to APT_SECONDS. After a boot apt-daily holds locks; apt waits only for some of them, and apt-mark for none.
+# - Up to twice after any other error, because a server may fail now and then. This leaves out apt-mark, which asks no server.
 apt_retry() {
   local begin=$SECONDS tries=1 said may_retry
   until said=$("$@" 2>&1); do
@@ -343,8 +348,8 @@ unpack_installed_version() {
 
 # --- Removing
 
-# remove_packages: removes OUR_PACKAGES, except those that something else on the host needs now. apt works that out once they are
-# marked as automatically installed. A package that another one merely recommends, as perl does netbase, is removed.
+# remove_packages: removes OUR_PACKAGES, except those that something else on the host needs now. It marks them as automatically installed,
+# and asks apt which of them `autoremove` would take. A package that another one merely recommends, as perl does netbase, is removed.
 remove_packages() {
   [[ -s $OUR_PACKAGES ]] || return 0
   local mark ours unneeded unfinished apt=(apt-get -q -y -o DPkg::Lock::Timeout=300)

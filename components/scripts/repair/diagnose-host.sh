@@ -1,12 +1,15 @@
-# The part of the step diagnose for what every host needs: the right machine, its disks and its clock; and for its load balancer. Each
-# function examine_* reports the cause of a fault with report_cause (findings.sh), which always fails, or succeeds silently.
+# The checks of the step `diagnose` that every host gets (the right machine, its disks and its clock), and those of a load balancer.
+# A function examine_* succeeds silently if it finds no fault. Otherwise it calls `report_cause PART CODE TEXT [ERROR]`, which prints the
+# finding and always fails. So `CHECK || report_cause … || return` leaves the function at the first fault.
+# service_finding reports a service that does not work, and fails in the same way.
 # Uses host/containerd-service.sh (containerd_root), host/host-readings.sh (keepalived_in_fault), lib/lib.sh (as_number, owner).
 # Uses repair/findings.sh (report_cause, service_finding, service_log, service_state).
 
 # This file lists the remedies that a repair has begun and not ended, one a line. It exists from the beginning of a repair to its end.
 REPAIR=$STATE/repair
 
-# examine_machine: reports another machine than the stack's, or a host on which something is at work, so that faults may be intended.
+# examine_machine: reports a machine that is not the stack's. It also reports the host as `busy` while a maintenance, a drill or a step
+# is at work there, because a service may then be down on purpose.
 examine_machine() {
   local owner
   owner=$(owner)
@@ -17,11 +20,13 @@ examine_machine() {
   [[ ! -e $REBOOTING ]] || report_cause host busy "its maintenance is about to reboot it" || return
   # This timer exists while `kubeadm-ha drill` has caused a fault here on purpose.
   if systemctl is-active -q kubeadm-ha-end-drill.timer; then report_cause host busy "a drill is under way" || return; fi
+  # A step holds the file LOCK while it changes the host.
   [[ ! -e $LOCK ]] || flock --nonblock --shared "$LOCK" true || report_cause host busy "a step is changing this host"
 }
 
 # used_directories: prints the directories that the host's services write to, one a line.
 used_directories() {
+  # MEMBERS is empty unless this host has an etcd member. STATE is kubeadm-ha's own directory.
   [[ -z $MEMBERS ]] || echo "$ETCD_DATA"
   [[ $ROLE != @(control-plane|worker) ]] || { containerd_root 2>>"$LOG" && printf '%s\n' /var/lib/kubelet /var/log/pods; }
   printf '%s\n' "$STATE" /etc /run
@@ -45,8 +50,8 @@ mount_error() {
   service_log "$(systemd-escape --path --suffix=mount "$1")" | grep '^mount: ' | tail -n 1
 }
 
-# examine_file_system DIRECTORY: reports a file system that hangs, is read-only, or is full. A data directory needs 128 MiB, because etcd
-# allocates two files of 64 MiB for its log, and an image needs at least as much.
+# examine_file_system DIRECTORY: reports a file system that hangs, is read-only, or is full. The directories of etcd, containerd and the
+# kubelet need 128 MiB, because etcd allocates two files of 64 MiB for its log, and an image needs at least as much. The others need 1 MiB.
 examine_file_system() {
   local mount free inodes free_inodes needed=128
   if [[ $1 == "$STATE" || $1 == @(/etc|/run|/var/log/pods) ]]; then needed=1; fi
@@ -62,8 +67,8 @@ examine_file_system() {
   fi
 }
 
-# examine_clock: reports a clock that is more than five minutes off NOW, the caller's time. Kubernetes dates its certificates back by five
-# minutes, so a smaller difference stops nothing.
+# examine_clock: reports a clock that differs by more than five minutes from NOW, the time on the machine that runs `kubeadm-ha`. Kubernetes
+# dates its certificates back by five minutes, so a smaller difference does no harm.
 examine_clock() {
   local difference direction=behind
   # NOW is from the start of the step, which was SECONDS ago. `${difference#-}` is the difference without its sign.
@@ -73,6 +78,7 @@ examine_clock() {
   report_cause clock clock "its clock is $((${difference#-} / 60)) minutes $direction the clock of the machine that runs this command"
 }
 
+# examine_load_balancer: checks HAProxy or nginx, and then keepalived. The file CLUSTER_SERVICES lists which of them this host should run.
 examine_load_balancer() {
   local service
   for service in haproxy nginx; do

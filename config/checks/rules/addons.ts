@@ -16,7 +16,7 @@ export function duplicateAddonProblems({ addons }: Settings<"addons">): Problem[
   });
 }
 
-/** Checks what metrics-server needs: kubelets whose certificates it can verify, and a Kubernetes that its release supports. */
+/** Checks what metrics-server needs: kubelets whose certificates it can verify, and a version of Kubernetes that it supports. */
 export function metricsServerProblems(
   settings: Settings<"metricsServer" | "kubernetes" | "profile">,
 ): Problem[] {
@@ -28,6 +28,7 @@ export function metricsServerProblems(
       "cannot be false with metricsServer, which verifies the kubelets' certificates; remove one of the two settings";
     problems.push({ path: "kubernetes.kubeletServingCertificates", message });
   } else if (!requestsServingCertificates(settings)) {
+    // The user's own kubelet settings keep the kubelets from requesting a certificate of the cluster's CA.
     const message =
       "needs kubelets with certificates of the cluster's CA; remove your own serverTLSBootstrap or tlsCertFile and their arguments, or put your own metrics-server into `addons`";
     problems.push({ path: "metricsServer", message });
@@ -43,7 +44,8 @@ export function metricsServerProblems(
 /**
  * Refuses an add-on that competes with `metricsServer`, because only one program can serve the API of `kubectl top`.
  *
- * @param source which add-ons to read. Add-ons in files are checked later, with the other local files.
+ * @param source which add-ons to check: those with an inline `manifest`, or those in a `file`. Files are checked in a later call, together
+ *   with the other local files.
  */
 export function secondMetricsProblems(
   { metricsServer, addons }: Settings<"metricsServer" | "addons">,
@@ -51,6 +53,7 @@ export function secondMetricsProblems(
 ): Problem[] {
   return addons.flatMap((addon, index) => {
     if (!metricsServer || addon[source] === undefined) return [];
+    // This parses the one add-on into its Kubernetes objects.
     const objects = addonsOf({ addons: [addon] }).flatMap((parsed) => objectsOf(parsed));
     const apiService = objects.find(takesMetricsApi);
     if (apiService === undefined) return [];
@@ -59,7 +62,10 @@ export function secondMetricsProblems(
   });
 }
 
-/** Checks that each chart's release name is unique in its namespace, since both identify its record, and fits Helm's 53 characters. */
+/**
+ * Checks the release names of Helm charts. A name must fit Helm's 53 characters. It must also be unique in its namespace, because the two
+ * together identify the release. The pod network can be a chart too, so this rule reads `network`.
+ */
 export function releaseProblems(settings: Settings<"addons" | "network">): Problem[] {
   const charts = chartsOf(settings);
   return charts.flatMap((entry) => {

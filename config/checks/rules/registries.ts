@@ -5,6 +5,7 @@ import type { Settings } from "./rule";
 
 /** Checks that each registry has one entry, so that it is clear which CA and which login it gets. */
 export function duplicateRegistryProblems({ registries }: Settings<"registries">): Problem[] {
+  // Spellings of one registry must be equal here. `originOf` gives its URL, and `comparableHostOf` drops the case and a default port.
   const hosts = registries.map(({ host }) => comparableHostOf(originOf(host)));
   return hosts.flatMap((host, i) => {
     const first = hosts.indexOf(host);
@@ -13,7 +14,7 @@ export function duplicateRegistryProblems({ registries }: Settings<"registries">
   });
 }
 
-/** Refuses a mirror with plain HTTP whose host has a login, because a password is never sent without TLS. */
+/** Refuses a mirror with an `http:` URL if `registries` has a login for the mirror's host, because a password is never sent without TLS. */
 export function plainLoginProblems({
   registries,
   mirror,

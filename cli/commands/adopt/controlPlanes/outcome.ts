@@ -1,5 +1,8 @@
-// The last check of a control plane node in `kubeadm-ha adopt`. It compares the manifests that the new stack file renders with the intended
-// ones, which gives the settings that are lost, and with the running ones, which gives the pods that restart.
+// The last check of a control plane node in `kubeadm-ha adopt`. It looks at three forms of each static pod:
+// - `running` is the manifest that the node has now.
+// - `intent` is the pod as it should be after the adoption: the running pod with the changes that we make on purpose.
+// - `rendered` is the manifest that kubeadm makes of the new stack file.
+// Where `rendered` differs from `intent`, a setting is lost. Where it differs from `running`, the pod restarts.
 import { isDeepStrictEqual } from "node:util";
 
 import { staticPods } from "../../../../config/facts/ownSettings";
@@ -27,13 +30,13 @@ export interface Change {
 export interface Circumstances {
   /** The static pods whose certificates are renewed. */
   readonly renewed: readonly Component[];
-  /** Whether the directory of the stack's files changes. */
+  /** Whether the first run changes the directory `controlPlaneFilesPath`, which has the files that the static pods read. */
   readonly getsFiles: boolean;
   /** Whether this is the cluster's only control plane node. */
   readonly isAlone: boolean;
 }
 
-/** Reports what a control plane loses with the whole stack file, and what restarts there. */
+/** Reports which settings a control plane node loses with the new stack file, and which of its static pods restart. */
 export function reportOutcome(
   changes: readonly Change[],
   rendering: Rendering,
@@ -90,6 +93,7 @@ function flagLosses(name: string, intent: StaticPod, rendered: StaticPod): Loss[
     (hasSameValues && unorderedFlags.includes(name))
   )
     return [];
+  // `staticPods` gives a component's key in the stack file, such as `apiServer` for kube-apiserver.
   const fix = `set the value that you want in kubernetes.cluster.${staticPods[intent.component]}.extraArgs`;
   if (intendedValues.length === 0)
     return [[`gets --${name} back, because kubeadm cannot leave it out`, fix]];

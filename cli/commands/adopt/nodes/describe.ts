@@ -1,5 +1,6 @@
-// Describes what runs on every node, for `kubeadm-ha adopt`. Each node's settings are read as "leaves" (keys and a value). The leaves that
-// all nodes share go into the stack file's common sections, and the others into the nodes' own entries.
+// For `kubeadm-ha adopt`, turns what runs on the nodes into settings of the stack file, and into findings for the report ("remarks").
+// Each node's settings are read as "leaves". A leaf is one value with the keys that lead to it, such as `evictionHard`, `memory.available`.
+// The leaves that all nodes share go into the stack file's common sections, and the others into the nodes' own entries.
 import { minor } from "semver";
 
 import { listAt, type Tree } from "../../../../config/common/tree";
@@ -25,7 +26,7 @@ import { describeReservedPorts } from "./reservedPorts";
 import { withoutRuntimeSpec } from "./runtimeSpec";
 import { preparationRemarks, systemRemarks } from "./system";
 
-/** The keys of a node's entry, each with the setting that holds for all nodes. */
+/** Maps each key of a node's entry to the path of the setting that does the same for all nodes. */
 const sharedKeys = {
   kubelet: ["kubernetes", "kubelet"],
   kubeletArguments: ["kubernetes", "kubeletArguments"],
@@ -35,8 +36,8 @@ type Key = keyof typeof sharedKeys;
 const entryKeys = Object.keys(sharedKeys) as readonly Key[];
 
 /**
- * Whether a setting only works on one machine, even if all nodes have it: a specific listening address, a provider id, a pod network,
- * or a `base_runtime_spec`, which names a file that a new machine lacks and without which containerd does not start.
+ * Whether a setting belongs in a node's entry even if all nodes have it. A specific listening address, a provider id and a pod range only
+ * fit one machine. `base_runtime_spec` names a file that a new machine lacks, and containerd does not start without that file.
  */
 function isMachineSpecific(leaf: Leaf): boolean {
   if (leafPathOf(leaf) === "address")
@@ -44,7 +45,7 @@ function isMachineSpecific(leaf: Leaf): boolean {
   return /^(providerID|provider-id|podCIDR|pod-cidr|.*\.base_runtime_spec)$/.test(leafPathOf(leaf));
 }
 
-/** One node's settings under each of `entryKeys`, and its findings (`remarks`). `metadata` has its labels and taints. */
+/** One node's settings under each of `entryKeys`. `inventory` is what the node has printed, and `metadata` has its labels and taints. */
 interface ReadNode extends Readonly<Record<Key, Accepted>> {
   readonly inventory: Inventory;
   readonly containerd: Containerd & { readonly openFiles?: number };
@@ -81,6 +82,7 @@ export const describeNodes: Describer = async (cluster) => {
         ),
         ...preparationRemarks,
         ...nodes.flatMap(({ inventory, containerd }) =>
+          // `about` attributes the findings to this node.
           about([inventory.host.name], imageRemarks(inventory, containerd, cluster, addonSettings)),
         ),
         ...(first
@@ -96,7 +98,11 @@ export const describeNodes: Describer = async (cluster) => {
   ]);
 };
 
-/** @param keepsCgroupV1 whether any node has cgroup v1. The preflight only accepts that if the settings of all nodes allow it. */
+/**
+ * Reads one node's settings and findings.
+ *
+ * @param keepsCgroupV1 whether any node has cgroup v1. The preflight only accepts such a node if the settings of all nodes allow cgroup v1.
+ */
 async function readNode(
   inventory: Inventory,
   cluster: FoundCluster,
@@ -108,6 +114,7 @@ async function readNode(
     ...treeOf(found.leaves),
     ...(keepsCgroupV1 && { failCgroupV1: false }),
   });
+  // A `base_runtime_spec` that only limits open files is replaced by that limit, `openFiles`.
   const containerd = await withoutRuntimeSpec(inventory, readContainerd(inventory, cluster));
   // `dropRefusedSettings` drops what a stack file would refuse, and adds a finding for that.
   const settings = {
@@ -137,7 +144,8 @@ async function readNode(
 
 /** Reports settings that name something on this machine, which a machine that replaces it would lack. */
 function machineRemarks(leaves: readonly Leaf[]): Finding[] {
-  // Any machine has these paths: systemd or the kubelet creates these cgroups, unlike kubeReservedCgroup, which must exist beforehand.
+  // Every machine has /etc/resolv.conf, and systemd or the kubelet creates these cgroups. kubeReservedCgroup is not among them, because
+  // that cgroup must exist beforehand.
   const isProvided = (leaf: Leaf): boolean =>
     /^(kubelet|runtime|system)-?cgroups$/i.test(leafPathOf(leaf)) ||
     leaf.value === "/etc/resolv.conf";
@@ -170,7 +178,7 @@ function describeSettings(nodes: readonly ReadNode[]): Description {
     const entry = { ...node.metadata, ...treeOf(ownSettings) };
     return Object.keys(entry).length > 0 ? [[node.inventory.host.name, entry] as const] : [];
   });
-  // The stack file must allow the keys that the programs know and our validation does not.
+  // `unknown` has the paths of keys that our validation does not know. The stack file must list them in `allowUnknownKeys`.
   const unknown = nodes.flatMap((node) => entryKeys.flatMap((key) => node[key].unknown));
   const allowUnknownKeys = ["kubernetes", "containerd"].flatMap((section) => {
     const value = [...new Set(unknown.filter((path) => path.startsWith(`${section}.`)))];
@@ -191,7 +199,10 @@ function describeSettings(nodes: readonly ReadNode[]): Description {
   };
 }
 
-/** Keeps the common settings that may be shared. A runtime's settings are invalid without its type, so they need a common type. */
+/**
+ * Of the settings that all nodes have, keeps those that may go into the common sections. The settings of a containerd runtime are invalid
+ * without its `runtime_type`, so they are only shared if that type is shared too.
+ */
 function shareable(common: readonly Leaf[]): Leaf[] {
   // The keys of a runtime's setting are containerd.runtimes.NAME.KEY. runc needs no type, because our configuration defines it.
   const hasType = (name: string): boolean =>

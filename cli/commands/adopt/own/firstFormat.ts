@@ -1,5 +1,6 @@
 // The part of `kubeadm-ha adopt` for a cluster that version 0.1.0 has built. Its state and the files on its hosts have "format 1", which
 // later versions cannot manage. Such a cluster gets a new id and an empty state, and the next `pulumi up` converts its hosts.
+// A host's `sections` are the named parts of what the step `read-identity` has printed there.
 import { isOfFirstFormat, nameIn } from "../../../../components/state/urns";
 import { sha256Of } from "../../../../config/common/sha256";
 import type { Role } from "../../../../config/facts/topology";
@@ -17,12 +18,12 @@ export function idAfterFirstFormat(formerId: string): string {
 /** Presents a host of format 1 as if its marker, the file that names its cluster, had the new id already. Other hosts stay as they are. */
 export function withNewId(host: HostIdentity): HostIdentity {
   const { marker, sections } = host;
-  // A host only prints the section "first-format" if it has format 1. That section has the digest of its settings.
+  // Only a host of format 1 prints the section "first-format".
   if (marker === undefined || !sections.has("first-format")) return host;
   return { ...host, marker: { ...marker, cluster: idAfterFirstFormat(marker.cluster) } };
 }
 
-/** The entries of `adopt.hosts` for the hosts of format 1. */
+/** Returns the setting `adopt.hosts`: by name, each host of format 1 with the digest of its settings. A later change refuses the host. */
 export function digestsOf(hosts: readonly HostIdentity[]): ReadonlyMap<string, string> {
   return new Map(
     hosts.flatMap(({ host, sections }) => {
@@ -32,7 +33,7 @@ export function digestsOf(hosts: readonly HostIdentity[]): ReadonlyMap<string, s
   );
 }
 
-/** What a state of format 1 knows of its cluster. */
+/** What Pulumi's state of format 1 knows of its cluster. */
 export interface FormerState {
   readonly clusterId: string | undefined;
   /** The certificate and the key of etcd's CA, as entries of the secret `pki`; none if the state lacks one of them. */
@@ -70,7 +71,12 @@ export function etcdCaOf(state: FormerState | undefined, { etcd }: Spec): Former
   return state !== undefined && etcd.topology === "external" ? state.etcdCa : {};
 }
 
-/** What stands in the way of the conversion, and what it does. Nothing if neither the state nor a host has format 1. */
+/**
+ * Reports what prevents the conversion, and what it overwrites and restarts. The list is empty if neither the state nor a host has format 1.
+ *
+ * @param clusterId the new id of the cluster that runs on the hosts.
+ * @param state `undefined` unless the stack's state has format 1.
+ */
 export function firstFormatFindings(
   spec: Spec,
   clusterId: string,
@@ -87,7 +93,7 @@ export function firstFormatFindings(
     firstFormatHosts.filter(({ role }) => roles.includes(role));
   const restart = (affected: readonly HostIdentity[], what: string): Finding[] =>
     findingIfHosts(affected, { kind: "restart", what });
-  // With fewer than `enough` hosts, restarting one of them makes the API unavailable.
+  // With fewer hosts than `hostsForAvailability`, restarting one of them makes the API unavailable.
   const rollingRestart = (
     affected: readonly HostIdentity[],
     hostsForAvailability: number,

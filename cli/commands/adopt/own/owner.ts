@@ -1,5 +1,6 @@
 // Before `kubeadm-ha adopt` rebuilds a lost state, this file checks that the hosts form one cluster, and that the stack file describes that
 // cluster as it is now. The evidence is each host's marker (a file with its cluster's id, its name and its role), and the member lists.
+// A host's `sections` are the named parts of what the step `read-identity` has printed there. An "obstacle" is a finding that stops `adopt`.
 import { restoreId } from "../../../../components/state/restoreProgress";
 import { firstControlPlaneOf, hostEntriesOf } from "../../../../config/facts/topology";
 import type { StackSettings } from "../../../../config/settings/stackSettings";
@@ -16,8 +17,9 @@ export function clusterIdOf(hosts: readonly HostIdentity[]): string | undefined 
 }
 
 /**
- * Obstacles for etcd members and control plane nodes that have been reinstalled. Such a host can only join again once etcd has its new CA,
- * so the rotation of that CA must not wait for it.
+ * Refuses etcd hosts and control plane nodes that have been reinstalled: they are in a member list, but have no marker. This only applies
+ * if the key of an external etcd's CA is lost, so that the first run rotates that CA. The rotation would wait for such a host, which in
+ * turn can only join again after the rotation.
  */
 export function reinstalledFindings(hosts: readonly HostIdentity[]): Finding[] {
   const recorded = [
@@ -62,6 +64,7 @@ function markerFindings(
     { kind: "obstacle", hosts, what, fix },
   ];
   const isNewOrReleased = marker === undefined || marker.cluster.startsWith("released-");
+  // `adopt.hosts` lists the hosts that the next run takes over, so they need not have this cluster's marker yet.
   if (isNewOrReleased && spec.adopt?.hosts[name] !== undefined) {
     return [{ kind: "note", hosts, what: "is still to be taken over, as `adopt.hosts` says" }];
   }
@@ -89,7 +92,10 @@ function markerFindings(
   );
 }
 
-/** Refuses a member that the stack file lacks, or has with an older `generation`, the number that is raised for a replaced machine. */
+/**
+ * Refuses each member that the stack file lacks, or whose entry has a lower `generation` than the member list. The user raises an entry's
+ * `generation` when its machine is replaced.
+ */
 function memberFindings(
   { spec, lostHosts }: StackSettings,
   hosts: readonly HostIdentity[],
@@ -122,7 +128,7 @@ function memberFindings(
   });
 }
 
-/** The two member lists that hosts print: the nodes, from the cluster's record, and the members of an external etcd, from etcd. */
+/** The names of the sections with a member list. "nodes" comes from the cluster's record, and "etcd-members" from an external etcd. */
 type MemberRecord = "nodes" | "etcd-members";
 
 /** The members in one of the two lists, by name. */
@@ -143,7 +149,7 @@ function membersIn(
   );
 }
 
-/** Refuses a section `restore` that no host has carried out. Each host keeps the id of its last restore. */
+/** Refuses the stack file's `restore` if no host has carried it out. Each host prints the id of its last restore as "restored". */
 function restoreFindings({ spec }: StackSettings, hosts: readonly HostIdentity[]): Finding[] {
   const id = restoreId(spec.restore);
   if (id === "" || hosts.some(({ sections }) => sections.get("restored")?.trim() === id)) return [];

@@ -1,6 +1,8 @@
-# The last step of a move to a new endpoint. It waits until kube-proxy and the pod network have new pods, and warns of what else still
-# points to the previous endpoint. The next plan repeats these warnings, and refuses to give the previous endpoint up while pods depend on
-# it (components/plan/endpoint.ts). FORMER_PATTERN is a regular expression for a mention of that endpoint.
+# The last step when the API's endpoint moves from FORMER_ENDPOINT to ENDPOINT, both HOST:PORT. It waits until kube-proxy and the pod
+# network have new pods, and warns of what else still points to the previous endpoint. The next plan repeats these warnings, and refuses to
+# give the previous endpoint up while pods depend on it (components/plan/endpoint.ts).
+# FORMER_PATTERN is a regular expression that finds the previous endpoint in a text. It is empty if only the load balancers have moved.
+# FORMER_ADDRESSES are the addresses at which only the previous load balancers answer.
 # Uses cluster/cluster.sh (nodes_down), lib/lib.sh (as_number, die, not_checked, warn), lib/wait.sh (wait_until).
 # Uses lib/words.sh (in_one_line), network/pod-networks.sh (network_daemons), node/node.sh (kube), turns/survey.sh (pages_of).
 : "${HOST_NAME:?}" "${ENDPOINT:?}" "${FORMER_ENDPOINT:?}" "${FORMER_PATTERN?}" "${FORMER_ADDRESSES?}"
@@ -9,6 +11,7 @@ main() {
   local daemons daemon found bound=''
   daemons=$(network_daemons)
   for daemon in $daemons; do wait_for_new_pods "$daemon"; done
+  # `found` lists what merely mentions the previous endpoint. `bound` lists the workloads that cannot reach the API without it.
   if ! found=$(former_dns_record && mentioning_objects 2>>"$LOG") || ! bound=$(bound_workloads 2>>"$LOG"); then
     not_checked "what still mentions the former endpoint $FORMER_ENDPOINT: $(tail -n 1 "$LOG" | cut -c 1-300)" \
       "run \`pulumi up --replace '**Command::*-leave-endpoint'\`"
@@ -31,13 +34,17 @@ bound_workloads() {
   local down
   # This matches the previous host:port, but not as a part of a longer name or port.
   local pattern="(?<![\\w.-])${FORMER_ENDPOINT//./\\.}(?!\\d)"
-  # This jq function searches all strings in a value for the pattern.
+  # This jq function searches all strings in a value for the pattern. It ignores brackets, as in [host]:port.
   local mentions='def mentions: any(.. | strings | gsub("[\\[\\]]"; ""); test($pattern));'
-  # FORMER_PATTERN is empty if there is nothing to search for.
+  # If only the load balancers have moved, the endpoint is the same, and no pod has to change.
   [[ -n $FORMER_PATTERN ]] || return 0
   down=$(nodes_down) || return 1
-  # The last jq first gets one object with all ConfigMaps (their short values, and when each has last changed), and then the pods.
-  # `variable` finds the value that a container has for a variable. The last definition wins, and `env` comes after `envFrom`.
+  # The last jq first gets `$maps`, one object with all ConfigMaps by NAMESPACE/NAME, and then the pods that have not ended.
+  # - pages_of prints a list of the API page by page. It appends its own parameters, so the paths end with `?` or `&`.
+  # - Pods that are being deleted, or whose node is down, are skipped.
+  # - `variable` finds the value that a container has for a variable. The last definition wins, and `env` comes after `envFrom`.
+  # - `installs_cni` (INSTALLS_CNI) holds for a pod that mounts the host's CNI directories, as the pods of a pod network do.
+  # - `as_word` (JQ_COLUMNS) replaces spaces and control characters, which would break the list.
   {
     pages_of /api/v1/configmaps? | jq -c --arg pattern "$pattern" "$mentions"' .items[] | {key: "\(.metadata.namespace)/\(.metadata.name)",
       value: {data: (.data // {} | map_values(select(length < 256))), mentions: (.data | mentions), changed: ([.metadata.managedFields[]?.time] | max)}}' |
@@ -91,8 +98,8 @@ former_dns_record() {
   done
 }
 
-# mentioning_objects: prints the names of the objects that match FORMER_PATTERN. The ConfigMaps of kubeadm and kubeadm-ha are left out,
-# because they rightly have the hosts' addresses, and the previous name for certificates.
+# mentioning_objects: prints the names of the objects that match FORMER_PATTERN. The ConfigMaps of kubeadm and kubeadm-ha are left out. They
+# may match without any harm, because they list the hosts' addresses, and keep the previous name for the API servers' certificates.
 mentioning_objects() {
   local kind
   [[ -n $FORMER_PATTERN ]] || return 0

@@ -3,9 +3,11 @@
 # 1. It takes the host out of service, if the cluster can do without it.
 # 2. It installs the operating system's updates: all (PACKAGES=yes), or those that automatic updates hold back (PACKAGES=held).
 # 3. If a reboot is needed, or wanted (REBOOT=yes), it prints `rebooting` and reboots. Otherwise it restarts the outdated services.
-# MEMBERS has a line `NAME ADDRESS` for each host with an etcd member, and is empty if this host has none. VIRTUAL_IP is empty if no other
-# load balancer can take the address over, and PORT is the API's port there. ETCD_ENDPOINTS and ETCD_PREFIX describe an etcd that the user
-# runs. DRAIN_SECONDS is for drain_this_node, and SERVED_PORTS for close_served_ports.
+# The other parameters:
+# - MEMBERS has a line `NAME ADDRESS` for each host with an etcd member. It is empty if this host has no member.
+# - VIRTUAL_IP and PORT are the API's endpoint. VIRTUAL_IP is empty unless another load balancer can take the address over from this host.
+# - ETCD_ENDPOINTS and ETCD_PREFIX describe an etcd that the user manages, and are empty otherwise.
+# - DRAIN_SECONDS limits the drain. SERVED_PORTS are the ports that are closed after the drain, so that their clients use other nodes.
 # Uses cluster/cluster.sh (other_control_planes, require_api_server), control-plane/static-pods.sh (end_containers).
 # Uses control-plane/user-pods.sh (end_all_user_pods), etcd/etcdctl.sh (find_healthy_member, release_member).
 # Uses etcd/existing-members.sh (require_existing_majority), host/maintenance.sh (going_down).
@@ -21,11 +23,13 @@ RUN_AGAIN=$RUN_MAINTENANCE_AGAIN
 CALLER='kubeadm-ha maintenance'
 
 main() {
-  # run_step would flush the disks at the end, which could last until the reboot cuts the connection. So this step flushes earlier.
+  # Normally a step flushes the disks when it ends. Here the reboot could cut the connection meanwhile, so this step flushes earlier.
   FLUSH_AT_END=no
-  # The step of an interrupted call may have begun the reboot while this one waited for the lock.
+  # An interrupted `kubeadm-ha maintenance` may have left its step running. That step may have begun the reboot while this one waited for
+  # the host's lock. going_down prints `rebooting` in that case, and fails otherwise.
   if going_down; then return 0; fi
   require_host_dispensable
+  # This file says that the host is out of service.
   write_if_changed "$IN_MAINTENANCE" 0600 "reboot=$REBOOT"
   if [[ $ROLE == control-plane || $ROLE == worker ]]; then
     drain_this_node
@@ -46,7 +50,7 @@ install_held_updates() {
   [[ -z $HELD_UPDATES ]] || install_updates_of $HELD_UPDATES
 }
 
-# restart_outdated_services: restarts the running services that are outdated. That leaves out a keepalived that this step has stopped.
+# restart_outdated_services: restarts the running services that are outdated. A keepalived that this step has stopped stays stopped.
 restart_outdated_services() {
   find_outdated_services
   [[ -n $OUTDATED_SERVICES ]] || return 0
@@ -56,18 +60,21 @@ restart_outdated_services() {
   restart_one_by_one $OUTDATED_SERVICES
 }
 
-# require_host_dispensable: makes sure that the API and etcd go on without this host. Where they cannot, the command has warned.
+# require_host_dispensable: ends the step unless the API and etcd keep working without this host. It accepts a cluster that is too small
+# for that, such as one with a single control plane node, because `kubeadm-ha maintenance` has warned the user of the outage.
 require_host_dispensable() {
   local others
   if [[ $ROLE == control-plane ]]; then
     others=$(other_control_planes)
     [[ -z $others ]] || require_api_server "$others"
-    # An etcd that the user runs may have a member on this host, so the other members must keep quorum.
+    # An etcd that the user manages may have a member on this host, so the other members must keep quorum. `yes` accepts the pause that
+    # an etcd of one or two members cannot avoid.
     [[ -z $ETCD_ENDPOINTS ]] || require_existing_majority "$HOST_NAME" "$ADDRESS" yes
   fi
   # With one or two members, etcd has no quorum without this host in any case.
   (($(awk NF <<<"$MEMBERS" | wc -l) > 2)) || return 0
-  # The functions of etcdctl.sh look for members in ETCD_HOSTS. release_member waits until the others have quorum, and lets one lead.
+  # The functions of etcdctl.sh look for members in ETCD_HOSTS. release_member makes it safe to stop this host's member: it waits until
+  # the others have quorum, and hands the leadership to one of them.
   ETCD_HOSTS=$MEMBERS
   wait_until 120 "another etcd member" find_healthy_member "$ADDRESS" ||
     die "no other etcd member serves" "bring the others back, then $RUN_AGAIN; nothing was restarted"
@@ -94,6 +101,6 @@ reboot_host() {
   run_logged systemd-run --quiet --collect --on-active=3s --timer-property=AccuracySec=100ms \
     bash -c 'until systemctl reboot; do sleep 5; done'
   : >"$REBOOTING"
-  # This prints `rebooting`.
+  # Now that the file REBOOTING exists, this prints `rebooting`.
   going_down
 }

@@ -1,7 +1,9 @@
-# Prints what `kubeadm-ha support` collects of a host. Only what is named here is read: no key, kubeconfig or secret file, and neither
-# the arguments nor the environment of processes. PARTS are load-balancer, node, control-plane and etcd, separated by spaces.
-# LOGS has a line for each log: `name journal OPTION...` or `name files PATTERN...`, of which the LAST_LINES are read.
-# `section NAME COMMAND...` runs each line of shell in a new bash, and prints the output as one file of the archive.
+# Prints what `kubeadm-ha support` collects of a host for its archive. Only what is named here is read: no key, kubeconfig or secret file,
+# and neither the arguments nor the environment of processes.
+# - PARTS says what the host runs: any of load-balancer, node, control-plane and etcd, separated by spaces.
+# - LOGS has a line for each log: `NAME journal OPTION...` with options of journalctl, or `NAME files PATTERN...` with patterns of paths.
+# - LAST_LINES is the number of lines that are read from the end of each log.
+# `section NAME COMMAND...` runs each COMMAND in a new bash, and prints their output as the archive's file NAME.
 # Uses inspection/sections.sh (section).
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${PARTS:?}" "${LOGS:?}" "${LAST_LINES:?}"
 
@@ -31,7 +33,8 @@ describe_machine() {
 
 describe_logs() {
   local name kind what file journal="journalctl --no-pager --no-hostname --output=short-iso --lines=$LAST_LINES"
-  # The new bash needs log_lines (log-files.sh), which expands each pattern itself. So `set -f` keeps the loop from expanding them.
+  # log_lines (log-files.sh) prints the last lines of the files that match a pattern. It is exported for the bash that `section` starts.
+  # It expands the pattern itself, so `set -f` keeps the `for` loop below from doing that first.
   export -f log_lines
   while read -r name kind what; do
     case $kind in
@@ -45,7 +48,7 @@ describe_logs() {
   done
 }
 
-# copy_files FILE...: prints each file that exists as a section.
+# copy_files FILE...: puts each file that exists into the archive, below files/.
 copy_files() {
   local file
   for file; do [[ ! -f $file ]] || section "files$file" "cat -- ${file@Q}"; done
@@ -66,7 +69,7 @@ describe_node() {
 describe_control_plane() {
   copy_files /etc/kubernetes/manifests/{etcd,kube-apiserver,kube-controller-manager,kube-scheduler}.yaml
   section api-server.txt "curl -sS -m 5 --cacert $STATE_FOLDER/pki/ca.crt 'https://$ADDRESS:6443/readyz?verbose'"
-  # The audit log says who has done what, which is not for others to read.
+  # Only the names of the audit logs are collected, because their contents say who has done what.
   [[ ! -d /var/log/kubeadm-ha/audit ]] || section audit-logs.txt 'ls -l --time-style=long-iso /var/log/kubeadm-ha/audit'
 }
 
