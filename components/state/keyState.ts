@@ -11,7 +11,7 @@ export interface KeyVersion {
   readonly generation: number;
   /** Goes into the names of the resources of a renewed certificate. The key's first certificate has none. */
   readonly renewal?: number;
-  /** The key, if the user has supplied it in the secret `pki`. That secret only has the newest key, so this may be an old key's only copy. */
+  /** The key, if the user gave it in the secret `pki`. That secret only has the newest key, so this may be an old key's only copy. */
   readonly given?: GivenKey;
 }
 

@@ -47,7 +47,7 @@ export function workersWaitForRestore(state: StackState, spec: Spec, isAdopted: 
   return !isUpgrade;
 }
 
-/** Derives an id from the user's text `restore.reason`, so that each host takes part in that restore once. It is empty without a restore. */
+/** Derives an id from the user's text `restore.reason`, so that each host takes part in that restore once; empty without a restore. */
 export function restoreId(restore: Spec["restore"]): string {
   return restore === undefined ? "" : sha256Of(restore.reason).slice(0, 16);
 }

@@ -25,7 +25,7 @@ export type Rendering = Readonly<Record<"objects" | HookEvent, readonly ChartDoc
  *
  * @param installed what Helm prints for an installation.
  * @param upgraded what Helm prints for an upgrade. Only the upgrade hooks are taken from it.
- * @param runsUninstallHooks whether the uninstall hooks will run. If not, only their kinds and names are kept, and their faults are dropped.
+ * @param runsUninstallHooks whether the uninstall hooks will run. If not, they keep only their kinds and names, and have no faults.
  */
 export function renderingOf(
   installed: string,

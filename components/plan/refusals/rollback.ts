@@ -84,7 +84,7 @@ function unfinishedRestore(situation: Situation): Objection[] {
   ];
 }
 
-/** Refuses a new machine as the first control plane node. A rollback begins there with its checks and kube-proxy, but new nodes join last. */
+/** Refuses a new machine as the first control plane node. The rollback's checks begin there, but new nodes join last. */
 function newFirstNode({ rollback, stayingNodeNames, wanted }: Situation): Objection[] {
   const { name } = firstControlPlaneOf(wanted.spec);
   if (rollback !== "in-turns" || stayingNodeNames.includes(name)) return [];

@@ -15,7 +15,7 @@ import type { Cluster } from "./cluster";
  * Such a pod may hold a virtual IP. The control plane nodes that this run removes give that address up first. Otherwise they would claim
  * it as soon as the remaining nodes stop listing them as peers.
  *
- * @returns the Commands (Pulumi's resources for steps). Every step that needs the API must wait for them, since the pods may be its endpoint.
+ * @returns the steps' resources. Every step that needs the API must wait for them, since the pods may be its endpoint.
  */
 export function installStaticPods(cluster: Cluster): readonly remote.Command[] {
   const {

@@ -19,7 +19,7 @@
 # kubeadm-config and kubelet-config in the form that the older kubeadm can read, because the workers go back next.
 roll_back_kubelet() {
   local cluster_version running_kubelet
-  # The node is only half rolled back after this step, so its baseline stays as it is.
+  # The host's baseline, with which `kubeadm-ha drift` compares it, stays as it is in this step.
   save_no_baseline
   # This makes sure that the kubelet, the API and etcd work. It sets HOST_HAS_JOINED to `no` on a host that has yet to join.
   repair_before_change

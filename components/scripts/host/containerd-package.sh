@@ -96,7 +96,7 @@ end_containerd_change() {
 }
 
 # refuse_old_containerd: ends the step if containerd is older than LOWEST_CONTAINERD, which is empty if Kubernetes sets no such limit. The
-# preflight cannot always know which version a package source has. While the package is about to change, the node's update checks it instead.
+# preflight cannot always know which version a package source has. If the package is about to change, the node's update checks it.
 refuse_old_containerd() {
   local version
   version=$(containerd_version)

@@ -30,7 +30,7 @@ OUR_APT_DIRECTORY=$STATE/sources.list.d
 CONTAINERD_SOURCE=$STATE/containerd.list
 SOURCE_ADVICE="check that the package source answers and has all files ($OUR_APT_DIRECTORY on the host), then $RUN_AGAIN${APT_SOURCE:+$MIRROR_ADVICE}"
 # APT_OUTDATED_KEY matches apt's report of an expired key, or of a key that was renewed after the repository was signed. The wording is that
-# of gpgv, or of sqv on Debian 13. APT_OF_KUBERNETES recognizes Kubernetes' source in such a report: by its address, or its key's name or id.
+# of gpgv, or of sqv on Debian 13. APT_OF_KUBERNETES recognizes Kubernetes' source in such a report, by its address or its key.
 APT_OUTDATED_KEY='EXPKEYSIG|KEYEXPIRED|Expired on |No binding signature at time'
 APT_OF_KUBERNETES='(pkgs|packages)\.k8s\.io|isv:kubernetes|234654DA9A296436'
 # This pattern matches the repositories of Kubernetes and Docker, which add_repositories (debian-repositories.sh) adds.
@@ -301,7 +301,7 @@ apt_install_once() {
 }
 
 # apt_retry COMMAND...: runs the command, and prints the output of its last try. The command is repeated in two cases:
-# - While it meets a lock, for up to APT_SECONDS. After a boot apt-daily holds locks; apt waits only for some of them, and apt-mark for none.
+# - While it meets a lock, for up to APT_SECONDS. After a boot apt-daily holds locks; apt waits only for some, and apt-mark for none.
 # - Up to twice after any other error, because a server may fail now and then. This leaves out apt-mark, which asks no server.
 apt_retry() {
   local begin=$SECONDS tries=1 said may_retry

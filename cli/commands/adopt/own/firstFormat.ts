@@ -72,7 +72,7 @@ export function etcdCaOf(state: FormerState | undefined, { etcd }: Spec): Former
 }
 
 /**
- * Reports what prevents the conversion, and what it overwrites and restarts. The list is empty if neither the state nor a host has format 1.
+ * Reports what prevents the conversion, and what it overwrites and restarts. Empty if neither the state nor a host has format 1.
  *
  * @param clusterId the new id of the cluster that runs on the hosts.
  * @param state `undefined` unless the stack's state has format 1.
