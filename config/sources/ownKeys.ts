@@ -70,12 +70,12 @@ export function parseEncryptionKey(text: string | undefined): string | undefined
  * @param topology `undefined` if the setting `etcd` is invalid.
  */
 export function ownKeysProblems(file: StackFile, topology?: EtcdTopology): Problem[] {
-  const isEncrypted = file.unreadSecrets?.includes("pki") === true;
+  const isUnread = file.unreadSecrets?.includes("pki") === true;
   const files = pkiFilesIn(file.pki);
   if (files === undefined) {
     // A secret that is encrypted as a whole is no JSON object, and does not show its names. That is no mistake.
     const showsNames = file.pki?.startsWith("{") === true;
-    if (isEncrypted && !showsNames) return [];
+    if (isUnread && !showsNames) return [];
     const message = `must have a text for each file name; remove it, and add each file with ${setPkiFileCommand("ca.crt")}`;
     return [{ path: "pki", message }];
   }
@@ -88,7 +88,7 @@ export function ownKeysProblems(file: StackFile, topology?: EtcdTopology): Probl
     ...fileNameProblems(fileNames.filter((name) => !etcdFileNames.includes(name))),
     ...plainKeyProblems(file),
   ];
-  return isEncrypted ? entryProblems : [...entryProblems, ...contentProblems(files)];
+  return isUnread ? entryProblems : [...entryProblems, ...contentProblems(files)];
 }
 
 function contentProblems(files: PkiFiles): Problem[] {

@@ -52,11 +52,11 @@ export interface CheckedObjects {
 /**
  * Compares the objects of these manifests with the cluster. The result contains no value of any object, because values may be secret.
  *
- * @param ask runs the step `compare-objects` with its parameter `APPLIED_MANIFESTS`.
+ * @param runComparison runs the step `compare-objects` with its parameter `APPLIED_MANIFESTS`.
  */
 export async function compareObjects(
   manifests: readonly AppliedManifest[],
-  ask: (parameter: string) => Promise<string>,
+  runComparison: (parameter: string) => Promise<string>,
 ): Promise<CheckedObjects> {
   const parameter = manifests.map(({ manager, manifest, addon, namespace }) => ({
     manager,
@@ -64,7 +64,7 @@ export async function compareObjects(
     addon,
     namespace,
   }));
-  const printed = manifests.length === 0 ? "" : await ask(JSON.stringify(parameter));
+  const printed = manifests.length === 0 ? "" : await runComparison(JSON.stringify(parameter));
   const answers = objectAnswersIn(printed);
   const nameOf = objectNamer(manifests);
   const differences: ObjectDifference[] = [];

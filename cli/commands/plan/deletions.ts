@@ -107,13 +107,13 @@ function withLosses(plan: CheckedPlan, losses: readonly Loss[]): CheckedPlan {
         erases: true,
       }),
     );
-  const removal = {
+  const removalWarning = {
     problem: `the program no longer has the component ${deletedCluster ?? ""} with its previous name and parent`,
     fix: "to keep the cluster, put the component back; to keep it running without this stack, first run `kubeadm-ha release` (kubeadm-ha/docs/operate/releasing.md)",
   };
   return {
     ...plan,
     ...withActions([...added, ...plan.actions]),
-    warnings: [...plan.warnings, ...(deletedCluster === undefined ? [] : [removal])],
+    warnings: [...plan.warnings, ...(deletedCluster === undefined ? [] : [removalWarning])],
   };
 }

@@ -42,12 +42,13 @@ export function createCommand(): Command {
 
 async function run(options: Report.StatusOptions): Promise<void> {
   if (options.json && options.metrics) throw new Failure("use either --json or --metrics");
-  const wait = options.wait === undefined ? 0 : secondsIn(options.wait, "--wait") * 1000;
+  const waitMilliseconds =
+    options.wait === undefined ? 0 : secondsIn(options.wait, "--wait") * 1000;
   // Pulumi needs about as long to read the stack as Node.js needs to load the rest of this command, so both work at the same time.
   const chosen = chooseStack(options);
   // eslint-disable-next-line @typescript-eslint/no-require-imports -- An import would load the module before Pulumi has started.
   const { report } = require("./report") as typeof Report;
-  const { text, state } = await report(options, chosen, wait);
+  const { text, state } = await report(options, chosen, waitMilliseconds);
   // The process exits at once, because the request for the newest Kubernetes release may still be looking for its server.
   process.stdout.write(text, () => process.exit(exitCodes[state]));
 }

@@ -49,7 +49,7 @@ export function appliedHosts({ component, resources }: ClusterState): Map<string
     // A control plane node that is also a load balancer needs the load balancer's step `configure` too.
     const hasBalancer = stepParameter(stdin, "HAS_LOAD_BALANCER") === "yes";
     const needed = [...requiredSteps[role], ...(hasBalancer ? ["configure"] : [])];
-    const steps = [...new Set(["prepare", ...needed, ...optionalSteps])].filter(hasRun);
+    const completedSteps = [...new Set(["prepare", ...needed, ...optionalSteps])].filter(hasRun);
     const hasBaseline = (step: string): boolean => {
       if (role === "etcd") return true;
       // A node's `join` has no baseline of its own. It writes the baseline of `update`, which therefore only exists after the join.
@@ -60,7 +60,7 @@ export function appliedHosts({ component, resources }: ClusterState): Map<string
       clusterId: stepParameter(stdin, "CLUSTER_ID"),
       isOfOlderVersion: stepParameter(stdin, "BASELINE") === "",
       missing: needed.filter((step) => !hasRun(step)),
-      withBaseline: steps.filter(hasBaseline),
+      withBaseline: completedSteps.filter(hasBaseline),
     });
   }
   return hosts;

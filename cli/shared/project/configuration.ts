@@ -43,7 +43,7 @@ export async function readConfiguration(
   const projectValues = Object.entries(JSON.parse(listed) as Record<string, ConfigValue>)
     .filter(([key]) => key.startsWith(prefix))
     .map(([key, value]) => [key.slice(prefix.length), value] as const);
-  const plainValues = projectValues.flatMap(([key, { value }]) =>
+  const decryptedValues = projectValues.flatMap(([key, { value }]) =>
     value === undefined ? [] : [[key, value]],
   );
   const text = readLocalFile(path.resolve(fileName)) ?? "";
@@ -55,7 +55,7 @@ export async function readConfiguration(
       text: parseStackText(text, project.name),
       tags: stackTagsIn(text, project.name),
     },
-    Object.fromEntries(plainValues) as Record<string, string>,
+    Object.fromEntries(decryptedValues) as Record<string, string>,
   );
   return { stackFile, text };
 }

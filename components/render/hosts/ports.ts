@@ -44,7 +44,7 @@ export function rolePortsOf(role: Role, spec: Spec): RolePorts {
   const parts: readonly Ports[] = [
     isControlPlane ? { listening: [apiServerPort], api: [apiServerPort] } : {},
     balancerPorts(role, spec),
-    hasEtcd(role, spec) ? memberPorts : {},
+    hasEtcd(role, spec) ? etcdMemberPorts : {},
     isKubernetesNode(role) ? nodePorts(spec) : {},
     isControlPlane ? { listening: controllerPorts } : {},
     monitoringPorts(role, spec),
@@ -64,7 +64,7 @@ export function rolePortsOf(role: Role, spec: Spec): RolePorts {
 
 const controllerPorts = [metricsPorts.controllerManager, metricsPorts.scheduler];
 
-const memberPorts: Ports = {
+const etcdMemberPorts: Ports = {
   listening: Object.values(etcdPorts),
   inner: [etcdPorts.clients, etcdPorts.peers],
 };

@@ -47,8 +47,8 @@ export function rollbackProblems({
 export function ipvsProblems({ kubernetes }: Settings<"kubernetes">): Problem[] {
   // Kubernetes first disables the mode, which a feature gate can undo, and removes it some versions later.
   const hasGate = valueAt(kubernetes.kubeProxy, "featureGates.KubeProxyIPVS") === true;
-  const end = hasGate ? ipvsEnd.removed : ipvsEnd.disabled;
-  if (!usesIpvs(kubernetes) || minorOf(kubernetes.version) < end) return [];
-  const message = `kube-proxy does not start in the mode ipvs from Kubernetes 1.${end} on; change to nftables before the upgrade`;
+  const firstBrokenMinor = hasGate ? ipvsEnd.removed : ipvsEnd.disabled;
+  if (!usesIpvs(kubernetes) || minorOf(kubernetes.version) < firstBrokenMinor) return [];
+  const message = `kube-proxy does not start in the mode ipvs from Kubernetes 1.${firstBrokenMinor} on; change to nftables before the upgrade`;
   return [{ path: "kubernetes.kubeProxy.mode", message }];
 }

@@ -62,12 +62,12 @@ export function editsOf(daemonSet: Tree, image: string): string[] {
   // A "leaf" is one field with its path. Empty fields, and those with 0 or false, count as missing.
   const fieldsOf = (spec: unknown): Leaf[] =>
     leavesOf(byNames(spec) as Tree).filter((leaf) => !isZero(leaf.value) && !isRestart(leaf));
-  const now = fieldsOf(valueAt(daemonSet, "spec"));
-  const usual = fieldsOf(kubeadmSpec(image));
+  const actual = fieldsOf(valueAt(daemonSet, "spec"));
+  const expected = fieldsOf(kubeadmSpec(image));
   // The first list has the fields that were added or changed, and the second those that were removed or changed.
   return [
-    ...now.filter((leaf) => !isAmong(leaf, usual)),
-    ...usual.filter((leaf) => !isAmong(leaf, now)),
+    ...actual.filter((leaf) => !isAmong(leaf, expected)),
+    ...expected.filter((leaf) => !isAmong(leaf, actual)),
   ].map((leaf) => leafPathOf(leaf).replace(/^template\.(spec\.)?/, ""));
 }
 

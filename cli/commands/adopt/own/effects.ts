@@ -89,12 +89,12 @@ function etcdCaEffects(spec: Spec): Finding[] {
         ? `${what}; the API is unavailable meanwhile`
         : `${what}, one host at a time`,
     );
-  const what =
+  const newCaText =
     "etcd gets a new CA, because the key of its previous one was only in the state; clients of your own need the new files in /etc/etcd/pki";
   return [
     ...rollingRestart(etcdHostsOf(spec), 3, "etcd, twice, for its new CA"),
     ...rollingRestart(spec.controlPlanes, 2, "the API server, for etcd's new CA"),
-    note(what),
+    note(newCaText),
   ];
 }
 
@@ -119,8 +119,10 @@ function kubeletEffects(spec: Spec, hosts: readonly HostIdentity[]): Finding[] {
     return [{ ...effectOf(running, wanted), hosts: [host.name] }];
   });
   // Workers with the same effect share one finding.
-  return groupByNonEmptyKey(effects, ({ what }) => what).flatMap(([, all]) =>
-    all.slice(0, 1).map((first) => ({ ...first, hosts: all.flatMap((each) => each.hosts) })),
+  return groupByNonEmptyKey(effects, ({ what }) => what).flatMap(([, sameEffects]) =>
+    sameEffects
+      .slice(0, 1)
+      .map((first) => ({ ...first, hosts: sameEffects.flatMap((each) => each.hosts) })),
   );
 }
 

@@ -12,7 +12,7 @@ export function yamlInventory(groups: Tree, file: string): Inventory {
   // Ansible takes a single name in place of `name:`.
   const namesOf = (value: unknown, path: string): [string, unknown][] =>
     Object.entries(typeof value === "string" ? { [value]: null } : treeOf(value, path));
-  const add = (
+  const addGroup = (
     group: string,
     content: unknown,
     path: string,
@@ -38,9 +38,9 @@ export function yamlInventory(groups: Tree, file: string): Inventory {
     }
     for (const [child, childContent] of namesOf(children, `${path}.children`)) {
       inventory.addChild(group, child);
-      add(child, childContent, `${path}.children.${child}`, [...ancestors, group]);
+      addGroup(child, childContent, `${path}.children.${child}`, [...ancestors, group]);
     }
   };
-  for (const [group, content] of Object.entries(groups)) add(group, content, group, []);
+  for (const [group, content] of Object.entries(groups)) addGroup(group, content, group, []);
   return inventory;
 }
