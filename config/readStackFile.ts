@@ -10,7 +10,10 @@ import { secretKeys, stackFileOf, type StackFile } from "./sources/stackFile";
 import { isSourceOf, parseStackText } from "./sources/stackText";
 import type { StackTag } from "./sources/yamlTags";
 
-/** Reads the stack file (`Pulumi.<stack>.yaml`) inside a Pulumi program. No other code reads Pulumi's configuration. */
+/**
+ * Reads the settings of the stack file (`Pulumi.<stack>.yaml`) inside a Pulumi program. The values are those that Pulumi passes to the
+ * program, with keys such as `PROJECT:workers`. The file itself is only read for better messages. No other code calls Pulumi for them.
+ */
 export function readStackFile(): StackFile {
   const prefix = `${pulumi.getProject()}:`;
   const isOfProject = (key: string): boolean => key.startsWith(prefix);
@@ -28,8 +31,9 @@ export function readStackFile(): StackFile {
 }
 
 /**
- * Pulumi has no public function that says which keys are encrypted, so two sources are asked. The environment variable is missing in an
- * inline program. The private function `isConfigSecret` forgets all keys when a program calls `pulumi.runtime.setConfig`.
+ * Whether a key's value is encrypted. Pulumi has no public function for that, and each of the two sources here has a gap. The environment
+ * variable is missing in an inline program of the Automation API. The private function `isConfigSecret` forgets all keys when a program
+ * calls `pulumi.runtime.setConfig`.
  */
 function isEncrypted(key: string): boolean {
   const runtime = pulumi.runtime as { isConfigSecret?: (key: string) => boolean };
@@ -47,8 +51,8 @@ function textAndTagsOf(file: StackFile): Pick<StackFile, "text" | "tags"> {
   const tags = stackTagsIn(contents, pulumi.getProject());
   const passed = passedSettingsOf(file);
   if (contents !== "" && text && isSourceOf(text, passed)) return { text, tags };
-  // Pulumi silently drops an unknown tag: `run: ! kubectl` arrives as `kubectl`. The user must hear of that even if the text as a whole
-  // does not match. So a tag is kept if its value has arrived at the tag's path.
+  // The text does not match, but its tags may still matter. YAML reads the `!` in `run: ! kubectl` as a tag, and Pulumi silently drops it,
+  // so that the program gets `kubectl`. The user must be told. A tag is kept if Pulumi has passed the tagged value at the tag's path.
   const passedValueAt = (path: StackTag["setting"]): unknown =>
     path?.reduce<unknown>((parent, key) => (parent as Tree | undefined)?.[key], passed);
   const hasArrived = ({ setting, value }: StackTag): boolean =>
@@ -62,7 +66,7 @@ function passedSettingsOf(file: StackFile): Tree {
   return { ...file.values, ...(Object.fromEntries(secrets) as object) };
 }
 
-/** Returns the stack file's path. It has the same extension as `Pulumi.yaml` or `Pulumi.yml`, whose `stackConfigDir` can move it. */
+/** Returns the stack file's path. Its extension is that of `Pulumi.yaml` or `Pulumi.yml`, and `stackConfigDir` there sets its directory. */
 function stackFilePath(): string {
   const root = pulumi.getRootDirectory();
   const extension =

@@ -1,6 +1,6 @@
-// A released feature for users: the tests of their programs can run on `pulumi.runtime.setMocks` (docs/start/component.md). Their mocks
-// know nothing of this component's resources, so the component supplies the outputs that its resources need from each other.
-// A real run never uses these values.
+// Lets users test their own Pulumi programs with `pulumi.runtime.setMocks` (docs/start/component.md). A user's mocks know nothing of the
+// resources inside our component, so they return none of the outputs that these resources need from each other. This file supplies
+// placeholders for those outputs. A real run never uses them.
 import type * as pulumi from "@pulumi/pulumi";
 
 import { isMocked } from "./isMocked";
@@ -9,6 +9,7 @@ const epoch = new Date(0).toISOString();
 
 const certificate = { certPem: "mocked", validityEndTime: epoch };
 
+/** The placeholder outputs, by the type of the resource. */
 const mockedOutputs: Readonly<Record<string, object>> = {
   "random:index/randomId:RandomId": { hex: "mocked" },
   "random:index/randomPassword:RandomPassword": { result: "mocked" },
@@ -17,7 +18,7 @@ const mockedOutputs: Readonly<Record<string, object>> = {
   "tls:index/locallySignedCert:LocallySignedCert": certificate,
 };
 
-/** The summary that the mocked smoke test prints, from which the output `health` comes. */
+/** What the step `verify`, the smoke test, prints on mocks. The stack's output `health` is made from this summary. */
 const nothingVerified = {
   nodes: 0,
   controlPlanes: 0,
@@ -27,7 +28,10 @@ const nothingVerified = {
   unavailable: [],
 };
 
-/** On mocks, gives a resource the outputs that others need. Pulumi takes an input as the output that a mock has left out. */
+/**
+ * On mocks, adds the placeholder outputs to a resource's inputs (`props`). That works because Pulumi falls back to the input of the same
+ * name when a mock leaves an output out.
+ */
 export const withOutputsForUserMocks: pulumi.ResourceTransformation = ({
   type,
   name,
@@ -40,6 +44,7 @@ export const withOutputsForUserMocks: pulumi.ResourceTransformation = ({
   return { props: { ...props, ...outputs }, opts };
 };
 
+/** Returns the placeholder for what a step prints, by the name of the step's resource. */
 function printedBy(name: string): string {
   if (name.endsWith("-verify")) return JSON.stringify(nothingVerified);
   return name.endsWith("-host-key") ? "ssh-ed25519 mocked" : "";

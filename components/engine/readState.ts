@@ -21,14 +21,15 @@ const firstFormatRefusal =
   '  fix: follow "From version 0.1.0" in kubeadm-ha/docs/operate/updating.md. Do not run `pulumi destroy`, which would erase the cluster';
 
 /**
- * Reads a cluster's resources from the state, and gives the cluster's component its hooks.
+ * Reads a cluster's resources from the state. It also gives the cluster's component its resource hooks (hooks.ts), which need the state.
  *
- * No resource of the cluster may be registered before. Its hooks would have to wait for the state, and each would occupy one of the
- * engine's parallel operations. Once hooks occupy all of them, the engine never answers the request for the state.
+ * Call this before any resource of the cluster is registered. The hooks of such a resource would wait for the state, and each waiting hook
+ * occupies one of the engine's parallel operations. With all of them occupied, the engine would never answer the request for the state.
  *
  * @param name the name of the cluster's component.
- * @throws RunError for a state of a later release, and for a state of kubeadm-ha 0.1.0 (format 1). This run would delete the teardowns of
- *   such a state, and so erase the hosts. Pulumi deletes nothing after a program has failed.
+ * @throws RunError if a later release of kubeadm-ha has written the state, or if kubeadm-ha 0.1.0 has ("the first format"). With a state
+ *   of 0.1.0, this run would delete the old teardowns, and so erase the hosts. The error prevents that, because Pulumi deletes nothing
+ *   after a program has failed.
  */
 export async function readState(name: string, component: pulumi.Resource): Promise<StackState> {
   const state = isMocked() ? {} : await askEngine(stackName());
@@ -42,11 +43,12 @@ export async function readState(name: string, component: pulumi.Resource): Promi
   const refusal = newerStateRefusal(allResources);
   if (refusal !== undefined) throw new pulumi.RunError(refusal);
   provideHooks(component, new ClusterHooks(name, new Set(Object.keys(state))));
-  // Only the types of resources that later runs read are kept, because resources of other types can have the same names.
+  // The map below is keyed by name, and resources of different types can share a name. `isRemembered` keeps only those that a run reads.
   const clusterResources = allResources.filter(
     (resource) => isInCluster(resource.urn) && isRemembered(resource),
   );
   const resources = new Map(clusterResources.map((resource) => [resource.name, resource.outputs]));
+  // The plan needs these facts about the rest of the stack for its warnings and refusals.
   const surroundings = {
     kubernetesProviders: kubernetesProvidersIn(state),
     unaliasedUrn: await unaliasedUrn(name, component, Object.keys(state)),
@@ -54,16 +56,18 @@ export async function readState(name: string, component: pulumi.Resource): Promi
   return { ...stackState(name, resources), surroundings };
 }
 
+/** Returns the name by which the engine finds the current stack. */
 function stackName(): string {
   const organization = pulumi.getOrganization();
   const stack = pulumi.getStack();
-  // A backend in a directory or a bucket only has the organization "organization". An old backend of that kind only accepts the bare name.
+  // With a backend in a directory or a bucket, the organization is always literally "organization". Old backends of that kind do not
+  // accept ORGANIZATION/PROJECT/STACK, so they get the stack's name alone.
   return organization === "organization"
     ? stack
     : `${organization}/${pulumi.getProject()}/${stack}`;
 }
 
-/** The engine's function that lists a stack's resources is not public, and there is no other. So a later Pulumi may not have it. */
+/** Builds the message for a failed request. Its fix names a Pulumi version, because a later Pulumi may drop the private function. */
 function unreadableStateText(error: unknown): string {
   const cause = error instanceof Error ? error.message : String(error);
   return failureText(
@@ -72,7 +76,10 @@ function unreadableStateText(error: unknown): string {
   );
 }
 
-/** At the start of a run the engine writes the state, and a file that is half written cannot be read: this is retried for two seconds. */
+/**
+ * Asks the engine for the stack's resources. At the start of a run the engine rewrites the state's file, and cannot load it while it is
+ * half written. The request is retried for two seconds on that error.
+ */
 async function askEngine(stackName: string, tries = 20): Promise<ResourcesByUrn> {
   try {
     const answer: unknown = await pulumi.runtime.invoke("pulumi:pulumi:readStackResourceOutputs", {
@@ -88,7 +95,7 @@ async function askEngine(stackName: string, tries = 20): Promise<ResourcesByUrn>
   }
 }
 
-/** Pulumi's SDK has no public way to read these fields. In kubeadm-ha's plugin, the component's parent has neither. */
+/** Private fields of a resource in Pulumi's SDK. When kubeadm-ha runs as a Pulumi plugin, the component's parent has neither field. */
 interface PrivateResourceFields {
   readonly __aliases?: readonly pulumi.Input<string>[];
   readonly __parentResource?: PrivateResourceFields;
@@ -106,7 +113,8 @@ async function unaliasedUrn(
   component: pulumi.Resource,
   urns: readonly string[],
 ): Promise<string | undefined> {
-  // A refused run leaves the new component in the state, so the cluster's previous URN is derived from the URN of its child, the id:
+  // The component's own URN in the state proves nothing, because even a refused run stores the component under its new parent. So the
+  // previous URN is derived from that of a descendant, the resource with the cluster id:
   //   the id       urn:pulumi:STACK::PROJECT::CLUSTER_TYPE$PKI_TYPE$RANDOM_ID_TYPE::NAME-id
   //   the cluster  urn:pulumi:STACK::PROJECT::CLUSTER_TYPE::NAME
   const idSuffix = `$kubeadm-ha:index:ClusterPki$random:index/randomId:RandomId::${name}-id`;
@@ -116,6 +124,7 @@ async function unaliasedUrn(
   const internals = component as PrivateResourceFields;
   if (previousUrns.length === 0 || mayPassAliasesOn(internals.__parentResource)) return undefined;
   // Pulumi recognizes the cluster if its present URN, or one of its aliases, is in the state.
+  // `settle` awaits an Output. `known` is `undefined` if the value is unknown, as it can be in a preview.
   const { known } = await settle(pulumi.all([component.urn, ...(internals.__aliases ?? [])]));
   if (known === undefined) return undefined;
   const previous = previousUrns.map(typesAndNameOf);
@@ -123,7 +132,10 @@ async function unaliasedUrn(
   return isRecognized ? undefined : previousUrns[0];
 }
 
-/** Whether an ancestor has aliases, or may have. Only the engine works out what the alias of an ancestor means for its descendants. */
+/**
+ * Whether an ancestor has aliases, or does not show whether it has. The program then cannot tell if the cluster is recognized, because
+ * only the engine works out what an ancestor's alias means for its descendants.
+ */
 function mayPassAliasesOn(ancestor: PrivateResourceFields | undefined): boolean {
   if (ancestor === undefined) return false;
   const aliases = ancestor.__aliases;

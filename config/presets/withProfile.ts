@@ -15,10 +15,14 @@ import {
   profileFiles,
 } from "./files";
 
-/** Applies `profile: hardened`: adds the values of its CIS controls (controls.ts) and its files, wherever the user has set none. */
+/**
+ * Applies `profile: hardened`. It adds arguments of the control plane, settings of the kubelet, and files, wherever the user has set none.
+ * The values come from controls.ts, where a "control" is one requirement of the CIS Kubernetes Benchmark.
+ */
 export function withProfile<S extends Spec>(spec: S): S {
   if (spec.profile !== "hardened") return spec;
   const { kubernetes } = spec;
+  // Each item begins with a control. A control without a `value` is met by the default, so nothing is set for it.
   const kubeletValues = kubeletControls.flatMap(([{ name, value }]) =>
     value === undefined ? [] : [[name, value] as const],
   );
@@ -38,7 +42,10 @@ export function withProfile<S extends Spec>(spec: S): S {
   };
 }
 
-/** Returns the name of a user's argument that would keep the API server from starting with the profile's authentication file, if any. */
+/**
+ * Returns the first of the user's API server arguments that conflicts with the profile's `authentication-config`, if any. The API server
+ * would not start with both.
+ */
 export function authenticationConflict(spec: Spec): string | undefined {
   return usersArgumentsOf(spec, "apiServer")
     .map(([name]) => name)
@@ -57,6 +64,7 @@ export function podSecurityExemptions(spec: Spec): readonly string[] | undefined
 /** Returns the profile's arguments for a component, without those that the user has set, and those that would stop the API server. */
 function addedArguments(spec: Spec, component: Component): Arguments {
   const leftOut = usersArgumentsOf(spec, component).map(([name]) => name);
+  // The profile's authentication file limits anonymous requests to the health paths, which older versions of Kubernetes cannot do.
   const isTooOld = minorOf(spec.kubernetes.version) < limitsAnonymousFrom;
   if (isTooOld || authenticationConflict(spec) !== undefined) leftOut.push("authentication-config");
   return Object.fromEntries(
@@ -66,11 +74,12 @@ function addedArguments(spec: Spec, component: Component): Arguments {
   );
 }
 
+/** Returns a component's section of kubeadm's ClusterConfiguration, with the profile's arguments added. */
 function withAddedArguments(spec: Spec, component: Component): Tree {
   return withArguments(spec, component, addedArguments(spec, component));
 }
 
-/** Mounts the profile's directory for the audit log. A user who puts the log elsewhere must mount a volume for it. */
+/** Adds a volume for the profile's audit log directory, if the log goes there. A user who puts the log elsewhere must mount a volume. */
 function withAuditVolume(apiServer: Tree): Tree {
   const paths = argumentValues(apiServer, "audit-log-path");
   if (!paths.some((path) => String(path).startsWith(`${auditDirectory}/`))) return apiServer;
@@ -87,7 +96,7 @@ function withAuditVolume(apiServer: Tree): Tree {
   return { ...apiServer, extraVolumes: [...volumes, volume] };
 }
 
-/** The files that the profile's arguments name. */
+/** Returns the texts of the profile's files, by name. A file is left out unless one of the profile's added arguments refers to it. */
 function addedFiles(spec: Spec): Arguments {
   const argumentTexts = Object.values(addedArguments(spec, "apiServer"));
   return Object.fromEntries(

@@ -1,5 +1,6 @@
 // Reads and checks the secret `pki`, in which users can supply their own CAs and service account key instead of generated ones. The
-// secret maps file names, such as `ca.crt` and `ca.key`, to texts in PEM.
+// secret maps file names, such as `ca.crt` and `ca.key`, to texts in PEM. It can also have the key that encrypts Secrets, and the client
+// certificate for an existing etcd. A "mistake" is the text of a problem, without its path.
 import { createPublicKey, type KeyObject, type X509Certificate } from "node:crypto";
 
 import { z } from "zod";
@@ -58,7 +59,7 @@ export function parseOwnKeys(text: string | undefined): ReadonlyMap<OwnKeyName, 
   );
 }
 
-/** Reads the key for Secrets from the secret `pki`; `undefined` if it has none. */
+/** Reads the key with which the API servers encrypt Kubernetes' Secrets from the secret `pki`; `undefined` if it has none. */
 export function parseEncryptionKey(text: string | undefined): string | undefined {
   return normalizedEncryptionKeys(pkiFilesIn(text)?.[encryptionKeyFile]);
 }
@@ -70,16 +71,17 @@ export function parseEncryptionKey(text: string | undefined): string | undefined
  * @param topology `undefined` if the setting `etcd` is invalid.
  */
 export function ownKeysProblems(file: StackFile, topology?: EtcdTopology): Problem[] {
+  // An unread secret is in the stack file, but has not been decrypted.
   const isUnread = file.unreadSecrets?.includes("pki") === true;
   const files = pkiFilesIn(file.pki);
   if (files === undefined) {
-    // A secret that is encrypted as a whole is no JSON object, and does not show its names. That is no mistake.
+    // An unread secret that is encrypted as a whole, and not entry by entry, is no JSON object. Then there is nothing to check.
     const showsNames = file.pki?.startsWith("{") === true;
     if (isUnread && !showsNames) return [];
     const message = `must have a text for each file name; remove it, and add each file with ${setPkiFileCommand("ca.crt")}`;
     return [{ path: "pki", message }];
   }
-  // If the setting `etcd` is invalid, the presence of a client key for etcd suggests that it means an existing etcd.
+  // Without a valid topology, an existing etcd is assumed if the secret has a client key for one.
   const hasExistingEtcd = topology ? topology === "existing" : etcdAccessFiles.key in files;
   const fileNames = Object.keys(files);
   const etcdFileNames = existingEtcdFileNames(hasExistingEtcd);
@@ -91,6 +93,7 @@ export function ownKeysProblems(file: StackFile, topology?: EtcdTopology): Probl
   return isUnread ? entryProblems : [...entryProblems, ...contentProblems(files)];
 }
 
+/** Checks the texts of the keys and certificates, which needs the decrypted secret. */
 function contentProblems(files: PkiFiles): Problem[] {
   const { pairs, problems: parseProblems } = parsePairs(files);
   const authorities = pairs.filter(isAuthority);
@@ -142,13 +145,17 @@ export function setPkiFileCommand(file: string): string {
   return setSecretCommand(`pki ${file} < FILE`);
 }
 
-/** The entries that etcdAccess.ts checks. With an existing etcd they include `etcd/ca`, which is otherwise one of the cluster's CAs. */
+/**
+ * Returns the entries that `fileNameProblems` must skip, because etcdAccess.ts checks them. With an existing etcd they include the files
+ * of `etcd/ca`, which is otherwise one of the cluster's own CAs.
+ */
 function existingEtcdFileNames(hasExistingEtcd: boolean): readonly string[] {
   return hasExistingEtcd ? [...etcdClientFiles, ...pkiFileNamesOf("etcd/ca")] : etcdClientFiles;
 }
 
 const etcdClientFiles = [etcdAccessFiles.certificate, etcdAccessFiles.key];
 
+/** Reports entries that do not fit the topology: the CA's key with an existing etcd, and a client certificate or key with any other. */
 function unwantedEtcdFileProblems(
   fileNames: readonly string[],
   hasExistingEtcd: boolean,
@@ -165,6 +172,7 @@ function unwantedEtcdFileProblems(
     }));
 }
 
+/** Reports unknown file names, and CAs that have only one of their two files. */
 function fileNameProblems(fileNames: readonly string[]): Problem[] {
   const known = ownKeyNames.flatMap(pkiFileNamesOf);
   const unknown = fileNames
@@ -186,8 +194,8 @@ function fileNameProblems(fileNames: readonly string[]): Problem[] {
 }
 
 /**
- * Reports private keys that are in the stack file as plain text. Pulumi calls the whole secret encrypted if one entry is, so only the
- * file's text shows them.
+ * Reports private keys that are in the stack file as plain text. Pulumi reports the whole secret as encrypted as soon as one entry is. So
+ * the plain entries can only be found in the file's text.
  */
 function plainKeyProblems({ text, encryptedKeys }: StackFile): Problem[] {
   if (text === undefined || !encryptedKeys.includes("pki")) return [];
@@ -243,8 +251,8 @@ function certificateOf(
 ): Parsed<X509Certificate> {
   const value = chain.find((certificate) => certificate.checkPrivateKey(key));
   if (value === undefined) return { mistake: `is not the certificate of ${keyFile}; set a pair` };
-  // If the key has signed another certificate of the chain, the user has given the root's key in place of the intermediate CA's. That key
-  // must not be copied to every control plane node.
+  // If the key has signed another certificate of the chain, the user has given a higher CA's key, such as the root's, in place of the
+  // intermediate CA's. That is refused, because the key would be copied to every control plane node.
   const isHigherUp = chain.some(
     (certificate) => !certificate.checkPrivateKey(key) && certificate.verify(value.publicKey),
   );
@@ -252,6 +260,7 @@ function certificateOf(
   return isHigherUp ? { mistake } : { value };
 }
 
+/** Returns why a certificate cannot serve as one of the cluster's CAs; `undefined` if it can. */
 function authorityMistakeOf({ name, certificate }: Required<KeyPair>): string | undefined {
   const { ca, validFrom, validTo } = certificate;
   // OpenSSL only sets `ca` if both the basic constraints and the key usages allow signing certificates.
@@ -276,6 +285,7 @@ function sharedTrustMistakeOf(
   authority: Required<KeyPair>,
   others: readonly Required<KeyPair>[],
 ): string | undefined {
+  // A CA vouches for a certificate that has the CA's own key, or that the CA has signed.
   const vouches = (issuer: Required<KeyPair>, { certificate }: Required<KeyPair>): boolean =>
     certificate.checkPrivateKey(issuer.key) || certificate.verify(issuer.certificate.publicKey);
   const other = others.find(

@@ -1,5 +1,4 @@
-// The read-only view of a running cluster that all checks of `kubeadm-ha adopt` work with. "kubeadm's record" is the ConfigMap
-// kube-system/kubeadm-config.
+// The read-only view of a running cluster that all checks of `kubeadm-ha adopt` work with.
 import type { InspectionStep, Values } from "../../../components/steps/steps";
 import type { Tree } from "../../../config/common/tree";
 import type { Role } from "../../../config/facts/topology";
@@ -15,24 +14,29 @@ export interface FoundHost {
    * Reads files as root, with one login.
    *
    * @param patterns absolute paths, in which `*` stands for any part of a name.
-   * @returns the texts of those that exist, by path.
+   * @returns the text of each matching file, by its path.
    */
   readFiles(patterns: readonly string[]): Promise<ReadonlyMap<string, string>>;
-  /** Runs a step that only reads, as root. @returns what it has printed. @throws Failure */
+  /**
+   * Runs a read-only step on the host, as root.
+   *
+   * @returns the step's output.
+   * @throws Failure if the step fails.
+   */
   inspect<S extends InspectionStep>(step: S, parameters: Values<S>): Promise<string>;
 }
 
 /** A control plane node or a worker. */
 export interface FoundNode extends FoundHost {
-  /** Its Node, as the API has it. */
+  /** The host's Node object, as the API returns it. A `Tree` is any parsed JSON or YAML object. */
   readonly node: Tree;
 }
 
-/** A running cluster of kubeadm. */
+/** A running cluster that kubeadm has created. */
 export interface FoundCluster {
-  /** The version in kubeadm's record, without a leading v. */
+  /** The Kubernetes version in the ConfigMap kube-system/kubeadm-config, without a leading v. */
   readonly version: string;
-  /** The ClusterConfiguration in kubeadm's record. */
+  /** The ClusterConfiguration in the same ConfigMap. */
   readonly configuration: Tree;
   /** The control plane nodes, beginning with the one that the user has named. */
   readonly controlPlanes: readonly FoundNode[];

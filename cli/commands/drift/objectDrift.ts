@@ -9,7 +9,7 @@ import type { AppliedManifest } from "./appliedManifests";
 import { changedFields, type ChangedField } from "./changedFields";
 import { objectAnswersIn, unknownSourcesIn, type ObjectAnswer, type Refusal } from "./objectAnswer";
 
-/** An object, and the manifest that has it. */
+/** A Kubernetes object. `owner` and `addon` say where its manifest comes from: the pod network, metrics-server, or a named add-on. */
 export interface NamedObject extends Pick<AppliedManifest, "owner" | "addon"> {
   /** The object's name as the setting `addonsMayDelete` writes it, such as `Deployment/shop/web`. */
   readonly name: string;
@@ -27,11 +27,11 @@ export interface ObjectDifference extends NamedObject {
 /** Fields of a manifest that other programs have taken over, which is no drift. */
 export interface TakenFields extends NamedObject {
   readonly fields: readonly string[];
-  /** The programs, by the names of their field managers. */
+  /** The programs, by their names as field managers of server-side apply. */
   readonly managers: readonly string[];
 }
 
-/** What was found of the objects of the pod network, metrics-server and the add-ons. */
+/** The result of comparing the objects of the pod network, metrics-server and the add-ons with their manifests. */
 export interface ObjectDrift {
   /** The state of the objects: `incomplete` if some or all could not be checked. */
   readonly state: "clean" | "drifted" | "incomplete" | "skipped";
@@ -52,7 +52,7 @@ export interface CheckedObjects {
 /**
  * Compares the objects of these manifests with the cluster. The result contains no value of any object, because values may be secret.
  *
- * @param runComparison runs the step `compare-objects` with its parameter `APPLIED_MANIFESTS`.
+ * @param ask runs the step `compare-objects` on a control plane node, with this text as `APPLIED_MANIFESTS`, and returns its output.
  */
 export async function compareObjects(
   manifests: readonly AppliedManifest[],
@@ -65,6 +65,7 @@ export async function compareObjects(
     namespace,
   }));
   const printed = manifests.length === 0 ? "" : await runComparison(JSON.stringify(parameter));
+  // There is one answer for each object, with the result of its dry run. Its `source` is the index of the object's manifest.
   const answers = objectAnswersIn(printed);
   const nameOf = objectNamer(manifests);
   const differences: ObjectDifference[] = [];
@@ -75,6 +76,7 @@ export async function compareObjects(
   for (const answer of answers) {
     const manifest = manifests[answer.source];
     if (manifest === undefined || answer.result === "same") continue;
+    // `manager` is our field manager for this manifest. `step` is the Pulumi resource that applies the manifest.
     const { owner, addon, manager, step } = manifest;
     const object = { name: nameOf(answer), owner, ...(addon !== undefined && { addon }) };
     const addDifference = (how: Omit<ObjectDifference, keyof NamedObject>): void => {
@@ -96,7 +98,8 @@ export async function compareObjects(
   }
 
   const compared = answers.length - unchecked.length;
-  // A manifest whose text is lost counts as unchecked. None of its objects is among the answers, so it is added after the count.
+  // Some add-ons keep their manifest in Secrets of the cluster. If those are gone, the add-on has no answers, and is unchecked as a whole.
+  // Such an entry is no object, so it is only added after `compared` is calculated.
   unchecked.push(...unknownSourcesIn(printed).map((source) => lostManifest(manifests[source])));
   const state = unchecked.length > 0 ? "incomplete" : differences.length > 0 ? "drifted" : "clean";
   const reason = unchecked.length > 0 && { reason: unchecked.join("\n") };
@@ -133,6 +136,7 @@ const cannotBeSetBack =
 const dryRunAdvice =
   "`kubectl apply --server-side --force-conflicts --dry-run=server` with its manifest shows the API's answer";
 
+/** Why an object could not be checked, by the way in which its dry run has failed. */
 const refusals: Readonly<Record<Exclude<Refusal, "invalid">, string>> = {
   webhook:
     "a webhook does not answer\n  fix: see why its pod does not run (`kubectl get pods -A`), then try again",
@@ -152,7 +156,7 @@ function isTakenOver({ managers }: ChangedField, ourManager: string): boolean {
 function differsByDesign(answer: ObjectAnswer, { path, isOmittedZero }: ChangedField): boolean {
   // A controller that writes a custom resource back often leaves out the fields that are `false`, `0` or empty.
   if (isOmittedZero && isCustom(groupKindOf(answer))) return true;
-  // Our own step `addons` raises `maxUnavailable` of the pod network's DaemonSet if a node is down.
+  // Our step `addons`, which installs the pod network, raises `maxUnavailable` of that network's DaemonSet if a node is down.
   return (
     path === "spec.updateStrategy.rollingUpdate.maxUnavailable" &&
     answer.kind === "DaemonSet" &&
@@ -163,11 +167,15 @@ function differsByDesign(answer: ObjectAnswer, { path, isOmittedZero }: ChangedF
   );
 }
 
-/** Returns a function that names an object. An answer always has a namespace, so the manifests must tell which kinds have none. */
+/**
+ * Returns a function that names an object as KIND/NAMESPACE/NAME, or as KIND/NAME if the object is cluster-scoped. An answer has a
+ * namespace even for a cluster-scoped object, so the function looks the kind up in the manifests.
+ */
 function objectNamer(manifests: readonly AppliedManifest[]): (answer: ObjectAnswer) => string {
   let objectsOfManifests: readonly AppliedObject[] | undefined;
   return (answer) => {
-    // Large manifests take seconds to parse, and most clusters have no object to name.
+    // The manifests are only parsed for the first name, because large ones take seconds, and most clusters have no drifted object.
+    // `manifestObjects` expects add-ons, whose names do not matter here.
     objectsOfManifests ??= manifestObjects(
       manifests.map(({ manifest = "", objects }) => ({
         name: "",

@@ -4,7 +4,7 @@ import { X509Certificate } from "node:crypto";
 import { parseYamlValue } from "../../../config/common/yamlDocument";
 import { certificatesIn } from "../../../config/sources/pem";
 
-/** The lists of a kubeconfig, each with the key that has an entry's fields. */
+/** The three lists of a kubeconfig, each with the key under which an item has its fields, as in `users: [{ name, user: FIELDS }]`. */
 export const lists = { clusters: "cluster", users: "user", contexts: "context" } as const;
 
 /** The name of one of these lists. */

@@ -10,7 +10,9 @@ import { withProgress } from "../../shared/terminal/progress";
 /** A node that the user takes for dead. */
 export interface DeadNode {
   readonly spec: Spec;
+  /** The dead node's entry in the stack file. */
   readonly host: HostSpec;
+  /** Runs a step on any host of the stack. */
   readonly hosts: Pick<StackHosts, "run">;
 }
 
@@ -18,9 +20,10 @@ export interface DeadNode {
 const loginTime = 10_000;
 
 /**
- * Sets Kubernetes' taint `out-of-service`. The cluster's lock is not taken, because `pulumi up` may be waiting for one of the node's pods.
+ * Declares that the node is off, by giving it Kubernetes' taint `out-of-service`. This does not take the cluster's lock, because a
+ * `pulumi up` that holds the lock may be waiting for one of the node's pods.
  *
- * @param confirm gets the pods that wait for the node, and throws unless the user goes on.
+ * @param confirm gets the pods that the taint would free, and throws unless the user agrees.
  * @throws Failure if the node answers this machine or a control plane node.
  */
 export async function declareOff(
@@ -46,7 +49,7 @@ async function requireNoLogin({ host: { name, address }, hosts }: DeadNode): Pro
   const failure = await hosts
     .run(name, "observe", values, AbortSignal.timeout(loginTime))
     .then(() => undefined, asFailure);
-  // Only a login that times out (`silent`) or fails (`unreachable`) counts as no answer. A step that fails has got an answer.
+  // Only a login that times out (`silent`) or fails (`unreachable`) counts as no answer. Any other failure means that the node answered.
   if (failure?.code === "silent" || failure?.code === "unreachable") return;
   throw new Failure(
     `${name} answers by SSH, so its pods may still run; nothing was changed`,
@@ -54,12 +57,15 @@ async function requireNoLogin({ host: { name, address }, hosts }: DeadNode): Pro
   );
 }
 
-/** Runs the step `out-of-service` on a control plane node. The action `check` prints the pods that wait for the dead node. */
+/**
+ * Runs the step `out-of-service` on the first control plane node that can be reached. The action `check` fails if the dead node answers,
+ * and otherwise prints the pods that the taint would free. `begin` sets the taint, and `end` removes it.
+ */
 async function onControlPlane(
   { spec, host, hosts }: DeadNode,
   ACTION: Values<"out-of-service">["ACTION"],
 ): Promise<string> {
-  // The node itself can only be asked at the end of the declaration, when it runs again.
+  // If the dead node is a control plane node, it can only run the action `end`, which the user asks for when the node is back.
   const isStillDead = (name: string): boolean => name === host.name && ACTION !== "end";
   const candidates = spec.controlPlanes.filter(
     ({ name, maintenance }) => !maintenance && !isStillDead(name),
@@ -70,7 +76,7 @@ async function onControlPlane(
     );
   const values = { ACTION, NODE: host.name, NODE_ADDRESS: host.address };
   const run = ({ name }: HostSpec): Promise<string> => hosts.run(name, "out-of-service", values);
-  // A refusal by one control plane node is final, even if another one would not reach the dead node.
+  // If one control plane node refuses because the dead node answers it, that is final. Asking the next node could only hide the answer.
   const mayTryNext = ({ isUnreachable }: Failure): boolean => isUnreachable;
   return (await onFirstWorkingHost(candidates, run, mayTryNext)).printed;
 }

@@ -11,16 +11,21 @@ import { readAssignments } from "../../../components/text/assignments";
 import { keysInWords, replaceableKeys, type ReplaceableKey } from "../../../config/constants/keys";
 import type { Preview, PreviewStep } from "./preview";
 
-/** The plan of a cluster. `run` has the name of its Pulumi component, and is missing if the program no longer creates the cluster. */
+/**
+ * A cluster's plan, with the deletions added. `run.component` is the name of the cluster's Pulumi component. `run` is missing if the
+ * program no longer creates the cluster.
+ */
 export type CheckedPlan = Plan & Partial<Pick<WrittenPlan, "run">>;
 
-/** What the engine would take from the cluster whose component has this name. */
+/** One thing that a run would destroy: a whole cluster (`isWhole`), a host's data (`host`), or a key (`key`). */
 interface Loss {
+  /** The name of the cluster's Pulumi component. */
   readonly component: string;
   /** The component itself is deleted. */
   readonly isWhole?: true;
   /** The host whose teardown runs, which erases it. */
   readonly host?: string;
+  /** The CA or key that is deleted from the state. */
   readonly key?: ReplaceableKey;
 }
 
@@ -39,6 +44,7 @@ export function checkedPlans({ plans, steps }: Preview): CheckedPlan[] {
   return [
     ...plans.map((plan) => withLosses(plan, lossesOf(plan.run.component))),
     ...[...removedClusters].map((cluster) =>
+      // A removed cluster has written no plan, so its losses are added to an empty plan.
       withLosses({ cluster, ...withActions([]), warnings: [], refusals: [] }, lossesOf(cluster)),
     ),
   ];
@@ -52,9 +58,10 @@ function lossIn({ op, urn, oldState }: PreviewStep): Loss | undefined {
   if (type === clusterType) return op === "delete" ? { component: name, isWhole: true } : undefined;
   // A URN lists the types of all the resource's parents, each followed by `$`. Resources outside our clusters do not matter here.
   if (!urn.includes(`${clusterType}$`)) return undefined;
-  // A teardown that is only replaced erases nothing, because the stack's claim on the host forbids that.
+  // Pulumi also deletes the old teardown when it replaces one. That erases nothing, because the host still has its claim file then.
   if (type === "command:remote:Command" && name.endsWith("-teardown"))
     return op === "delete" ? erasedHostOf(oldState) : undefined;
+  // This matches a private key or a password whose direct parent is the component ClusterPki.
   const isKeyOfClusterPki = /:ClusterPki\$[^$]*:(PrivateKey|RandomPassword)::/.test(urn);
   return isKeyOfClusterPki ? deletedKeyOf(name, nameIn(parent)) : undefined;
 }
@@ -62,7 +69,7 @@ function lossIn({ op, urn, oldState }: PreviewStep): Loss | undefined {
 /** Returns the host that the deletion of a teardown resource erases. */
 function erasedHostOf(teardown: NonNullable<PreviewStep["oldState"]>): Loss | undefined {
   const { parent = "", inputs: { stdin } = {}, retainOnDelete } = teardown;
-  // The teardown of a host that is gone is dropped without running.
+  // The teardown of a host with `gone: true` has `retainOnDelete`, so Pulumi drops the resource without running it.
   if (retainOnDelete === true) return undefined;
   // The parent is called COMPONENT-HOST. Both parts may have dashes, so the host's name is read from the step's parameters.
   const parentName = nameIn(parent);
@@ -72,7 +79,7 @@ function erasedHostOf(teardown: NonNullable<PreviewStep["oldState"]>): Loss | un
   return { component: parentName.slice(0, -`-${host}`.length), host };
 }
 
-/** Returns the key of a resource. The resource is called COMPONENT-KEY, perhaps with a number at the end, and its parent COMPONENT-pki. */
+/** Returns the key that a resource holds. The resource is called COMPONENT-KEY or COMPONENT-KEY-NUMBER, and its parent COMPONENT-pki. */
 function deletedKeyOf(resourceName: string, parentName: string): Loss | undefined {
   const component = parentName.replace(/-pki$/, "");
   const keyResource = resourceName.slice(`${component}-`.length).replace(/-\d+$/, "");

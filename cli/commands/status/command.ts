@@ -10,10 +10,10 @@ import type * as Report from "./report";
 
 const exitCodes = { healthy: 0, degraded: 1, unavailable: 2, failed: 3 } as const;
 
-/** The exit code after an error, which cli/main.ts reads. */
+/** The exit code with which cli/main.ts ends if this command throws. The usual 1 would mean "degraded" here. */
 export const failed: number = exitCodes.failed;
 
-/** `kubeadm-ha status`. */
+/** Declares the options and help of `kubeadm-ha status`. */
 export function createCommand(): Command {
   return stackCommand("status", {
     summary: "show the state of the cluster, and what is wrong",
@@ -44,11 +44,11 @@ async function run(options: Report.StatusOptions): Promise<void> {
   if (options.json && options.metrics) throw new Failure("use either --json or --metrics");
   const waitMilliseconds =
     options.wait === undefined ? 0 : secondsIn(options.wait, "--wait") * 1000;
-  // Pulumi needs about as long to read the stack as Node.js needs to load the rest of this command, so both work at the same time.
+  // `chooseStack` starts Pulumi, and is not awaited on purpose: Node.js loads the rest of this command while Pulumi reads the stack.
   const chosen = chooseStack(options);
   // eslint-disable-next-line @typescript-eslint/no-require-imports -- An import would load the module before Pulumi has started.
   const { report } = require("./report") as typeof Report;
   const { text, state } = await report(options, chosen, waitMilliseconds);
-  // The process exits at once, because the request for the newest Kubernetes release may still be looking for its server.
+  // `report` looks up the newest Kubernetes release on the internet. That request may still be pending, and would keep the process alive.
   process.stdout.write(text, () => process.exit(exitCodes[state]));
 }

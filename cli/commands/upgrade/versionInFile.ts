@@ -19,7 +19,11 @@ export class VersionInFile {
   /** The text before and after the version. */
   private readonly around: readonly [string, string];
 
-  /** @throws Failure unless the version is a plain value in the file itself. */
+  /**
+   * @param file the stack file's path.
+   * @param project the name of the Pulumi project.
+   * @throws Failure unless the version is a plain value in the file itself.
+   */
   constructor(
     private readonly file: string,
     private readonly project: string,
@@ -35,7 +39,8 @@ export class VersionInFile {
   /**
    * Writes the version. The file is replaced atomically, so that an interruption cannot leave half of it.
    *
-   * @throws Failure if somebody has changed the rest of the file, which a run would apply without anybody having seen its plan.
+   * @throws Failure if the rest of the file has changed since this object was created. The upgrade has shown its plan by then, and would
+   *   apply a change that the user has not seen.
    */
   set(version: string): void {
     if (this.read().some((part, i) => part !== this.around[i])) {
@@ -53,13 +58,15 @@ export class VersionInFile {
   /** Reads the file, and returns its text before and after the version. Quotes around the version stay in those two parts. */
   private read(): readonly [string, string] {
     const text = readFileSync(this.file, "utf8");
+    // With `true`, `get` returns the YAML node, whose `range` is its position in the text, and not just its value.
     const config = parseAllDocuments(text)[0]?.get("config", true);
-    // Pulumi allows the project's name before a key, as in `myproject:kubernetes`. `settingOf` removes it.
+    // Pulumi allows the project's name before a key, as in `myproject:kubernetes`. `settingOf` removes that prefix.
     const section = (isMap(config) ? config.items : []).find(
       ({ key }) => isScalar(key) && settingOf(String(key.value), this.project) === "kubernetes",
     )?.value;
     const version = isMap(section) ? section.get("version", true) : undefined;
     const [begin = 0, end = 0] = (isScalar(version) && version.range) || [];
+    // The version may be in a pair of quotes, and may begin with a v.
     const match = /^(["']?)v?\d+\.\d+\.\d+\1$/.exec(text.slice(begin, end));
     if (match === null) {
       throw new Failure(

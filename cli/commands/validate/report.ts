@@ -8,15 +8,16 @@ import { note, print, warn } from "../../shared/terminal/print";
 /** What the check of one stack file has found. */
 export interface ValidationResult {
   readonly file: string;
+  /** `unchecked` means that the whole file was skipped, because the Pulumi program does not take its cluster from a stack file. */
   readonly verdict: "valid" | "invalid" | "unchecked";
   /** Why the file is invalid. */
   readonly failure?: Failure;
   readonly warnings?: readonly string[];
-  /** What could not be checked in a valid file. */
+  /** The parts of a valid file that could not be checked. */
   readonly unchecked?: readonly string[];
 }
 
-/** Prints a result for people. */
+/** Prints a result for people. Only the verdict "valid" goes to standard output (`print`), and the rest to standard error. */
 export function printResult({
   file,
   verdict,
@@ -47,6 +48,7 @@ export function resultsJson(results: readonly ValidationResult[]): string {
   return jsonText({ version: 1, files });
 }
 
+/** Lists a failure's problems. Only an `InvalidStackFile` knows their settings and lines; any other failure is one problem without them. */
 function jsonProblemsOf(failure: Failure): object[] {
   if (!(failure instanceof InvalidStackFile))
     return [{ path: null, line: null, message: failure.message }];

@@ -14,6 +14,7 @@ export interface AppliedHost {
   readonly withBaseline: readonly string[];
 }
 
+/** The steps that every host of a role needs, besides `prepare`. */
 const requiredSteps: Readonly<Record<Role, readonly string[]>> = {
   "load-balancer": ["configure"],
   etcd: ["certificates", "join"],
@@ -41,6 +42,7 @@ export function appliedHosts({ component, resources }: ClusterState): Map<string
       .map(({ name, inputs }) => [name, String(inputs["stdin"])]),
   );
   const hosts = new Map<string, AppliedHost>();
+  // Every host has one step `prepare`, whose name and parameters tell the host's name and role.
   for (const [resource, stdin] of stdinByResource) {
     if (!resource.endsWith("-prepare")) continue;
     const host = resource.slice(component.length + 1, -"-prepare".length);
@@ -52,7 +54,7 @@ export function appliedHosts({ component, resources }: ClusterState): Map<string
     const completedSteps = [...new Set(["prepare", ...needed, ...optionalSteps])].filter(hasRun);
     const hasBaseline = (step: string): boolean => {
       if (role === "etcd") return true;
-      // A node's `join` has no baseline of its own. It writes the baseline of `update`, which therefore only exists after the join.
+      // On a Kubernetes node, `join` has no baseline of its own. It writes the baseline of `update`, which only exists after the join.
       if (step === "join") return false;
       return step === "update" ? hasRun("join") : true;
     };

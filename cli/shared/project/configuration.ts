@@ -19,10 +19,12 @@ interface ConfigValue {
 
 /**
  * Reads a stack's configuration as Pulumi passes it to the user's Pulumi program, and the text of the stack file. The file may be missing
- * if that program has the settings in its code. As a side effect, relative paths in the settings start at the program's directory from now
- * on.
+ * if that program has the settings in its code.
  *
- * @param selected Pulumi's options that choose the stack.
+ * Side effect: from this call on, relative paths in the settings start at the program's directory (`resolvePathsFrom`).
+ *
+ * @param stack the stack's name.
+ * @param selected the command-line options that make Pulumi choose this stack, such as `--stack prod`; none for the selected stack.
  * @param configFile the stack file. Default: the file that Pulumi would take.
  */
 export async function readConfiguration(
@@ -47,6 +49,7 @@ export async function readConfiguration(
     value === undefined ? [] : [[key, value]],
   );
   const text = readLocalFile(path.resolve(fileName)) ?? "";
+  // `stackFileOf` gets the values, and what only the file's text shows: line numbers for messages, and the YAML tags that Pulumi drops.
   const stackFile = stackFileOf(
     {
       fileName,
@@ -60,6 +63,7 @@ export async function readConfiguration(
   return { stackFile, text };
 }
 
+/** Returns the JSON that `pulumi config` prints, with the secrets decrypted. */
 async function listConfiguration(selected: readonly string[], fileName: string): Promise<string> {
   try {
     return await runPulumi([
@@ -71,7 +75,7 @@ async function listConfiguration(selected: readonly string[], fileName: string):
       fileName,
     ]);
   } catch (error) {
-    // If the file is not valid YAML, this call throws a message that names the cause. Pulumi's message does not.
+    // Pulumi's message does not say why a file is invalid YAML. `readPulumiYaml` is only called to throw a better message in that case.
     readPulumiYaml(path.resolve(fileName), fileName);
     throw error;
   }
@@ -106,8 +110,8 @@ export async function chooseStack({ stack, configFile }: StackOptions): Promise<
 }
 
 /**
- * Returns the file where Pulumi looks. If that is missing, a file of the usual name in the current directory counts, because the user may
- * pass it to Pulumi with `--config-file`.
+ * Returns the path at which Pulumi expects the stack file. If no file is there, but `Pulumi.<stack>.yaml` is in the current directory,
+ * that file is taken, because the user may pass it to Pulumi with `--config-file`.
  */
 function defaultStackFile(project: Project | undefined, stack: string): string {
   const here = `Pulumi.${stack}.yaml`;

@@ -8,7 +8,10 @@ import { projectAt } from "../project/project";
 import { readPulumiYaml } from "../project/pulumiYaml";
 import { packageDirectory } from "../terminal/packageDirectory";
 
-/** The project's name is part of every resource's URN. With one name for all, a stack can move between a Git clone and a new project. */
+/**
+ * The name of every project that this file creates. The name is part of each resource's URN, so with one fixed name a stack can move
+ * between a Git clone of kubeadm-ha and a new project.
+ */
 const projectName = "kubeadm-ha";
 
 const programText = `// The cluster that Pulumi.<stack>.yaml describes.
@@ -34,7 +37,7 @@ const gitignoreText = `node_modules/
 /** The Pulumi project in the current directory. */
 export interface SetupProject {
   readonly name: string;
-  /** Whether Pulumi.yaml says where the state is. */
+  /** Whether Pulumi.yaml has the key `backend`, which says where the state is kept. */
   readonly hasBackend: boolean;
   /** Whether the program is known to take the cluster from the stack file. */
   readonly readsStackFile: boolean;
@@ -68,8 +71,10 @@ export function findProject(): SetupProject {
   return { name: projectName, hasBackend: false, readsStackFile: true, missing };
 }
 
+/** Describes the Pulumi project that the current directory already has, or throws if no stack file can be added to it. */
 function existingProject(): SetupProject {
   const here = process.cwd();
+  // A project with only a Pulumi.yml or a Pulumi.json stays `undefined` here, and is refused below.
   const project = existsSync("Pulumi.yaml") ? projectAt(here) : undefined;
   const fix = "run this command in an empty directory";
   if (project?.stacksDirectory !== here || project.programDirectory !== here) {
@@ -79,6 +84,7 @@ function existingProject(): SetupProject {
     );
   }
   const { name, file, readsStackFile } = project;
+  // `undefined` means that the program's code does not tell. Such a project is accepted.
   if (readsStackFile === false) {
     throw new Failure(
       "this project has its cluster's settings in its program, not in a stack file",

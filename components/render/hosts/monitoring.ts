@@ -14,6 +14,7 @@ import { exporterUnit, metricsRules } from "./hostMetrics";
 export function plainMetricsPorts(role: Role, spec: Spec): readonly number[] {
   const isNode = isKubernetesNode(role);
   const balancer = loadBalancerOfRole(role, spec);
+  // `metricsPorts.host` is the port of Prometheus' node exporter, which runs on every host.
   const ports: number[] = [metricsPorts.host];
   if (isNode) ports.push(metricsPorts.kubeProxy);
   if (hasEtcd(role, spec)) ports.push(etcdPorts.metrics);
@@ -28,13 +29,16 @@ export function loadBalancerServices(role: Role, spec: Spec): readonly string[] 
   return [balancer.kind, ...(balancer.virtualIp === undefined ? [] : ["keepalived"])];
 }
 
-/** Builds the parameters of the step `configure-monitoring`, after which Prometheus can read a host. */
+/**
+ * Builds the parameters of the step `configure-monitoring`. That step sets up the node exporter (`EXPORTER_UNIT`, a systemd unit), and
+ * limits who may read the metrics that need no password (`METRICS_RULES`, for nftables).
+ */
 export function monitoringParameters(
   { name, address }: HostSpec,
   role: Role,
   spec: Spec,
 ): StepParameters["configure-monitoring"] {
-  // The nodes' addresses are not among the readers, because each new node would then change all hosts.
+  // Pods and the user's `scrapers` may read the metrics. The nodes' addresses are not listed, or each new node would change all hosts.
   const readers = [spec.network.podSubnet, ...(spec.monitoring?.scrapers ?? [])];
   const services = [
     ...loadBalancerServices(role, spec),

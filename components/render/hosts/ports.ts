@@ -1,5 +1,5 @@
-// Lists the ports of each role, by who must reach them, for the preflight and the firewall. They follow kubernetes.io, "Ports and
-// Protocols".
+// Lists the ports of each role, grouped by who must reach them. The preflight and the firewall use these lists. Kubernetes' own ports are
+// those of the page "Ports and Protocols" on kubernetes.io.
 import { sharedFormerBalancerOf } from "../../../config/facts/formerLoadBalancer";
 import { portEntriesOf } from "../../../config/facts/forwardedPorts";
 import {
@@ -36,6 +36,7 @@ export interface RolePorts {
   readonly metrics: readonly number[];
 }
 
+/** The ports that one program contributes to its host. */
 type Ports = Partial<RolePorts>;
 
 /** Returns the ports of all programs that a host of this role runs. */
@@ -74,18 +75,23 @@ function balancerPorts(role: Role, spec: Spec): Ports {
   if (balancer === undefined) return {};
   const { kind, port } = balancer;
   const healthPort = kind === "haproxy" ? balancer.metrics.port : nginxHealthPort;
+  // `balancer` may be the stack file's `formerLoadBalancer`, so it takes the place of `loadBalancer` when its forwarded ports are listed.
   const forwarded = portEntriesOf({ ...spec, loadBalancer: balancer }).map(
     ({ entry }) => entry.port,
   );
   return {
     listening: [port, healthPort, ...forwarded],
-    // While the cluster moves to a new endpoint on the same hosts, the former endpoint's port also leads to the API.
+    // While the cluster moves to a new endpoint on the same hosts, the old endpoint's port also leads to the API. At other times `port`
+    // is listed twice, and `collect` drops the duplicate.
     api: [port, sharedFormerBalancerOf(spec)?.port ?? port],
     forwarded,
   };
 }
 
-/** The ingress uses host ports. No program of the host listens at those, so they are not in `listening`. */
+/**
+ * Returns the ports of the kubelet, kube-proxy, the pod network and the ingress. The ports of the ingress are `hostPort`s of its pods. No
+ * process of the host listens at such a port, so they are not in `listening`.
+ */
 function nodePorts(spec: Spec): Ports {
   const network = podNetworkOf(spec);
   const ingress = spec.ingress?.enabled === true ? Object.values(ingressPorts) : [];
@@ -102,5 +108,6 @@ function monitoringPorts(role: Role, spec: Spec): Ports {
   if (isKubernetesNode(role)) metrics.push(metricsPorts.kubelet);
   if (isKubernetesNode(role) && spec.ingress?.enabled) metrics.push(ingressPorts.health);
   if (role === "control-plane") metrics.push(...controllerPorts);
+  // Monitoring adds only one program that listens: the node exporter, at `metricsPorts.host`.
   return { listening: [metricsPorts.host], metrics };
 }

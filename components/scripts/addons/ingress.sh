@@ -1,20 +1,25 @@
-# Applies the built-in add-on `ingress`, which is Traefik, and checks that Traefik can serve the cluster's Ingresses as they ask for.
-# apply-manifests and `kubeadm-ha status` use this. Traefik silently ignores many annotations of other controllers, such as an allow list,
-# and would serve such an Ingress to everybody. So rules say which annotations are refused.
+# Applies the built-in add-on `ingress`, which is Traefik, after checking that Traefik can serve the cluster's Ingresses correctly.
+# The step apply-manifests and `kubeadm-ha status` use this file. The check exists because Traefik silently ignores many annotations of
+# other controllers. For example, it would serve an Ingress with another controller's allow list to everybody.
 #
 # INGRESS_RULES is JSON (`IngressRules` in config/addons/ingressRules.ts), which the jq programs call `$wanted`. Its fields are:
 # - `className`: Traefik's IngressClass. With `isDefault`, Traefik also serves the Ingresses without a class.
 # - `own`: our health check's Ingress, as NAMESPACE/NAME, to which no rule applies.
-# - `annotations`: the rules. A rule refuses an annotation whose name matches `key`, and whose value matches `value` and not `unless`,
-#   except in the namespaces `exempt`. `onlyWith` limits the rule to Ingresses with a feature. `problem` and `fix` go into the message.
-# - `nginx`: only there if Traefik also serves the class of ingress-nginx. It has that `className`, and its own `annotations`. With
-#   `needsClass`, ingress-nginx must have installed the IngressClass; otherwise our add-on creates it, with this `controller`.
+# - `annotations`: the rules for refusing annotations. A rule applies if the annotation's name matches `key`, and its value matches `value`
+#   but not `unless`. The rule skips the namespaces in `exempt`. `onlyWith` limits it to Ingresses that have one of the features in
+#   `ingress_features` below. `problem` and `fix` go into the message.
+# - `nginx`: only there if Traefik also serves the IngressClass of ingress-nginx. It has that `className`, and separate `annotations`.
+#   If `needsClass` is true, the IngressClass must exist already. Otherwise our add-on creates the class, with the given `controller`.
 # Uses addons/manifests.sh (apply_manifest), cluster/cluster.sh (nodes_down), cluster/readings.sh (read_lists).
 # Uses lib/commands.sh (run_logged), lib/lib.sh (die), lib/words.sh (last_words), node/node.sh (kube).
 
-# This jq program takes one list of all Ingresses and IngressClasses, and gives a list of sentences about faults. An admission policy is not
-# enough for this, because it never looks at the objects that exist already. Only an IngressClass has `spec.controller`, and only an Ingress
-# has a namespace. gsub replaces all but printable ASCII, because the sentences quote texts from the cluster.
+# This jq program takes one list of all Ingresses and IngressClasses, and gives a list of sentences about faults. An admission policy could
+# not replace it, because admission never looks at the objects that exist already. Its last line joins four checks:
+# - `rival_default_classes`: Traefik is to be the default, but another controller's class is a default too.
+# - `missing_nginx_class` and `conflicting_nginx_class`: the IngressClass of ingress-nginx is absent, or names another controller.
+# - `ingress_faults`: an Ingress has a refused annotation, or has no class although Traefik is to stop being the default.
+# The program recognizes an IngressClass by `spec.controller`, and an Ingress by its namespace. gsub replaces all but printable ASCII,
+# because the sentences quote texts from the cluster.
 # shellcheck disable=SC2016 # These variables are jq's.
 INGRESS_FAULTS='($ENV.INGRESS_RULES | fromjson) as $wanted
   | map(select(.spec.controller) | {name: .metadata.name, controller: .spec.controller,
@@ -51,11 +56,11 @@ INGRESS_FAULTS='($ENV.INGRESS_RULES | fromjson) as $wanted
 
   [(rival_default_classes, missing_nginx_class, conflicting_nginx_class, ingress_faults) | gsub("[^ -~]"; "?")]'
 
-# Traefik watches these resources of the Gateway API. It waits forever unless each has the version v1, which all have since 1.5.
+# Traefik watches these resources of the Gateway API, and waits forever unless each has the version v1. All have it since Gateway API 1.5.
 GATEWAY_RESOURCES='backendtlspolicies gatewayclasses gateways grpcroutes httproutes referencegrants tlsroutes'
 
-# apply_ingress OBJECTS: checks the cluster, and applies Traefik. The checks come this late because the earlier add-ons of this run may
-# bring or correct Ingresses and CRDs.
+# apply_ingress OBJECTS: checks the cluster, and applies Traefik's objects, which are JSON. The checks do not run earlier, because the
+# add-ons that this run applies first may add or correct Ingresses and CRDs.
 apply_ingress() {
   refuse_unsafe_ingresses
   # The add-on only has a GatewayClass with the setting ingress.gatewayApi.
@@ -82,8 +87,9 @@ read_unsafe_ingresses() {
 
 # read_ingress_certificates DEFAULT-SECRET: prints the certificates that Traefik serves, so that `kubeadm-ha status` can warn of their
 # expiry. The output is {ingressCertificates: [{secret: "NAMESPACE/NAME", certificate: PEM}]}. The private keys stay on this host.
-# The filter gets all Ingresses and TLS Secrets. `$served` is the set of the Secrets that Traefik uses. Only a chain's first certificate is
-# needed, so only the first 16,000 characters of Base64 are decoded.
+# DEFAULT-SECRET names the Secret in kube-system with Traefik's default certificate. The filter gets all Ingresses and TLS Secrets.
+# `$served` is the set of the Secrets that Traefik uses. Only a chain's first certificate is needed, so only the first 16,000 characters of
+# Base64 are decoded.
 read_ingress_certificates() {
   # shellcheck disable=SC2016 # These variables are jq's.
   INGRESS_RULES=$INGRESS_RULES DEFAULT_CERTIFICATE=$1 read_lists ingressCertificates '($ENV.INGRESS_RULES | fromjson) as $wanted
@@ -98,7 +104,8 @@ read_ingress_certificates() {
     '/apis/networking.k8s.io/v1/ingresses?resourceVersion=0' '/api/v1/secrets?fieldSelector=type%3Dkubernetes.io%2Ftls&resourceVersion=0'
 }
 
-# crashing_traefik: prints `POD NODE` for a pod of Traefik's newest template that has crashed twice, or fails. A reboot is no crash.
+# crashing_traefik: prints `POD NODE` for a pod of Traefik's newest template that has crashed twice. It fails if there is no such pod.
+# Only a container that has ended with Error or OOMKilled counts, so that a node's reboot is not taken for a crash.
 crashing_traefik() {
   kube -n kube-system get pods -l "k8s-app=traefik,pod-template-generation=$(traefik_generation)" -o json | jq -er 'first(.items[]
     | select(any(.status.containerStatuses[]?; .restartCount >= 2 and .state.running == null and (.lastState.terminated.reason | IN("Error", "OOMKilled"))))
@@ -119,7 +126,7 @@ traefik_generation() {
   kube -n kube-system get daemonset traefik -o json | jq -r '.metadata.annotations["deprecated.daemonset.template.generation"]'
 }
 
-# require_gateway_api: ends the step unless each of GATEWAY_RESOURCES has a CRD that serves v1. jq subtracts those CRDs from the list.
+# require_gateway_api: ends the step unless each of GATEWAY_RESOURCES has a CRD that serves v1. jq prints the resources without such a CRD.
 require_gateway_api() {
   local resources missing
   read -ra resources <<<"$GATEWAY_RESOURCES"
@@ -130,9 +137,9 @@ require_gateway_api() {
     "install its standard-install.yaml (kubeadm-ha/docs/start/first-application.md#the-gateway-api), or set ingress.gatewayApi: false, then $RUN_AGAIN"
 }
 
-# unblock_traefik_rollout: if any pod of Traefik still has an older template, deletes Traefik's pods on the nodes that are down. A rollout
-# allows one unavailable pod, and a pod on such a node would use that up forever. A higher limit could stop all pods that serve.
-# The node gets a new pod when it returns.
+# unblock_traefik_rollout: during a rollout, deletes Traefik's pods on the nodes that are down. A rollout allows only one unavailable pod,
+# so a pod on such a node would block it forever. Raising that limit instead could stop all working pods at once. A node gets a new pod
+# when it returns.
 unblock_traefik_rollout() {
   local down node generation outdated
   down=$(nodes_down)

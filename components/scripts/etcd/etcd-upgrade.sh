@@ -1,5 +1,6 @@
 # Prepares a stacked or an external etcd for its next minor version, before the first member is upgraded.
 # A checkpoint is raft's own snapshot (member/snap/*.snap), from which a starting member replays its log. It is not a backup.
+# HEALTHY_MEMBER is the address of a working member, which the caller has chosen.
 # Uses etcd/etcdctl.sh (etcd_members, etcd_metric, etcdctl_at, host_of, serves, status_field).
 # Uses lib/lib.sh (as_number, die, not_checked, note), lib/ports.sh (tcp_open), lib/records.sh (pick), lib/versions.sh (older).
 # Uses lib/wait.sh (wait_until, waited).
@@ -12,11 +13,11 @@ running_versions() {
   done | sort -V -u
 }
 
-# answering_members: prints the addresses of the members whose client port this host reaches. A member that has not been taken over yet may
-# advertise a client URL that this host cannot use.
+# answering_members: prints the addresses of the members whose client port this host reaches. The port is tested because, during an
+# adoption, a member that is still the user's may advertise a client URL that this host cannot use.
 answering_members() {
   local client
-  # `pick` selects the other members' client URLs, and skips the `-` of a member that has never started.
+  # `pick` prints the column `client` of the list of members. It skips HEALTHY_MEMBER, and members that have never started (`-`).
   for client in "$HEALTHY_MEMBER" $(etcd_members | pick etcd client client!=- client!="https://$HEALTHY_MEMBER:2379"); do
     if tcp_open "$(host_of "$client")" 2379; then printf '%s\n' "$(host_of "$client")"; fi
   done
@@ -30,8 +31,8 @@ release_before_upgrade() {
   printf '%s' "$release"
 }
 
-# make_etcd_ready_for RELEASE: makes etcd save a checkpoint after the log entries that this release must not replay. etcd has no command for
-# a checkpoint, but saves one after a number of entries (`snapshot-count`). So empty entries are added
+# make_etcd_ready_for RELEASE: makes etcd save a new checkpoint, so that RELEASE does not replay old log entries that it cannot handle.
+# etcd has no command for that, but saves a checkpoint after every `snapshot-count` entries. So this fills the log with empty entries
 # (docs/develop/design.md#etcd-between-minor-versions).
 make_etcd_ready_for() {
   [[ $1 == 3.[67].* ]] || return 0
@@ -43,10 +44,11 @@ make_etcd_ready_for() {
 }
 
 # reach_first_checkpoint: fills a young cluster's log to a little more than 10,000 entries, after which etcd saves its first checkpoint.
-# Without one, etcd 3.6 replays the entry with the cluster's first version, and takes it for a downgrade. The checkpoint that it then saves
-# may lie between two joins, and so lack a voter.
+# Without a checkpoint, etcd 3.6 replays the entry that set the cluster's version to 3.5, and takes that for a downgrade. It then saves a
+# checkpoint in the middle of the replay, which lacks the members that joined later (docs/develop/design.md#lost-voters).
 reach_first_checkpoint() {
   local index begin=$SECONDS
+  # The raft index is the number of entries that the log has had so far.
   index=$(etcdctl_at "$HEALTHY_MEMBER" endpoint status -w fields | status_field RaftIndex | as_number)
   for (( ; index < 10100; index += 1000)); do
     write_empty_entries 1000 2>>"$LOG" && continue
@@ -58,7 +60,7 @@ reach_first_checkpoint() {
 }
 
 # reach_new_checkpoints RELEASE: makes each member save a new checkpoint, because etcd 3.7 exits at a log entry that 3.5 has written.
-# Nothing is written if every member has saved three checkpoints since its start.
+# Nothing is written if every member has saved three checkpoints since its start, because no member replays such an entry then.
 reach_new_checkpoints() {
   # `before` gets each member's number of checkpoints.
   local address count may_have_old_entries=no begin=$SECONDS
@@ -73,7 +75,7 @@ reach_new_checkpoints() {
       continue
     fi
     before[$address]=$count
-    # A member may save its first two checkpoints while it reads its old log.
+    # The first two checkpoints prove nothing: a member may have saved them while it replayed its old log, before entries of 3.5.
     ((count >= 3)) || may_have_old_entries=yes
   done
   [[ $may_have_old_entries == yes ]] || return 0
@@ -82,7 +84,7 @@ reach_new_checkpoints() {
  started; no etcd member was upgraded"
   wait_until 20 "etcd's HTTP API" write_empty_entries 1 ||
     die "etcd $1 may be unable to read etcd's log, and etcd's HTTP API accepts no write: $(tail -n 1 "$LOG" | cut -c 1-300)" "$advice"
-  # Entries are written until each member's number has grown.
+  # Entries are written until each member has saved one more checkpoint than it had before.
   for address in "${!before[@]}"; do
     until count=$(checkpoints_of "$address") && ((${count:-0} > $(as_number "${before[$address]}"))); do
       ((SECONDS - begin < 600)) ||
@@ -98,8 +100,9 @@ checkpoints_of() {
   etcd_metric "$1" etcd_debugging_snap_save_total_duration_seconds_count | as_number
 }
 
-# write_empty_entries COUNT: deletes a key that does not exist, which changes neither data nor the revision. This uses etcd's HTTP API,
-# because etcdctl would have to start once for each entry. curl turns `[1-COUNT]` in the URL into that many requests.
+# write_empty_entries COUNT: adds COUNT entries to etcd's log, each by deleting a key that does not exist. That changes neither the data
+# nor the revision. This uses etcd's HTTP API, because etcdctl would have to start once for each entry. curl turns `[1-COUNT]` in the URL
+# into that many requests.
 write_empty_entries() {
   timeout 60 curl --fail --no-progress-meter --parallel --parallel-max 4 --max-time 10 --cacert "$PKI/etcd/ca.crt" \
     --cert "$PKI/etcd/client.crt" --key "$PKI/etcd/client.key" --data "{\"key\":\"$(printf kubeadm-ha/nothing | base64)\"}" \

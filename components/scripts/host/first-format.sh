@@ -1,31 +1,33 @@
-# Converts the files of format 1, the layout that kubeadm-ha gave its hosts at commit 07d14c2. This runs once, while such a host is taken
-# over like any other adopted host (adoption.sh).
+# Converts a host's files from format 1, the layout of kubeadm-ha 0.1.0 (commit 07d14c2), to the present layout. This runs once, while such
+# a host is taken over like any other adopted host (adoption.sh).
 # Uses host/adoptee.sh (is_former_id), lib/files.sh (write_if_changed), lib/lib.sh (note).
 
-# keepalived runs this check until it has its new configuration.
+# The health check of format 1. keepalived goes on running this script until it gets its new configuration.
 FORMER_CHECK=$LIBRARY/check-balancer
 
-# convert_first_format: renames or deletes the old files. This runs before the owner's marker is written, so a later run can repeat it.
+# convert_first_format: renames or deletes the old files. This runs before the host gets its new marker, so that the next run repeats an
+# interrupted conversion.
 convert_first_format() {
   note "converting the files of format 1"
   case $ROLE in
     control-plane | worker) convert_node_files ;;
     etcd) rename_etcd_client ;;
   esac
-  # Our installations have their own list of sources now, and the system's updates need not reach this one.
+  # kubeadm-ha now gives apt a private list of sources. This old list would make the system's own updates depend on our package source.
   rm -f /etc/apt/sources.list.d/kubeadm-ha.list
   rm -f "$STATE"/{apt-updated,balancer-port,generation,founded,initialised,record-error,kubeadm-settings.yaml,etcd-founded}
-  # The scripts were directly in this directory. `kubeadm-ha adopt` recognizes the format by `run`, which therefore goes last.
+  # Format 1 kept its scripts directly in LIBRARY. The script `run` is deleted last, because the format is recognized by that file.
   rm -f "$LIBRARY"/*.sh
   rm -f "$LIBRARY/run"
 }
 
 convert_node_files() {
-  # The settings must be in one of the two files at every boot.
+  # The file is renamed, and not deleted, so that the host keeps its kernel settings if it reboots before the new ones are written.
   [[ ! -f /etc/sysctl.d/90-kubeadm-ha.conf ]] || mv -f /etc/sysctl.d/90-kubeadm-ha.conf "$SYSCTLS"
-  # OUR_KEYS lists the settings of containerd that a run may drop. With an empty list, settings that somebody has added are refused.
+  # The file OUR_KEYS lists the settings of containerd that we have written, and that a run may therefore drop. It starts empty here, so
+  # that a run refuses to drop a setting that somebody has added by hand.
   [[ -f $OUR_KEYS ]] || install -m 0600 /dev/null "$OUR_KEYS"
-  # The API server has its own copy of this certificate.
+  # These files in our directory are no longer needed, because the API server reads its own copy.
   rm -f "$PKI"/apiserver-etcd-client.{crt,key}
 }
 
@@ -37,12 +39,14 @@ rename_etcd_client() {
   done
 }
 
-# convert_etcd_member: writes the cluster's new id into the file that names this host's etcd member. This is a separate function, because
-# take-over-etcd must not find a member here until the record in etcd has the new id.
+# convert_etcd_member: replaces the cluster id of format 1 with the present id in the file ETCD_MEMBER, which has `CLUSTER-ID MEMBER-ID`.
+# join-etcd calls this, later than the rest of the conversion. The step take-over-etcd must first write the new id into etcd itself, and
+# would take a host whose file has the new id for one that is already taken over.
 convert_etcd_member() {
   local cluster id
   [[ -f $ETCD_MEMBER ]] || return 0
   read -r cluster id <"$ETCD_MEMBER"
+  # DRAFT='' keeps the file out of the step's baseline.
   if is_former_id "$cluster"; then DRAFT='' write_if_changed "$ETCD_MEMBER" 0600 "$CLUSTER_ID $id"; fi
 }
 

@@ -1,17 +1,18 @@
-# The part of the cluster's smoke test (cluster-smoke-test.sh) that checks that the pod network enforces NetworkPolicy. One policy cuts the
-# test pods off, and then lets everything through again. This follows the checks of network-smoke-test.sh, so all that the policy blocks has
-# just worked.
+# The part of the cluster's smoke test (cluster-smoke-test.sh) that checks that the pod network enforces NetworkPolicy. A test policy first
+# cuts the test pods ("probes") off, and is then changed to let everything through. This runs after network-smoke-test.sh has shown that
+# the same traffic works without the policy. `fail_check` records a fault and fails, and `skip_check` records a warning.
 # Uses lib/commands.sh (attempt), lib/records.sh (except, pick), node/node.sh (kube).
 # Uses smoke-test/cluster-smoke-test.sh (all_pass, fail_check, fail_with_write_error).
 # Uses smoke-test/network-smoke-test.sh (pings, resolves, running_probes), smoke-test/test-objects.sh (probe_labels).
 # Uses smoke-test/user-policies.sh (policies_with, skip_check).
 
-# check_policy_is_enforced NAMES: runs the check for these nodes. This node's test pod tests the other nodes' ingress rules, and its own
-# node's egress rules.
+# check_policy_is_enforced NAMES: runs the check for these nodes. Traffic from this host to the other nodes' test pods tests their ingress
+# rules. A DNS query from this node's test pod tests the egress rules.
 # shellcheck disable=SC2016 # The variable in the rules is jq's.
 check_policy_is_enforced() {
   local pods allowing unenforced
-  # SKIPPED_CHECKS has the earlier checks that a user's policy has prevented. Without test pods, one warning covers this check too.
+  # SKIPPED_CHECKS has the earlier checks that a user's policy has prevented. If not even the test pods (`pods`) could be created, the
+  # warning about that is enough.
   [[ -z ${SKIPPED_CHECKS[pods]:-} ]] || return 0
   if [[ -n ${SKIPPED_CHECKS[podNetwork]:-}${SKIPPED_CHECKS[dns]:-} ]]; then
     skip_check networkPolicy "whether a NetworkPolicy is enforced, because the test pods are blocked without it" "see the other warnings"
@@ -19,16 +20,20 @@ check_policy_is_enforced() {
   fi
   # This selects `NODE ADDRESS` for each running test pod.
   pods=$(running_probes "$1" | pick test-pod 'node address')
-  # A host always reaches its own pods. So this node is left out if it has no test pod to send from, which an empty IN_POD shows.
+  # A policy never blocks a host from its own pods, so this node can only be tested from inside its test pod. IN_POD is the command prefix
+  # that enters that pod's network. If IN_POD is empty, there is no such pod, and this node is left out.
   ((${#IN_POD[@]} > 0)) || pods=$(except host name "$HOST_NAME" <<<"$pods")
-  # The pods may still send to each other. Otherwise this node's egress rules would hide whether the other nodes' ingress rules work.
+  # This policy allows no ingress, and egress only to other test pods. Without that exception, this node's egress rules would hide whether
+  # the other nodes' ingress rules work.
   if ! apply_probe_policy '{egress: [{to: [{podSelector: $pods}]}]}'; then
     skip_policy_check_if_refused "whether a NetworkPolicy is enforced"
     return
   fi
-  # What one of the user's policies allows, ours cannot block. The check may then fail at every run, so it gets a shorter wait.
+  # `allowing` names the user's policies that allow the test pods some traffic, which our policy cannot block. With such policies the check
+  # may fail at every run, so its time limit (CHECK_SECONDS) is lowered.
   allowing=$(policies_with allows)
   [[ -z $allowing ]] || local CHECK_SECONDS=40
+  # all_pass retries the check for each line of `pods`, and leaves the lines that never pass in STILL_FAILING.
   if ! all_pass "a NetworkPolicy to block" is_cut_off "$pods"; then
     unenforced=$(pick host name <<<"$STILL_FAILING" | paste -sd ' ')
     [[ -n $allowing ]] || fail_check "a NetworkPolicy is not enforced on $unenforced" "see what the pod network logs there" || return 1
@@ -46,13 +51,15 @@ check_policy_is_enforced() {
   attempt kube -n kube-system delete networkpolicy "$PROBE" --wait=false
 }
 
-# skip_policy_check_if_refused WHAT: follows a test policy that could not be applied. It only succeeds if admission has refused the policy.
+# skip_policy_check_if_refused WHAT: handles a test policy that could not be applied. If admission has refused the policy, REFUSAL has its
+# message, and the check is skipped with a warning. After any other error, this function fails.
 skip_policy_check_if_refused() {
   [[ -n $REFUSAL ]] || return 1
   skip_check networkPolicy "$1, because $FAULT" "$REFUSAL_FIX"
 }
 
-# apply_probe_policy RULES: allows the test pods only this traffic. RULES is an object for jq, in which $pods selects the test pods.
+# apply_probe_policy RULES: allows the test pods only this traffic. RULES is an object for jq, in which $pods selects the test pods of this
+# smoke test (PROBE_RUN). The API's error goes to the file ANSWER, which fail_with_write_error reads.
 apply_probe_policy() {
   jq -n --arg app "$PROBE" --arg run "$PROBE_RUN" --argjson labels "$(probe_labels)" '{matchLabels: {app: $app, run: $run}} as $pods
     | {apiVersion: "networking.k8s.io/v1", kind: "NetworkPolicy", metadata: {name: $app, labels: $labels},
@@ -61,7 +68,7 @@ apply_probe_policy() {
 }
 
 # is_let_through NODE ADDRESS: for this node, succeeds if its test pod reaches the DNS. For another node, succeeds if that node's pod
-# answers a ping.
+# answers a ping of the usual 56 bytes.
 is_let_through() {
   if [[ $1 == "$HOST_NAME" ]]; then resolves kubernetes.default "$DNS_ADDRESS"; else pings "$2" 56; fi
 }

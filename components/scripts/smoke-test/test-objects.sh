@@ -1,5 +1,5 @@
-# Prints the objects of the smoke test's pods ("probes"), and recognizes the errors with which admission refuses them. `kubeadm-ha adopt`
-# sends this file to hosts that have no other script, so it uses neither jq nor lib.sh.
+# Prints the JSON of the smoke test's pods and their DaemonSet, and recognizes the errors with which admission refuses them. In names,
+# "probe" means such a test pod. `kubeadm-ha adopt` sends this file to hosts that have no other script, so it uses neither jq nor lib.sh.
 
 # The name of the DaemonSet, and the label `app` of everything that the cluster's smoke test creates.
 PROBE=kubeadm-ha-verify
@@ -7,10 +7,10 @@ PROBE=kubeadm-ha-verify
 PROBE_LABELS='"app.kubernetes.io/name": "'$PROBE'", "app.kubernetes.io/instance": "'$PROBE'", "app.kubernetes.io/version": "1",
   "app.kubernetes.io/component": "test", "app.kubernetes.io/part-of": "kubeadm-ha", "app.kubernetes.io/managed-by": "kubeadm-ha"'
 
-# A test pod gets the first of these resources that admission accepts.
-# - `limits` requests nothing, so the pod fits on a node that is fully booked. The limits leave room for runc, which starts the container.
-# - `defaults` leaves them to a LimitRange, which may have a minimum.
-# - `requests` is for a policy that bounds the ratio of limits to requests.
+# The variants of a test pod's `resources`. They are tried in this order, until admission accepts one.
+# - `limits` sets limits and requests nothing, so the pod fits on a full node. The limits leave room for runc, which starts the container.
+# - `defaults` sets nothing, and leaves the values to a LimitRange, which may have a minimum.
+# - `requests` requests as much as its limits, for a policy that bounds the ratio of limits to requests.
 PROBE_SIZES='limits defaults requests'
 
 # The words with which webhooks, ValidatingAdmissionPolicies, quotas, Pod Security and LimitRanges refuse an object.
@@ -18,9 +18,11 @@ LIMIT_RANGE_REFUSES='(minimum|maximum) [^ ]+ usage per|[^ ]+ max limit to reques
 ADMISSION_REFUSES="admission webhook \"[^\"]*\" denied the request|ValidatingAdmissionPolicy '[^']*' .*denied request"
 ADMISSION_REFUSES+="|(exceeded|failed|insufficient) quota|violates PodSecurity|$LIMIT_RANGE_REFUSES"
 
-# probe_pod IMAGE SIZE [ADDRESS]: prints the spec of a test pod, which meets the Pod Security Standard `restricted`. With ADDRESS, the pod
-# is Ready when its kubelet reaches the DNS there, which that standard forbids since Kubernetes 1.34. Otherwise its liveness and readiness
-# probes never begin: the pod serves nothing, and only has them for policies that demand them.
+# probe_pod IMAGE SIZE [ADDRESS]: prints the spec of a test pod. SIZE is one of PROBE_SIZES.
+# - Without ADDRESS, the pod meets the Pod Security Standard `restricted`. It serves nothing, so its liveness and readiness probes never
+#   begin. They are only there for policies that demand them.
+# - With ADDRESS, the pod becomes Ready when its kubelet reaches the DNS at that address. Since Kubernetes 1.34, `restricted` forbids such
+#   a readiness probe with a `host`.
 probe_pod() {
   local limits='{"cpu": "200m", "memory": "64Mi", "ephemeral-storage": "16Mi"}' resources='{}'
   # The delay is one year.
@@ -40,8 +42,8 @@ probe_pod() {
         "capabilities": {"drop": ["ALL"]}}}]}\n' "$1" "$resources" "$never" "$readiness"
 }
 
-# probe_labels [RUN]: prints the labels of the test objects. The label `run` tells the pods from those of an earlier test, which may still
-# be ending.
+# probe_labels [RUN]: prints the labels of the test objects. RUN is an id of this smoke test. As the label `run`, it tells the pods from
+# those of an earlier test, which may still be terminating.
 probe_labels() {
   printf '{"app": "%s", %s%s}' "$PROBE" "${1:+\"run\": \"$1\", }" "$PROBE_LABELS"
 }
@@ -53,14 +55,15 @@ probe_daemon() {
     "$PROBE" "$(probe_labels)" "$PROBE" "$1" "$(probe_labels "$1")" "$2"
 }
 
-# refusal_in ERROR [PATTERN]: prints in one line what admission has said, which names the policy. It fails for any other error.
+# refusal_in ERROR [PATTERN]: prints admission's part of kubectl's error in one line, which names the policy. It fails if the error is no
+# refusal by admission. PATTERN takes the place of ADMISSION_REFUSES.
 refusal_in() {
   local said
   said=$(sed '/^Warning: /d' <<<"$1" | tr -s '\t\n ' ' ')
   # The message is kept from the first match to its end.
   [[ $said =~ (${2:-$ADMISSION_REFUSES}).* ]] || return 1
   said=${BASH_REMATCH[0]% }
-  # This is the only refusal that does not say where it comes from.
+  # A LimitRange is the only source that a refusal does not name, so the name is added. A list of several errors begins with `[`.
   [[ ! $said =~ ^($LIMIT_RANGE_REFUSES) ]] || said="a LimitRange of kube-system: ${said#[}"
   printf '%.600s' "$said"
 }

@@ -14,7 +14,7 @@ export function kubernetesVersionProblems({
   const minor = minorOf(version);
   const { lowest, highest } = supportedMinors;
   if (minor >= lowest && minor <= highest) return [];
-  // `unknownMinor` is the minor version after the highest supported one.
+  // `unknownMinor` is the minor version after the highest supported one. The user allows it by setting `allowUnknownMinor` to that number.
   if (minor === unknownMinor && minor === allowUnknownMinor) return [];
   const message =
     minor < lowest
@@ -32,8 +32,8 @@ export function tooNewMessage(version: string): string {
 }
 
 /**
- * Checks that `rollback.from` is one minor version above `kubernetes.version`. This forces the user to remove the section at the next
- * upgrade, so a forgotten section cannot confirm a later rollback.
+ * Checks that `rollback.from` is one minor version above `kubernetes.version`. The section `rollback` is the user's confirmation of one
+ * rollback. This rule makes the user remove it at the next upgrade, so that a forgotten section cannot confirm a later rollback.
  */
 export function rollbackProblems({
   kubernetes: { version, rollback },

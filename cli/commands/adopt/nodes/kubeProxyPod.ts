@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from "node:util";
 import { isTree, valueAt, type Tree } from "../../../../config/common/tree";
 import { isAmong, isZero, leavesOf, leafPathOf, type Leaf } from "./leaves";
 
-/** kubeadm's DaemonSet, with the defaults that the API adds. */
+/** The `spec` of the DaemonSet as kubeadm creates it, with the defaults that the API adds. */
 function kubeadmSpec(image: string): Tree {
   const labels = { "k8s-app": "kube-proxy" };
   const container = {
@@ -57,7 +57,7 @@ function kubeadmSpec(image: string): Tree {
   };
 }
 
-/** The fields in which kube-proxy's DaemonSet differs from kubeadm's. Their values are left out, because a variable may be secret. */
+/** Returns the paths of the fields that differ from kubeadm's. The values are left out, because an environment variable may be secret. */
 export function editsOf(daemonSet: Tree, image: string): string[] {
   // A "leaf" is one field with its path. Empty fields, and those with 0 or false, count as missing.
   const fieldsOf = (spec: unknown): Leaf[] =>
@@ -71,7 +71,7 @@ export function editsOf(daemonSet: Tree, image: string): string[] {
   ].map((leaf) => leafPathOf(leaf).replace(/^template\.(spec\.)?/, ""));
 }
 
-/** Makes a map of each list whose items have names, so that an edit has a short path. */
+/** Turns each list of named items into a map, at any depth: `[{name: "a", x: 1}]` becomes `{a: {x: 1}}`. A path then names the item. */
 function byNames(value: unknown): unknown {
   const mapOf = (entries: readonly (readonly [string, unknown])[]): Tree =>
     Object.fromEntries(entries.map(([key, inner]) => [key, byNames(inner)]));

@@ -17,13 +17,18 @@ import { note, restart } from "../findings";
 import type { HostIdentity } from "./hostIdentity";
 import type { Keys } from "./keys";
 
-/** Returns the restarts, and notes about other changes. */
+/**
+ * Returns the restarts, and notes about other changes.
+ *
+ * @param keys the cluster's keys, as recovered from the hosts. `added` has the files that the secret `pki` did not have yet.
+ * @param hosts what each host has reported about itself, as named sections of text (read-identity.sh).
+ */
 export function effectsOf(
   { spec, logins }: StackSettings,
   keys: Keys,
   hosts: readonly HostIdentity[],
 ): Finding[] {
-  // Each host has printed sections (read-identity.sh). "api-server" has that manifest's lines with the image and the encryption flag.
+  // Only a control plane node has the section "api-server". It has the manifest's lines with the image and with the encryption flag.
   const controlPlanes = hosts.filter(({ sections }) => sections.has("api-server"));
   const sectionOf = ({ sections }: HostIdentity, name: string): string => sections.get(name) ?? "";
   const controlPlanesWhere = (test: (node: HostIdentity) => boolean): string[] =>
@@ -40,6 +45,7 @@ export function effectsOf(
     const getsKey = sectionOf(node, "encryption") !== "" || spec.profile === "hardened";
     return usesOurKey && getsKey && !sectionOf(node, "api-server").includes(encryptionFile);
   };
+  // HAProxy checks the API servers with the cluster's CA, and reloads whenever the run changes its file with that CA.
   const haproxyReloads = spec.loadBalancer.kind === "haproxy" && "ca.crt" in keys.added;
   return [
     ...(keys.lacksEtcdCa ? etcdCaEffects(spec) : []),
@@ -75,8 +81,9 @@ export function effectsOf(
   ];
 }
 
-/** The effects of the new CA that an external etcd gets if the key of its CA was lost with the state. */
+/** Returns the effects of giving an external etcd a new CA. That is necessary if the key of its CA was lost with the state. */
 function etcdCaEffects(spec: Spec): Finding[] {
+  // With fewer hosts than `hostsForAvailability`, the restart of one host makes the API unavailable.
   const rollingRestart = (
     hosts: readonly { readonly name: string }[],
     hostsForAvailability: number,
@@ -98,10 +105,13 @@ function etcdCaEffects(spec: Spec): Finding[] {
   ];
 }
 
-/** Whether the run renews a certificate: it does if that expires before the new state's first renewal (resources/pki/certificates.ts). */
+/**
+ * Whether the run renews a host's certificate. The new state schedules its first renewal for `validityHours - earlyRenewalHours` after the
+ * run (resources/pki/certificates.ts). A certificate that would expire before that date is renewed at once.
+ */
 function isRenewed({ kubernetes }: Spec, certificate: string): boolean {
   const { validityHours, earlyRenewalHours } = kubernetes.certificates;
-  // The run may follow a day later.
+  // 24 hours are added, because the user may only start the run a day after this command.
   const limit = Date.now() + (validityHours - earlyRenewalHours + 24) * 3_600_000;
   return certificate !== "" && Date.parse(new X509Certificate(certificate).validTo) < limit;
 }
@@ -114,6 +124,7 @@ function findingIfHosts(hosts: readonly string[], kind: Finding["kind"], what: s
 function kubeletEffects(spec: Spec, hosts: readonly HostIdentity[]): Finding[] {
   const effects = hosts.flatMap(({ host, role, sections }): Finding[] => {
     const running = coerce(sections.get("kubelet"))?.version;
+    // A worker's pool can hold its kubelet at another version than the cluster's (`kubeletVersion`).
     const wanted = specWithOverrides(spec, host).kubernetes.version;
     if (role !== "worker" || running === undefined || running === wanted) return [];
     return [{ ...effectOf(running, wanted), hosts: [host.name] }];
@@ -126,6 +137,7 @@ function kubeletEffects(spec: Spec, hosts: readonly HostIdentity[]): Finding[] {
   );
 }
 
+/** Returns what the run does to a kubelet that has the version `running`, and should have the version `wanted`. */
 function effectOf(running: string, wanted: string): Finding {
   if (minor(wanted) < minor(running)) {
     return note(

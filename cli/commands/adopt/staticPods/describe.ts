@@ -46,6 +46,7 @@ export const describeStaticPods: Describer = async (cluster) => {
     "the static pod",
     ({ manifest }) => manifest.path,
   );
+  // A pod that holds the endpoint's address, as kube-vip does, gets that address as its `virtualIp`.
   const addresses = sharedPods.length === 0 ? [] : await endpointAddresses(cluster);
   const staticPods = sharedPods.map((copies) => {
     const pod = entryOf(context, copies);
@@ -57,6 +58,7 @@ export const describeStaticPods: Describer = async (cluster) => {
   });
   return {
     settings: staticPods.length === 0 ? {} : { staticPods },
+    // `entries` has what is added to each host's entry in the stack file.
     entries: Object.fromEntries(
       [...values.ofHosts].map(([name, staticPodValues]) => [name, { staticPodValues }]),
     ),
@@ -65,7 +67,13 @@ export const describeStaticPods: Describer = async (cluster) => {
   };
 };
 
-/** Groups the hosts' items by path, and returns the groups that have an item from every host. Each other path gets a note. */
+/**
+ * Groups the hosts' items by path, and returns the groups that have an item from every host. For a path that some hosts lack, the user is
+ * told that it stays unmanaged.
+ *
+ * @param lists the items of each host, in the order of the hosts.
+ * @param noun what an item is called in that message.
+ */
 function onAllHosts<T>(
   { hosts, findings }: Context,
   lists: readonly (readonly T[])[],
@@ -85,7 +93,8 @@ function onAllHosts<T>(
 /** Builds the entry of `staticPods` from the copies of a pod, one for each host. */
 function entryOf(context: Context, copies: readonly FoundPod[]): StaticPodSpec {
   const { hosts, secrets } = context;
-  // `template` adds to these defaults. A host that differs from a default gets `staticPodValues` in its entry.
+  // `template` merges the hosts' copies of a text into one. A word in which they differ becomes `{{values.NAME}}`, and the variant that
+  // most hosts have goes into `podDefaults`. A host with another variant gets it as `staticPodValues` in its entry.
   const podDefaults: Record<string, string> = {};
   const template = (texts: readonly string[]): string =>
     templateOf(texts, hosts, (word, variants) => context.values.add(word, variants, podDefaults));
@@ -104,7 +113,7 @@ function entryOf(context: Context, copies: readonly FoundPod[]): StaticPodSpec {
   return { name: copies[0]?.name ?? "", manifest, files, ...withoutEmpty({ values: podDefaults }) };
 }
 
-/** The addresses of the endpoint that are not those of nodes. */
+/** Returns the IPv4 addresses of the API's endpoint that may be a virtual IP, because no node has them as its own address. */
 async function endpointAddresses(cluster: FoundCluster): Promise<string[]> {
   const { configuration, controlPlanes, workers } = cluster;
   const { host } = endpointIn(configuration);
@@ -131,7 +140,7 @@ function holdsVirtualIp({ manifest, files }: FoundPod, address: string): boolean
   );
 }
 
-/** Reports the restarts on hosts whose files will differ from the present ones, and what the user must know about the new entry. */
+/** Reports the hosts on which the pod restarts because the template gives other files than they have now, and adds notes for the user. */
 function reportEffects(context: Context, pod: StaticPodSpec, copies: readonly FoundPod[]): void {
   const { hosts, findings, secrets, values } = context;
   for (const [i, host] of hosts.entries()) {
@@ -152,6 +161,7 @@ function reportEffects(context: Context, pod: StaticPodSpec, copies: readonly Fo
       findings.about(host.name)("restart", what);
     }
   }
+  // Without a host's name, `about` reports for the whole cluster.
   const report = findings.about();
   const text = [pod.manifest, ...pod.files.map((file) => file.text)].join("\n");
   report(
@@ -166,7 +176,8 @@ function reportEffects(context: Context, pod: StaticPodSpec, copies: readonly Fo
       "note",
       `a new control plane needs staticPodValues in its entry: ${withoutDefault.join(", ")}`,
     );
-  // JSON writes a line break as `\n`. Its "n" would stick to an address at the start of a line, so a space takes its place.
+  // Looks for hosts' addresses that no placeholder has replaced. JSON writes a line break as `\n`, whose "n" would hide an address at the
+  // start of a line from the search for whole words. So each `\n` becomes a space.
   const everything = JSON.stringify([pod, ...values.ofHosts.values()]).replaceAll("\\n", " ");
   const hardCodedHosts = hosts.filter(({ address }) => wordPattern(address).test(everything));
   if (hardCodedHosts.length > 0) {

@@ -2,14 +2,20 @@ import { Failure } from "../../../../config/common/failure";
 import { isTree, type Tree } from "../../../../config/common/tree";
 import { Inventory } from "./inventory";
 
-/** Reads an Ansible inventory in YAML format, for `kubeadm-ha init --from`. @param groups the file's parsed content. */
+/**
+ * Reads an Ansible inventory in YAML format, for `kubeadm-ha init --from`.
+ *
+ * @param groups the file's parsed content, whose keys are the top-level groups.
+ * @param file the file's name, for messages.
+ */
 export function yamlInventory(groups: Tree, file: string): Inventory {
   const inventory = new Inventory();
+  // Returns the value as a map. An empty value, as behind `node1:`, counts as an empty map. `path` is the value's place, for messages.
   const treeOf = (value: unknown, path: string): Tree => {
     if (isTree(value) || value === null || value === undefined) return value ?? {};
     throw new Failure(`${file}: ${path} must have keys and values, as in \`node1:\``);
   };
-  // Ansible takes a single name in place of `name:`.
+  // Returns the entries of a group's `hosts` or `children`. Ansible also accepts a single name there, as in `hosts: node1`.
   const namesOf = (value: unknown, path: string): [string, unknown][] =>
     Object.entries(typeof value === "string" ? { [value]: null } : treeOf(value, path));
   const addGroup = (

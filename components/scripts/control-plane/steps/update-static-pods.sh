@@ -1,5 +1,6 @@
-# Installs the pods of the setting staticPods, on one control plane node after the other. PODS has the lines that user-pods.sh explains. The
-# step needs no API, because these pods may be what serves the endpoint.
+# Installs the user's own static pods (the setting staticPods), on one control plane node after the other, and rolls them back if they do
+# not work. PODS lists the pods' containers and files, one a line (see user-pods.sh). The step must work without the Kubernetes API,
+# because these pods, such as kube-vip, may be what serves the API's endpoint.
 # Uses control-plane/running-pods.sh (refuse_second_manifests).
 # Uses control-plane/user-pods-smoke-test.sh (endpoint_still_answers, keep_former_pods, return_to_former_pods, user_pods_work).
 # Uses control-plane/user-pods.sh (changed_user_pods, install_user_pods, wanted_pod_files), lib/baseline.sh (text_to_baseline, to_baseline).
@@ -7,29 +8,33 @@
 # Uses node/update-node.sh (uncordon_unless_half_changed).
 : "${HOST_NAME:?}" "${CLUSTER_ID:?}" "${ENDPOINT:?}" "${PODS?}"
 
-# If the step fails, `die` calls this function, which uncordons the node.
+# If the step fails, `die` calls this function. An earlier step may have cordoned the node, and after a failure no later step uncordons it.
 # shellcheck disable=SC2034 # die reads it.
 AFTER_FAILURE=uncordon_unless_half_changed
 
 main() {
   local changed
   install -d -m 0700 "$USER_PODS"
+  # The functions of user-pods.sh read the pods from this file, here and in the join.
   write_if_changed "$WANTED_PODS" 0600 "$PODS"
   user_pods_to_baseline
-  # A virtual IP must not go to a host without an API server.
+  # A pod may hold the virtual IP, which must not go to a host without an API server. So no pod is started if the host has not joined yet,
+  # or if its API server's manifest has been moved away to stop it.
   if ! { is_set_up && joined_before; } || [[ -f $STOPPED_MANIFESTS/kube-apiserver.yaml ]]; then
     note "the join starts the static pods"
     return
   fi
+  # A copy of a manifest in the kubelet's directory could run in place of the manifest that this step changes.
   refuse_second_manifests
   changed=$(changed_user_pods)
   [[ -z $changed ]] || keep_former_pods "$changed"
   install_user_pods
-  # keep_former_pods has copied the previous files into FORMER_PODS. The copies also exist after an interrupted run, which has replaced the
-  # pods and not seen them work, so the smoke test runs then too. If the test fails, it sets FAULT to the reason.
+  # FORMER_PODS has the previous files of the changed pods, and their names. keep_former_pods has just created it, or an interrupted run
+  # has left it. In both cases the new pods are untested. If user_pods_work fails, it sets FAULT to the reason.
   [[ -d $FORMER_PODS ]] || return 0
   user_pods_work "$(<"$FORMER_PODS/names")" || undo "$FAULT"
   endpoint_still_answers || undo "the API does not answer at $ENDPOINT with the new static pods"
+  # The new pods work, so `end_work` deletes the copies.
   end_work "$FORMER_PODS"
 }
 
@@ -40,7 +45,8 @@ undo() {
  this control plane node has its previous static pods back, and the next ones were not changed"
 }
 
-# user_pods_to_baseline: records the wanted files for `kubeadm-ha drift`, and not the present ones, because a later join may write them.
+# user_pods_to_baseline: records the pods' files for `kubeadm-ha drift`. It records what the files should be, and not what is on the disk,
+# because on a new node only the join writes them. An entry's value is `MODE OWNER SHA256`.
 user_pods_to_baseline() {
   local path mode secrecy text sum
   while read -r _ path mode secrecy text; do

@@ -2,13 +2,13 @@
 # command is killed. ACTION is one of these:
 # - `kill`: the static pod or service TARGET is killed. The kubelet or systemd starts it again.
 # - `stop`: the service TARGET is stopped for DURATION seconds.
-# - `isolate`: this host and its PEERS (addresses, separated by commas) do not reach each other for DURATION seconds. TARGET is
-#   keepalived, if the host may have the virtual IP: an isolated host must not keep it.
-# - `remove`: the same, and no packet is forwarded to the host's pods or from them. To the other hosts, it has lost its power.
+# - `isolate`: this host and its PEERS (addresses, separated by commas) do not reach each other for DURATION seconds. If TARGET is set,
+#   that service is stopped for the same time. It is keepalived on a load balancer, because an isolated host must not keep the virtual IP.
+# - `remove`: like `isolate`, but packets to and from the host's pods are dropped too. To the other hosts, this looks like a power failure.
 # Uses control-plane/static-pods.sh (end_tasks, running_containers), lib/lib.sh (die).
 : "${HOST_NAME:?}" "${ACTION:?}" "${TARGET?}" "${DURATION:?}" "${PEERS?}"
 
-# The step does not take the host's lock: it might have to wait for another step, and the fault would begin minutes later.
+# Steps normally take a lock on their host. This step does not, because waiting for the lock could delay the fault by minutes.
 export WITHOUT_LOCK=yes
 
 main() {
@@ -25,7 +25,7 @@ main() {
 
 kill_target() {
   local containers
-  # An external etcd is a service, not a static pod.
+  # TARGET is tried as a systemd service first, such as an external etcd. Otherwise it is a static pod, whose containers are killed.
   if systemctl is-active -q "$TARGET"; then
     systemctl kill --signal=KILL "$TARGET"
     return
@@ -35,8 +35,8 @@ kill_target() {
   end_tasks SIGKILL "${containers[@]}"
 }
 
-# arrange_end COMMAND: makes systemd run the command after DURATION seconds. systemd refuses a second unit of this name, and so a second
-# fault.
+# arrange_end COMMAND: schedules the command that ends the fault, as a systemd timer that fires after DURATION seconds. The unit's name is
+# fixed, so that systemd refuses a second fault while the first one lasts.
 arrange_end() {
   systemd-run --quiet --collect --unit=kubeadm-ha-end-drill --on-active="$DURATION" --timer-property=AccuracySec=100ms bash -c "$1" ||
     die "systemd cannot end a fault later, so none was caused" "if another drill is under way on this host, try again in a minute"
@@ -46,7 +46,7 @@ arrange_end() {
 isolate() {
   local table='table ip kubeadm-ha-drill'
   command -v nft >/dev/null || die "this host lacks nftables, so no fault was caused" "add \`nodes: { packages: [nftables] }\` to the stack file, and run \`pulumi up\`"
-  # The table is added before it is deleted, because deleting a missing table fails.
+  # The scheduled command adds the table before it deletes it, because deleting a missing table would fail.
   arrange_end "nft 'add $table; delete $table'${TARGET:+; systemctl start $TARGET}"
   nft -f - <<END
 $table {

@@ -1,8 +1,9 @@
-# Configures HAProxy or nginx (KIND) on a load balancer without closing a connection, after the program itself has checked the new
-# configuration. Then it configures the virtual IP, which keepalived keeps on one of the load balancers. The hosts run this step in turn.
-# BALANCER_CONFIG and KEEPALIVED_CONFIG are the texts of the configurations. BALANCER_CHECK is the program with which keepalived checks this
-# load balancer. GUARD_PROGRAM and NODE_GUARD_PROGRAM are the guards for API servers and for nodes, if wanted. VRRP_HOSTS and
-# TAKEOVER_SECONDS are for virtual-ip.sh. components/steps/ describes each parameter.
+# Configures HAProxy or nginx (KIND) on a load balancer, without closing a connection. Then it configures keepalived, which keeps the
+# virtual IP on one of the load balancers. The step runs on one host after the other. components/steps/ describes each parameter:
+# - BALANCER_CONFIG and KEEPALIVED_CONFIG are the texts of the two configurations. Each program tests its text before it is installed.
+# - BALANCER_CHECK is the script with which keepalived checks this load balancer.
+# - GUARD_PROGRAM and NODE_GUARD_PROGRAM are the guards that reset connections to sick API servers and nodes; empty for no guard.
+# - VRRP_HOSTS and TAKEOVER_SECONDS are read by virtual-ip.sh.
 # Uses guard/guards.sh (install_guard, remove_guard), keys/key-digests.sh (refuse_dropped_keys).
 # Uses lib/baseline.sh (service_to_baseline, to_baseline), lib/commands.sh (cannot_check, run_logged, unmask).
 # Uses lib/files.sh (contains, is_ours, keep_original, return_original, set_access, write_if_changed), lib/lib.sh (die, note, owner).
@@ -20,11 +21,14 @@ declare -A CONFIGS=([haproxy]=/etc/haproxy/haproxy.cfg [nginx]=/etc/nginx/nginx.
 
 main() {
   read -r _ INTERFACE _ < <(ip -4 -oneline address show to "$ADDRESS")
-  # The host that holds the virtual IP may only get a new address or port after this host, so nobody may answer there yet.
+  # ENDPOINT_CHANGES says whether this run changes the virtual IP or the port. The host that holds the virtual IP may get the change later
+  # than this host, so configure_virtual_ip must then not wait for an answer at the new endpoint.
   ENDPOINT_CHANGES=no
   if is_ours "$KEEPALIVED" && ! { has_virtual_ip && tcp_open 127.0.0.1 "$PORT"; }; then ENDPOINT_CHANGES=yes; fi
+  # Only a host that has joined the cluster as a node has this file.
   if [[ -f $STATE/joined ]]; then refuse_other_load_balancer; fi
-  # On a control plane node, this file tells a later run that the load balancer is ours, and may be removed.
+  # `owner` prints the host's marker, which ends with its role. On a control plane node, the file OWN_LOAD_BALANCER tells a later run that
+  # the load balancer is ours, and may be removed.
   [[ $(owner) != *" control-plane" ]] || write_if_changed "$OWN_LOAD_BALANCER" 0600 "$KIND"
   [[ -z $FORWARDED_PORTS ]] || refuse_taken_ports
   configure_balancer
@@ -40,7 +44,8 @@ has_virtual_ip() {
 }
 
 # refuse_other_load_balancer: ends the step if an adopted control plane node runs the user's own load balancer, on which the previous
-# endpoint depends. The preflight does not check the ports of a node that has joined.
+# endpoint depends. The preflight would miss that, because it does not check the ports of a node that has joined.
+# `is_ours FILE` succeeds if kubeadm-ha has written the file.
 refuse_other_load_balancer() {
   local fix="put the new load balancer on dedicated hosts, or remove yours from this host first; this host's load balancer was not changed"
   if ! is_ours "${CONFIGS[$KIND]}" && systemctl is-active -q "$KIND"; then die "this host runs a $KIND that is not kubeadm-ha's" "$fix"; fi
@@ -51,7 +56,8 @@ refuse_other_load_balancer() {
   die "another program listens on port $PORT" "choose another loadBalancer.port; this host's load balancer was not changed"
 }
 
-# refuse_taken_ports: ends the step if another program has a port to forward. The load balancer would not start again, not even for the API.
+# refuse_taken_ports: ends the step if another program listens on one of the FORWARDED_PORTS, whose lines begin with `NAME PORT`. With such
+# a conflict the load balancer could not start again, which would also cut off the API.
 refuse_taken_ports() {
   local name port program
   while read -r name port _; do
@@ -63,6 +69,7 @@ refuse_taken_ports() {
   done <<<"$FORWARDED_PORTS"
 }
 
+# configure_balancer: tests and installs the configuration of HAProxy or nginx, and waits until the service answers.
 configure_balancer() {
   local config=${CONFIGS[$KIND]}
   # This ends a run that uses an outdated Pulumi state, which would bring back a CA that has been replaced.
@@ -70,6 +77,7 @@ configure_balancer() {
   # need_reload leaves a reminder before the file changes, so that the reload also happens after an interruption.
   contains "$config" "$BALANCER_CONFIG" || need_reload "$KIND"
   write_cluster_ca "$CA_CERTIFICATE"
+  # TRUSTED_CA is only written if the configuration refers to that file.
   if [[ $BALANCER_CONFIG == *"${TRUSTED_CA##*/}"* ]]; then trust_ca; fi
   refuse_losing_api_servers
   write_if_changed "$config.new" 0644 "$BALANCER_CONFIG"
@@ -89,8 +97,8 @@ configure_balancer() {
     die "$KIND does not answer on port $PORT" "journalctl -u $KIND"
 }
 
-# refuse_losing_api_servers: ends the step if the new configuration drops the only API servers that work. New control plane nodes could
-# not join either, because they do so through the load balancer.
+# refuse_losing_api_servers: ends the step if the new configuration drops the only API servers that work. Even new control plane nodes could
+# not help then, because they join through the load balancer. `working` collects the dropped servers that are ready.
 refuse_losing_api_servers() {
   local kind wanted name address working=()
   wanted=$(backends_in <<<"$BALANCER_CONFIG" | cut -d ' ' -f 2)
@@ -117,6 +125,7 @@ trust_ca() {
   write_if_changed "$TRUSTED_CA" 0644 "$trusted"
 }
 
+# answers: succeeds if the service passes keepalived's check, and listens on its port.
 answers() {
   "$CHECK" && tcp_open 127.0.0.1 "$PORT"
 }
@@ -140,7 +149,7 @@ restart_always() {
   write_unit "/etc/systemd/system/$1.service.d/kubeadm-ha.conf" < <(printf '%s\n' "${lines[@]}")
 }
 
-# load SERVICE: starts or reloads the service, unless it already runs with the current configuration.
+# load SERVICE: starts the service if it is stopped. A running service is only reloaded if need_reload has left its reminder file.
 load() {
   if systemctl is-active -q "$1"; then
     reload_if_needed "$1" systemctl reload "$1"
@@ -150,7 +159,7 @@ load() {
   fi
 }
 
-# activate FILE: replaces the file with FILE.new, if they differ.
+# activate FILE: replaces the file with FILE.new, if they differ. A file that kubeadm-ha has not written is saved for the teardown first.
 activate() {
   to_baseline file "$1"
   if cmp -s "$1.new" "$1"; then
@@ -172,18 +181,21 @@ enable() {
 # refuse_taken_address: ends the step unless a new virtual IP is free, or is held by another load balancer of this cluster.
 refuse_taken_address() {
   local holder peer
+  # link_address prints the MAC address of the machine that answers for an IP address, or nothing if none does.
   holder=$(link_address "$VIRTUAL_IP") ||
     cannot_check "whether loadBalancer.virtualIp $VIRTUAL_IP is free" "make \`ip neighbour\` work on this host"
   [[ -n $holder ]] || return 0
   while read -r peer; do
     if [[ $(link_address "$peer") == "$holder" ]]; then return 0; fi
-    # A load balancer that this run removes is no peer, but keeps the address until the end. It is recognized by serving our API.
+    # The holder may also be a load balancer that this run removes later, and that is therefore not among the peers. `ready` recognizes
+    # it, because an API server of this cluster answers at the virtual IP.
     if { ready "$peer" "$PORT" && ready "$VIRTUAL_IP" "$PORT"; } 2>>"$LOG"; then return 0; fi
   done < <(vrrp_peers)
   die "loadBalancer.virtualIp $VIRTUAL_IP is in use: a machine with the MAC address $holder answers" \
     "choose a free address; or, if that is a load balancer that this run removes, remove it in a separate run"
 }
 
+# configure_virtual_ip: tests and installs keepalived's configuration, and waits until the virtual IP answers.
 configure_virtual_ip() {
   local config=${KEEPALIVED_CONFIG//@INTERFACE@/$INTERFACE}
   restrict_vrrp
@@ -191,7 +203,8 @@ configure_virtual_ip() {
   check_keepalived "$KEEPALIVED.new"
   contains "$KEEPALIVED" "$config" || need_reload keepalived
   activate "$KEEPALIVED"
-  # Before 2.3.3, a keepalived that starts before its unicast_src_ip exists stays in FAULT. network-online.target may come earlier.
+  # The second line waits for the host's address, which may appear after network-online.target. Before version 2.3.3, a keepalived that
+  # starts without that address (its unicast_src_ip) stays in the state FAULT.
   restart_always keepalived "ExecStartPre=/usr/sbin/nft -f $VRRP_RULES" \
     "ExecStartPre=/bin/sh -c 'until ip -4 -oneline address show up to $ADDRESS | grep -q .; do sleep 0.5; done'" \
     "ExecStopPost=-/usr/sbin/nft delete table ip kubeadm-ha-vrrp"
@@ -200,10 +213,11 @@ configure_virtual_ip() {
     load keepalived
   else
     rm -f "$RELOAD_NEEDED-keepalived"
-    # A keepalived that takes the virtual IP from its holder is stopped again. verify-load-balancer starts it when all hosts know this one.
+    # start_keepalived stops keepalived again, and fails, if this host takes the virtual IP from its holder. That happens while the holder
+    # does not have this host as a peer. The step verify-load-balancer starts keepalived later, when all hosts are configured.
     start_keepalived || note "the one with the virtual IP does not know this load balancer yet"
   fi
-  # While the address or the port changes, it may not answer yet. The later steps test the virtual IP in any case.
+  # A changed endpoint may not answer yet (see main). The later steps test the virtual IP in any case.
   [[ $ENDPOINT_CHANGES == no ]] || return 0
   wait_until 20 "the virtual IP" tcp_open "$VIRTUAL_IP" "$PORT" ||
     die "nobody answers at the virtual IP $VIRTUAL_IP, port $PORT" \

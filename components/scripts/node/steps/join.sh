@@ -1,5 +1,6 @@
 # Runs `kubeadm join` on a worker or a control plane node, unless the host is a member of the cluster already, and prints the Node's UID.
-# With ONLY_RETURN, the step only brings a control plane node back after a restore.
+# With ONLY_RETURN, the step only brings a control plane node back after a restore. ROLLBACK_FROM is set during a rollback of Kubernetes.
+# Two tests recur: `is_set_up` succeeds if kubeadm has configured the kubelet, and `joined_before` if a join to this cluster has completed.
 # Uses cluster/cluster.sh (install_pki, login_user_kubeconfig), control-plane/control-plane-baseline.sh (control_plane_to_baseline).
 # Uses control-plane/join-control-plane.sh (clear_learners, is_complete_control_plane, mark_control_plane, require_another_control_plane).
 # Uses control-plane/join-control-plane.sh (return_after_restore, return_to_etcd).
@@ -20,13 +21,14 @@ main() {
     if is_set_up && joined_before; then install_user_pods; fi
     return
   fi
-  # This comes before the first request, because a control plane node's kubelet asks its own API server, which needs its etcd member.
+  # A control plane node that has dropped out of a stacked etcd returns to it first. is_member asks the node's own API server, which does
+  # not work without its etcd member.
   if [[ $ROLE == control-plane ]] && is_set_up && joined_before; then return_to_etcd; fi
   [[ -z $ROLLBACK_FROM ]] || rejoin_with_wanted_kubelet
   if is_member; then
     note "already a member"
+    # After a restore, the Node may lack the labels and the taint of a control plane node, or have another pod range than this host uses.
     [[ $ROLE == worker ]] || mark_control_plane
-    # After a restore, the Node may have another pod range than this host uses.
     follow_pod_range
     # A join that was interrupted near its end has not recorded its files yet.
     joined_before || save_joined_node
@@ -39,6 +41,7 @@ main() {
   # This marker says that etcd's data on this host belong to a member that has joined.
   [[ $ETCD_TOPOLOGY != stacked || $ROLE == worker ]] || : >"$COMPLETE_DATA"
   mark_done "$JOINED_FILE" "$CLUSTER_ID"
+  # JOIN_CONF is the kubeconfig with the join credential, which a member must not keep.
   rm -f "$JOIN_CONF"
   [[ $ROLE == worker ]] || start_user_pods
   [[ -z $KUBECONFIG_USER ]] || login_user_kubeconfig
@@ -47,17 +50,18 @@ main() {
   printf %s "$NODE_UID"
 }
 
-# rejoin_with_wanted_kubelet: after a rollback with a restore, lets a worker join again in place if the snapshot lacks its Node. Neither
-# normal way would work: kubeadm refuses to join a kubelet that is newer than the API servers, and the kubelet's update needs a Node.
+# rejoin_with_wanted_kubelet: handles a worker whose Node is missing from the snapshot that a rollback has restored. The worker gets the
+# older kubelet and joins again, without a reset. The usual ways would both fail: kubeadm refuses to join a kubelet that is newer than the
+# API servers, and the step `update`, which could downgrade the kubelet, needs a Node.
 rejoin_with_wanted_kubelet() {
-  # This only concerns a member that has the join credential, and for which the preparation has downloaded another kubelet.
+  # This only concerns a member that has the join credential, and for which the step `prepare` has downloaded another kubelet.
   is_set_up && joined_before && [[ -f $JOIN_CONF ]] && has_downloads "$KUBELET_PACKAGES" || return 0
   [[ $(own_node_uid 2>&1 || true) == *NotFound* ]] || return 0
   note "joining again in place, with the wanted kubelet"
   write_patches "$PATCHES"
   replace_kubelet_in_place rejoin_worker "$KUBEADM_CONFIG"
   rm -f /etc/kubernetes/bootstrap-kubelet.conf
-  # If the Node does not appear, main resets the host.
+  # If the Node does not appear, main goes on to a normal join, which resets the host.
   wait_until 90 "the kubelet to register its Node" own_node_uid || true
 }
 
@@ -65,8 +69,8 @@ read_node_uid() {
   NODE_UID=$(own_node_uid)
 }
 
-# save_joined_node: records the files that kubeadm has just written for `kubeadm-ha drift`. They go into the baseline of the update, because
-# the update is the step that can write them again.
+# save_joined_node: records the files that kubeadm has just written, for `kubeadm-ha drift`. They go into the baseline of the step
+# `update`, because that step can write them again, and the join cannot.
 save_joined_node() {
   begin_baseline
   kubelet_to_baseline
@@ -74,16 +78,16 @@ save_joined_node() {
   save_baseline update
 }
 
-# reach_api SECONDS PATH: ends the step unless the API answers this request through the load balancer in time.
+# reach_api SECONDS PATH: ends the step unless the API answers this request through the load balancer in time. HAIRPIN_ADVICE, where
+# cluster.sh has set it, says that a control plane node must also reach itself through the load balancer.
 reach_api() {
   wait_until "$1" "the API through the load balancer" api_answers "$ENDPOINT" "$2" ||
     die "the Kubernetes API does not answer this host through the load balancer at $ENDPOINT" \
       "check the load balancer's journal, the route and firewalls${HAIRPIN_ADVICE:+; $HAIRPIN_ADVICE}"
 }
 
-# is_member: succeeds for a host that has joined, unless the API says that its Node is gone. An API that does not answer, or rejects the
-# kubelet's credential, is no reason to reset the host. The exception is a worker whose credential has expired. A control plane node renews
-# its own.
+# is_member: succeeds if the host needs no join, and fails if it does. A join resets the host. So if the API does not answer, or rejects a
+# member's credential, the step ends instead. Only a worker whose credential has expired joins again; a control plane node renews its own.
 is_member() {
   local answer
   is_set_up || return 1
@@ -103,6 +107,7 @@ is_worker_with_expired_credential() {
   [[ $ROLE == worker ]] && kubelet_certificate_expired
 }
 
+# own_node_uid: prints the UID of this host's Node, which it reads with the kubelet's credential.
 own_node_uid() {
   retry_api kubectl --kubeconfig /etc/kubernetes/kubelet.conf --request-timeout=10s get node "$HOST_NAME" -o 'jsonpath={.metadata.uid}'
 }
@@ -129,11 +134,12 @@ has_files_of_kubeadm() {
     [[ -e /etc/kubernetes/pki/ca.crt || -d /var/lib/etcd/member ]]
 }
 
-# join_cluster BEGIN: runs `kubeadm join`. Until a minute after BEGIN, it tries again if an API server was not ready (nothing else refuses
-# kubeadm a connection), or if the old Node of a worker that was down still counts as Ready.
+# join_cluster BEGIN: runs `kubeadm join`. BEGIN is the value of SECONDS at the first attempt. For one minute, two failures are retried:
+# - An API server was not ready. That is also the only cause of a refused connection here.
+# - The old Node of a worker that was down still counts as Ready.
 join_cluster() {
   local said
-  # The fix names both steps in full, because any wildcard beside the name w1 would also select a host such as gpu-w1 or w1-b.
+  # The error message names both resources in full. A shorter pattern such as `*-w1-*` would also select a host such as gpu-w1 or w1-b.
   local both_steps="--replace '**Command::cluster-$HOST_NAME-certificates' --replace '**Command::cluster-$HOST_NAME-join'"
   [[ -f $JOIN_CONF ]] || die "this host has no credential to join the cluster; nothing was changed" \
     "run \`pulumi up $both_steps\`, which resets the host and lets it join; in your own program, write the component's name in place of \`cluster\`"
@@ -141,7 +147,7 @@ join_cluster() {
   [[ $ROLE == worker ]] || install_pki
   write_if_changed "$STATE/kubeadm-join.yaml" 0600 "$KUBEADM_CONFIG"
   write_patches "$PATCHES"
-  # After an interrupted `kubeadm init` the kubelet is disabled. kubeadm reloads systemd.
+  # After an interrupted `kubeadm init` the kubelet is disabled. --no-reload is enough, because kubeadm reloads systemd itself.
   run_logged systemctl enable --no-reload kubelet
   note "kubeadm join"
   if said=$(kubeadm_join 2>&1); then
@@ -151,15 +157,15 @@ join_cluster() {
     sleep 1
     join_cluster "$1"
   else
-    # kubeadm_join has already written a whole error message, which the trap would follow with a second one.
+    # kubeadm_join has already built a whole error message. The ERR trap is removed, because it would print a second message.
     trap - ERR
     printf '%s\n' "$said" >&2
     exit 1
   fi
 }
 
-# kubeadm_join: runs kubeadm, and restarts a control plane node's kubelet as soon as the node's own API server serves. The kubelet has asked
-# that server in vain before, and would wait for up to half a minute until its next attempt.
+# kubeadm_join: runs kubeadm in the background, and returns its exit code. On a control plane node, it restarts the kubelet as soon as the
+# node's own API server is ready. The kubelet has failed to reach that server so far, and would wait up to half a minute before a retry.
 kubeadm_join() {
   run_logged kubeadm join --config "$STATE/kubeadm-join.yaml" &
   while [[ $ROLE == control-plane ]] && kill -0 $! 2>>"$LOG"; do
