@@ -16,7 +16,7 @@ convert_first_format() {
   # kubeadm-ha now gives apt a private list of sources. This old list would make the system's own updates depend on our package source.
   rm -f /etc/apt/sources.list.d/kubeadm-ha.list
   rm -f "$STATE"/{apt-updated,balancer-port,generation,founded,initialised,record-error,kubeadm-settings.yaml,etcd-founded}
-  # Format 1 kept its scripts directly in LIBRARY. The script `run` is deleted last, because the format is recognized by that file.
+  # Format 1 kept its scripts directly in LIBRARY. `run` goes last, because `kubeadm-ha adopt` recognizes the format by that script.
   rm -f "$LIBRARY"/*.sh
   rm -f "$LIBRARY/run"
 }

@@ -45,7 +45,7 @@ export function effectsOf(
     const getsKey = sectionOf(node, "encryption") !== "" || spec.profile === "hardened";
     return usesOurKey && getsKey && !sectionOf(node, "api-server").includes(encryptionFile);
   };
-  // HAProxy checks the API servers with the cluster's CA, and reloads whenever the run changes its file with that CA.
+  // Once the secret `pki` has the cluster's CA, that CA counts as the user's own, for which HAProxy's configuration names another file.
   const haproxyReloads = spec.loadBalancer.kind === "haproxy" && "ca.crt" in keys.added;
   return [
     ...(keys.lacksEtcdCa ? etcdCaEffects(spec) : []),

@@ -77,7 +77,7 @@ configure_balancer() {
   # need_reload leaves a reminder before the file changes, so that the reload also happens after an interruption.
   contains "$config" "$BALANCER_CONFIG" || need_reload "$KIND"
   write_cluster_ca "$CA_CERTIFICATE"
-  # TRUSTED_CA is only written if the configuration refers to that file.
+  # Only HAProxy's configuration refers to TRUSTED_CA, and only if the user has supplied the cluster's CA.
   if [[ $BALANCER_CONFIG == *"${TRUSTED_CA##*/}"* ]]; then trust_ca; fi
   refuse_losing_api_servers
   write_if_changed "$config.new" 0644 "$BALANCER_CONFIG"
@@ -203,7 +203,7 @@ configure_virtual_ip() {
   check_keepalived "$KEEPALIVED.new"
   contains "$KEEPALIVED" "$config" || need_reload keepalived
   activate "$KEEPALIVED"
-  # The second line waits for the host's address, which may appear after network-online.target. Before version 2.3.3, a keepalived that
+  # The `until` loop waits for the host's address, which may appear after network-online.target. Before 2.3.3, a keepalived that
   # starts without that address (its unicast_src_ip) stays in the state FAULT.
   restart_always keepalived "ExecStartPre=/usr/sbin/nft -f $VRRP_RULES" \
     "ExecStartPre=/bin/sh -c 'until ip -4 -oneline address show up to $ADDRESS | grep -q .; do sleep 0.5; done'" \
