@@ -57,7 +57,12 @@ export function wantedOf(asked: Asked): Wanted {
 export function wantedUpdate(state: StackState, wanted: Wanted, node: NodeSpec): NodeUpdate {
   const keys = wanted.keys.next;
   if (wanted.spec.controlPlanes.some(({ name }) => name === node.name)) {
-    const update = controlPlaneUpdate(wanted, node, keys, valuesOf(state, wanted, node.name));
+    const update = controlPlaneUpdate(
+      wanted,
+      node,
+      keys,
+      runTimeValuesOf(state, wanted, node.name),
+    );
     // The state has both the parameters and the values for which the step runs again. `writtenValues` gives them the state's form.
     return writtenValues("update-control-plane", { ...update.parameters, ...update.runsAgainFor });
   }
@@ -66,7 +71,11 @@ export function wantedUpdate(state: StackState, wanted: Wanted, node: NodeSpec):
 }
 
 /** The plan comes before any resource, so a value that only the run finds out counts as unchanged. */
-function valuesOf(state: StackState, wanted: Wanted, host: string): ControlPlaneValues<string> {
+function runTimeValuesOf(
+  state: StackState,
+  wanted: Wanted,
+  host: string,
+): ControlPlaneValues<string> {
   const before = state.applied(`${host}-update`) ?? {};
   const previous = (name: keyof NodeUpdate): string => before[name] ?? "";
   return {

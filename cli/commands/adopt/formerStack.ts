@@ -28,8 +28,8 @@ export async function describeFormerStack(
   overrides: Overrides,
 ): Promise<Description> {
   const [first] = cluster.controlPlanes;
-  const id = first && (await ownerOf(first));
-  if (first === undefined || id === undefined) return { settings: {}, findings: [] };
+  const clusterId = first && (await ownerOf(first));
+  if (first === undefined || clusterId === undefined) return { settings: {}, findings: [] };
   const record = await cluster.get("/api/v1/namespaces/kube-system/configmaps/kubeadm-ha");
   // The cluster's record lists what the stack has applied, under keys such as `objects.pod-network` and `objects.addons`.
   const data = (record?.["data"] ?? {}) as Readonly<Record<string, string | undefined>>;
@@ -60,7 +60,7 @@ export async function describeFormerStack(
       : [];
   const findings: Finding[] = [
     loss(
-      `this is the cluster ${id} of kubeadm-ha, and its hosts do not tell all of its stack file. Load balancers that kubeadm-ha has installed keep running, but are no longer managed. No other stack may still manage the cluster`,
+      `this is the cluster ${clusterId} of kubeadm-ha, and its hosts do not tell all of its stack file. Load balancers that kubeadm-ha has installed keep running, but are no longer managed. No other stack may still manage the cluster`,
       `if you can, ${fetchStackFileFix}`,
     ),
     ...(await Promise.all(cluster.controlPlanes.map(installedBalancerObstacles))).flat(),

@@ -16,25 +16,25 @@ import { addressOf } from "./identity";
  * Decides whether the new cluster gets IPv6 beside IPv4. If all nodes have IPv6, it asks in a terminal. Without a terminal it only
  * mentions the option, because the same command line must give the same cluster, whatever addresses the hosts get.
  *
- * @param isAsked the option `--dual-stack`.
+ * @param hasDualStackFlag the option `--dual-stack`.
  * @throws Failure if the user wants dual stack, and a node has no IPv6 address.
  */
 export async function chooseDualStack(
   hosts: readonly SurveyedHost[],
   { questions, overrides }: Pick<SetupContext, "questions" | "overrides">,
-  isAsked: boolean,
+  hasDualStackFlag: boolean,
 ): Promise<boolean> {
   const lacking = hosts.filter(
     (host) => isKubernetesNode(host.role) && ipv6AddressFor(host, overrides) === undefined,
   );
-  if (isAsked && lacking.length > 0) {
+  if (hasDualStackFlag && lacking.length > 0) {
     const names = lacking.map(({ login }) => targetText(login)).join(", ");
     throw new Failure(
       `dual stack needs an IPv6 address on the interface of each node's IPv4 address, and these hosts have none: ${names}`,
       "give them global or unique local addresses that do not change, or leave out --dual-stack",
     );
   }
-  if (isAsked || overrides.has("network.ipv6")) return true;
+  if (hasDualStackFlag || overrides.has("network.ipv6")) return true;
   if (lacking.length > 0) return false;
   if (!questions.isInteractive) {
     say(

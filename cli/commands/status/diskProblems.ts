@@ -11,13 +11,13 @@ import { shortageOf } from "./lowDisks";
 import type { Observations } from "./observations";
 
 /** Returns the messages of the problem DiskSpaceLow. For the disk with the local volumes, they name the largest claims. */
-export function diskProblems(seen: Observations): readonly string[] {
-  return hostFactsOf(seen).flatMap(([host, { disks = [], volumeMount }]) =>
+export function diskProblems(observations: Observations): readonly string[] {
+  return hostFactsOf(observations).flatMap(([host, { disks = [], volumeMount }]) =>
     disks.flatMap((disk) => {
       const shortage = shortageOf(disk);
       if (shortage === undefined) return [];
       // A node whose disk for volumes is low has measured its volumes. `waiting` has that answer, beside the pending updates.
-      const { largestVolumes = [] } = seen.waiting?.facts?.get(host) ?? {};
+      const { largestVolumes = [] } = observations.waiting?.facts?.get(host) ?? {};
       const claims = (disk.mount === volumeMount ? largestVolumes : []).map(
         ({ claim, kib }) => `${claim} (${sizeText(kib * 1024)})`,
       );

@@ -103,9 +103,9 @@ export function observationsOf(input: StatusInput): Observations {
 
 /** Evaluates what the hosts have answered. */
 export function statusOf(input: StatusInput): Status {
-  const seen = observationsOf(input);
-  const { spec, answers, cluster, readings, unchecked, probe, waiting, causes, now } = seen;
-  const problems = problemsIn(seen);
+  const observations = observationsOf(input);
+  const { spec, answers, cluster, readings, unchecked, probe, waiting, causes, now } = observations;
+  const problems = problemsIn(observations);
   const keyReplacement = keyReplacementOf(spec, readings.keyReplacement);
   const behind = behindOf(spec, cluster.nodes);
   const ports = portsOf(spec, answers);

@@ -129,7 +129,7 @@ function variablesIn(environment: string): FlatSettings {
 
 /** Lists the restarts of containerd that happen in a node's preparation, before its update. */
 export function preparationActions({ state, wanted, stayingHosts }: Situation): Action[] {
-  const reasonsOf = (entry: HostEntry): string => {
+  const restartReasonOf = (entry: HostEntry): string => {
     const before = state.applied(`${entry.host.name}-prepare`);
     if (before === undefined) return "";
     const clusterId = before.CLUSTER_ID ?? "";
@@ -137,7 +137,7 @@ export function preparationActions({ state, wanted, stayingHosts }: Situation): 
     return summarizeChanges(reasonsFor("containerd", "prepare-node", before, after));
   };
   const nodes = stayingHosts.filter(({ role }) => isKubernetesNode(role));
-  return groupByNonEmptyKey(nodes, reasonsOf).map(([why, entries]) => {
+  return groupByNonEmptyKey(nodes, restartReasonOf).map(([why, entries]) => {
     const hosts = entries.map(({ host }) => host.name);
     const text = `restart containerd on ${formatList(hosts)} if the host has an HTTP proxy: ${why}`;
     return action("restart", text, hosts, { mayRestart: onHosts(hosts, ["containerd"]) });
