@@ -1,5 +1,5 @@
-// Describes what a stack file asks for, as the plan needs it. The functions that build a step's parameters for the run also build them for
-// the plan, so the plan can compare them directly with those in the state.
+// Describes what a stack file asks for, as the plan needs it. `Asked` is the input, and `Wanted` adds the settings that follow from it.
+// The plan builds a step's parameters with the same functions as the run, so it can compare them directly with those in the state.
 import type { RenderedCharts } from "../../config/charts/renderCharts";
 import type { NodeSpec } from "../../config/schema/spec";
 import type { StackSettings } from "../../config/settings/stackSettings";
@@ -20,6 +20,7 @@ import type { KeyChange } from "./keys/keyChange";
 /** A stack file, with the local files that it names. */
 export interface Asked
   extends Pick<StackSettings, "spec" | "lostHosts" | "logins">, PreparationFiles {
+  /** The manifest of the pod network, if there is one. */
   readonly cniManifest: string | undefined;
   readonly addons: readonly Addon[];
   /** The rendered Helm charts. Default: none. */
@@ -38,7 +39,7 @@ export interface Asked
   readonly keys: KeyChange;
   /** Whether the user has provided the cluster's CA. */
   readonly hasOwnCa: boolean;
-  /** Whether the user's file has the checksums of a release of etcd. Default: it has those of all releases. */
+  /** Whether the user's file of checksums for downloads covers this release of etcd. Default: true for every release. */
   readonly hasChecksums?: (release: string) => boolean;
   /** Whether a text contains a value that a preview does not know. */
   readonly isUnknown: (text: string) => boolean;
@@ -63,14 +64,18 @@ export function wantedUpdate(state: StackState, wanted: Wanted, node: NodeSpec):
       keys,
       runTimeValuesOf(state, wanted, node.name),
     );
-    // The state has both the parameters and the values for which the step runs again. `writtenValues` gives them the state's form.
+    // The state has the script's `parameters`, and also `runsAgainFor`: values whose change only makes the step run again.
+    // `writtenValues` gives both the form that they have in the state, for example without empty optional values.
     return writtenValues("update-control-plane", { ...update.parameters, ...update.runsAgainFor });
   }
   const update = workerUpdate(wanted, node, keys);
   return writtenValues("update-worker", { ...update.parameters, ...update.runsAgainFor });
 }
 
-/** The plan comes before any resource, so a value that only the run finds out counts as unchanged. */
+/**
+ * Returns the values of a control plane node's update that do not come from the settings. The plan is made before any resource exists, so
+ * a value that only the run finds out is taken from the node's last update, and counts as unchanged.
+ */
 function runTimeValuesOf(
   state: StackState,
   wanted: Wanted,
@@ -90,8 +95,8 @@ function runTimeValuesOf(
 }
 
 /**
- * Returns the parameter `FILES`, in which a fingerprint stands for each secret file; `undefined` if that is not known yet. The fingerprints
- * are made with the service accounts' key, which the plan takes from the parameters of the node's last step `certificates`.
+ * Returns the update's value `FILES`: the user's files for the node, with a fingerprint in place of each secret file. It is `undefined` if
+ * that is not known yet. The fingerprints need the service accounts' key, which is taken from the node's last step `certificates`.
  */
 function wantedFiles(state: StackState, wanted: Wanted, host: string): string | undefined {
   const key = state.applied(`${host}-certificates`)?.SERVICE_ACCOUNT_KEY;

@@ -1,7 +1,10 @@
-// Defines the steps that Kubernetes nodes run. `parameters` are the variables of a step's script, `resources` the endings of its names in
-// Pulumi, and `turns` the endings that run in a node's turn. No script reads a value in `runsAgainFor`: its change only makes the step run
-// again. Three wrappers tell the plan what a changed parameter does: with `harmless` it needs no line in the plan, with `readByPlan` the
-// plan's own code looks at the value, and with `restarts` it restarts a service. definition.ts has the other fields.
+// Defines the steps that Kubernetes nodes run. A definition has these fields, among others (see definition.ts):
+// - `parameters`: the variables of the step's script.
+// - `runsAgainFor`: values that no script reads. A change of such a value only makes the step run again.
+// - `resources`: the endings of the step's names in Pulumi, such as `join` in `cluster-w1-join`.
+// - `turns`: the endings under which the step runs in a node's turn.
+// Three wrappers tell the plan what a changed value does. With `harmless` it needs no line in the plan, with `readByPlan` the plan's own
+// code looks at the value, and with `restarts` it restarts a service. The groups that are spread in, such as `patches`, are in common.ts.
 import type { Role } from "../../config/facts/topology";
 import type { EtcdTopology } from "../../config/schema/spec";
 import {
@@ -74,7 +77,7 @@ export const nodeSteps = defineSteps({
       NEXT_CA_CERTIFICATE: optional(),
       NEXT_CA_KEY: optional(),
       ...droppedKeys,
-      /** See `backupSettings`; empty unless etcd is stacked, and if backups are disabled. */
+      /** The settings of etcd's backups, from `backupSettings`. Empty if etcd is not stacked, or if backups are disabled. */
       BACKUP_SETTINGS: required(),
       ...existingEtcd,
       /** The user's files for control plane nodes, including secret files: an object in JSON with the text of each. */
@@ -94,7 +97,9 @@ export const nodeSteps = defineSteps({
   /** Runs `kubeadm join`, unless the host is a member already. */
   join: {
     roles: nodes,
+    // `return` is the join of a control plane node after a restore: see `ONLY_RETURN`.
     resources: ["join", "return"],
+    // The step runs once more after an unfinished run that was to change its host.
     isRepeatedWith: "its host",
     parameters: {
       ROLE: required<Role>(),
@@ -123,8 +128,11 @@ export const nodeSteps = defineSteps({
     },
   },
   /**
-   * Gives a control plane node the stack file's version and settings. The same script backs five resources: the usual update, the own
-   * settings after a join, the start of verifying kubelets (`VERIFY_KUBELETS`), and the two forms of a rollback (`ROLLBACK`).
+   * Gives a control plane node the stack file's version and settings. The same script backs five resources:
+   * - `update` is the usual update.
+   * - `own-settings` applies the node's own settings after its join.
+   * - `verify-kubelets` makes the API server begin to verify the kubelets' certificates (`VERIFY_KUBELETS`).
+   * - `kubelet-rollback` and `rollback-in-place` are the two forms of a rollback (`ROLLBACK`).
    */
   "update-control-plane": {
     roles: controlPlanes,
@@ -160,7 +168,7 @@ export const nodeSteps = defineSteps({
       FAILOVER_SERVER: harmless(optional()),
       /** When the API server begins to verify kubelets. Only given if `KUBEADM_CONFIG` makes them request serving certificates. */
       VERIFY_KUBELETS: harmless(optional<"later" | "now">()),
-      /** Makes the step do only what a rollback needs before the update: see `RollbackMode`. */
+      /** Limits the step to what a rollback needs before the update: node by node (`in-turns`), or all at once in a restore (`in-place`). */
       ROLLBACK: harmless(optional<"in-turns" | "in-place">()),
     } satisfies WithEffects<NodeService>,
     runsAgainFor: {
@@ -169,6 +177,7 @@ export const nodeSteps = defineSteps({
       CONTAINERD_CONFIG: readByPlan(required()),
       /** Changes when members of an external etcd are removed. */
       REMOVED: harmless(required()),
+      /** The id of the last restore. */
       RESTORED: harmless(optional()),
       /** The digest of an existing etcd's CAs. */
       ETCD_CAS: restarts("kube-apiserver", "etcd's CAs", optional()),

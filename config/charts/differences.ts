@@ -1,4 +1,5 @@
-// Compares two renderings of a Helm chart, for messages that name the objects and fields that differ.
+// Compares two renderings of a Helm chart, for messages that name the objects and fields that differ. A rendering has several "parts",
+// each a list of YAML documents: `objects` for the ordinary objects, and one part for the hooks of each event.
 import { isDeepStrictEqual } from "node:util";
 
 import type { ManifestObject } from "../sources/manifest";
@@ -9,15 +10,17 @@ export interface Change {
   readonly verb: "add" | "change" | "leave out";
   /** The object's kind and name, such as `the Secret login`. */
   readonly title: string;
+  /** The object's file in the chart, such as `templates/secret.yaml`. */
   readonly source: string;
   /** The paths of the fields that differ. */
   readonly fields: readonly string[];
 }
 
 /**
- * Pairs the documents of two renderings by their positions, and returns the pairs that differ. A surplus document has no partner.
+ * Pairs the documents of two renderings by their positions, and returns the pairs that differ. A document that only one rendering has,
+ * whichever that is, comes first in its pair, followed by `undefined`.
  *
- * @param read gives the part of a document that is compared.
+ * @param read extracts from a document what is to be compared.
  */
 export function differingDocuments(
   first: Rendering,
@@ -37,7 +40,11 @@ export function differingDocuments(
   });
 }
 
-/** How the objects of templates differ, whatever their order and comments. @param parts the objects and hook events to compare. */
+/**
+ * Lists the objects that differ between two renderings. Order and comments do not count, and neither do the files in `crds/`.
+ *
+ * @param parts the parts to compare. Default: all.
+ */
 export function changesBetween(
   before: Rendering,
   after: Rendering,
@@ -84,6 +91,7 @@ export function abbreviatedList(all: readonly string[], count: number): string[]
     : [...all.slice(0, count), `and ${all.length - count} more`];
 }
 
+/** Indexes the documents' objects by group, kind, namespace and name. It skips the files in `crds/`, which are not templates. */
 function objectsIn(
   documents: readonly ChartDocument[],
 ): Map<string, ManifestObject & { readonly source: string }> {

@@ -9,7 +9,10 @@ import { readManifest } from "../sources/manifest";
 import { readLocalFile, whyUnreadable } from "../sources/readLocalFile";
 import type { Settings } from "./rules/rule";
 
-/** Checks that each chart's `valuesFile` is readable and names no secret. Every command runs this, so it needs no Helm and no network. */
+/**
+ * Checks that each chart's `valuesFile` is readable, and has no placeholder `{{secret.NAME}}`. Every command runs this check, so it must
+ * not need Helm or the network.
+ */
 export function chartFileProblems(settings: Partial<Settings>): Problem[] {
   return chartsOf(settings).flatMap(({ path, chart: { valuesFile } }) => {
     if (valuesFile === undefined) return [];
@@ -23,11 +26,11 @@ export function chartFileProblems(settings: Partial<Settings>): Problem[] {
 }
 
 /**
- * Checks that no object of a chart is also in another add-on with different contents. addonProblems.ts checks that among plain manifests.
- * It also refuses a chart that competes with the setting `metricsServer`.
+ * Checks that no object of a chart is also in another add-on with different contents, and that no chart serves the metrics API while the
+ * setting `metricsServer` is on. Duplicates among plain manifests are left to addonProblems.ts.
  *
  * @param addons all add-ons of the settings.
- * @param objects the objects of each add-on, in the same order.
+ * @param objects the objects of each add-on, in the same order. Equal objects have the same `digest`.
  */
 export function renderedChartProblems(
   { metricsServer }: Settings<"metricsServer">,
@@ -37,9 +40,10 @@ export function renderedChartProblems(
   const firstAppearances = new Map<string, { readonly index: number; readonly digest: string }>();
   const problems: Problem[] = [];
   for (const [index, addon] of addons.entries()) {
+    // Only a chart has a Helm release.
     const isChart = addon.release !== undefined;
     for (const [apiVersion, kind, namespace, name, digest, traits] of objects[index] ?? []) {
-      // A cluster-scoped object must have the same key in add-ons with different namespaces.
+      // A cluster-scoped object is listed with its add-on's namespace. The key drops that, so that it is the same in all add-ons.
       const scope = clusterScopedKinds.includes(kind) ? "" : namespace;
       const key = [groupOf(apiVersion), kind, scope, name].join("/");
       const first = firstAppearances.get(key) ?? { index, digest };

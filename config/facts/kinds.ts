@@ -29,7 +29,7 @@ export const builtInGroups: readonly string[] = [
   "storagemigration",
 ];
 
-/** Kubernetes' own kinds whose objects are stored, and are in no namespace. */
+/** Kubernetes' own kinds that have no namespace. Kinds that the API never stores, such as TokenReview, are left out. */
 export const clusterScopedKinds: readonly string[] = [
   "APIService",
   "CertificateSigningRequest",
@@ -64,7 +64,7 @@ export const clusterScopedKinds: readonly string[] = [
   "VolumeAttributesClass",
 ];
 
-/** Whether something other than Kubernetes defines the kind. Only Kubernetes has groups without a dot. */
+/** Whether a kind is a custom resource, and not built in. Groups without a dot, such as `apps`, are always Kubernetes' own. */
 export function isCustom({ group }: GroupKind): boolean {
   return group.includes(".") && !builtInGroups.some((builtIn) => group === `${builtIn}.k8s.io`);
 }

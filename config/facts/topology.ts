@@ -23,8 +23,8 @@ export interface Endpoint {
 }
 
 /**
- * The cluster's control plane endpoint. An existing load balancer names it. Otherwise it is the setting `endpoint`, or else the virtual IP,
- * or else the address of the only load balancer, or without a load balancer the address of the only control plane node.
+ * The cluster's control plane endpoint. With an existing load balancer, it is `loadBalancer.endpoint`. Otherwise it is the first of these
+ * that exists: the setting `endpoint`, the virtual IP, the address of the only load balancer, the address of the only control plane node.
  */
 export function endpointOf(
   spec: Pick<Spec, "endpoint" | "loadBalancer" | "controlPlanes">,
@@ -73,7 +73,7 @@ export function loadBalancerOfRole(
     role === (balancer.onControlPlanes ? "control-plane" : "load-balancer");
   const present = managedLoadBalancerOf(spec);
   if (runsOnRole(present)) {
-    // Hosts that serve both load balancers keep the former virtual IP if the present load balancer has none.
+    // If the former load balancer ran on these same hosts, and the present one has no virtual IP, the hosts keep the former virtual IP.
     const virtualIp = present.virtualIp ?? sharedFormerBalancerOf(spec)?.virtualIp;
     return virtualIp === present.virtualIp ? present : { ...present, virtualIp };
   }
@@ -112,8 +112,8 @@ export interface EtcdPlacement {
 }
 
 /**
- * Where the stack file shows etcd's members. Each endpoint of an existing etcd counts as a member on the node with that address or name.
- * Steps ask etcd itself, and so also find members that are not listed (`components/scripts/etcd/existing-members.sh`).
+ * Where etcd's members run, as far as the stack file shows it. Each endpoint of an existing etcd counts as a member, and is placed on the
+ * node with that address or name, if any. Steps ask etcd itself, and so also find unlisted members (scripts/etcd/existing-members.sh).
  */
 export function etcdPlacementOf(
   spec: Pick<Spec, "etcd" | "controlPlanes" | "workers">,
@@ -158,7 +158,7 @@ export function etcdEndpointsOf(etcd: ExternalEtcdSpec | ExistingEtcdSpec): read
   return etcd.hosts.map(({ address }) => `https://${address}:${etcdPorts.clients}`).sort();
 }
 
-/** The files on control plane nodes with which the API servers log in to an etcd that is not stacked, by kubeadm's keys. */
+/** The files on control plane nodes with which API servers log in to an etcd that is not stacked. The keys are kubeadm's field names. */
 export const externalEtcdFiles = {
   caFile: "/etc/kubernetes/pki/etcd/ca.crt",
   certFile: "/etc/kubernetes/pki/apiserver-etcd-client.crt",
@@ -172,7 +172,10 @@ export const etcdAccessFiles = {
   key: "apiserver-etcd-client.key",
 } as const;
 
-/** The version of an external etcd: the stack file's, or the default for its Kubernetes version. In a rollback, the newer default stays. */
+/**
+ * The version of an external etcd: the stack file's, or the default for its Kubernetes version. A rollback of Kubernetes does not
+ * downgrade etcd, so the default is then that of the newer version (`rollback.from`).
+ */
 export function etcdVersionOf(
   { kubernetes }: Pick<Spec, "kubernetes">,
   { version }: Pick<ExternalEtcdSpec, "version">,
@@ -254,7 +257,7 @@ export function volumesDirectoryOf({ localStorage }: Spec): string | undefined {
   return localStorage?.enabled ? localStorage.directory : undefined;
 }
 
-/** A host's digest in `adopt.hosts`; `undefined` for a host that is not to be taken over. */
+/** The digest that `kubeadm-ha adopt` has written for a host into `adopt.hosts`, by which steps recognize an adoptee; else `undefined`. */
 export function adoptionDigestOf({ adopt }: Spec, name: string): string | undefined {
   return new Map(Object.entries(adopt?.hosts ?? {})).get(name);
 }

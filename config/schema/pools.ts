@@ -1,3 +1,4 @@
+// The schema of a pool of workers in the stack file. The texts in `describe` and the examples in `meta` are documentation for users.
 import { z } from "zod";
 
 import { kubeletSkew } from "../constants/versions";
@@ -5,6 +6,7 @@ import { node } from "./hosts";
 import { nodeNeeds } from "./nodeNeeds";
 import { dnsLabel, exactVersion } from "./values";
 
+// A pool reuses the schemas of a node's entry (`node`) and of the section `nodes` (`nodeNeeds`), and gives them its own descriptions.
 const { labels, taints, kubelet, kubeletArguments, containerdSettings } = node.shape;
 const { packages, kernelModules, sysctls } = nodeNeeds.shape;
 
@@ -19,6 +21,7 @@ export const pool = z.strictObject({
   taints: taints
     .describe("Taints of the pool's Nodes. A worker's own taint with the same key and effect wins.")
     .meta({ examples: [[{ key: "dedicated", value: "database", effect: "NoSchedule" }]] }),
+  // The arguments of `exactVersion` are the major version, and an example for its error message.
   kubeletVersion: exactVersion(1, "1.36.7")
     .optional()
     .describe(

@@ -10,7 +10,7 @@ import { textAt } from "./record";
 const fetchStackFileFix =
   "fetch Pulumi.STACK.yaml from git, or from the copy that `kubeadm-ha backup` has made, and run `kubeadm-ha adopt --stack STACK`";
 
-/** Files on a control plane node that reveal a feature of the lost stack. Only the first version of kubeadm-ha has `firstFormat`. */
+/** Files on a control plane node that reveal a feature of the lost stack. `firstFormat` reveals that kubeadm-ha's first version built it. */
 const revealingFiles = {
   balancers: ["/etc/haproxy/haproxy.cfg", "/etc/nginx/nginx.conf"],
   backup: "/var/lib/kubeadm-ha/backup.env",
@@ -19,10 +19,15 @@ const revealingFiles = {
   monitoring: "/etc/kubeadm-ha-metrics.nft",
 } as const;
 
-/** The built-in add-ons, by their settings. Each has a ClusterRole, by which we recognize it in the cluster's list of add-on objects. */
+/** The program of each built-in add-on, by its setting. Its ClusterRole `kubeadm-ha:PROGRAM` shows in the cluster's record. */
 const builtInPrograms = { ingress: "traefik", localStorage: "local-path-provisioner" };
 
-/** Reports what the lost stack had installed. For a cluster that kubeadm-ha does not own, the result is empty. */
+/**
+ * Reports what the lost stack had installed. For a cluster that kubeadm-ha does not own, the result is empty.
+ * An `obstacle` prevents the adoption, and a `loss` is something that the takeover would end.
+ *
+ * @param overrides the settings that the user has given with `--set` or `--settings`.
+ */
 export async function describeFormerStack(
   cluster: FoundCluster,
   overrides: Overrides,
@@ -115,6 +120,7 @@ export async function describeFormerStack(
   return { settings: {}, entries: generationsIn(textAt(record, "data.members")), findings };
 }
 
+/** Reports an obstacle if kubeadm-ha has written the configuration of HAProxy or nginx on this control plane node. */
 async function installedBalancerObstacles(host: FoundNode): Promise<Finding[]> {
   const texts = [...(await host.readFiles(revealingFiles.balancers)).values()];
   if (!texts.some((text) => text.includes("Written by kubeadm-ha"))) return [];
@@ -123,7 +129,12 @@ async function installedBalancerObstacles(host: FoundNode): Promise<Finding[]> {
   return [obstacle(what, fetchStackFileFix, [host.name])];
 }
 
-/** Keeps each member's `generation`. With another generation, a node would count as a new machine, and be removed from the cluster. */
+/**
+ * Carries each node's `generation`, the counter that tells a new machine from an earlier one of that name, over to its entry in the new
+ * stack file. With another generation, the node would count as a new machine, and be removed from the cluster.
+ *
+ * @param members the list of nodes in the cluster's record.
+ */
 function generationsIn(members: string): NonNullable<Description["entries"]> {
   // Each line begins with a node's name and address. Its third field ends in a slash and the generation, whose default is 1.
   const lines = [...members.matchAll(/^(\S+) \S+ \S+\/(\d+) /gm)];

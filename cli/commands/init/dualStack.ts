@@ -13,10 +13,10 @@ import { say } from "../../shared/terminal/print";
 import { addressOf } from "./identity";
 
 /**
- * Decides whether the new cluster gets IPv6 beside IPv4. If all nodes have IPv6, it asks in a terminal. Without a terminal it only
+ * Decides whether the new cluster gets IPv6 beside IPv4. If all nodes have IPv6, the function asks the user. Without a terminal it only
  * mentions the option, because the same command line must give the same cluster, whatever addresses the hosts get.
  *
- * @param hasDualStackFlag the option `--dual-stack`.
+ * @param hasDualStackFlag whether the command line has `--dual-stack`.
  * @throws Failure if the user wants dual stack, and a node has no IPv6 address.
  */
 export async function chooseDualStack(
@@ -34,6 +34,7 @@ export async function chooseDualStack(
       "give them global or unique local addresses that do not change, or leave out --dual-stack",
     );
   }
+  // `overrides` has the settings from `--set` and `--settings`. A user who gives `network.ipv6` there has chosen dual stack.
   if (hasDualStackFlag || overrides.has("network.ipv6")) return true;
   if (lacking.length > 0) return false;
   if (!questions.isInteractive) {
@@ -50,6 +51,7 @@ export async function chooseDualStack(
 /** A node's IPv6 address: the first one on the interface of its IPv4 address. */
 export function ipv6AddressFor(host: SurveyedHost, overrides: Overrides): string | undefined {
   const { addresses, ipv6Addresses } = host.facts;
+  // `addressOf` chooses the host's IPv4 address for the stack file. `machineAddress` is the schema that checks the virtual IP.
   const ipv4Address = addressOf(host, overrides.get("loadBalancer.virtualIp", machineAddress));
   const device = addresses.find(({ address }) => address === ipv4Address)?.device;
   return ipv6Addresses.find((entry) => entry.device === device)?.address;

@@ -1,5 +1,5 @@
-// Finds the hosts that `kubeadm-ha release` hands over to plain kubeadm, and refuses if the stack is not at rest. Each host has a
-// "teardown" in Pulumi's state: the resource whose deletion erases the host, unless the release has reached that host.
+// Finds the hosts that `kubeadm-ha release` hands over to plain kubeadm. It refuses during a run, or if the list of hosts is not applied.
+// Each host has a "teardown" in Pulumi's state. Deleting that resource erases the host, unless the host has been released.
 import { Failure } from "../../../config/common/failure";
 import { hostEntriesOf, type HostEntry } from "../../../config/facts/topology";
 import type { StackSettings } from "../../../config/settings/stackSettings";
@@ -13,7 +13,7 @@ export interface ReleasedHosts {
 }
 
 /**
- * Returns all hosts that `pulumi destroy` would clean. A host that the release left out would be erased while it is still a member.
+ * Returns all hosts that `pulumi destroy` would erase. None may be left out, or it would be erased while it is still a member.
  *
  * @throws Failure if a host is in maintenance, or if the settings and the state have different hosts.
  */
@@ -33,8 +33,8 @@ export function hostsToRelease(
   const teardowns = state.resources
     .filter(({ type, name }) => type === "command:remote:Command" && name.endsWith("-teardown"))
     .map(({ inputs }) => String(inputs["stdin"]));
-  // A host with `gone: true` keeps its teardown in the state. Once a run has dropped the host's other steps, that teardown does nothing,
-  // so the host is left out of the comparison.
+  // `lostHosts` are the entries with `gone: true`, and `appliedHosts` the hosts whose preparation is in the state. A lost host keeps its
+  // teardown. Once a run has dropped the host's other steps, the host is "retired": its teardown does nothing, and is not compared.
   const activeHosts = appliedHosts(state);
   const retiredNames = lostHosts
     .map(({ host }) => host.name)

@@ -10,19 +10,21 @@ import { hostFactsOf } from "./hostFacts";
 import { shortageOf } from "./lowDisks";
 import type { Observations } from "./observations";
 
-/** Returns the messages of the problem DiskSpaceLow. For the disk with the local volumes, they name the largest claims. */
+/** Returns a message for each file system that is low on space or inodes. For the one with the local volumes, it names the largest ones. */
 export function diskProblems(observations: Observations): readonly string[] {
   return hostFactsOf(observations).flatMap(([host, { disks = [], volumeMount }]) =>
     disks.flatMap((disk) => {
       const shortage = shortageOf(disk);
       if (shortage === undefined) return [];
-      // A node whose disk for volumes is low has measured its volumes. `waiting` has that answer, beside the pending updates.
+      // `waiting` has the hosts' answers about pending updates. A node whose file system for volumes is low adds its largest volumes there.
+      // Each volume goes by the name of its PersistentVolumeClaim.
       const { largestVolumes = [] } = observations.waiting?.facts?.get(host) ?? {};
       const claims = (disk.mount === volumeMount ? largestVolumes : []).map(
         ({ claim, kib }) => `${claim} (${sizeText(kib * 1024)})`,
       );
       const largest = claims.length === 0 ? "" : `; its largest claims are ${formatList(claims)}`;
       const move = claims.length === 0 ? "" : "move a claim with `kubeadm-ha volumes move`, ";
+      // `shortage.option` makes `du` count whichever is short: space or inodes.
       return failureText(
         `the file system ${disk.mount} has only ${shortage.amount} free (${Math.floor(shortage.share * 100)} %)${largest}`,
         `${move}delete what nobody needs, or enlarge the disk; \`kubeadm-ha ssh ${host} sudo du ${shortage.option} -xhd 3 ${shellLine([disk.mount])}\` shows what fills it`,
@@ -39,7 +41,7 @@ export interface SlowDisk {
   readonly milliseconds: number;
 }
 
-/** The etcd members whose disks are slow. */
+/** Returns the etcd members whose disks are slow. A host only reports `slowEtcdDisk` if its disk is slow. */
 export function slowDisksIn(answers: Answers): SlowDisk[] {
   return [...answers.keys()].flatMap((host) => {
     const { slowEtcdDisk: milliseconds } = factsOf(answers, host);

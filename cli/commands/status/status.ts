@@ -39,13 +39,13 @@ export interface Status extends Cluster {
   readonly newerPatch: string | null;
   /** The hosts that a run, a backup, `kubeadm-ha maintenance` or `kubeadm-ha drill` is changing. */
   readonly changing: readonly string[];
-  /** Only there while an operation has the cluster's lock, which is no problem. */
+  /** Who holds the cluster's lock, and since when. Only there while the lock is held, which does not count as a problem. */
   readonly operation?: HeldLock;
-  /** What could not be read although the API answers. Problems there go unnoticed, and StatusIncomplete says so. */
+  /** What could not be read although the API answers. Faults in these parts go unnoticed, so the problem StatusIncomplete is reported. */
   readonly unchecked: readonly string[];
   /** The result of the smoke test; `null` without `--probe`, or if the API is unavailable. */
   readonly probe: SmokeTestResult | null;
-  /** What waits for `kubeadm-ha maintenance`, which is no problem. Only `kubeadm-ha status` asks for it. */
+  /** Pending updates and reboots, which wait for `kubeadm-ha maintenance` and are not problems. Only `kubeadm-ha status` asks for them. */
   readonly waiting?: Waiting;
   /** Only there while the stack file has `keys.replace`. This field and the following ones are information, and not problems. */
   readonly keyReplacement?: KeyReplacement;
@@ -67,14 +67,17 @@ export function problemLines(problems: readonly Problem[]): string {
 /** What has been collected about a cluster so far. */
 export interface StatusInput {
   readonly spec: NamedSpec;
+  /** What each host has reported, or why it has not answered. */
   readonly answers: Answers;
   readonly newerPatch: string | undefined;
   /** The names of the DaemonSets in the user's manifest of the pod network. */
   readonly ownNetwork?: readonly string[];
   readonly kubeletCrashes?: KubeletCrashes;
-  /** The last run of Pulumi. It is missing if there is none, or if the caller does not care. */
+  /** The last run of Pulumi; `unknown` if it could not be read. It is missing if there is none, or if the caller does not care. */
   readonly lastRun?: LastRun | "unknown" | undefined;
+  /** The result of the smoke test, if it has run. */
   readonly probe?: SmokeTestResult | undefined;
+  /** The hosts' answers about pending updates and reboots. */
   readonly waiting?: WaitingAnswers | undefined;
   readonly causes?: readonly Cause[] | undefined;
   readonly now: Date;
@@ -83,6 +86,7 @@ export interface StatusInput {
 /** Prepares the collected answers for the rules that find problems. */
 export function observationsOf(input: StatusInput): Observations {
   const { spec, answers, ownNetwork = [], probe, waiting, causes = [], now } = input;
+  // `cluster` has the state of the nodes and servers. `readings` has what control plane nodes have read from the API, such as lists of pods.
   const cluster = clusterOf(spec, answers);
   const readings = readingsOf(spec, answers, cluster);
   return {
@@ -148,9 +152,9 @@ export function statusOf(input: StatusInput): Status {
 function operationOf(answers: Answers): HeldLock | undefined {
   const leases = [...answers.keys()].flatMap((name) => factsOf(answers, name).leases ?? []);
   const lock = leases.find(({ holder, age, seconds }) => {
-    // The age is negative if the holder's clock is ahead.
+    // A lease is valid for `seconds` after its renewal, which was `age` seconds ago. The age is negative if the holder's clock is ahead.
     const isValid = Math.abs(age ?? Infinity) < (seconds ?? 0);
-    // Hosts report a holder only for the lock's lease.
+    // The list has all leases of kube-system, but the hosts report a `holder` only for the lease that is the cluster's lock.
     return holder && isValid;
   });
   const { holder, since } = lock ?? {};

@@ -27,14 +27,14 @@ export interface HealthChecks {
   readonly lastRun?: boolean;
   /** The smoke test must pass. */
   readonly probe?: boolean;
-  /** In the end, the hosts are asked for pending updates, and whether containerd's drop-ins are right. */
+  /** In the end, the hosts are asked for pending updates, and whether containerd's drop-ins are right. `allWorkers` skips no worker. */
   readonly waiting?: { readonly allWorkers: boolean };
   /** In the end, the hosts with parts that are down are asked why. */
   readonly causes?: CauseOptions;
 }
 
 /**
- * Looks at the cluster until it is healthy or the time is over, at least once. What it waits for is reported on standard error.
+ * Checks the cluster at least once, and until it is healthy or the deadline has passed. The problems are printed on standard error.
  *
  * @param deadline milliseconds since 1970.
  */
@@ -46,9 +46,11 @@ export async function waitForHealth(
 ): Promise<Status> {
   const { spec } = stack.settings;
   const newerPatchLookup = newerPatchOf(spec);
+  // These are the DaemonSets of a pod network that the user has brought as a manifest or a chart.
   const daemons = await customNetworkDaemonsOf(spec, stack);
   let printedProblems = "";
   for (;;) {
+    // `observe` asks the hosts. With its last argument, they also report the pending updates that they know at once.
     const [answers, newerPatch, lastRun] = await Promise.all([
       observe(spec, hosts, daemons, checks.waiting !== undefined),
       newerPatchLookup,
@@ -85,7 +87,8 @@ export async function waitForHealth(
         checks.waiting && waitingIn(spec, status, hosts, checks.waiting.allWorkers, input.answers),
         checks.causes && causesIn(observationsOf(input), hosts, checks.causes),
       ]);
-      // A cause can add a problem, such as ControllerDown, and then the loop goes on. Pending updates are only added to the final status.
+      // A cause can add a problem, such as ControllerDown, and then the loop goes on.
+      // The pending updates (`waiting`) are only added to the status that is returned.
       input = { ...input, probe: smokeTest, causes };
       status = statusOf(input);
       if (status.state === "healthy" || isLastRound) return statusOf({ ...input, waiting });
@@ -97,7 +100,7 @@ export async function waitForHealth(
   }
 }
 
-/** The first question has short time limits, so the hosts that may only have been too slow are asked again, with more time. */
+/** Asks the hosts again that may only have been too slow. `observe` has short time limits, and `observeAgain` gives them more time. */
 async function askSlowHostsAgain(
   stack: Pick<Stack, "history">,
   hosts: Pick<StackHosts, "run">,
@@ -115,7 +118,10 @@ async function askSlowHostsAgain(
   return { ...input, answers, kubeletCrashes, lastRun, now: new Date() };
 }
 
-/** A guard keeps requests away from a server that hangs. If that server works now, the guard gets time to notice, and is asked again. */
+/**
+ * Asks a host again whose guard still blocks a server that works now. A guard is the service that keeps requests away from a server that
+ * hangs, and it needs some time to notice a recovery.
+ */
 async function askGuardsAgain(
   hosts: Pick<StackHosts, "run">,
   daemons: readonly NetworkDaemon[],
@@ -128,7 +134,10 @@ async function askGuardsAgain(
   return { ...input, answers, now: new Date() };
 }
 
-/** Returns the control plane nodes that have answered or were only slow. The best come first: they work, and no step is changing them. */
+/**
+ * Returns the control plane nodes that can run the smoke test: those that have answered, or were only slow. The nodes whose API server
+ * works, and that no step is changing, come first.
+ */
 function smokeTestHostsOf({ apiServers, changing }: Status): readonly string[] {
   const best = apiServers.filter((server) => isUp(server) && !changing.includes(server.name));
   const others = apiServers.filter((server) => isUp(server) || isDown(server) || isTooSlow(server));

@@ -37,11 +37,11 @@ export function firstMirrorOf(
   registry: string,
   { registries, mirror }: ImageSources,
 ): string | undefined {
-  // The registry's own list of mirrors counts if it has one, even an empty list. Otherwise `mirror.images` does.
+  // If the setting `registries` lists mirrors for this registry, that list counts, even if it is empty. Otherwise `mirror.images` counts.
   return (registries.find(({ host }) => host === registry)?.mirrors ?? [mirror.images])[0];
 }
 
-/** What comes before the paths of images in a mirror: its host, and perhaps a project. `url` may have the API's `/v2`. */
+/** Turns a mirror's URL into the prefix of its images' names: `https://mirror.example/v2/project` becomes `mirror.example/project`. */
 export function prefixOf(url: string): string {
   return url.replace(/^https?:\/\/|\/v2(?=\/|$)/g, "");
 }

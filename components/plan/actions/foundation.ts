@@ -1,7 +1,9 @@
 // Writes the lines of a plan about what Kubernetes depends on: the load balancers, etcd, and the preparation of nodes.
 //
 // Each function compares the parameters of a step's last success (`state.applied`) with the parameters that the step will get.
-// `reasonsFor` names the changed parameters that restart a service. `apiAway` marks a line during which the API is unavailable.
+// - `reasonsFor(service, step, before, after)` gives a reason for each changed parameter that restarts or reloads the service.
+// - `stayingHosts` are the members that stay the same machine, and are not in maintenance.
+// - `apiAway` marks a line during which the API is unavailable. That happens if only one host runs the service (`hasOnlyOne`).
 import { specOfSeparateFormer } from "../../../config/facts/formerLoadBalancer";
 import {
   isKubernetesNode,
@@ -22,7 +24,8 @@ import { differences, formatList, ofHosts, summarizeChanges, type FlatSettings }
 /** Lists reloads and restarts of the load balancers, restarts of etcd's members, and changes of the guards against unhealthy members. */
 export function foundationActions(situation: Situation): Action[] {
   const { spec } = situation.wanted;
-  // During a move of the endpoint, the former load balancer may have hosts of its own, with the settings from before the move.
+  // While the endpoint moves, the stack file also has the previous load balancer (`formerLoadBalancer`). If that runs on other hosts,
+  // `formerSpec` is the settings from before the move, by which those hosts are compared.
   const formerSpec = specOfSeparateFormer(spec);
   return [
     ...loadBalancerActions(situation, spec),
@@ -45,7 +48,7 @@ function loadBalancerActions(
     const before = state.applied(`${host.name}-configure`);
     if (before === undefined || !stayingHosts.some((entry) => entry.host.name === host.name))
       continue;
-    // The keys are left empty, because a change of keys has its own line.
+    // The certificates and keys are left empty, because the plan has another line for a change of keys.
     const keys = { caCertificate: "", hasOwnCa: wanted.hasOwnCa, droppedKeys: {} };
     const after = balancerParameters(balancer, spec, host, keys);
     // Another kind, such as nginx for HAProxy, is another program. Any other change only needs a reload.
@@ -79,6 +82,7 @@ function etcdMemberActions({
 }: Situation): Action[] {
   const { etcd } = spec;
   if (etcd.topology !== "external") return [];
+  // Describes why a member restarts, or returns "" if it does not. A member's step `join` also applies its later changes.
   const changeOf = ({ host }: HostEntry): string => {
     const before = state.applied(`${host.name}-join`) ?? {};
     const after = memberParameters(spec, etcd, host, before.CLUSTER_ID);
@@ -129,6 +133,7 @@ function variablesIn(environment: string): FlatSettings {
 
 /** Lists the restarts of containerd that happen in a node's preparation, before its update. */
 export function preparationActions({ state, wanted, stayingHosts }: Situation): Action[] {
+  // Describes why containerd restarts on a node, or returns "" if it does not.
   const restartReasonOf = (entry: HostEntry): string => {
     const before = state.applied(`${entry.host.name}-prepare`);
     if (before === undefined) return "";
@@ -144,7 +149,7 @@ export function preparationActions({ state, wanted, stayingHosts }: Situation): 
   });
 }
 
-/** Lists the restarts of etcd's members for a patch release that they must run before the next minor version. */
+/** Lists the extra restarts of etcd's members when they must run a certain patch release before they can go to the next minor version. */
 export function intermediateEtcdActions({
   state,
   wanted,
@@ -152,7 +157,7 @@ export function intermediateEtcdActions({
   hasOnlyOne,
 }: Situation): Action[] {
   const { spec } = wanted;
-  // `waiting` has the members that still need that release.
+  // `release` is that patch release, and `waiting` names the members that do not run it yet.
   const { release, waiting = [] } = intermediateEtcd(state, spec) ?? {};
   const hosts = waiting.filter((name) => stayingHosts.some(({ host }) => host.name === name));
   if (hosts.length === 0) return [];

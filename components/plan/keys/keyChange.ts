@@ -5,7 +5,7 @@ import { loweredCounterRefusal, type AskedKeys, type FormerKeys, type KeyOutcome
 import { withPhase } from "./phases";
 import { withRenewals } from "./renewals";
 
-/** What a run does to a cluster's keys. */
+/** What a run does to a cluster's keys. `hasEnded` says whether an earlier run has brought all hosts to the keys in `former`. */
 export interface KeyChange extends Pick<FormerKeys, "hasEnded"> {
   /** The keys before this run. */
   readonly former: KeyState;
@@ -19,12 +19,13 @@ export interface KeyChange extends Pick<FormerKeys, "hasEnded"> {
 export function keyChangeOf(former: FormerKeys, asked: AskedKeys): KeyChange {
   const refusals: Objection[] = [];
   let next = former.state;
-  // The three parts are a rotation, new certificates for CAs, and a revocation of credentials. Each returns the keys or its refusals.
+  // Three functions apply the settings in order: the phase of a rotation (`keys.replace`), new certificates for CAs, and a revocation of
+  // credentials. Each returns either the changed keys, or an array of refusals.
   for (const change of [withPhase, withRenewals, withCredentials]) {
     const outcome = change(next, former, asked);
     if (Array.isArray(outcome)) refusals.push(...outcome);
     else next = outcome;
-    // The remaining parts would only report the consequences of this mistake.
+    // The remaining functions would only report the consequences of this mistake.
     if (refusals.length > 0) break;
   }
   return { former: former.state, next, hasEnded: former.hasEnded, refusals };
@@ -33,13 +34,14 @@ export function keyChangeOf(former: FormerKeys, asked: AskedKeys): KeyChange {
 /**
  * Applies `keys.credentials`, a counter that the user raises to revoke the stack's kubeconfig and the join credential.
  *
- * In an old cluster, the stack shares its kubeconfig with the hosts' steps (`sharesKubeconfig`), so it cannot be revoked. A higher number
- * or a new CA ends that sharing.
+ * In a cluster from before version 0.8.0, the stack's kubeconfig has the certificate that the hosts' steps use too (`sharesKubeconfig`),
+ * so it cannot be revoked. A higher counter or a new CA ends that sharing.
  */
 function withCredentials(state: KeyState, _: FormerKeys, { spec }: AskedKeys): KeyOutcome {
   const credentials = spec.keys?.credentials ?? 1;
   if (credentials < state.credentials)
     return [loweredCounterRefusal("credentials", state.credentials)];
+  // `replacement` is the rotation that is under way, and its `next` has the keys that it introduces.
   const hasNewCa = state.replacement?.next.ca !== undefined;
   const isReplaced = credentials > state.credentials || hasNewCa;
   return { ...state, credentials, sharesKubeconfig: state.sharesKubeconfig && !isReplaced };

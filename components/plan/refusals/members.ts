@@ -19,8 +19,10 @@ export function memberRefusals(situation: Situation): Objection[] {
 }
 
 /**
- * Sorts the members with a certain role by whether the stack file still lists them. A member only counts as leaving if a run has verified
- * it. Otherwise the hosts that a failed run has added would make the plan refuse the previous stack file.
+ * Sorts the members with a certain role by whether the stack file still lists them.
+ *
+ * A member only counts as leaving if a run has verified it. Suppose that a run adds hosts and fails, and the user goes back to the previous
+ * stack file. If those hosts counted as leaving, the plan could refuse that file.
  */
 function stayingAndLeaving(
   { state, wanted }: Situation,
@@ -29,6 +31,7 @@ function stayingAndLeaving(
   // These parameters of the steps' last successes have a line for each host, which begins with the host's name.
   const namesIn = (lines: string | undefined): string[] => lines?.match(/^\S+/gm) ?? [];
   const verifiedNodes = namesIn(state.applied("verify")?.NODES);
+  // A node is verified if the smoke test (`verify`) and `reconcile-members` have both listed it. For an etcd host, one step is enough.
   const verifiedMembers = [
     ...namesIn(state.applied("reconcile-members")?.NODES).filter((name) =>
       verifiedNodes.includes(name),
@@ -63,6 +66,7 @@ function noControlPlaneStays(situation: Situation): Objection[] {
     situation.wanted.spec.etcd.topology === "stacked"
       ? safeReplacementAdvice(leaving.length)
       : `take two runs: first keep ${leaving[0]} beside the new control planes, and then remove it`;
+  // The advice to restore is left out for an etcd that the user manages.
   const isExisting = situation.wanted.spec.etcd.topology === "existing";
   return [
     {
@@ -72,6 +76,7 @@ function noControlPlaneStays(situation: Situation): Objection[] {
   ];
 }
 
+/** Refuses if the members that stay are fewer than the quorum of the present etcd. */
 function etcdLosesQuorum(situation: Situation): Objection[] {
   const { staying, leaving } = stayingAndLeaving(situation, ({ role }) =>
     hasEtcd(role, situation.wanted.spec),

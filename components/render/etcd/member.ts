@@ -24,7 +24,7 @@ const etcdPkiDirectory = "/etc/etcd/pki";
 /** The file with a member's settings, which its systemd unit reads. */
 export const etcdEnvironmentFile = "/etc/etcd/etcd.env";
 
-/** Settings for a single start of etcd, which override the file above. `init-etcd` and `join-etcd` write them, and a reboot loses them. */
+/** The file with settings for a single start of etcd, which override the file above. The steps `init-etcd` and `join-etcd` write it. */
 export const etcdStartFile = "/run/kubeadm-ha/etcd-start.env";
 
 const dataDirectory = "/var/lib/etcd";
@@ -130,10 +130,11 @@ function serviceDirectives(version: string): Record<string, string> {
     UMask: "0077",
     // etcd is ready when it has a leader. That can take any time, because after a power failure the members wait for each other.
     TimeoutStartSec: "infinity",
-    // systemd counts an end by SIGTERM as clean, and also one by SIGPIPE, which etcd gets after journald has been stopped.
+    // `on-failure` would not do: systemd counts an end by SIGTERM or SIGPIPE as clean, and etcd gets SIGPIPE after journald has stopped.
     Restart: "always",
     RestartSec: "2",
     LimitNOFILE: "65536",
+    // The remaining directives sandbox etcd.
     NoNewPrivileges: "yes",
     CapabilityBoundingSet: "",
     AmbientCapabilities: "",

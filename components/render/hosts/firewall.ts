@@ -21,7 +21,8 @@ export function firewallParameters(
 ): Values<"configure-firewall"> {
   const { spec } = settings;
   const trustedNetworkOf = trustedNetworkFinder(spec);
-  // Hosts in a trusted network are admitted anyway. They are left out, so that they can come and go without a change of the other hosts.
+  // `HOSTS` lists the addresses that the firewall admits one by one. Hosts in a trusted network are admitted anyway, and are left out.
+  // Adding or removing such a host then does not change the firewalls of the other hosts.
   const addresses = hostsOf(spec)
     .flatMap(addressesOf)
     .filter((address) => trustedNetworkOf(address) === undefined);
@@ -32,12 +33,13 @@ export function firewallParameters(
 }
 
 /**
- * Builds the parameters with which a preflight checks that the other hosts' firewalls will admit its host. The preflight checks the
- * address from which its host sends to each of `FIREWALL_PEERS`.
+ * Builds the parameters with which a host's preflight checks that the other hosts' firewalls will admit that host. For each address in
+ * `FIREWALL_PEERS`, the preflight looks up the source address from which the host would send there.
  */
 export function firewallCheckParameters(
   spec: Spec,
 ): Pick<Values<"preflight">, "FIREWALL" | "FIREWALL_PEERS" | "TRUSTED_NETWORKS"> {
+  // Without a section `firewall`, the user has not decided yet, and the preflight warns of a public address. `declined` stops that warning.
   if (spec.firewall === undefined) return {};
   if (!spec.firewall.enabled) return { FIREWALL: "declined" };
   const trustedNetworkOf = trustedNetworkFinder(spec);
@@ -45,7 +47,7 @@ export function firewallCheckParameters(
   const groups = new Map<Netmask | string, string[]>();
   for (const { address } of hostsOf(spec)) {
     const key = trustedNetworkOf(address) ?? address;
-    // Two hosts stand for all hosts of a trusted network. One would not do, because it may be the host that checks.
+    // Two hosts of a trusted network are enough as peers. One would not do, because it may be the very host that runs the preflight.
     groups.set(key, [...(groups.get(key) ?? []), address].slice(0, 2));
   }
   // Only the IPv4 networks are passed on: an IPv6 network has a colon.

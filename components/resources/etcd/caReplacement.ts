@@ -17,6 +17,7 @@ export interface CaReplacementArgs {
   readonly isAdopted: boolean;
   /** The stack's CA for etcd. */
   readonly authority: Authority;
+  /** The certificates that `authority` has issued for the members and the API servers. */
   readonly pki: EtcdPki;
   readonly state: StackState;
   /** etcd's members, followed by the control plane nodes. */
@@ -43,12 +44,12 @@ export interface CaReplacementArgs {
  */
 export function replaceEtcdCa(args: CaReplacementArgs): remote.Command | undefined {
   const { authority, pki, state, parent } = args;
-  // Only a generated CA has a `resource`.
+  // `resource` is the Pulumi resource that generates the CA. A CA that the user has provided has none, and needs no replacement.
   const hasGeneratedCa = authority.resource !== undefined;
-  // The step `etcd-check-members` follows the replacement.
+  // The step `etcd-check-members` runs after the replacement, so the state only has that step once the replacement is over.
   const hasFinished = state.has("etcd-check-members");
   const isDue = args.isAdopted && hasGeneratedCa && !hasFinished;
-  // The steps stay in the state, so that the next run has nothing to delete. They do nothing on a host that has the new CA.
+  // After the replacement, the steps are still declared for the hosts that ran them. Otherwise the next run would show their deletion.
   const hosts = args.hosts.filter((host) => isDue || state.has(`${host.name}-drop-etcd-ca`));
   if (isDue) refuseMaintenance(hosts);
 
@@ -65,6 +66,7 @@ export function replaceEtcdCa(args: CaReplacementArgs): remote.Command | undefin
       ROLE: host.role === "etcd" ? "etcd" : "control-plane",
       ETCD_CA_CERTIFICATE: authority.certificate,
     }) as const;
+  // The first and the last round run the same script. `suffix` ends the resource's name, and so tells the two apart.
   const setTrustedCas = (
     host: Host,
     suffix: "trust-etcd-ca" | "drop-etcd-ca",

@@ -12,8 +12,8 @@ import type { Host } from "../hosts/host";
 import type { Cluster } from "./cluster";
 
 /**
- * Whether the API servers encrypt Secrets with the generated key. The profile `hardened` turns that on. It then stays on without the
- * profile, because nothing else could read those Secrets. Only the user's own encryption configuration ends it.
+ * Whether the API servers encrypt Secrets with the generated key. The profile `hardened` turns the encryption on. Removing the profile does
+ * not turn it off, because the stored Secrets would become unreadable. Only the user's own encryption configuration ends it.
  *
  * @param hasKey whether the secret `pki` has the key, which means that the cluster encrypted before this stack's first run.
  * @throws RunError if the encryption would begin while a control plane node is in maintenance.
@@ -37,7 +37,11 @@ export function encryptsSecrets(state: StackState, spec: Spec, hasKey = false): 
   );
 }
 
-/** Lets one API server write with the key. All API servers must be able to read with the key first, which their updates achieve. */
+/**
+ * Lets one API server write with the key, in that node's turn.
+ *
+ * @param previous the step to wait for. By then, the nodes' updates must have taught all API servers to read with the key.
+ */
 export function beginEncryption(
   { spec, turns, beforeJoins }: Cluster,
   host: Host,
@@ -55,7 +59,7 @@ export function beginEncryption(
 /**
  * Encrypts the Secrets that are older than the key, also those of a restored backup.
  *
- * @param verified the smoke test. The user's admission webhooks see these writes, so the cluster must work.
+ * @param verified the step with the smoke test. The rewrite passes through the user's admission webhooks, so the cluster must work first.
  */
 export function encryptOlderSecrets(
   { spec, state, kubeadm, pki, afterJoins, restoreId, first }: Cluster,
@@ -67,8 +71,10 @@ export function encryptOlderSecrets(
   const plainTextNodes = spec.controlPlanes.filter(
     (node) => node.maintenance && state.applied(`${node.name}-encrypt`) === undefined,
   );
-  // `added` counts the keys that rotations have added, and `writer` is the number of the key that encrypts. Another key means a rewrite.
+  // `added` counts the keys that rotations have added, and `writer` is the number of the key that encrypts now.
   const { added, writer } = pki.keys.secretKeys;
+  // `forCluster` runs the step on the first control plane node, but names it after the cluster.
+  // The script does not read `runsAgainFor`. A changed value there, such as another writing key, makes the rewrite run again.
   return runStep(first.host.forCluster, "encrypt-secrets", {
     parameters: {},
     parent: afterJoins,

@@ -1,6 +1,6 @@
-# Applies OBJECTS (JSON, one a line) so that the fields that have left their manifest are removed. manifests.sh calls this. It uses
-# server-side apply, in which the API server knows who has set each field. The server refuses some objects that a client-side
-# `kubectl apply` accepts, and these are applied on the client.
+# Applies the objects of manifests for manifests.sh, and removes the fields that a manifest no longer has. Begin reading at apply_fields.
+# OBJECTS is JSON, one object a line. The usual way is server-side apply ("on the server"), in which the API server records which field
+# manager has set each field. Server-side apply refuses some objects that a plain `kubectl apply` accepts. Those are applied "on the client".
 # Uses addons/manifests.sh (installed_objects), node/node.sh (kube).
 
 # This pattern matches the errors after which the client is tried. The server refuses a list with a key twice, and a null in a custom
@@ -14,8 +14,8 @@ LAST_APPLIED=kubectl.kubernetes.io/last-applied-configuration
 # - `is_of` takes an entry of managedFields, and is true if one of these managers has it for the object itself, and not for its status.
 # - `fields_of` takes an object, and merges the trees of these managers.
 # - `stands_for` takes a `k:` or `v:` key, and is true if that key stands for this list item.
-# - `only` reduces a value to the fields of such a tree. A list item of which only the name is in the tree stays whole: it is an
-#   environment variable of ours whose value somebody has changed.
+# - `only` reduces a value to the fields of such a tree. If the tree has only the name of a list item, the whole item is kept. Such an item
+#   is an environment variable that we have set, and whose value somebody else has changed.
 # shellcheck disable=SC2016 # These variables are jq's.
 FIELD_FUNCTIONS='
   def is_of($managers): (.manager | IN($managers[])) and (.subresource | not);
@@ -27,8 +27,8 @@ FIELD_FUNCTIONS='
     elif type == "object" then with_entries(($fields["f:\(.key)"] | values) as $inner | .value |= only($inner))
     else . end;'
 
-# field_manager OWNER: prints the name of the field manager. Add-ons have their own, because with a shared manager an add-on that patches an
-# object of ours would remove all the object's other fields.
+# field_manager OWNER: prints the field manager for the objects of OWNER, such as `addons` or `pod-network`. Add-ons have a manager of their
+# own. With a shared manager, an add-on that patches one of kubeadm-ha's objects would remove all other fields of that object.
 field_manager() {
   if [[ $1 == addons ]]; then echo kubeadm-ha-addons; else echo kubeadm-ha; fi
 }
@@ -75,19 +75,21 @@ apply_either_way() {
   if [[ $server_errors =~ $REFUSED_ON_SERVER ]]; then
     if { client_errors=$(apply_on_client "$1" "$2" 2>&1 >&3); } 3>&1; then
       grep '^Warning: ' <<<"$client_errors" >&2 || true
-      # The client's change may have removed what the server refused, so the hand-over to the server is tried at once.
+      # The client's change may have removed what the server refused. So the server is tried again at once, to take the fields over.
       apply_on_server "$1" "$2" 2>/dev/null || true
       return 0
     fi
-    # The client accepts a duplicate key, so its error has the real reason. sed drops the patch with which that error begins.
+    # The server's errors are shown, except for a duplicate key. The client accepts such a key, so it has failed for another reason, which
+    # the user must see. sed drops the patch with which the client's error begins.
     if [[ $server_errors == *"duplicate entries"* ]]; then shown=$(sed '/error when applying patch:$/,/^Name: /d' <<<"$client_errors"); fi
   fi
   printf '%s\n' "$shown" >&2
   return 1
 }
 
-# apply_on_client MANAGER OBJECT: runs a client-side apply, which removes what the annotation LAST_APPLIED has and the manifest lacks. An
-# object without the annotation first gets one with the manager's fields. `kubectl replace` would also remove what controllers have set.
+# apply_on_client MANAGER OBJECT: runs a client-side apply, which removes the fields that the annotation LAST_APPLIED has and the manifest
+# lacks. An object that was applied on the server has no such annotation, so the function first writes one with the manager's fields.
+# `kubectl replace` is no alternative, because it would also remove what controllers have set.
 apply_on_client() {
   local former
   # `former` is the installed object, reduced to its name and the manager's fields. It is empty if the object is new or has the annotation.
@@ -109,8 +111,9 @@ remove_former_keys() {
   [[ $2 == *'"Secret"'* ]] || return 0
   secrets=$(jq -c 'select(.kind == "Secret" and .apiVersion == "v1")' <<<"$2") || return 1
   [[ -n $secrets ]] || return 0
-  # For each installed Secret, `$new` is its manifest, and `$gone` has the keys that this manager once set in `stringData` and that the
-  # manifest lacks now. `changed` gets the Secrets that still have such a key, without those keys.
+  # `entry` (OBJECT_FUNCTIONS of manifests.sh) identifies an object, and so finds `$new`, the manifest of each installed Secret.
+  # `$gone` has the keys that this manager once set in `stringData`, and that the manifest lacks now.
+  # `changed` gets the Secrets that still have such keys, with those keys deleted.
   changed=$(installed_objects "$secrets" . | jq -c --arg manager "$1" --slurpfile wanted <(printf %s "$secrets") \
     "$OBJECT_FUNCTIONS$FIELD_FUNCTIONS"'INDEX($wanted[]; entry)[entry] as $new
     | ([fields_of([$manager])["f:stringData"] // {} | keys[][2:]] - ($new.data + $new.stringData + {} | keys)) as $gone

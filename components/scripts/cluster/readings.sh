@@ -3,11 +3,13 @@
 # - normally its result, such as {"nodes": […]}, in which times are ages in seconds, by this host's clock
 # - {"slow": ["nodes"]} if no answer comes within READ_SECONDS
 # - nothing after an error
+# ADMIN_CONF is the administrator's kubeconfig. With `resourceVersion=0` in a URL, the API server answers from its memory, not from etcd.
 # Uses control-plane/serving-approval.sh (approves_kubelets), lib/ports.sh (tcp_open), network/pod-paths.sh (reach_pods, runs_flannel).
 # Uses node/node.sh (embedded).
 
-# read_lists READING FILTER PATH...: fetches these lists of the API, and prints what jq's FILTER makes of all their items. The function only
-# starts the requests, and adds its filter to READINGS. read_together then runs one jq for all the filters.
+# read_lists READING FILTER PATH...: fetches these lists of the API, and prints what jq's FILTER makes of all their items. READING is the
+# reading's name, such as `nodes`. The function itself only starts the requests, and appends to the jq program in READINGS and to jq's
+# options in READ_INPUTS. read_together then runs that program.
 read_lists() {
   local input
   # Outside of read_together, READINGS is not set, and the function calls itself through read_together.
@@ -21,22 +23,24 @@ read_lists() {
   READINGS+=", (\$$1 | reading(\"$1\"; $2))"
 }
 
-# read_together COMMAND...: runs the command so that its calls of read_lists ask at the same time, and share one jq, whose start takes
-# longer than a request.
+# read_together COMMAND...: runs the command, whose calls of read_lists then send their requests at the same time. One jq evaluates all
+# answers, because starting jq takes longer than a request.
 read_together() {
   local READINGS=empty READ_INPUTS=() READ_CERTIFICATE READ_KEY
   [[ -f $ADMIN_CONF ]] || return 0
   READ_CERTIFICATE=$(embedded certificate "$ADMIN_CONF") READ_KEY=$(embedded key "$ADMIN_CONF")
   "$@"
-  # `age` turns a time into the seconds since then. `reading` gets what fetch_lists has printed: for "slow" it names the reading, for
-  # nothing it prints nothing, and otherwise it gives the items of all lists to the filter, whose errors it drops.
+  # `age` turns a time into the seconds since then. `reading` gets what fetch_lists has printed:
+  # - For "slow", it prints {"slow": [NAME]}.
+  # - For no answer, it prints nothing.
+  # - Otherwise it gives the items of all lists to the filter. If the filter fails, it prints nothing.
   TZ=UTC jq -nrc "${READ_INPUTS[@]}" 'def age: if . then now - (.[:19] + "Z" | fromdate) | floor else null end;
     def reading($name; filter): if . == ["slow"] then {slow: [$name]} else select(. != []) | (try [[.[].items[]] | filter] catch [])[] end;
     '"$READINGS" 2>>"$LOG" || true
 }
 
 # fetch_lists PATH...: prints all these lists, or "slow", or nothing. The key comes through a pipe and can only be read once, so all
-# requests share one connection. The API server would indent its answers for the user agent `curl`.
+# requests share one connection. `-A` sets another user agent, because the API server indents its answers for `curl`.
 fetch_lists() {
   local found status=0
   # Each path gets the server's URL in front. `timeout` exits with 124 when the time is up.
@@ -49,14 +53,14 @@ fetch_lists() {
   esac
 }
 
-# read_nodes: is the only reading that goes through the load balancer, so an answer shows that the API is available to its clients. With
-# flannel, the same list has the addresses for reach_pods: a node's end of the tunnel has the first address of its pod subnet, in each
-# family.
+# read_nodes: prints the nodes. Only this request goes through the load balancer, so an answer shows that clients can reach the API.
+# With flannel, reach_pods then tests the pod network, and prints a further reading. It gets the address of each node's end of the tunnel,
+# which is the first address of the node's pod subnet, once for IPv4 and with dual stack once for IPv6.
 read_nodes() {
   local server found nodes
   server=$(sed -n 's/^ *server: //p' "$ADMIN_CONF" 2>>"$LOG") || true
   # The first line of `found` is the reading, in which `closedBy` says what keeps new pods off a node. Each further line is `NODE ADDRESS`
-  # for reach_pods.
+  # for reach_pods. VERSION_OF_NODE (node/node.sh) defines the jq function `kubelet_version`.
   found=$(SERVER=$server read_lists nodes "$VERSION_OF_NODE"'{nodes: map({
     name: .metadata.name,
     version: kubelet_version,
@@ -94,7 +98,7 @@ STUCK_POD='def stuck_pod: select(.status.phase | IN("Succeeded", "Failed") | not
   | select(any(.metadata.ownerReferences[]?; .kind == "StatefulSet") or any(.spec.volumes[]?; .persistentVolumeClaim))
   | {name: "\(.metadata.namespace)/\(.metadata.name)", node: .spec.nodeName};'
 
-# read_stuck_pods NODES-READING: prints such pods of the first ten silent nodes.
+# read_stuck_pods NODES-READING: prints the pods that STUCK_POD selects on the first ten silent nodes.
 read_stuck_pods() {
   local lists
   mapfile -t lists < <(jq -r '[.nodes[] | select(.silent)][:10][] | "/api/v1/pods?fieldSelector=spec.nodeName%3D\(.name)&resourceVersion=0"' <<<"$1")
@@ -102,14 +106,14 @@ read_stuck_pods() {
 }
 
 # read_system_pods [NAMESPACE/pods?labelSelector=SELECTOR...]: prints the pods of the control plane, CoreDNS, kube-proxy, the known pod
-# networks, and these lists. A pod's restarts are those of the container that has the most. With resourceVersion=0, the API server answers
-# from its memory, not from etcd.
+# networks (NETWORK_POD_LISTS), and the lists in the arguments. A pod's `restarts` are those of the container that has the most.
 read_system_pods() {
   local lists=('kube-system/pods?labelSelector='{'tier%3Dcontrol-plane','k8s-app+in+(kube-dns,kube-proxy)'}
     "${NETWORK_POD_LISTS[@]}" "$@")
   lists=("${lists[@]/#//api/v1/namespaces/}")
   # $containers leaves out the init containers that have succeeded. `app` is kube-dns, the name of a DaemonSet, or a component of the
-  # control plane. `ranFor` is the length of the previous run.
+  # control plane. `runsFor` is the time since the most restarted container last started, and `ranFor` how long it ran the time before.
+  # JQ_COLUMNS (lib/records.sh) defines `as_word` and `as_line`, which make text from a kubelet safe to print.
   # shellcheck disable=SC2016 # These variables are jq's.
   read_lists pods "$JQ_COLUMNS"'{pods: map(select(.metadata.deletionTimestamp == null and .status.phase != "Failed" and .status.phase != "Succeeded")
     | [(.status.initContainerStatuses[]? | select(.state.terminated.exitCode != 0)), .status.containerStatuses[]?] as $containers
@@ -126,9 +130,11 @@ read_system_pods() {
     }) | unique_by(.name)}' "${lists[@]/%/"&resourceVersion=0"}"
 }
 
-# read_waiting_pods: prints the pods that the scheduler has not looked at, which lack the condition PodScheduled. Pods that wait for a gate,
-# a device or their group are left out, because the scheduler skips them on purpose. The reading also has the ordinary pods that the
-# scheduler cannot place. A pod is ordinary if it only tolerates the taints that Kubernetes itself sets on a node in trouble.
+# read_waiting_pods: prints two lists of pods without a node.
+# - `waitingPods` are the pods that the scheduler has not looked at, and that therefore lack the condition PodScheduled. Pods that wait for
+#   a gate, a device or their group are left out, because the scheduler skips them on purpose.
+# - `unplacedPods` are the pods that the scheduler cannot place. Left out are pods of DaemonSets, and pods that tolerate other taints than
+#   Kubernetes' own `node.kubernetes.io/*`.
 read_waiting_pods() {
   read_lists waitingPods '{waitingPods: map(select(.metadata.deletionTimestamp == null and all(.status.conditions[]?; .type != "PodScheduled")
     and (.spec | .schedulerName == "default-scheduler" and ((.schedulingGates // .resourceClaims // .schedulingGroup // .workloadRef) | not)))
@@ -139,6 +145,7 @@ read_waiting_pods() {
     '/api/v1/pods?fieldSelector=spec.nodeName%3D,status.phase%3DPending&resourceVersion=0'
 }
 
+# read_leases: prints the leases of kube-system. The lease `kubeadm-ha` is the cluster's lock, and only its holder is printed.
 read_leases() {
   read_lists leases '{leases: map({name: .metadata.name, age: (.spec.renewTime | age), seconds: .spec.leaseDurationSeconds}
     + if .metadata.name == "kubeadm-ha" then {holder: .spec.holderIdentity, since: .spec.acquireTime} else {} end)}' \
@@ -167,8 +174,8 @@ read_kubelet_starts() {
     '/api/v1/namespaces/default/events?fieldSelector=reason%3DStarting,source%3Dkubelet'
 }
 
-# read_unapproved: prints the nodes whose kubelets have been asking for a serving certificate in vain. A kubelet asks weeks before its old
-# certificate expires, and again every 15 minutes.
+# read_unapproved: prints the nodes whose kubelets have been asking for a serving certificate in vain, if kubeadm-ha is to approve such
+# requests. A kubelet asks weeks before its old certificate expires, and again every 15 minutes. SERVING_REQUESTS is the requests' API path.
 read_unapproved() {
   approves_kubelets || return 0
   # Only the requests of the last 20 minutes count. A kubelet is listed if its newest request has no certificate, and one of its requests
@@ -178,9 +185,9 @@ read_unapproved() {
     | ltrimstr("system:node:")))}' "$SERVING_REQUESTS"
 }
 
-# read_kubelets NAMES: prints the HTTP status with which each kubelet answers this API server, or 0 without an answer. Parallel connections
-# need a key in a file, so curl uses the API server's client certificate for kubelets, which may use the nodes' proxy. curl writes to
-# standard error, which is not buffered, so the answers so far survive the time limit.
+# read_kubelets NAMES: prints the HTTP status with which each kubelet answers this API server, or 0 without an answer.
+# Parallel connections cannot read the key from a pipe, as fetch_lists does. So curl uses the files of the API server's client certificate
+# for kubelets, which may call `nodes/proxy`. curl writes to standard error, which is not buffered, so a timeout loses no earlier answer.
 read_kubelets() {
   local client=/etc/kubernetes/pki/apiserver-kubelet-client seconds=${READ_SECONDS:-2}
   # curl makes a request for each name in the braces, and prints `URL/STATUS`. Split at the slashes, field 7 is the node, and 10 the status.
@@ -190,7 +197,8 @@ read_kubelets() {
 }
 
 # read_key_replacement: prints the phase of a key rotation, as the step end-key-change has recorded it, and the pods that may depend on an
-# old key. Such a pod has a token, and a container that started before the recorded time. Of the items, only the ConfigMap has `data`.
+# old key. Such a pod has a token for the API, and a container that started (`token_since` of survey.jq) before the recorded `podsBefore`.
+# The filter gets the cluster's record and the pods as one list, in which only the record has `data`.
 read_key_replacement() {
   # shellcheck disable=SC2016 # This variable is jq's.
   read_lists keyReplacement "$JQ_SURVEY"'(first(.[].data.keys | values) // "{}" | fromjson) as $record | {keyReplacement: {

@@ -1,23 +1,26 @@
 # A small HTTPS client for image registries, with which steps try logins and look for images. It uses openssl, because a host that is not
-# prepared yet may have no curl. A login is only ever on standard input, and no redirect is followed.
+# prepared yet may have no curl. A registry's login reaches openssl on standard input, never as an argument. No redirect is followed.
 # Uses lib/lib.sh (as_number).
 
 # ask_registry URL CA [AUTHORIZATION [HEADER]]: sends a GET request. It sets ANSWER to the whole response, and STATUS to the HTTP status, or
-# to nothing if no server has answered. CA has certificates that are trusted besides the host's own, and may be empty.
+# to nothing if no server has answered. CA is the text of certificates that are trusted besides the host's own, and may be empty.
 ask_registry() {
   local server=${1#https://} host port=443 options
   server=${server%%/*}
   host=${server%:*}
   [[ $server != *:* ]] || port=${server##*:}
   options=(-connect "$host:$port" -quiet -verify_quiet -verify_return_error -partial_chain)
+  # A name is checked against the certificate's names, and an IPv4 address against its addresses.
   if [[ $host == *[!0-9.]* ]]; then options+=(-servername "$host" -verify_hostname "$host"); else options+=(-verify_ip "$host"); fi
+  # openssl reads the CA from descriptor 3, which the command below opens.
   [[ -z $2 ]] || options+=(-CAfile /dev/fd/3 -CApath /etc/ssl/certs)
   ANSWER=$(
-    # The subshell keeps the proxy's password out of the step's environment. The response is cut at 256 KiB.
+    # add_proxy_options exports the proxy's password, which is why it runs in this subshell. The response is cut at 256 KiB.
     add_proxy_options "$host" "$port"
     printf '%s\r\n' "GET ${1#"https://$server"} HTTP/1.1" "Host: $server" "User-Agent: kubeadm-ha" "Connection: close" ${3:+"Authorization: $3"} \
       "${@:4}" "" | timeout 15 openssl s_client "${options[@]}" 3<<<"$2" 2>&1 | head -c 262144 | tr -d '\0\r' || true
   )
+  # ANSWER also has openssl's messages, so the status comes from the first line that looks like `HTTP/1.1 200`.
   STATUS=$(sed -nE '\|^HTTP/1\.[01] [0-9]{3}| { s/^\S+ (...).*/\1/p; q }' <<<"$ANSWER")
 }
 
@@ -35,6 +38,7 @@ add_proxy_options() {
   [[ ${https_proxy:-} =~ ^(http://)?(([^:]*):(.*)@)?([^@/]+)/?$ ]] || return 0
   options+=(-proxy "${BASH_REMATCH[5]}")
   [[ -n ${BASH_REMATCH[2]} ]] || return 0
+  # The password is decoded: `%40` becomes `\x40`, which `%b` prints as `@`.
   printf -v password %b "${BASH_REMATCH[4]//%/\\x}"
   export PROXY_PASSWORD=$password
   options+=(-proxy_user "${BASH_REMATCH[3]}" -proxy_pass env:PROXY_PASSWORD)
@@ -44,7 +48,8 @@ add_proxy_options() {
 is_in_range() {
   local four='([0-9]+)\.([0-9]+)\.([0-9]+)\.([0-9]+)' i difference=0
   [[ "$1 $2" =~ ^$four\ $four/([0-9]+)$ ]] || return 1
-  # `difference` gets the 32 bits in which the two addresses differ. The host is in the network if none of them is in the prefix.
+  # Groups 1 to 4 are the bytes of the host, 5 to 8 those of the network, and 9 is the prefix length. `10#` forbids reading 010 as octal.
+  # `difference` is the XOR of the two addresses. The host is in the network if all bits of the prefix are 0 there.
   for i in 1 2 3 4; do
     difference=$((difference << 8 | 10#$(as_number "${BASH_REMATCH[i]}") ^ 10#$(as_number "${BASH_REMATCH[i + 4]}")))
   done

@@ -1,5 +1,5 @@
-# Gives a running control plane node new keys during its update. The step certificates-control-plane has put them into our own directory,
-# from which these functions copy them into kubeadm's.
+# Gives a running control plane node new keys during its update. The step `certificates` has put the new keys into kubeadm-ha's directory
+# (/var/lib/kubeadm-ha/pki). These functions copy them into kubeadm's directory (KUBEADM_PKI), which has the keys in use.
 # Uses cluster/cluster.sh (key_copies), keys/key-files.sh (is_signed_by, trust_in_kubeconfigs), lib/baseline.sh (digest_of).
 # Uses lib/files.sh (write_file), lib/lib.sh (note), node/node.sh (embedded, mode_of_copy).
 
@@ -19,8 +19,9 @@ etcd-server pki/etcd/server.crt etcd/ca
 etcd-peer pki/etcd/peer.crt etcd/ca
 etcd-healthcheck-client pki/etcd/healthcheck-client.crt etcd/ca'
 
-# follow_keys: installs the keys of a rotation's phase, and lists the certificates that another CA has signed for renew_certificates.
-# Servers read new certificates at once, and all their clients have trusted the signing CA since the previous phase.
+# follow_keys: installs the keys for the present phase of a rotation, and updates the CAs that kubeadm's kubeconfigs trust. It then marks
+# for renewal the certificates that the current CA has not signed. That is safe although servers use a new certificate at once, because all
+# their clients have trusted the current CA since the previous phase.
 follow_keys() {
   local names
   install_keys
@@ -30,7 +31,8 @@ follow_keys() {
   [[ -z $names ]] || echo "$names" >>"$RENEWING_FILE"
 }
 
-# install_keys: replaces the keys in use that differ from ours, and notes which static pods must restart for them.
+# install_keys: replaces each key in use (`copy`) that differs from the file in kubeadm-ha's directory (`original`), and notes which static
+# pods must restart.
 install_keys() {
   local original copy
   while read -r original copy; do
@@ -39,12 +41,13 @@ install_keys() {
     # The restart is noted before the key changes, so that an interruption cannot lose it.
     readers_of "$copy" >>"$NEW_KEYS"
     sync -d "$NEW_KEYS"
+    # An empty DRAFT keeps the file out of the step's baseline. write_file returns 1 if the file already had this text.
     DRAFT='' write_file "$copy" "$(mode_of_copy "$copy")" <"$original" || true
   done < <(key_copies)
 }
 
-# is_as_installed FILE: succeeds if the file in our own directory is still as the step `certificates` wrote it. A key that somebody has
-# changed there must not replace the key in use.
+# is_as_installed FILE: succeeds if a file in kubeadm-ha's directory still has a digest from the baseline of the step `certificates`. A key
+# that somebody has changed there must not replace the key in use.
 is_as_installed() {
   [[ -f $1 ]] && grep -qsF "$(digest_of "$1")" "$BASELINES/certificates/list"
 }
@@ -55,7 +58,8 @@ readers_of() {
   [[ $1 != */etcd/ca.crt ]] || echo etcd
 }
 
-# certificates_of_other_cas: prints kubeadm's names for the certificates that the signing CA has not issued.
+# certificates_of_other_cas: prints kubeadm's names for the certificates that their current CA has not signed. The certificates of etcd's
+# CA only count with stacked etcd, because otherwise kubeadm does not issue them.
 certificates_of_other_cas() {
   local name file ca
   while read -r name file ca; do

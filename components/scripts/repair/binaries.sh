@@ -18,8 +18,8 @@ damaged_binaries() {
   done
 }
 
-# binary_works NAME: succeeds if the program prints its version, and its service does not fail. The exit code is not enough, because an
-# empty file runs as a script.
+# binary_works NAME: succeeds if the program prints its version, and its service does not fail. Exit code 0 is not enough, because bash runs
+# an empty file as a script that succeeds.
 binary_works() {
   local said question=(-v)
   case $1 in
@@ -30,7 +30,7 @@ binary_works() {
   said=$(timeout 5 "$1" "${question[@]}" 2>&1 </dev/null) && [[ -n $said && $(service_state "$1") != fails ]]
 }
 
-# examine_binaries: reports each damaged binary, and fails if there is one. report_cause always fails.
+# examine_binaries: reports each damaged binary, and fails if there is one. report_cause prints a finding and always returns 1.
 examine_binaries() {
   local name file status=0
   while read -r name file; do
@@ -40,18 +40,20 @@ examine_binaries() {
 }
 
 # repair_binaries: downloads the package of each damaged binary, and copies only that file. Installing the package would restart services,
-# and might bring another version.
+# and might bring another version. The function is a subshell, so the proxy variables that use_proxy exports end with it.
 repair_binaries() (
   local file package directory=$STATE/repair-package
   use_proxy
   for file in $(damaged_binaries 2>>"$LOG" | cut -d ' ' -f 2 | sort -u); do
     package=$(package_of "$file")
     rm -rf "$directory"
-    # The subshell keeps the repositories of one package from being added again for the next.
+    # add_repositories lets apt use the repositories for this package. The subshell forgets them, so the next package starts afresh.
+    # KUBERNETES_REPOSITORY is empty if the packages come from a mirror.
     (
       if [[ -n $KUBERNETES_REPOSITORY ]]; then add_repositories "$package"; fi
       unpack_installed_version "$directory" "$package"
     )
+    # The damaged file is not deleted, but moved below /usr/kubeadm-ha-aside.
     put_aside /usr "$file"
     run_logged install -m 0755 "$directory$file" "$file"
     flush_to_disk "${file%/*}"

@@ -1,5 +1,5 @@
-# Drains a node by evicting its pods. `kubectl drain` is not used: it cannot hold a pod back, gives up at some refusals, and fails with a
-# kubelet's credential when a pod has gone. `kube` has the administrator's rights, or on a worker the kubelet's.
+# Drains a node by evicting its pods. `kubectl drain` is not used: it cannot hold a pod back, and gives up at some refusals. With a kubelet's
+# credential, it also fails when a pod has gone. `kube` runs kubectl as the administrator, or on a worker with the kubelet's credential.
 # Uses lib/commands.sh (cannot_check), lib/lib.sh (die, note), lib/wait.sh (awaiting, wait_until).
 # Uses lib/words.sh (first_lines, in_one_line, last_words), node/api-requests.sh (api_get), node/leases.sh (can_end_pods).
 # Uses node/node-smoke-test.sh (fault), node/node.sh (kube), turns/turn-record.sh (cordon_node, read_turn, return_this_node).
@@ -7,8 +7,9 @@
 # The setting from which DRAIN_SECONDS comes, for messages.
 DRAIN_SETTING=kubernetes.rollout.drainSeconds
 
-# evict_pods NODE CHOOSER: evicts pods until none is left, and retries each refusal. After DRAIN_SECONDS it fails, and sets FAULT. In each
-# round, the function CHOOSER sets CHOSEN to a line `STATE NAMESPACE NAME UID WHY-IT-IS-STILL-THERE` for each remaining pod. The states are:
+# evict_pods NODE CHOOSER: evicts pods until none is left, and retries each refusal. After DRAIN_SECONDS it fails, with the reason in FAULT.
+# CHOOSER names a function that decides about the pods. In each round, it sets CHOSEN to a line for each remaining pod:
+# `STATE NAMESPACE NAME UID WHY-IT-IS-STILL-THERE`. The states are:
 # - `evict`: the pod is evicted now.
 # - `ending`: the pod is terminating.
 # - `held`: the pod must stay for now, for example as an application's last Ready pod.
@@ -23,6 +24,7 @@ evict_pods() {
         left+="    $namespace/$name: $why"$'\n'
       done <<<"$CHOSEN"
     else
+      # `left` lists the remaining pods for messages. If the chooser fails, the list of the previous round is kept.
       left=${left:-$'    the API does not list the pods\n'}
     fi
     # When the time is up, `fault` stores the text in FAULT and fails, so the function returns 1.
@@ -54,7 +56,7 @@ budgets_of() {
       | select(length > 0) | join(" and ")'
 }
 
-# drain_advice: prints what helps against the FAULT of evict_pods.
+# drain_advice: prints what helps against the FAULT of evict_pods. RUN_AGAIN is a text such as "run `pulumi up` again".
 drain_advice() {
   [[ $FAULT != *PodDisruptionBudget* ]] || printf 'let these pods run elsewhere (more replicas, other nodes), or delete their PodDisruptionBudget for now; '
   [[ $FAULT != *'is refused: '* ]] || printf 'see why the policy or the webhook refuses; '
@@ -73,17 +75,18 @@ has_no_volumes() {
   volumes=$(kube get node "$1" -o 'jsonpath={.status.volumesInUse}{.status.volumesAttached}') && [[ -z $volumes ]]
 }
 
+# is_drained: succeeds if a turn has drained this node. read_turn prints the turn's record, a JSON annotation of the Node.
 is_drained() {
   [[ $(read_turn "$HOST_NAME" 2>>"$LOG") == *'"drained":true'* ]]
 }
 
-# drain_this_node: lets a node drain itself, unless a control plane node has already drained it in its turn (turn.sh). That is needed
-# because a rollback or a restore gives a node no turn, and because only the node may know that a change needs a drain.
+# drain_this_node: lets a node drain itself, unless a control plane node has already drained it in its turn (turn.sh). There are two cases:
+# a rollback or a restore gives the node no turn, or only the node itself finds out that a change needs a drain.
 drain_this_node() {
   local interrupted UIDS=null
   if is_drained; then return; fi
-  # A turn that only expected a restart has recorded, as `undrainable`, the applications that a drain would interrupt. If there are any, the
-  # node is uncordoned, and the step ends.
+  # A turn that only expected a restart has recorded, as `undrainable`, the applications that a drain would interrupt. If there are any,
+  # return_this_node lets the node take pods again, and the step fails.
   interrupted=$(read_turn "$HOST_NAME" | jq -r '.undrainable // [] | join(", ")') ||
     cannot_check "whether $HOST_NAME can be drained" "see that the API answers"
   if [[ -n $interrupted ]]; then
@@ -102,15 +105,15 @@ drain_this_node() {
   await_detached_volumes "$HOST_NAME"
 }
 
-# choose_own_pods: is the CHOOSER of drain_this_node. It chooses all unfinished pods but static pods and those of DaemonSets. Its first call
-# notes their UIDs in the caller's UIDS, and later calls ignore new pods, because a pod that tolerates the cordon may return forever.
+# choose_own_pods: the CHOOSER of drain_this_node. It chooses all unfinished pods, except static pods and those of DaemonSets. The first call
+# notes their UIDs in the caller's UIDS. Later calls ignore new pods, because a pod that tolerates the cordon may come back again and again.
 choose_own_pods() {
   local pods
   pods=$(kube get pods -A --field-selector "spec.nodeName=$HOST_NAME" -o json | jq -ec '[.items[]
     | select(.status.phase != "Succeeded" and .status.phase != "Failed" and all(.metadata.ownerReferences[]?; .kind != "DaemonSet" and .kind != "Node"))
     | .metadata + {grace: .spec.terminationGracePeriodSeconds} | {namespace, name, uid, grace, deletionTimestamp}]') || return 1
-  # A pod that is already 300 s past its grace period (deletionTimestamp) at the first call counts as stuck, and is not awaited, because
-  # this drain may be undoing a failed change.
+  # The first call leaves out a pod that is stuck in Terminating: its grace period ended (deletionTimestamp) more than 300 s ago.
+  # Such a pod must not hold up this drain, which may be undoing a failed change.
   [[ $UIDS != null ]] || UIDS=$(TZ=UTC jq -c 'map(select(.deletionTimestamp | . == null or now - fromdate <= 300).uid)' <<<"$pods")
   CHOSEN=$(jq -r --argjson uids "$UIDS" '.[] | select(.uid | IN($uids[]))
     | "\(if .deletionTimestamp then "ending" else "evict" end) \(.namespace) \(.name) \(.uid) has \(.grace) s to end"' <<<"$pods")

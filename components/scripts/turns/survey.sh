@@ -1,6 +1,7 @@
-# Takes a survey of the cluster, from which the .jq files of this directory decide whether a node can be taken out of service. SURVEY has,
-# under each list's name, a line of JSON for each node, pod, volume, owner or budget. Lists come in pages, and each page is cut down at
-# once, because the pods of a large cluster take a hundred megabytes.
+# Takes a "survey": a snapshot of the cluster, from which the .jq files of this directory decide whether a node can be taken out of service.
+# `survey` fills the array SURVEY, and ask_survey queries it. SURVEY has five lists, each with a line of JSON for each object: nodes, pods,
+# volumes, owners (Deployments, StatefulSets and DaemonSets) and budgets (PodDisruptionBudgets).
+# The API sends a list in pages. Each page is reduced to the needed fields at once, because a large cluster's pods take a hundred megabytes.
 # shellcheck disable=SC2016 # These variables are jq's.
 # Uses node/api-requests.sh (api_get).
 
@@ -16,10 +17,12 @@ survey() {
   done
 }
 
+# Each function below names a filter of survey.jq, such as `node_entry`. `turn` gives the record of a Node's turn (turn-record.sh).
 survey_nodes() {
   survey_list /api/v1/nodes? 'node_entry(turn)'
 }
 
+# survey_pods: reads the pods that have neither succeeded nor failed, except those of the smoke test, whose label is $probe.
 survey_pods() {
   local namespaces prefix prefixes=('') query='pods?fieldSelector=status.phase%21%3DSucceeded%2Cstatus.phase%21%3DFailed&'
   read -ra namespaces <<<"${NAMESPACES:-}"
@@ -41,11 +44,12 @@ survey_budgets() {
 }
 
 # survey_list PATH FILTER: prints what a filter of survey.jq makes of each item. PATH ends in `?` or `&`, because a query is appended.
+# JQ_SURVEY has the text of survey.jq, and TURN_OF_NODE defines `turn`.
 survey_list() {
   pages_of "$1" | jq -c --arg probe "$PROBE" "$TURN_OF_NODE $JQ_SURVEY .items[]? | $2"
 }
 
-# pages_of PATH: prints each page of a list. The API names the next page before the items, with a token in Base64.
+# pages_of PATH: prints each page of a list. Before its items, a page has the field `continue`: the token for the next page, in Base64.
 pages_of() {
   local page head next=''
   while :; do
@@ -58,8 +62,9 @@ pages_of() {
   done
 }
 
-# ask_survey FILTER [JQ-OPTION...]: runs a filter that has the functions of the .jq files, the survey as $cluster, and RULES as $rules. Each
-# variable JQ_NAME has the text of NAME.jq. The files that read $cluster come after its definition.
+# ask_survey FILTER [JQ-OPTION...]: runs a jq filter. The filter can use the functions of the .jq files, the survey as $cluster, and RULES
+# (the rules for turns, see turn.sh) as $rules. Each variable JQ_NAME has the text of NAME.jq. The files that read $cluster must come after
+# its definition.
 ask_survey() {
   TZ=UTC jq -nrc "${@:2}" --argjson rules "${RULES:-null}" \
     "$JQ_SURVEY $JQ_SELECTORS $JQ_PLACEMENT ([inputs] | indexed_cluster) as \$cluster | $JQ_HEALTH $JQ_BUDGETS $JQ_JUDGEMENT $JQ_RECOVERY $1" <<<"${SURVEY[*]}"

@@ -1,8 +1,12 @@
 # A turn is the one way to disturb a node that runs pods (docs/develop/design.md#turns). begin_turn checks that the applications can do
 # without the node, and moves their pods. Then the caller works on the node, and end_turn waits until the applications have recovered. The
 # promise is that an application with several replicas always keeps a Ready pod.
-# Both functions run on a control plane node, because a kubelet sees no pods of other nodes. CALLER is the command that takes the turn, and
-# RULES is `TurnRules` of components/render/turns/rules.ts in JSON.
+# Both functions run on a control plane node, because a kubelet sees no pods of other nodes. They read these variables:
+# - CALLER: the command that takes the turn, such as `pulumi up`.
+# - RULES: the settings of `kubernetes.rollout` in JSON (`TurnRules` of components/render/turns/rules.ts).
+# - BEFORE_NODE and AFTER_NODE: the user's commands that run before and after a turn.
+# An application is the pods of one owner, such as a Deployment. A turn's "record" is an annotation of the Node (turn-record.sh), which
+# outlives an interruption. judgement.jq makes the decisions: its function `judge` says what a turn does to each application.
 # shellcheck disable=SC2016 # These variables are jq's.
 # Uses cluster/cluster.sh (cluster_record), host/maintenance.sh (json_list), lib/commands.sh (attempt, cannot_check).
 # Uses lib/lib.sh (as_number, die, note, warn), lib/wait.sh (awaiting, wait_until, waited), lib/words.sh (first_lines, in_one_line).
@@ -13,10 +17,10 @@
 # This lock makes sure that turns which begin at the same time are checked one after the other.
 TURNS_LOCK=/run/kubeadm-ha/turns-lock
 
-# For so many seconds at the start of a drain, some pods are held back:
-# - Single replicas wait for the pods whose budget allows no eviction, because such a replica may be the operator that moves those pods.
-# They must not wait forever: Longhorn's budget, for example, waits for the pods that use its volumes.
-# - Other replicas wait for the pods of a higher priority, which may preempt the replicas on other nodes.
+# For this many seconds at the start of a drain, some pods get a head start, and the others are held back:
+# - Pods whose PodDisruptionBudget allows no eviction go before single replicas, because such a replica may be the operator that moves them.
+#   The replicas must not wait forever: Longhorn's budget, for example, only allows an eviction when the pods that use its volumes are gone.
+# - Pods of a higher priority go before an application's replicas, because they may preempt its replicas on other nodes.
 HEAD_START_SECONDS=30
 
 # rule NAME DEFAULT: prints a field of RULES, or the default.
@@ -24,6 +28,7 @@ rule() {
   if [[ ${RULES:-} == *"\"$1\":"* ]]; then jq -r --arg name "$1" '.[$name]' <<<"$RULES"; else printf '%s' "$2"; fi
 }
 
+# is_emergency: succeeds if RULES puts speed before the applications, as for a forced removal.
 is_emergency() {
   [[ $(rule emergency false) == true ]]
 }
@@ -34,13 +39,14 @@ may_interrupt_advice() {
     printf 'set kubernetes.rollout.mayInterrupt: [%s]' "${1// /, }"
   else
     local names=${1// /,}
-    # jq 1.6 does not percent-encode these characters in an owner's name, and shells act on them.
+    # The names are quoted if they have a character that a shell acts on. jq 1.6 leaves these characters unencoded in an owner's name.
     [[ $names != *[\!\*\'\(\)]* ]] || names=${names@Q}
     printf 'add --may-interrupt %s' "$names"
   fi
 }
 
-# describe_turn KIND NODE...: prints the JSON of a turn for judgement.jq. KUBELET is its field `kubelet`, and REBOOTS its field `reboots`.
+# describe_turn KIND NODE...: prints the JSON of a turn for judgement.jq. The caller may set KUBELET, which is what a new
+# KubeletConfiguration says about room and sysctls, and REBOOTS, which is true if the host may go down after a drain.
 describe_turn() {
   local before=''
   [[ $1 != pods ]] || before=$(pods_before)
@@ -48,13 +54,17 @@ describe_turn() {
     "$1" "$(json_list "$(printf '%s\n' "${@:2}")")" "${KUBELET:-null}" "${REBOOTS:-false}" "$before"
 }
 
-# pods_before: prints the time before which a pod has started with an old key, or nothing.
+# pods_before: prints a time from the cluster's record, or nothing. Pods that started before that time may still depend on an old key.
 pods_before() {
   cluster_record keys | jq -Rr 'fromjson? | .podsBefore // empty'
 }
 
-# begin_turn NODE KIND [READINESS]: ends the step unless the applications can do without the node, and moves the pods that must leave. KIND
-# is restart, drain, remove or pods. It sets TURN_BEGUN to `yes` if end_turn has to follow.
+# begin_turn NODE KIND [READINESS]: fails the step unless the applications can do without the node, and moves the pods that must leave.
+# It sets TURN_BEGUN to `yes` if end_turn has to follow. READINESS is the Node's condition Ready, if the caller has read it. KIND is:
+# - restart: the kubelet restarts, and the pods usually stay.
+# - drain: the pods leave, and the node takes pods again afterwards.
+# - remove: the pods leave, and so does the node.
+# - pods: the pods that started with an old key are restarted.
 begin_turn() {
   local node=$1 kind=$2 turn ready VERDICT
   TURN_BEGUN=no
@@ -65,8 +75,9 @@ begin_turn() {
     return
   fi
   ready=${3-$(readiness_of "$node")} || cannot_check "what $node runs, so it was not touched" "see that the API answers"
-  # There is no turn for a node without a Node, and none for the restart of a node that is not Ready.
+  # There is no turn if the Node does not exist (`ready` is empty), and none for the restart of a node that is not Ready.
   if [[ -z $ready || ($kind == restart && $ready != True) ]]; then return 0; fi
+  # A syntax error in the user's commands fails the step here, before the node is touched.
   if ! is_emergency; then
     parse_user_commands "${BEFORE_NODE:-}" beforeNode "$node"
     parse_user_commands "${AFTER_NODE:-}" afterNode "$node"
@@ -90,20 +101,20 @@ begin_turn() {
     return
   fi
   warn_of_pauses "$node"
-  # A drain or a removal always evicts. Other kinds only do if the plan in VERDICT has pods to move.
+  # A drain or a removal always evicts. Other kinds only do if VERDICT, which await_clearance has set, has pods to move.
   if [[ $kind == drain || $kind == remove || $VERDICT == *'"moves":true'* ]]; then move_pods "$node" "$turn"; fi
   [[ $kind != drain ]] || change_turn "$node" '. + {drained: true}'
 }
 
-# is_resumed NODE KIND: succeeds if an interrupted turn has cordoned the node. The user's commands passed before that, and might not pass
-# now.
+# is_resumed NODE KIND: succeeds if an earlier, interrupted turn of this kind and this CALLER has cordoned the node. The commands of
+# BEFORE_NODE passed then. They are not repeated, because they might not pass now.
 is_resumed() {
   read_turn "$1" | jq -e --arg kind "$2" --arg by "$CALLER" '.cordon and .kind == $kind and .by == $by' >/dev/null
 }
 
-# await_clearance TURN [COMMAND...]: sets VERDICT to the turn's plan in JSON, and ends the step if an application blocks the turn. It waits
-# if the end of another turn or a pod that is starting may change that. The command runs once the turn is clear, before any other turn is
-# checked.
+# await_clearance TURN [COMMAND...]: waits until no application blocks the turn, and sets VERDICT to the turn's plan (line 6 of judge_turn).
+# It only waits if the end of another turn or a starting pod may help. Otherwise, or when the time is up, it fails the step.
+# Once the turn is clear, COMMAND runs while TURNS_LOCK is still held, so no other turn is checked in between.
 await_clearance() {
   local begin=$SECONDS limit state blocked waivable fixes other_turns previous_other_turns='' reasons
   limit=$((DRAIN_SECONDS + $(rule readySeconds 600 | as_number)))
@@ -112,7 +123,7 @@ await_clearance() {
     exec 8>"$TURNS_LOCK"
     flock 8
     judge_turn "$1"
-    # This splits the lines of judge_turn into variables. VERDICT only keeps the line with the plan.
+    # This splits the lines of judge_turn into variables, in the order that is listed there. VERDICT only keeps the line with the plan.
     { read -r state && read -r blocked && read -r waivable && read -r fixes && read -r other_turns && read -r VERDICT && reasons=$(cat); } <<<"$VERDICT"
     if [[ $state == clear ]]; then "${@:2}"; fi
     exec 8>&-
@@ -136,13 +147,15 @@ interruption_advice() {
 # judge_turn TURN: sets VERDICT to these lines:
 # 1. clear, wait or stop
 # 2. the applications that block the turn
-# 3. those blocking applications for which no particular fix is known
+# 3. those blocking applications for which no particular fix is known, so that the user is offered to accept an interruption
 # 4. the particular fixes
 # 5. the other nodes that have a turn now
 # 6. the plan in JSON: `moves` (pods must be evicted), `cordons` (the Node is cordoned), `unguarded` (the applications that may be
 #    interrupted), `pauses` (the texts for a warning) and `record` (turn-record.sh)
 # 7. and the following lines: why each application blocks
 judge_turn() {
+  # `judge` gives an object for each affected application. In it, `evict` has the pods to evict now, and `awaits` those that must be gone.
+  # `holds` means that the application's Ready pods must stay for now, and `excused` that it may be interrupted.
   wait_until 60 "the API" survey nodes pods volumes owners budgets ||
     cannot_check "which applications run on the nodes, so none was touched" "see that the API answers"
   VERDICT=$(ask_survey 'judge($turn) as $all | ($all | map(select(.effect == "blocks"))) as $blocked
@@ -161,7 +174,8 @@ judge_turn() {
       ($blocked[] | "    the \(.kind) \(.application): \(.why)")' --argjson turn "$1")
 }
 
-# open_turn NODE: writes the turn of VERDICT into the Node's record, which cordons the Node if the turn needs that.
+# open_turn NODE: writes the `record` of VERDICT into the Node, and cordons the Node if the turn needs that. `cordon` says whether a turn has
+# cordoned the Node. It stays false if the user had cordoned it before ($cordoned), so that the end of the turn leaves that cordon alone.
 open_turn() {
   change_turn "$1" '$verdict.record + {by: $by, since: (now | floor), cordon: (.cordon or ($verdict.cordons and ($cordoned | not)))}' \
     --argjson verdict "$VERDICT" --arg by "$CALLER"
@@ -175,7 +189,7 @@ warn_of_pauses() {
   warn "in the turn of $1, $(in_one_line "$pauses")" "an application keeps running if it has two replicas, and two nodes that take them"
 }
 
-# move_pods NODE TURN: evicts the pods. It uncordons the node if they do not leave, or if the step is ended meanwhile.
+# move_pods NODE TURN: evicts the pods. If they do not leave, or if the step is ended meanwhile, return_node uncordons the node.
 move_pods() {
   # choose_pods reads and updates MOVING_TURN and NAMESPACES. If the step is ended, `die` calls the function in AFTER_FAILURE.
   local MOVING_TURN NAMESPACES='' MOVED_NODE=$1 AFTER_FAILURE=return_moved_node HEAD_START_ENDS=$((SECONDS + HEAD_START_SECONDS))
@@ -191,17 +205,20 @@ move_pods() {
   fi
 }
 
+# return_moved_node: does what return_node does, but in a single attempt, because the step is ending.
 return_moved_node() {
   patch_turn "$MOVED_NODE" "$RETURNED_FILTER"
 }
 
-# choose_pods: is the CHOOSER of a turn for evict_pods (drain.sh), and sets CHOSEN to a line for each remaining pod. It keeps to the pods
-# that it sees first, because a pod that tolerates the cordon may return forever.
+# choose_pods: the function that evict_pods (drain.sh) calls in each round of a turn. It sets CHOSEN to a line for each remaining pod.
+# Pods that appear after its first call are not awaited, because a pod that tolerates the cordon may come back again and again.
 choose_pods() {
   local answer
   survey nodes pods || return 1
-  # jq prints the turn, then the namespaces that the next survey must read, then the lines for CHOSEN. The turn remembers the pods of the
-  # first call (`evicts`), and the applications that go first (`first`). $early is 1 during HEAD_START_SECONDS.
+  # jq prints the updated turn, then the namespaces that the next survey must read, then the lines for CHOSEN. The turn remembers the pods
+  # of the first call (`evicts`), and the applications whose budgets allowed no eviction then (`first`).
+  # $early is 1 during HEAD_START_SECONDS. $others_first and $preempting implement the two head starts that are described there.
+  # An application is `guarded` if it must keep a Ready pod, and `pauses` if it will have none for a while. judge_turn explains the rest.
   answer=$(ask_survey 'judge($turn) as $all | ($turn.first // [$all[] | select(.budgets != []).id]) as $first
     | ($early == 1 and any($all[]; .awaits != [] and (.id | IN($first[])))) as $others_first
     | (if $early == 1 then $all | preempting_priority else null end) as $preempting
@@ -227,11 +244,12 @@ end_turn() {
   [[ $2 == remove ]] || close_turn "$1"
 }
 
-# await_applications NODE: waits until each application that had a Ready pod there has as many as before.
+# await_applications NODE: waits until each application that had a Ready pod on the node has as many Ready pods as before the turn.
 await_applications() {
   local begin=$SECONDS limit LAGGING=''
   limit=$(rule readySeconds 600 | as_number)
   until find_lagging_applications "$1" 2>>"$LOG" && [[ -z $LAGGING ]]; do
+    # If LAGGING is empty inside the loop, the API has not answered.
     if [[ -z $LAGGING ]] && ((SECONDS - begin >= limit)); then
       cannot_check "whether the applications of $1 are Ready again" "see that the API answers"
     fi
@@ -248,10 +266,12 @@ $(first_lines "    ${LAGGING//$'\n'/$'\n'    }")" "\`kubectl describe pod\` show
 # find_lagging_applications NODE: sets LAGGING to a line for each application that has fewer Ready pods than before the turn.
 find_lagging_applications() {
   local found id counts before ready stuck replicas wanted lines=()
-  # The volumes and the owners are read only once. Only a pod that does not start needs the volumes, so the first call does without them.
+  # The volumes and the owners are read only once. The volumes only explain why a pod does not start, so they are not read until an earlier
+  # call has found a lagging application.
   if [[ -n $LAGGING && ! -v 'SURVEY[volumes]' ]]; then survey volumes || return 1; fi
   [[ -v 'SURVEY[owners]' ]] || survey owners || return 1
   survey nodes pods || return 1
+  # `behind` (recovery.jq) lists the applications with fewer Ready pods than the turn has recorded. An id is NAMESPACE/KIND/NAME.
   found=$(ask_survey 'behind($node) | "\(.id) \(.before) \(.ready) \(.stuck)"' --arg node "$1") || return 1
   while read -ra counts; do
     ((${#counts[@]} > 0)) || continue
@@ -273,8 +293,8 @@ wanted_replicas() {
   jq -r 'if . == null or .metadata.deletionTimestamp then 0 else .spec.replicas // .spec.instances // empty end' <<<"${owner:-null}"
 }
 
-# use_lock_of_node NODE: gives the step a lock for this node only, so that it can run beside the steps for other nodes. The step ends an
-# earlier holder of that lock, which has lost its caller.
+# use_lock_of_node NODE: makes the step take a lock for this node instead of the host's lock, so that it can run beside the steps for other
+# nodes. TAKE_OVER ends an earlier holder of that lock, which has lost its caller. SHOWS_PROGRESS prints what the step waits for.
 use_lock_of_node() {
   LOCK=/run/kubeadm-ha/turn-$1-lock TAKE_OVER=yes SHOWS_PROGRESS=yes RUN_AGAIN="run \`$CALLER\` again"
 }

@@ -63,6 +63,7 @@ const componentDefaults: Readonly<Record<string, string>> = {
  *
  * @param defaultPod the pod that kubeadm renders for this host without any setting for the component.
  * @param isStacked whether etcd is stacked. If not, the stack file's section `etcd` decides how the API server reaches etcd.
+ * @param report records a finding. An `obstacle` prevents the adoption, a `loss` is something that the takeover ends, and a `note` informs.
  */
 export function intentOf(
   running: StaticPod,
@@ -73,7 +74,8 @@ export function intentOf(
   const { component } = running;
   const flags = new Map(running.flags);
   const reasons: string[] = [];
-  // Gives a flag the value that it has in the default pod, or removes it if that pod lacks it. A change records `reason`.
+  // Gives a flag the value that it has in the default pod, or removes the flag if that pod lacks it.
+  // If that changes the flag, `reason` is added to the reasons for the restart.
   const useKubeadmValue = (name: string, reason?: string): void => {
     const values = defaultPod.flags.get(name);
     if (reason !== undefined && !isDeepStrictEqual(values, flags.get(name))) reasons.push(reason);
@@ -108,6 +110,7 @@ export function intentOf(
       for (const name of etcdFlags)
         useKubeadmValue(name, `--${name} follows the stack file's etcd`);
     }
+    // The API server reads 0, f and false as false.
     const refusesAnonymous = /^(0|f|false)$/i.test(flagOf(running, "anonymous-auth") ?? "");
     if (refusesAnonymous) {
       report(
@@ -128,7 +131,8 @@ export function intentOf(
     }
   }
   if (component === "etcd") {
-    // These three flags do not matter to a member that has data. `pulumi up` keeps each member's `initial-cluster` as it is.
+    // These three flags do not matter to a member that has data.
+    // The first gives no reason for a restart, because `pulumi up` keeps each member's `initial-cluster` as it is.
     useKubeadmValue("initial-cluster");
     useKubeadmValue(
       "initial-cluster-state",
@@ -143,6 +147,7 @@ export function intentOf(
   return withSystemCaMounts({ component, flags, pod: running.pod, reasons }, defaultPod);
 }
 
+/** Advises how to correct one of `requiredFlags`. Here and below, the texts imported from fixes.ts are commands for the user to run. */
 function fixOf(component: Component, flag: string): string {
   if (component !== "etcd")
     return `change it in ${component}.yaml, and whatever depends on it, on one control plane node at a time`;
@@ -183,7 +188,10 @@ function reportOtherEtcd(running: StaticPod, defaultPod: StaticPod, report: Repo
   );
 }
 
-/** A volume can put another directory behind the usual path, as guides to restoring etcd do. Backups and renewals would miss it. */
+/**
+ * Reports a volume that mounts another directory of the host at the usual path of etcd's data or of the keys. Guides to restoring etcd
+ * set that up. Backups and renewals of certificates use the usual path on the host, and would miss the real directory.
+ */
 function reportRedirectedDirectories(
   running: StaticPod,
   defaultPod: StaticPod,
@@ -234,8 +242,11 @@ export function withPodChanges(intent: Intent, container: Tree, volumes: Tree = 
 }
 
 /**
- * Takes the probes' address from the rendered pod if the user has never edited it. kubeadm derives that address from a flag, and somebody
- * who edits the flag by hand leaves the probes as they were. That difference deserves no patch.
+ * Lets the probes use the address that kubeadm derives from the pod's flags, unless the user has edited the probes' address.
+ * Somebody who edits such a flag by hand leaves the probes as they were, and that difference is not worth a kubeadm patch.
+ *
+ * @param defaultPod the pod that kubeadm renders without any setting. A probe with this pod's address counts as unedited.
+ * @param rendered the pod that kubeadm renders with the user's flags.
  */
 export function withDerivedProbes(
   intent: Intent,

@@ -10,6 +10,7 @@ import { throwIfUnmanageable, Unmanageable } from "./unmanageable";
 /** A member that our service can replace. */
 export interface Member {
   readonly host: FoundHost;
+  /** The user's systemd service for etcd, with etcd's options, as found on the host. */
   readonly service: Service;
   /** The certificates that the member shows to clients (`server`) and to other members (`peer`). */
   readonly server: X509Certificate;
@@ -31,6 +32,7 @@ export async function readMember(host: FoundHost): Promise<Member> {
       `${name} has no etcd that is a systemd service outside of a container`,
     ]);
   }
+  // Each of these options of etcd names a file with certificates. `pathIn` returns that file's path.
   const options = ["cert-file", "peer-cert-file", "trusted-ca-file", "peer-trusted-ca-file"];
   const files = await host.readFiles(options.map((option) => pathIn(service, option)));
   const certificatesOf = (option: string): readonly X509Certificate[] => {
@@ -42,6 +44,7 @@ export async function readMember(host: FoundHost): Promise<Member> {
   const [peer] = certificatesOf("peer-cert-file");
   const trusted = [certificatesOf("trusted-ca-file"), certificatesOf("peer-trusted-ca-file")];
 
+  // `hindrances` are the reasons against a replacement that the script on the host has found. The checks below add more.
   const reasons = [...service.hindrances];
   for (const [option, value] of service.options) {
     if (unsupportedOptions.test(option) && value !== "false")

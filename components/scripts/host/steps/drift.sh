@@ -4,18 +4,19 @@
 # - `maintenance`, and nothing else, while `kubeadm-ha maintenance` has taken the host out of service;
 # - `baseline NAME`, before the differences from that baseline;
 # - `differs KIND NAME EXPECTED FOUND [DIFF]`, with the diff in Base64;
-# - `added-settings`, if the preparation would refuse to overwrite containerd's configuration.
+# - `added-settings`, if somebody has added keys to containerd's configuration, which the step `prepare` would then refuse to overwrite.
 # Uses control-plane/running-pods.sh (second_manifests), host/containerd.sh (lost_settings), host/drop-ins.sh (drop_in_problem).
 # Uses host/kernel.sh (feature_present, read_sysctl), host/nftables.sh (drops_packets).
 # Uses lib/baseline.sh (access_of, diff_from, digest_of, is_public), lib/lib.sh (as_number, die, owner), lib/wait.sh (wait_until).
 # Uses node/node.sh (mode_of_copy), os/debian.sh (installed_version, is_held, missing_packages).
 : "${HOST_NAME:?}" "${CLUSTER_ID:?}"
 
-# The step changes nothing, so it does not take the host's lock as others do. wait_for_quiet takes it in shared mode.
+# The step changes nothing, so it does not take the host's exclusive lock as other steps do. wait_for_quiet takes that lock in shared mode.
 export WITHOUT_LOCK=yes
 
 main() {
   local list kind name value
+  # `owner` prints `CLUSTER-ID HOST-NAME ROLE` from the host's marker.
   [[ $(owner) == "$CLUSTER_ID $HOST_NAME "* ]] || die "this machine is not the one that the stack has prepared: $MARKER differs" \
     "check its address; for another machine see kubeadm-ha/docs/repair/replacing-hosts.md"
   if [[ -e $IN_MAINTENANCE ]]; then
@@ -23,6 +24,7 @@ main() {
     return
   fi
   wait_for_quiet
+  # Each baseline is a directory below BASELINES, such as `update`, whose file `list` has the lines to check.
   for list in "$BASELINES"/*/list; do
     [[ -f $list ]] || continue
     name=${list%/list}
@@ -64,7 +66,8 @@ report_second_manifests() {
   while IFS=$'\t' read -r pod file; do differs manifest "$file" absent "a second manifest of $pod"; done < <(second_manifests)
 }
 
-# compare_file PATH 'MODE OWNER DIGEST': compares a file's access and contents. A diff is only shown if it cannot reveal a secret.
+# compare_file PATH 'MODE OWNER DIGEST': compares a file's access (its mode and owner) and its contents. A diff is only shown if it cannot
+# reveal a secret.
 compare_file() {
   local access=${2% *} digest=${2##* } now text=$TEXTS$1
   if [[ ! -f $1 ]]; then
@@ -73,9 +76,11 @@ compare_file() {
   fi
   now=$(access_of "$1")
   [[ $now == "$access" ]] || differs mode "$1" "$access" "$now"
+  # The baseline has no copy of a secret file, so only the digest is compared.
   if [[ ! -f $text ]]; then
     [[ $(digest_of "$1") == "$digest" ]] || differs file "$1" unchanged changed
-  # A link may lead to any file, and whoever has hidden a file from other users may have put a secret into it.
+  # No diff is shown for a link, which may lead to any file. Nor is one shown if all users could read the file and no longer can, because
+  # somebody may have put a secret into it.
   elif [[ -L $1 ]] || { is_public "$access" && ! is_public "$now"; }; then
     cmp -s "$text" "$1" || differs file "$1" unchanged changed
   else
@@ -83,12 +88,13 @@ compare_file() {
   fi
 }
 
-# compare_wanted_file PATH 'MODE OWNER DIGEST': compares a file whose values the step has taken from its parameters, and not from the host.
+# compare_wanted_file PATH 'MODE OWNER DIGEST': works like compare_file. The kind only differs in how it was recorded: the step
+# update-static-pods takes the mode and the digest from its parameters, and not from the file on the host.
 compare_wanted_file() {
   compare_file "$@"
 }
 
-# compare_text PATH FILE: compares the file with the baseline's text of the path. The diff is cut after a thousand lines.
+# compare_text PATH FILE: compares FILE with the baseline's copy of PATH. The diff is cut after a thousand lines.
 compare_text() {
   local lines
   lines=$(diff_from "$TEXTS$1" "$2") || differs file "$1" unchanged changed "$(sed '1001s/.*/…/; 1002,$d' <<<"$lines" | base64 -w 0)"
@@ -100,7 +106,7 @@ compare_block() {
   [[ ! -f $1 ]] || compare_text "$1" <(sed -n '/^# begin kubeadm-ha$/,/^# end kubeadm-ha$/p' "$1")
 }
 
-# compare_copy PATH ORIGINAL: compares a copy with its original, which is secret, and is checked by another baseline.
+# compare_copy PATH ORIGINAL: compares the copy of a key or a certificate with its original. Another baseline checks the original.
 compare_copy() {
   [[ ! -f $2 ]] || compare_file "$1" "$(mode_of_copy "$1") root:root $(digest_of "$2")"
 }
@@ -112,6 +118,7 @@ compare_mode() {
   [[ $now == "$2" ]] || differs mode "$1" "$2" "$now"
 }
 
+# compare_credential PATH: only checks that a credential still exists.
 compare_credential() {
   [[ -e $1 ]] || differs credential "$1" present missing
 }
@@ -121,7 +128,8 @@ compare_folder() {
   [[ $(digest_of "$1") == "$2" ]] || differs file "$1" unchanged changed
 }
 
-# compare_containerd_keys PATH: reports if config.toml has keys that are neither in the baseline's text nor recorded as ours.
+# compare_containerd_keys PATH: reports if containerd's config.toml has keys that somebody else has added. lost_settings prints the keys that
+# are neither in CONTAINERD_CONFIG, which is the baseline's copy here, nor recorded as ours.
 compare_containerd_keys() {
   [[ ! -f $1 || -z $(CONTAINERD_CONFIG=$(<"$TEXTS$1") lost_settings) ]] || echo added-settings
 }
@@ -142,6 +150,7 @@ compare_package() {
   differs package "$1" "${2:-installed}" "${version:-missing}"
 }
 
+# compare_hold PACKAGE: reports a package that apt no longer holds at its version.
 compare_hold() {
   is_held "$1" || differs hold "$1" held "not held"
 }
@@ -160,6 +169,7 @@ compare_limit() {
   ((now >= $(as_number "$2"))) || differs sysctl "$1" "at least $2" "$now"
 }
 
+# compare_module NAME: reports a kernel module that is missing.
 compare_module() {
   feature_present "$1" || differs module "$1" loaded "not loaded"
 }

@@ -1,5 +1,6 @@
 # Prints logs for `kubeadm-ha logs`. With FOLLOW=yes it goes on until its standard input ends, which shows that the connection is closed.
-# JOURNAL has options of journalctl, and LOG_FILES patterns, both separated by spaces. LAST_LINES is a number or `all`.
+# JOURNAL has options of journalctl, and LOG_FILES has glob patterns of files. Both are separated by spaces, and may be empty.
+# LAST_LINES is a number or `all`. If SINCE_SECONDS is given, older lines are left out.
 # Uses inspection/log-files.sh (log_lines).
 : "${HOST_NAME:?}" "${JOURNAL?}" "${LOG_FILES?}" "${LAST_LINES:?}" "${SINCE_SECONDS?}" "${FOLLOW:?}"
 
@@ -18,6 +19,7 @@ main() {
   fi
 }
 
+# existing_logs: prints the files that match LOG_FILES now. The variable is unquoted, so that the shell expands its patterns.
 existing_logs() {
   local file
   for file in $LOG_FILES; do [[ ! -f $file ]] || printf '%s\n' "$file"; done
@@ -30,8 +32,8 @@ show_journal() {
     ${SINCE_SECONDS:+"--since=-${SINCE_SECONDS}s"} "$@"
 }
 
-# follow_logs: prints new lines until standard input ends. It looks for new files every second, because each start of a container writes
-# another file. It also ends when a reader does, which happens if nobody takes the output any more.
+# follow_logs: prints new lines until standard input ends. Each log has a "reader" in the background: journalctl or tail. The function looks
+# for new files every second, because each start of a container writes another file.
 follow_logs() {
   local file from=0 readers=()
   local -A followed=()
@@ -43,6 +45,7 @@ follow_logs() {
     for file in $(existing_logs); do
       [[ -z ${followed[$file]:-} ]] || continue
       followed[$file]=yes
+      # WITHOUT_STREAM (inspection/log-files.sh) removes the `stdout F` or the like that containerd puts before a container's line.
       tail -n "$from" -F -- "$file" </dev/null 2>/dev/null > >(sed -uE "$WITHOUT_STREAM") &
       readers+=($!)
     done
@@ -51,6 +54,7 @@ follow_logs() {
     read -r -t 1 _
     # An exit code above 128 means that the second has passed, and so that standard input is still open.
     (($? > 128)) || break
+    # A reader ends when nobody takes the output any more, and then the loop ends too.
     (($(jobs -rp | wc -l) == ${#readers[@]})) || break
   done
   kill "${readers[@]}" 2>/dev/null || true
