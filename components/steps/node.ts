@@ -168,7 +168,7 @@ export const nodeSteps = defineSteps({
       FAILOVER_SERVER: harmless(optional()),
       /** When the API server begins to verify kubelets. Only given if `KUBEADM_CONFIG` makes them request serving certificates. */
       VERIFY_KUBELETS: harmless(optional<"later" | "now">()),
-      /** Limits the step to what a rollback needs before the update: node by node (`in-turns`), or all at once in a restore (`in-place`). */
+      /** Only does what a rollback needs before the update: node by node (`in-turns`), or all at once in a restore (`in-place`). */
       ROLLBACK: harmless(optional<"in-turns" | "in-place">()),
     } satisfies WithEffects<NodeService>,
     runsAgainFor: {

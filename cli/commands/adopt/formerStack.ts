@@ -10,7 +10,7 @@ import { textAt } from "./record";
 const fetchStackFileFix =
   "fetch Pulumi.STACK.yaml from git, or from the copy that `kubeadm-ha backup` has made, and run `kubeadm-ha adopt --stack STACK`";
 
-/** Files on a control plane node that reveal a feature of the lost stack. `firstFormat` reveals that kubeadm-ha's first version built it. */
+/** Files on a control plane node that reveal a feature of the lost stack. Only kubeadm-ha's first version wrote `firstFormat`. */
 const revealingFiles = {
   balancers: ["/etc/haproxy/haproxy.cfg", "/etc/nginx/nginx.conf"],
   backup: "/var/lib/kubeadm-ha/backup.env",

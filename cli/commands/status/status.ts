@@ -86,7 +86,7 @@ export interface StatusInput {
 /** Prepares the collected answers for the rules that find problems. */
 export function observationsOf(input: StatusInput): Observations {
   const { spec, answers, ownNetwork = [], probe, waiting, causes = [], now } = input;
-  // `cluster` has the state of the nodes and servers. `readings` has what control plane nodes have read from the API, such as lists of pods.
+  // `cluster` has the state of the nodes and servers. `readings` has what control plane nodes have read from the API, such as the pods.
   const cluster = clusterOf(spec, answers);
   const readings = readingsOf(spec, answers, cluster);
   return {

@@ -24,7 +24,10 @@ const etcdPkiDirectory = "/etc/etcd/pki";
 /** The file with a member's settings, which its systemd unit reads. */
 export const etcdEnvironmentFile = "/etc/etcd/etcd.env";
 
-/** The file with settings for a single start of etcd, which override the file above. The steps `init-etcd` and `join-etcd` write it. */
+/**
+ * The file with settings for a single start of etcd, which override the file above. The steps `init-etcd` and `join-etcd` write it.
+ * It is in /run, so it does not survive a reboot.
+ */
 export const etcdStartFile = "/run/kubeadm-ha/etcd-start.env";
 
 const dataDirectory = "/var/lib/etcd";

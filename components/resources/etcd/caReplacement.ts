@@ -50,6 +50,7 @@ export function replaceEtcdCa(args: CaReplacementArgs): remote.Command | undefin
   const hasFinished = state.has("etcd-check-members");
   const isDue = args.isAdopted && hasGeneratedCa && !hasFinished;
   // After the replacement, the steps are still declared for the hosts that ran them. Otherwise the next run would show their deletion.
+  // They do nothing on a host that has the new CA.
   const hosts = args.hosts.filter((host) => isDue || state.has(`${host.name}-drop-etcd-ca`));
   if (isDue) refuseMaintenance(hosts);
 

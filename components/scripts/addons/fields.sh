@@ -1,6 +1,6 @@
 # Applies the objects of manifests for manifests.sh, and removes the fields that a manifest no longer has. Begin reading at apply_fields.
 # OBJECTS is JSON, one object a line. The usual way is server-side apply ("on the server"), in which the API server records which field
-# manager has set each field. Server-side apply refuses some objects that a plain `kubectl apply` accepts. Those are applied "on the client".
+# manager has set each field. Server-side apply refuses some objects that `kubectl apply` accepts. Those are applied "on the client".
 # Uses addons/manifests.sh (installed_objects), node/node.sh (kube).
 
 # This pattern matches the errors after which the client is tried. The server refuses a list with a key twice, and a null in a custom

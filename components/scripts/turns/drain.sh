@@ -1,5 +1,5 @@
-# Drains a node by evicting its pods. `kubectl drain` is not used: it cannot hold a pod back, and gives up at some refusals. With a kubelet's
-# credential, it also fails when a pod has gone. `kube` runs kubectl as the administrator, or on a worker with the kubelet's credential.
+# Drains a node by evicting its pods. `kubectl drain` is not used: it cannot hold a pod back, and gives up at some refusals. With a
+# kubelet's credential, it also fails when a pod has gone. `kube` runs kubectl as the administrator, or on a worker as the kubelet.
 # Uses lib/commands.sh (cannot_check), lib/lib.sh (die, note), lib/wait.sh (awaiting, wait_until).
 # Uses lib/words.sh (first_lines, in_one_line, last_words), node/api-requests.sh (api_get), node/leases.sh (can_end_pods).
 # Uses node/node-smoke-test.sh (fault), node/node.sh (kube), turns/turn-record.sh (cordon_node, read_turn, return_this_node).
@@ -105,8 +105,9 @@ drain_this_node() {
   await_detached_volumes "$HOST_NAME"
 }
 
-# choose_own_pods: the CHOOSER of drain_this_node. It chooses all unfinished pods, except static pods and those of DaemonSets. The first call
-# notes their UIDs in the caller's UIDS. Later calls ignore new pods, because a pod that tolerates the cordon may come back again and again.
+# choose_own_pods: the CHOOSER of drain_this_node. It chooses all unfinished pods, except static pods and those of DaemonSets.
+# The first call notes their UIDs in the caller's UIDS. Later calls ignore new pods, because a pod that tolerates the cordon may come back
+# again and again.
 choose_own_pods() {
   local pods
   pods=$(kube get pods -A --field-selector "spec.nodeName=$HOST_NAME" -o json | jq -ec '[.items[]

@@ -3,7 +3,7 @@
 # promise is that an application with several replicas always keeps a Ready pod.
 # Both functions run on a control plane node, because a kubelet sees no pods of other nodes. They read these variables:
 # - CALLER: the command that takes the turn, such as `pulumi up`.
-# - RULES: the settings of `kubernetes.rollout` in JSON (`TurnRules` of components/render/turns/rules.ts).
+# - RULES: the rules for turns from `kubernetes.rollout`, in JSON (`TurnRules` of components/render/turns/rules.ts).
 # - BEFORE_NODE and AFTER_NODE: the user's commands that run before and after a turn.
 # An application is the pods of one owner, such as a Deployment. A turn's "record" is an annotation of the Node (turn-record.sh), which
 # outlives an interruption. judgement.jq makes the decisions: its function `judge` says what a turn does to each application.
@@ -155,7 +155,7 @@ interruption_advice() {
 # 7. and the following lines: why each application blocks
 judge_turn() {
   # `judge` gives an object for each affected application. In it, `evict` has the pods to evict now, and `awaits` those that must be gone.
-  # `holds` means that the application's Ready pods must stay for now, and `excused` that it may be interrupted.
+  # `holds` means that the application depends on its pods here, so they cannot all go at once. If it is `excused`, it may be interrupted.
   wait_until 60 "the API" survey nodes pods volumes owners budgets ||
     cannot_check "which applications run on the nodes, so none was touched" "see that the API answers"
   VERDICT=$(ask_survey 'judge($turn) as $all | ($all | map(select(.effect == "blocks"))) as $blocked
@@ -174,8 +174,9 @@ judge_turn() {
       ($blocked[] | "    the \(.kind) \(.application): \(.why)")' --argjson turn "$1")
 }
 
-# open_turn NODE: writes the `record` of VERDICT into the Node, and cordons the Node if the turn needs that. `cordon` says whether a turn has
-# cordoned the Node. It stays false if the user had cordoned it before ($cordoned), so that the end of the turn leaves that cordon alone.
+# open_turn NODE: writes the `record` of VERDICT into the Node, and cordons the Node if the turn needs that.
+# The field `cordon` says whether a turn has cordoned the Node. It stays false if the user had cordoned the Node before ($cordoned), so
+# that the end of the turn leaves the user's cordon alone.
 open_turn() {
   change_turn "$1" '$verdict.record + {by: $by, since: (now | floor), cordon: (.cordon or ($verdict.cordons and ($cordoned | not)))}' \
     --argjson verdict "$VERDICT" --arg by "$CALLER"

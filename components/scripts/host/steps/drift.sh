@@ -128,8 +128,8 @@ compare_folder() {
   [[ $(digest_of "$1") == "$2" ]] || differs file "$1" unchanged changed
 }
 
-# compare_containerd_keys PATH: reports if containerd's config.toml has keys that somebody else has added. lost_settings prints the keys that
-# are neither in CONTAINERD_CONFIG, which is the baseline's copy here, nor recorded as ours.
+# compare_containerd_keys PATH: reports if containerd's config.toml has keys that somebody else has added. lost_settings prints the keys
+# that are neither in CONTAINERD_CONFIG, which is the baseline's copy here, nor recorded as ours.
 compare_containerd_keys() {
   [[ ! -f $1 || -z $(CONTAINERD_CONFIG=$(<"$TEXTS$1") lost_settings) ]] || echo added-settings
 }
