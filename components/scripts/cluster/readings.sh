@@ -145,7 +145,7 @@ read_waiting_pods() {
     '/api/v1/pods?fieldSelector=spec.nodeName%3D,status.phase%3DPending&resourceVersion=0'
 }
 
-# read_leases: prints the leases of kube-system. The lease `kubeadm-ha` is the cluster's lock, and only its holder is printed.
+# read_leases: prints the leases of kube-system. The lease `kubeadm-ha` is the cluster's lock. Only that lease gets `holder` and `since`.
 read_leases() {
   read_lists leases '{leases: map({name: .metadata.name, age: (.spec.renewTime | age), seconds: .spec.leaseDurationSeconds}
     + if .metadata.name == "kubeadm-ha" then {holder: .spec.holderIdentity, since: .spec.acquireTime} else {} end)}' \
