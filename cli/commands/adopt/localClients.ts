@@ -43,18 +43,20 @@ async function findingsOf(cluster: FoundCluster, daemonSet: unknown): Promise<Fi
   const sources = await Promise.all(
     containers.map((container) => sourceOf(cluster, namespace, container)),
   );
-  const local = sources.find((source) => source !== undefined && isLoopback(source.host));
-  if (local === undefined) return [];
-  const place = local.map === "" ? "the DaemonSet" : `the ConfigMap ${local.map}`;
-  const byHand = `give ${apiVariable} and KUBERNETES_SERVICE_PORT in ${place} the cluster's endpoint, and restart the pods that use them`;
-  const isCalicos = mapPath(namespace, local.map) === calicoEndpoint;
+  const loopbackSource = sources.find((source) => source !== undefined && isLoopback(source.host));
+  if (loopbackSource === undefined) return [];
+  const place = loopbackSource.map === "" ? "the DaemonSet" : `the ConfigMap ${loopbackSource.map}`;
+  const manualFix = `give ${apiVariable} and KUBERNETES_SERVICE_PORT in ${place} the cluster's endpoint, and restart the pods that use them`;
+  const isCalicoConfigMap = configMapPath(namespace, loopbackSource.map) === calicoEndpoint;
   return [
     {
       // A cluster without workers is only harmed when it gets one.
       kind: cluster.workers.length > 0 ? "obstacle" : "note",
       hosts: [],
-      what: `the DaemonSet ${namespace}/${textAt(daemonSet, "metadata.name")} asks the API at ${local.host}, where a new worker has no proxy`,
-      fix: isCalicos ? `${converting("A proxy on localhost", withEndpoint)}; or ${byHand}` : byHand,
+      what: `the DaemonSet ${namespace}/${textAt(daemonSet, "metadata.name")} asks the API at ${loopbackSource.host}, where a new worker has no proxy`,
+      fix: isCalicoConfigMap
+        ? `${converting("A proxy on localhost", withEndpoint)}; or ${manualFix}`
+        : manualFix,
     },
   ];
 }
@@ -75,8 +77,8 @@ async function sourceOf(
   namespace: string,
   container: unknown,
 ): Promise<ApiHostSource | undefined> {
-  const inMap = async (map: string, key: string): Promise<ApiHostSource> => {
-    const data = map === "" ? {} : (await cluster.get(mapPath(namespace, map)))?.["data"];
+  const sourceInConfigMap = async (map: string, key: string): Promise<ApiHostSource> => {
+    const data = map === "" ? {} : (await cluster.get(configMapPath(namespace, map)))?.["data"];
     return { map, host: (data as Record<string, string> | undefined)?.[key] ?? "" };
   };
   const variable = listAt(container, "env").findLast(
@@ -85,13 +87,13 @@ async function sourceOf(
   if (variable !== undefined) {
     const reference = valueAt(variable, "valueFrom.configMapKeyRef");
     if (reference === undefined) return { map: "", host: textAt(variable, "value") };
-    return inMap(textAt(reference, "name"), textAt(reference, "key"));
+    return sourceInConfigMap(textAt(reference, "name"), textAt(reference, "key"));
   }
   const maps = listAt(container, "envFrom").map((entry) => textAt(entry, "configMapRef.name"));
-  const all = await Promise.all(maps.map((map) => inMap(map, apiVariable)));
+  const all = await Promise.all(maps.map((map) => sourceInConfigMap(map, apiVariable)));
   return all.findLast(({ host }) => host !== "");
 }
 
-function mapPath(namespace: string, name: string): string {
+function configMapPath(namespace: string, name: string): string {
   return `/api/v1/namespaces/${namespace}/configmaps/${name}`;
 }

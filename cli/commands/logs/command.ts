@@ -46,14 +46,18 @@ export function createCommand(): Command {
 /** The exit codes of `timeout`, of a writer whose reader has left (SIGPIPE), and of `ssh`. */
 const exitCodes = { timeIsOver: 124, notRead: 141, noConnection: 255 } as const;
 
-async function run(name: string, log: string, options: StackOptions & LogOptions): Promise<void> {
+async function run(
+  hostName: string,
+  log: string,
+  options: StackOptions & LogOptions,
+): Promise<void> {
   const stack = await readStack(options);
   const { settings } = stack;
-  const parameters = logParameters(namedHost(settings, name), settings.spec, log, options);
-  const exitCode = await new StackHosts(stack).watch(name, "show-logs", parameters);
-  if (exitCode === exitCodes.noConnection) throw new Failure(`${name}: no connection by SSH`);
+  const parameters = logParameters(namedHost(settings, hostName), settings.spec, log, options);
+  const exitCode = await new StackHosts(stack).watch(hostName, "show-logs", parameters);
+  if (exitCode === exitCodes.noConnection) throw new Failure(`${hostName}: no connection by SSH`);
   if (exitCode === exitCodes.timeIsOver)
-    throw new Failure(`${name}: a log is followed for one hour`);
+    throw new Failure(`${hostName}: a log is followed for one hour`);
   // A reader that has left, as after `| head`, is no error. For any other failure, the host has already printed the reason.
   if (exitCode !== 0 && exitCode !== exitCodes.notRead) process.exitCode = 1;
 }
@@ -73,14 +77,14 @@ const defaultLines = "200";
 export function logParameters(
   { role, host }: HostEntry,
   spec: Spec,
-  name: string,
+  logName: string,
   { follow, since, tail, lines = tail ?? (since === undefined ? defaultLines : "all") }: LogOptions,
 ): Values<"show-logs"> {
   const logs = logsOf(role, spec);
   // The name is that of a component, such as `kubelet`, or else that of a step, such as `join`.
-  const source = logs.get(name) ?? stepLogsOf(role, spec).get(name);
+  const source = logs.get(logName) ?? stepLogsOf(role, spec).get(logName);
   if (source === undefined) {
-    throw new Failure(`${host.name} has no log ${name}`, {
+    throw new Failure(`${host.name} has no log ${logName}`, {
       fix: `choose one of ${[...logs.keys()].join(", ")}, or the name of a step that \`kubeadm-ha logs ${host.name}\` shows`,
     });
   }

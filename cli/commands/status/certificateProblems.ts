@@ -23,7 +23,7 @@ export function futureCertificates(seen: Observations): readonly string[] {
   return hostFactsOf(seen).flatMap(([host, { kubeletCertificate }]) => {
     const isControlPlane = spec.controlPlanes.some(({ name }) => name === host);
     const isWorker = !answers.has(host);
-    const describe = (what: string, begins: number | undefined): readonly string[] => {
+    const messagesFor = (what: string, begins: number | undefined): readonly string[] => {
       if (begins === undefined || !isInFuture(begins, now)) return [];
       const problem = `${what} only becomes valid in ${duration(begins * 1000 - now.getTime())}`;
       // A control plane node renews its own certificates. A worker gets a new certificate by a repair.
@@ -34,8 +34,8 @@ export function futureCertificates(seen: Observations): readonly string[] {
       return [failureText(problem, fix, host)];
     };
     return [
-      ...describe("a certificate", factsOf(answers, host).certificatesBegin),
-      ...describe("the kubelet's client certificate", kubeletCertificate?.begins),
+      ...messagesFor("a certificate", factsOf(answers, host).certificatesBegin),
+      ...messagesFor("the kubelet's client certificate", kubeletCertificate?.begins),
     ];
   });
 }
@@ -43,13 +43,13 @@ export function futureCertificates(seen: Observations): readonly string[] {
 function expiringCertificates({ spec, answers, now }: Observations): readonly string[] {
   const margin = expiryMarginOf(spec);
   const expiring = [...answers.keys()].flatMap((name) => {
-    const left = (factsOf(answers, name).certificatesExpire ?? Infinity) * 1000 - now.getTime();
-    return left < margin ? [{ name, left }] : [];
+    const timeLeft = (factsOf(answers, name).certificatesExpire ?? Infinity) * 1000 - now.getTime();
+    return timeLeft < margin ? [{ name, left: timeLeft }] : [];
   });
   if (expiring.length === 0) return [];
-  const left = Math.min(...expiring.map((host) => host.left));
+  const shortestTimeLeft = Math.min(...expiring.map((host) => host.left));
   return [
-    `certificates on ${namesOf(expiring)} ${left > 0 ? `expire in ${duration(left)}` : "have expired"}`,
+    `certificates on ${namesOf(expiring)} ${shortestTimeLeft > 0 ? `expire in ${duration(shortestTimeLeft)}` : "have expired"}`,
   ];
 }
 
@@ -70,12 +70,12 @@ function expiringKubeletCertificates(seen: Observations): readonly string[] {
   return hostFactsOf(seen).flatMap(([host, { kubeletCertificate }]) => {
     if (kubeletCertificate === undefined) return [];
     const { begins, expires } = kubeletCertificate;
-    const left = expires * 1000 - seen.now.getTime();
-    if (left <= 0)
+    const timeLeft = expires * 1000 - seen.now.getTime();
+    if (timeLeft <= 0)
       return failureText("the kubelet's client certificate has expired", repairAdvice(host), host);
-    if (left >= kubeletExpiryMarginOf((expires - begins) * 1000)) return [];
+    if (timeLeft >= kubeletExpiryMarginOf((expires - begins) * 1000)) return [];
     return failureText(
-      `the kubelet has not renewed its client certificate, which expires in ${duration(left)}`,
+      `the kubelet has not renewed its client certificate, which expires in ${duration(timeLeft)}`,
       `run \`kubeadm-ha ssh ${host} sudo systemctl restart kubelet\`, and approve its request if \`kubectl get csr\` shows it as Pending`,
       host,
     );

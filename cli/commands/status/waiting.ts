@@ -56,11 +56,11 @@ export async function waitingIn(
   earlierAnswers: Answers,
 ): Promise<WaitingAnswers> {
   // These are all hosts of the stack file, except those with `maintenance: true`.
-  const all = maintainedHostsOf(spec);
-  const workers = all.filter(({ role }) => role === "worker");
+  const allHosts = maintainedHostsOf(spec);
+  const workers = allHosts.filter(({ role }) => role === "worker");
   const skipped = allWorkers ? [] : workers.slice(loginsAtOnce);
-  const wanted = [
-    ...all.filter(({ role }) => role !== "worker"),
+  const selectedHosts = [
+    ...allHosts.filter(({ role }) => role !== "worker"),
     ...workers.filter((worker) => !skipped.includes(worker)),
   ];
   const { loadBalancers, apiServers, etcd, nodes } = cluster;
@@ -71,7 +71,7 @@ export async function waitingIn(
       : [...loadBalancers, ...apiServers, ...etcd].some(
           (part) => part.name === name && part.state === "unknown",
         );
-  const available = wanted.filter(({ name, role }) => !isUnavailable(name, role));
+  const available = selectedHosts.filter(({ name, role }) => !isUnavailable(name, role));
   const facts = new Map(available.map(({ name }) => [name, factsOf(earlierAnswers, name)]));
   const withoutAnswer = available.filter(({ name }) => !facts.get(name)?.waiting);
   // The nodes keep local volumes in this directory, and report how full its disk is. It is `undefined` without the setting `localStorage`.
@@ -94,7 +94,7 @@ export async function waitingIn(
   return {
     facts,
     hosts: answered,
-    unchecked: wanted
+    unchecked: selectedHosts
       .map(({ name }) => name)
       .filter((name) => answered.every((host) => host.name !== name)),
     skipped: skipped.map(({ name }) => name),

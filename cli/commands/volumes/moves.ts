@@ -41,10 +41,12 @@ export async function planMoves(
   to: string | undefined,
 ): Promise<PlannedMove[]> {
   // By node: the bytes that the moves planned so far will take, so that later moves do not count on the same room.
-  const promised = new Map<string, number>();
+  const reservedBytes = new Map<string, number>();
   const planned: PlannedMove[] = [];
   for (const claim of claims) {
-    const plan = await planMove(site, inventory, { claim, to, promised }).catch(asFailure);
+    const plan = await planMove(site, inventory, { claim, to, promised: reservedBytes }).catch(
+      asFailure,
+    );
     // If this claim has an unfinished move, its refusal also says how to call that move off.
     const refusalOf = ({ problem, fix, host }: Failure): NonNullable<PlannedMove["refusal"]> => {
       const cancel = site.command("cancel", claim);
@@ -61,7 +63,8 @@ export async function planMoves(
     const { move, bytes, files, applications } = plan;
     // The effect "blocks" means that the pods may not be stopped. The effect "waits" ends by itself, and so refuses nothing here.
     const blocked = blockingFailureOf(applications.filter(({ effect }) => effect === "blocks"));
-    if (blocked === undefined) promised.set(move.to, (promised.get(move.to) ?? 0) + bytes);
+    if (blocked === undefined)
+      reservedBytes.set(move.to, (reservedBytes.get(move.to) ?? 0) + bytes);
     planned.push({
       claims: claimsOf(move.volumes),
       from: move.from,
@@ -117,7 +120,7 @@ export async function carryOutAll(site: VolumeSite, moves: readonly PlannedMove[
 async function planWhenPodsMayStop(site: VolumeSite, request: MoveRequest): Promise<MovePlan> {
   // 600 seconds is the default of the setting `readySeconds`.
   const deadline = Date.now() + (site.rules.readySeconds ?? 600) * 1000;
-  let reported = "";
+  let lastPrintedProblem = "";
   for (;;) {
     const plan = await planMove(site, await site.claims.list(), request);
     const blocking = plan.applications.filter(({ effect }) => ["blocks", "waits"].includes(effect));
@@ -125,8 +128,8 @@ async function planWhenPodsMayStop(site: VolumeSite, request: MoveRequest): Prom
     if (blocked === undefined) return plan;
     if (Date.now() > deadline || blocking.some(({ effect }) => effect === "blocks"))
       throw new Failure(`${request.claim} stays: ${blocked.problem}`, { fix: blocked.fix });
-    if (blocked.problem !== reported) note(`waiting for ${blocked.problem}`);
-    reported = blocked.problem;
+    if (blocked.problem !== lastPrintedProblem) note(`waiting for ${blocked.problem}`);
+    lastPrintedProblem = blocked.problem;
     await sleep(3000);
   }
 }

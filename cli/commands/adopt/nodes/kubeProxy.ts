@@ -62,11 +62,11 @@ export async function describeKubeProxy(cluster: FoundCluster): Promise<Descript
     ),
   ];
   const podSubnet = textAt(cluster.configuration, "networking.podSubnet");
-  const reason =
+  const restartReason =
     podSubnet !== "" && isZero(proxyConfig["clusterCIDR"])
       ? `because it gets the clusterCIDR ${podSubnet}`
       : "if kubeadm writes its edited objects differently";
-  const restarted = restart(`kube-proxy, ${reason}; its rules stay in the meantime`);
+  const restartFinding = restart(`kube-proxy, ${restartReason}; its rules stay in the meantime`);
   const isEdited = losses.length > 0 || [configMap, daemonSet].some(hasOtherAuthor);
   return {
     settings: {
@@ -75,7 +75,7 @@ export async function describeKubeProxy(cluster: FoundCluster): Promise<Descript
         ...(unknownKeys.length > 0 && { allowUnknownKeys: unknownKeys }),
       },
     },
-    findings: [...losses, ...(isEdited ? [restarted] : [])],
+    findings: [...losses, ...(isEdited ? [restartFinding] : [])],
   };
 }
 

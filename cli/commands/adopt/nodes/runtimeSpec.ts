@@ -10,7 +10,7 @@ import type { Containerd } from "./containerd";
 import type { Inventory } from "./inventory";
 import { leafPathOf } from "./leaves";
 
-const setting = "containerd.runtimes.runc.base_runtime_spec";
+const specSettingPath = "containerd.runtimes.runc.base_runtime_spec";
 
 /**
  * The fields that are left out when two specs are compared. `process.rlimits` has the limit of open files, so it may differ, and
@@ -33,20 +33,20 @@ export async function withoutRuntimeSpec(
   inventory: Inventory,
   found: Containerd,
 ): Promise<Containerd & { readonly openFiles?: number }> {
-  const path = found.leaves.find((leaf) => leafPathOf(leaf) === setting)?.value;
+  const path = found.leaves.find((leaf) => leafPathOf(leaf) === specSettingPath)?.value;
   if (typeof path !== "string") return found;
   const customSpec = jsonIn((await inventory.host.readFiles([path])).get(path) ?? "");
   // The inventory's section "runtime-spec" is containerd's default spec, as `ctr oci spec` prints it.
   const openFiles = onlyLimitIn(customSpec, jsonIn(inventory.part("runtime-spec")));
   if (openFiles === undefined) return found;
-  const replaced = note(
+  const replacementNote = note(
     `containerd.openFiles takes the place of containerd's base_runtime_spec ${path}, which only limits open files; keep that file until the takeover has ended`,
   );
   return {
     ...found,
     openFiles,
-    leaves: found.leaves.filter((leaf) => leafPathOf(leaf) !== setting),
-    remarks: [...found.remarks, replaced],
+    leaves: found.leaves.filter((leaf) => leafPathOf(leaf) !== specSettingPath),
+    remarks: [...found.remarks, replacementNote],
   };
 }
 
@@ -58,8 +58,8 @@ function onlyLimitIn(spec: unknown, defaultSpec: unknown): number | undefined {
   const limits = listAt(spec, "process.rlimits");
   const hard = valueAt(limits[0], "hard");
   // The setting is one number, so the soft limit must equal the hard one. The schema then checks its range.
-  const isPlain =
+  const differsOnlyInLimit =
     isDeepStrictEqual(nodeFields, defaultFields) &&
     isDeepStrictEqual(limits, [{ type: "RLIMIT_NOFILE", hard, soft: hard }]);
-  return isPlain ? containerd.safeParse({ openFiles: hard }).data?.openFiles : undefined;
+  return differsOnlyInLimit ? containerd.safeParse({ openFiles: hard }).data?.openFiles : undefined;
 }

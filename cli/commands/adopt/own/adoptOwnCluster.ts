@@ -41,8 +41,8 @@ export async function adoptOwnCluster(options: OwnClusterOptions): Promise<void>
   const stack = findStack(options);
   const { reference, name, fileName } = stack;
   // This throws if the stack has resources, unless they are of format 1. Such a state is still read for the cluster's id and etcd's CA.
-  const hasOldState = (await ensureEmptyStack(stack)) === "first format";
-  const previousState = hasOldState ? await readFormerState(reference) : undefined;
+  const hasPreviousState = (await ensureEmptyStack(stack)) === "first format";
+  const previousState = hasPreviousState ? await readFormerState(reference) : undefined;
   const { stackFile, text } = await readConfiguration(name, ["--stack", reference], fileName);
   const settings = resolveSettings(stackFile);
   refuseMaintenance(settings);
@@ -91,7 +91,7 @@ export async function adoptOwnCluster(options: OwnClusterOptions): Promise<void>
   );
   writeFileSync(fileName, await withProgress("encrypting the keys", newText));
   report(stack, clusterId, [...findings, ...effectsOf(settings, keys, hosts)]);
-  sayNext(stack, hasOldState);
+  sayNext(stack, hasPreviousState);
 }
 
 /** A run skips a host in maintenance, and keeps what the state has about it. An empty state has nothing to keep. */
@@ -128,9 +128,9 @@ function withAdoptSection(
   return document.toString({ lineWidth: 0 });
 }
 
-function report({ fileName }: LostStack, id: string, all: readonly Finding[]): void {
+function report({ fileName }: LostStack, id: string, findings: readonly Finding[]): void {
   const listOf = (kind: Finding["kind"]): string[] =>
-    all.filter((finding) => finding.kind === kind).flatMap(linesOf);
+    findings.filter((finding) => finding.kind === kind).flatMap(linesOf);
   const restarts = listOf("restart");
   const notes = listOf("note");
   say(`${fileName} now has the id and the keys of the cluster ${id}. No host was changed.`);
@@ -148,8 +148,15 @@ function sayNext({ reference }: LostStack, hasPreviousState: boolean): void {
       ? "Do not run `pulumi destroy` now: the stack still has its previous state, which would erase the hosts. Save that state, and give it up."
       : "Never use a copy of the previous state again, should one turn up: it would manage the same hosts, and its `pulumi destroy` would erase them.",
   );
-  const givingUp = ["pulumi stack export --file former-state.json", "pulumi state delete --all"];
-  const commands = [...(hasPreviousState ? givingUp : []), "pulumi up", "kubeadm-ha backup"];
+  const discardStateCommands = [
+    "pulumi stack export --file former-state.json",
+    "pulumi state delete --all",
+  ];
+  const commands = [
+    ...(hasPreviousState ? discardStateCommands : []),
+    "pulumi up",
+    "kubeadm-ha backup",
+  ];
   say("Next:", ...commands.map((command) => `  ${command} --stack ${reference}`));
   say(
     "When `pulumi up` has succeeded, remove the section adopt: with it, a run on any empty state would take the hosts.",
