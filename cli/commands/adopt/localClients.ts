@@ -8,7 +8,7 @@ import type { FoundCluster } from "./foundCluster";
 import { textAt } from "./record";
 import { isLoopback } from "./refusals";
 
-/** Calico takes the API's address from this ConfigMap. kubespray 2.30 and later put localhost there. */
+/** The API path of the ConfigMap from which Calico takes the API's address. kubespray 2.30 and later put localhost there. */
 export const calicoEndpoint =
   "/api/v1/namespaces/kube-system/configmaps/kubernetes-services-endpoint";
 
@@ -47,10 +47,11 @@ async function findingsOf(cluster: FoundCluster, daemonSet: unknown): Promise<Fi
   if (loopbackSource === undefined) return [];
   const place = loopbackSource.map === "" ? "the DaemonSet" : `the ConfigMap ${loopbackSource.map}`;
   const manualFix = `give ${apiVariable} and KUBERNETES_SERVICE_PORT in ${place} the cluster's endpoint, and restart the pods that use them`;
+  // `kubeadm-ha convert` can correct Calico's ConfigMap. `converting` words that advice, and takes a heading of the manual and an option.
   const isCalicoConfigMap = configMapPath(namespace, loopbackSource.map) === calicoEndpoint;
   return [
     {
-      // A cluster without workers is only harmed when it gets one.
+      // An obstacle refuses the adoption. A cluster without workers only gets a note, because nothing fails until a worker is added.
       kind: cluster.workers.length > 0 ? "obstacle" : "note",
       hosts: [],
       what: `the DaemonSet ${namespace}/${textAt(daemonSet, "metadata.name")} asks the API at ${loopbackSource.host}, where a new worker has no proxy`,
@@ -65,7 +66,8 @@ async function findingsOf(cluster: FoundCluster, daemonSet: unknown): Promise<Fi
 function isForControlPlanes(pod: unknown): boolean {
   const role = "node-role\\.kubernetes\\.io/(control-plane|master)";
   const required = "affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution";
-  // In the JSON, the label is either a key of `nodeSelector`, and followed by a colon, or it is in a term with Exists or In.
+  // The JSON text is searched for the role's label. The label is followed by a colon where it is a key of `nodeSelector`, and by the
+  // operator Exists or In where it is in a term of the node affinity.
   return new RegExp(`"${role}"(:|,"operator":"(Exists|In)")`).test(
     JSON.stringify([valueAt(pod, "nodeSelector"), valueAt(pod, required)]),
   );

@@ -43,7 +43,10 @@ export function createCommand(): Command {
     .action(run);
 }
 
-/** The exit codes of `timeout`, of a writer whose reader has left (SIGPIPE), and of `ssh`. */
+/**
+ * The exit codes with a special meaning. `timeout` on the host returns 124 after a log was followed for an hour. 141 is SIGPIPE: the
+ * output's reader has left, as after `| head`. `ssh` returns 255 if it has no connection.
+ */
 const exitCodes = { timeIsOver: 124, notRead: 141, noConnection: 255 } as const;
 
 async function run(
@@ -54,11 +57,12 @@ async function run(
   const stack = await readStack(options);
   const { settings } = stack;
   const parameters = logParameters(namedHost(settings, hostName), settings.spec, log, options);
+  // `watch` runs the step on the host, and passes its output on to the terminal as it comes.
   const exitCode = await new StackHosts(stack).watch(hostName, "show-logs", parameters);
   if (exitCode === exitCodes.noConnection) throw new Failure(`${hostName}: no connection by SSH`);
   if (exitCode === exitCodes.timeIsOver)
     throw new Failure(`${hostName}: a log is followed for one hour`);
-  // A reader that has left, as after `| head`, is no error. For any other failure, the host has already printed the reason.
+  // SIGPIPE is no error. For any other failure, the host has already printed the reason.
   if (exitCode !== 0 && exitCode !== exitCodes.notRead) process.exitCode = 1;
 }
 
@@ -73,7 +77,11 @@ export interface LogOptions {
 /** How many lines are shown without `--lines` and `--since`. */
 const defaultLines = "200";
 
-/** Returns the parameters of the step `show-logs`. @throws Failure if the host has no such log, or if an option is wrong. */
+/**
+ * Returns the parameters of the step `show-logs`. `--tail` is another name for `--lines`, and `--since` alone shows all lines of its time.
+ *
+ * @throws Failure if the host has no such log, or if an option is wrong.
+ */
 export function logParameters(
   { role, host }: HostEntry,
   spec: Spec,
@@ -81,7 +89,7 @@ export function logParameters(
   { follow, since, tail, lines = tail ?? (since === undefined ? defaultLines : "all") }: LogOptions,
 ): Values<"show-logs"> {
   const logs = logsOf(role, spec);
-  // The name is that of a component, such as `kubelet`, or else that of a step, such as `join`.
+  // The log belongs to a component, such as `kubelet`, or else to a step, such as `join`.
   const source = logs.get(logName) ?? stepLogsOf(role, spec).get(logName);
   if (source === undefined) {
     throw new Failure(`${host.name} has no log ${logName}`, {
@@ -89,6 +97,7 @@ export function logParameters(
     });
   }
   if (!/^(\d{1,9}|all)$/.test(lines)) throw new Failure(`--lines ${lines}: write a number, or all`);
+  // JOURNAL selects entries of the systemd journal, and LOG_FILES names files.
   return {
     JOURNAL: source.journal?.join(" ") ?? "",
     LOG_FILES: source.files?.join(" ") ?? "",

@@ -1,5 +1,6 @@
 // After `kubeadm-ha status` has found parts that are down (a load balancer, an etcd member, a node), this file asks their hosts why. No
 // other host is asked, so this takes no time in a healthy cluster.
+// A host answers with `Finding`s, each with a `code` such as "no-quorum". A `Cause` is a host's first finding, with advice for the user.
 import { hostLines } from "../../../components/text/records";
 import { asFailure, Failure } from "../../../config/common/failure";
 import { etcdMembersOf } from "../../../config/facts/topology";
@@ -30,18 +31,22 @@ export interface CauseOptions extends StackChoice {
 const diagnosisTimeout = 30_000;
 
 /**
- * The causes that need `kubeadm-ha repair` after their manual fix. A bad disk, a wrong clock or a second manifest may have left damage.
- * Without quorum, `repair` names the data to restore.
+ * The codes for which `kubeadm-ha repair` is suggested in addition to a manual fix. A bad disk, a wrong clock or a second manifest of a
+ * static pod may have left damage. Without quorum, `repair` tells the user which data to restore.
  */
 const needsRepairAfterFix = /^(disk-|clock|second-manifest|no-quorum)/;
 
-/** Asks each host with a part that is down for its root cause. Hosts on which others depend, such as load balancers, come first. */
+/**
+ * Asks each host with a part that is down for its root cause. Hosts on which others depend, such as load balancers, come first.
+ *
+ * @param seen all that `kubeadm-ha status` has learned so far. `seen.answers` has each host's facts, or the Failure of the login.
+ */
 export async function causesIn(
   seen: Observations,
   hosts: Pick<StackHosts, "run">,
   options: CauseOptions,
 ): Promise<readonly Cause[]> {
-  // A lost voter is an etcd member that some other members no longer count.
+  // A lost voter is an etcd member that is missing from the voting members in some other members' view.
   const lostVoters = lostVotersOf(etcdMembersOf(seen.spec), seen.answers);
   const suspects = suspectsIn(seen, lostVoters);
   const workers = suspects.filter(({ role }) => role === "worker");
@@ -53,10 +58,12 @@ export async function causesIn(
     const findings = await findingsOn(seen.spec, hosts, host);
     // A host lists its root cause first.
     const [rootCause] = withLostVoters(host.name, findings, lostVoters);
-    // A lost voter on another host is reported for that host.
+    // "other-voter-lost" says that the fault lies with another host's member. That other host reports the cause.
     if (rootCause === undefined || rootCause.code === "other-voter-lost") return [];
     return [withAdvice(seen, host.name, rootCause, options)];
   });
+  // `stuckMembersIn` adds the members of an existing etcd that accept connections and serve nothing. `withoutSymptoms` drops the causes
+  // that may only follow from a sick etcd member or API server.
   return withoutSymptoms(seen, [...stuckMembersIn(seen), ...causes.flat()]);
 }
 
@@ -75,7 +82,10 @@ function withAdvice(seen: Observations, host: string, finding: Finding, stack: S
   };
 }
 
-/** Returns the hosts to ask, in the order for repairing them. Unreachable hosts are left out: HostUnreachable already has their reason. */
+/**
+ * Returns the hosts to ask, in the order for repairing them. Unreachable hosts are left out, because `status` already reports them as the
+ * problem HostUnreachable. A `MaintainedHost` is any host of the stack file without `maintenance: true`.
+ */
 function suspectsIn(
   seen: Observations,
   lostVoters: readonly LostVoter[],
@@ -125,7 +135,7 @@ async function findingsOn(
   );
   if (!(answer instanceof Failure)) return answer.findings;
   const [text = ""] = answer.problem.split("\n");
-  // The code "slow" means that the host has accepted the login, so it is reachable.
+  // A failure with the code "slow" is a timeout after the host has accepted the login. Such a host is reachable.
   const isUnreachable = answer.isUnreachable && answer.code !== "slow";
   return [
     { part: "host", code: isUnreachable ? "unreachable" : "not-examined", text, error: null },

@@ -1,4 +1,6 @@
-// The checks of `kubeadm-ha status` on the certificates of the hosts and their kubelets. Hosts report times in seconds since 1970.
+// The checks of `kubeadm-ha status` on the certificates of the hosts and their kubelets. `status` groups their messages under named
+// problems, such as ClockWrong. Hosts report times in seconds since 1970, and all durations here are in milliseconds.
+// `answers` has the facts of all hosts but the workers. `hostFactsOf` adds the facts of the workers, which are asked later.
 import { failureText } from "../../../config/common/failure";
 import { duration } from "../../shared/terminal/duration";
 import { factsOf, namesOf } from "./cluster";
@@ -28,12 +30,14 @@ export function futureCertificates(seen: Observations): readonly string[] {
       const problem = `${what} only becomes valid in ${duration(begins * 1000 - now.getTime())}`;
       // A control plane node renews its own certificates. A worker gets a new certificate by a repair.
       const renewal = isControlPlane ? renewalAdvice(host) : repairAdvice(host);
-      // Any other host with certificates is an etcd host. Pulumi has dated those, so that host's clock is not the cause.
+      // Any other host with certificates is an etcd host. Pulumi issues its certificates, so correcting the host's clock would not change
+      // their dates, and no fix is suggested.
       const fix =
         isControlPlane || isWorker ? `when the host's clock is right, ${renewal}` : undefined;
       return [failureText(problem, fix, host)];
     };
     return [
+      // `certificatesBegin` is the time from which the host's certificates are valid.
       ...messagesFor("a certificate", factsOf(answers, host).certificatesBegin),
       ...messagesFor("the kubelet's client certificate", kubeletCertificate?.begins),
     ];
@@ -41,6 +45,7 @@ export function futureCertificates(seen: Observations): readonly string[] {
 }
 
 function expiringCertificates({ spec, answers, now }: Observations): readonly string[] {
+  // A certificate is reported in its last 21 days, or in the last third of a short validity.
   const margin = expiryMarginOf(spec);
   const expiring = [...answers.keys()].flatMap((name) => {
     const timeLeft = (factsOf(answers, name).certificatesExpire ?? Infinity) * 1000 - now.getTime();
@@ -53,7 +58,10 @@ function expiringCertificates({ spec, answers, now }: Observations): readonly st
   ];
 }
 
-/** Finds components that still use an old certificate. A host that is being changed is skipped: its restarts follow a little later. */
+/**
+ * Finds components, such as kube-apiserver, that were not restarted after their certificate was replaced. A host that is being changed
+ * (`changing`) is skipped, because its restarts follow a little later.
+ */
 function staleCertificates(seen: Observations): readonly string[] {
   return hostFactsOf(seen).flatMap(([host, { staleComponents = [], changing }]) =>
     (changing ? [] : staleComponents).map((component) =>
@@ -73,6 +81,7 @@ function expiringKubeletCertificates(seen: Observations): readonly string[] {
     const timeLeft = expires * 1000 - seen.now.getTime();
     if (timeLeft <= 0)
       return failureText("the kubelet's client certificate has expired", repairAdvice(host), host);
+    // A kubelet renews its certificate by itself. It is only reported once that renewal is overdue, which depends on the whole validity.
     if (timeLeft >= kubeletExpiryMarginOf((expires - begins) * 1000)) return [];
     return failureText(
       `the kubelet has not renewed its client certificate, which expires in ${duration(timeLeft)}`,

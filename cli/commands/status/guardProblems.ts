@@ -1,12 +1,14 @@
 // A guard is our service on a host that keeps requests away from an etcd member, an API server or a node that hangs: it "takes the server
 // out" (docs/develop/design.md#the-guards). `kubeadm-ha status` reports such servers, and the guards that do not run.
+// `answers` has each host's facts, by the host's name. `cluster` has the state of each server (a `Part`), which is named after its host.
+// ServerTakenOut and GuardDown are names of problems in the output of `status`.
 import { failureText } from "../../../config/common/failure";
 import { factsOf, isTooSlow, isUp, namesOf, type Cluster, type Part } from "./cluster";
 import type { Answers, Guard, TakenOutReason } from "./facts";
 import { groupsBy } from "./kubernetesProblems";
 import type { Observations } from "./observations";
 
-/** Why a guard has taken a server out, in words. `held` is missing: a command holds that server out on purpose, so it has no fault. */
+/** Why a guard has taken a server out, in words. The reason `held` is no fault, and has no text: a command keeps that server out. */
 export const takenOutReasons: Readonly<Record<Exclude<TakenOutReason, "held">, string>> = {
   unreachable: "it accepts no connection",
   silent: "it does not answer in time",
@@ -36,7 +38,8 @@ export function serversOutIn(answers: Answers, cluster: Cluster): readonly Serve
   const allReports = [...answers.keys()].flatMap((name) =>
     (factsOf(answers, name).takenOut ?? []).flatMap(({ guard, server, reason }) => {
       if (reason === "held") return [];
-      // The guard "etcd" runs on each control plane node. With "no-etcd", it has taken out the API server on its own node, not a member.
+      // The guard "etcd" runs on each control plane node, and takes out etcd members. The exception is the reason "no-etcd": then the guard
+      // has taken out its own node's API server.
       const kind = guard === "etcd" && reason !== "no-etcd" ? "etcd member" : "API server";
       return [{ name, kind, server, reason }];
     }),
@@ -46,7 +49,7 @@ export function serversOutIn(answers: Answers, cluster: Cluster): readonly Serve
       const reports = allReports.filter(
         (report) => report.kind === kind && report.server === server.name,
       );
-      // An API server that has taken itself out for lack of etcd resets all connections. What other guards report only follows from that.
+      // An API server that is out with "no-etcd" resets all connections, so other guards see it fail too. Their reports are dropped.
       const selfReports = reports.filter(({ reason }) => reason === "no-etcd");
       return reports.length === 0
         ? []
@@ -58,7 +61,7 @@ export function serversOutIn(answers: Answers, cluster: Cluster): readonly Serve
   ];
 }
 
-/** Returns the end of the message about a server that is down: who has taken it out, and why. The text is empty if nobody has. */
+/** Returns a suffix for the message about a server that is down: who has taken it out, and why. The suffix is empty if nobody has. */
 export function takenOutNote({ answers, cluster }: Observations, part: Part): string {
   const out = serversOutIn(answers, cluster).find(({ server }) => server === part);
   return out === undefined ? "" : `; it is taken out ${byWhom(out)}`;
@@ -82,6 +85,7 @@ export function stoppedGuards({ answers }: Observations): readonly string[] {
   );
 }
 
+/** Returns a text such as "by cp1, cp2, because it does not answer in time". The health check of an etcd member asks for a leader. */
 function byWhom({ kind, reports }: ServerOut): string {
   const reasons = groupsBy(reports, ({ reason }) =>
     kind === "etcd member" && reason === "unhealthy" ? "it has no leader" : takenOutReasons[reason],
@@ -96,7 +100,7 @@ function fixFor({ kind, server, reports }: ServerOut): string {
   if (hasReason("no-etcd"))
     return `check the routes and firewalls from ${name} to the etcd members, for the port 2379`;
   if (!isUp(server) || hasReason("unhealthy")) return `run \`kubeadm-ha repair ${name}\``;
-  // The server answers on its own host, so the packets are lost on the way.
+  // The server answers on its own host, so the packets are lost on the way. One report points to one route, and several to the server's host.
   const port = kind === "etcd member" ? 2379 : 6443;
   return reports.length === 1
     ? `check the route and the firewalls between ${namesOf(reports)} and ${name}, for the port ${port}`

@@ -1,7 +1,7 @@
-// Asks the hosts what waits for `kubeadm-ha maintenance`: updates of packages, restarts of services, and reboots. `kubeadm-ha status`
-// shows the answers. Logins are slow, so most hosts have already answered during the health check (observe.ts). That check skips the
-// workers, and does not wait for apt to list a host's updates. This file logs in to the hosts whose answer is therefore missing. It also
-// asks each node whose disk for local volumes is nearly full for its largest volumes.
+// Asks the hosts for their pending maintenance, which `kubeadm-ha status` shows: updates of packages, restarts of services, and reboots.
+// The code calls this work "waiting", because it waits for `kubeadm-ha maintenance`.
+// Logins are slow, so the health check (observe.ts) has already collected most answers. Two kinds of hosts are left for this file: the
+// workers, and hosts on which apt had not listed the updates in time. Nodes with a nearly full disk are also asked for their largest volumes.
 import { volumesDirectoryOf } from "../../../config/facts/topology";
 import type { Spec } from "../../../config/schema/spec";
 import { maintainedHostsOf } from "../../shared/hosts/maintainedHosts";
@@ -15,7 +15,7 @@ import { observePart } from "./observe";
 /** One host's answer: its pending `updates`, `restarts` and `reboot` ({@link WaitingFacts}), with the host's name. */
 export interface HostWaiting extends WaitingFacts {
   readonly name: string;
-  /** Only there if a drop-in of containerd is wrong, which shows at containerd's next start. */
+  /** What is wrong with a drop-in file of containerd, if anything. containerd itself would only notice at its next start. */
   readonly dropInProblem?: string;
 }
 
@@ -45,7 +45,7 @@ const measuringTimeout = 25_000;
  * Asks the hosts what waits there. This runs after the cluster's health has been checked, so that it neither slows that check nor waits for
  * hosts that are known to be down.
  *
- * @param allWorkers by default, only as many workers are asked as can be in parallel, so that the time does not grow with the cluster.
+ * @param allWorkers whether to ask all workers. Otherwise only one parallel batch is asked, so the time does not grow with the cluster.
  * @param earlierAnswers the answers of the health check. Hosts that have already said what waits are not asked again.
  */
 export async function waitingIn(
@@ -64,7 +64,8 @@ export async function waitingIn(
     ...workers.filter((worker) => !skipped.includes(worker)),
   ];
   const { loadBalancers, apiServers, etcd, nodes } = cluster;
-  // The health check does not log in to workers, so only their Nodes tell whether they run. For other hosts, "unknown" means no answer.
+  // The health check does not log in to workers, so only a worker's Node tells whether it runs. Any other host is skipped if a server on it
+  // has the state "unknown", which means that the health check got no answer in time.
   const isUnavailable = (name: string, role: string): boolean =>
     role === "worker"
       ? nodes.some((node) => node.name === name && node.state !== "up")
@@ -76,6 +77,7 @@ export async function waitingIn(
   const withoutAnswer = available.filter(({ name }) => !facts.get(name)?.waiting);
   // The nodes keep local volumes in this directory, and report how full its disk is. It is `undefined` without the setting `localStorage`.
   const volumesDirectory = volumesDirectoryOf(spec);
+  // `observePart` asks a host for one group of facts, here "waiting". It returns no facts if the host fails or is too slow.
   await inPool(withoutAnswer, async (host) =>
     facts.set(
       host.name,

@@ -1,5 +1,7 @@
 // The part of `kubeadm-ha volumes move` and `empty` that handles several moves of local volumes: it plans all of them, formats the plans,
 // and carries them out one at a time. plan.ts and move.ts handle a single move.
+// A `VolumeSite` has the stack's settings and the access to the cluster. An `Inventory` lists the cluster's local volumes, their pods, and
+// the moves that have begun. A claim is a PersistentVolumeClaim, written `namespace/name`.
 import { setTimeout as sleep } from "node:timers/promises";
 
 import { formatList } from "../../../components/plan/words";
@@ -28,6 +30,7 @@ export interface PlannedMove {
   /** What is left to copy. Both are 0 if the target has the data already. */
   readonly bytes?: number;
   readonly files?: number;
+  /** The applications whose pods the move stops. */
   readonly applications?: readonly AffectedApplication[];
   /** Only there if the move cannot begin. */
   readonly refusal?: { readonly problem: string; readonly fix: string | null };
@@ -47,7 +50,7 @@ export async function planMoves(
     const plan = await planMove(site, inventory, { claim, to, promised: reservedBytes }).catch(
       asFailure,
     );
-    // If this claim has an unfinished move, its refusal also says how to call that move off.
+    // Turns a failure into a refusal. If an earlier move of this claim is unfinished, the fix also names `kubeadm-ha volumes cancel`.
     const refusalOf = ({ problem, fix, host }: Failure): NonNullable<PlannedMove["refusal"]> => {
       const cancel = site.command("cancel", claim);
       const fixes = fix === undefined ? [] : [fix];
@@ -61,7 +64,8 @@ export async function planMoves(
       continue;
     }
     const { move, bytes, files, applications } = plan;
-    // The effect "blocks" means that the pods may not be stopped. The effect "waits" ends by itself, and so refuses nothing here.
+    // An application's `effect` is "blocks" if its pods may not be stopped, which refuses the move. It is "waits" if they may be stopped
+    // once another pod has started. That is no refusal, because `planWhenPodsMayStop` waits for the pod.
     const blocked = blockingFailureOf(applications.filter(({ effect }) => effect === "blocks"));
     if (blocked === undefined)
       reservedBytes.set(move.to, (reservedBytes.get(move.to) ?? 0) + bytes);
@@ -78,6 +82,7 @@ export async function planMoves(
   return planned;
 }
 
+/** Builds one failure for all applications whose pods cannot be stopped. `withMayInterrupt` words how the user allows the interruption. */
 function blockingFailureOf(blocking: readonly AffectedApplication[]): Failure | undefined {
   if (blocking.length === 0) return undefined;
   const fixes = blocking.map(
@@ -112,13 +117,14 @@ export function plannedLines(planned: PlannedMove): string[] {
 export async function carryOutAll(site: VolumeSite, moves: readonly PlannedMove[]): Promise<void> {
   for (const { claims, to } of moves.filter(({ refusal }) => refusal === undefined)) {
     print("");
+    // One claim is enough, because `planMove` finds the claims that must move with it.
     await carryOutMove(site, await planWhenPodsMayStop(site, { claim: claims[0] ?? "", to }));
   }
 }
 
-/** Plans a move again, and waits while only a starting pod is in the way, such as a pod of the move before. */
+/** Plans a move again. It waits while the only hindrance is a pod that is still starting, for example after the previous move. */
 async function planWhenPodsMayStop(site: VolumeSite, request: MoveRequest): Promise<MovePlan> {
-  // 600 seconds is the default of the setting `readySeconds`.
+  // The setting `readySeconds` limits how long pods may take to get ready. Its default is 600.
   const deadline = Date.now() + (site.rules.readySeconds ?? 600) * 1000;
   let lastPrintedProblem = "";
   for (;;) {

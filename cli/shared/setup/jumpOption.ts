@@ -14,15 +14,17 @@ type UnsupportedOption = "ProxyJump" | "ProxyCommand";
 /**
  * Returns the jump host that the options name: `jump` for both `ProxyJump jump` and `ProxyCommand ssh -W %h:%p jump`.
  *
- * @returns `undefined` if neither option is set.
+ * @returns the jump host's name, user and port; or the option's name, such as "ProxyJump", if its value is not a single jump host; or
+ *   `undefined` if neither option is set.
  */
 export function jumpIn({ proxyJump, proxyCommand }: Proxy): Target | UnsupportedOption | undefined {
-  // `ssh -G` puts an address into brackets.
+  // The options may come from `ssh -G`, which prints an address in brackets, as in `[192.168.1.2]`.
   if (proxyJump !== undefined) return targetIn(proxyJump.replace(/[[\]]/g, "")) ?? "ProxyJump";
   if (proxyCommand === undefined) return undefined;
   const [program = "", ...args] = wordsOf(proxyCommand) ?? [];
   const { options, operands } = sshOptionsOf(args);
   const target = targetIn(operands[0] ?? "");
+  // The port comes from `-p`, from `-o Port=`, or from the operand. 0 stands for none.
   const port = Number(options.get("p") ?? options.get("port") ?? target?.port ?? 0);
   // The command must be an ssh that only forwards the connection (`-W`), and has no jump host of its own (`-J`).
   const isJump = /(^|\/)ssh$/.test(program) && options.has("W") && !options.has("J");
@@ -49,6 +51,7 @@ function sshOptionsOf(args: readonly string[]): {
   for (let word = rest.shift(); word !== undefined; word = rest.shift()) {
     // These letters are ssh's options that take a value. Flags may stand before the letter, and the value may be attached, as in `-qp22`.
     const [, letter, attached] = /^-\w*?([BbcDEeFIiJLlmOopRSWw])(.*)$/.exec(word) ?? [];
+    // An operand, such as the host, has no letter, and neither has a flag without a value. Both are done after the next two lines.
     if (!word.startsWith("-")) operands.push(word);
     if (letter === undefined) continue;
     const value = attached || (rest.shift() ?? "");

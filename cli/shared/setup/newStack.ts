@@ -22,7 +22,7 @@ export interface NewStack {
   readonly secretsProvider: string;
   /** The passphrase, if the user has typed it. */
   readonly passphrase: string | undefined;
-  /** Pulumi has yet to log in to the backend on this machine. */
+  /** Whether Pulumi has no backend yet, so that `createStack` must run `pulumi login --local`. */
   readonly needsLogin: boolean;
   /** Whether the stack exists without resources or settings: after `pulumi stack init`, or after this command was interrupted. */
   readonly exists: boolean;
@@ -38,17 +38,20 @@ export async function planStack(
   { stack, secretsProvider }: SetupOptions,
   questions: Questions,
 ): Promise<NewStack> {
+  // A project whose Pulumi.yaml names a backend needs no login.
   const needsLogin = !project.hasBackend && !isLoggedIn();
   if (needsLogin) await agreeOnLocalState(questions);
+  // The existing stacks and their numbers of resources tell which names are taken.
   const resourceCounts = await (needsLogin
     ? localResourceCountsOf(project)
     : resourceCountsOf(project));
+  // Without a terminal, `questions` cannot ask. It then tells the user later to pass the question's `flag`.
   const question = {
     message: "What is the name of the cluster and its Pulumi stack?",
     flag: "--stack NAME",
     proposal: process.env["PULUMI_STACK"] || proposedStack,
   };
-  // The prompt shows only the problem, without the second line that has the fix.
+  // `whyTaken` returns two lines: the problem and its fix. The prompt shows only the first.
   const checkName = (answer: string): string | undefined =>
     checkOf(dnsLabel)(answer) ?? whyTaken(answer, resourceCounts)?.split("\n")[0];
   const reference = stack ?? (await questions.text(question, checkName)) ?? proposedStack;
@@ -78,6 +81,9 @@ export async function planStack(
 /**
  * Creates and selects the stack, and writes its file. The project must exist. The settings are written last and in one go, so the user
  * can run the command again after a failure.
+ *
+ * @param text the stack file's settings as YAML.
+ * @param secrets the secrets in plain text, which are encrypted and added to the file.
  */
 export async function createStack(
   stack: NewStack,
@@ -90,7 +96,8 @@ export async function createStack(
   if (passphrase !== undefined) process.env["PULUMI_CONFIG_PASSPHRASE"] = passphrase;
   const initArguments = ["init", reference, `--secrets-provider=${secretsProvider}`];
   await runPulumi(["stack", ...(stack.exists ? ["select", reference] : initArguments)]);
-  // Pulumi has written into the file how secrets are encrypted. Our text is added only now, because Pulumi would drop its comments.
+  // `pulumi stack init` has written into the file how secrets are encrypted. The settings are only added now, because Pulumi would have
+  // dropped their comments.
   const encryption = existsSync(fileName) ? readFileSync(fileName, "utf8") : "";
   const isEmpty = /^(\{\})?$/.test(encryption.trim());
   const heading =
@@ -105,7 +112,7 @@ function hasPassphrase(): boolean {
   return text !== undefined || Boolean(file);
 }
 
-/** Looks at Pulumi's files and variables. Without a login, even `pulumi whoami` may start a login to Pulumi Cloud. */
+/** Tells from Pulumi's files and variables whether it is logged in. `pulumi whoami` is no option: it may start a login to Pulumi Cloud. */
 function isLoggedIn(): boolean {
   const { env } = process;
   const home =
@@ -130,7 +137,7 @@ async function resourceCountsOf({ name }: SetupProject): Promise<ReadonlyMap<str
   return new Map(resourceCounts.map((stack) => [stack.name, stack.resourceCount ?? 0]));
 }
 
-/** Counts in the backend on this machine without logging in to it. That backend may have stacks from before a logout. */
+/** Works like {@link resourceCountsOf} on the local backend, without a login. That backend may have stacks from before a logout. */
 async function localResourceCountsOf(project: SetupProject): Promise<ReadonlyMap<string, number>> {
   process.env["PULUMI_BACKEND_URL"] = "file://~";
   try {
@@ -140,7 +147,10 @@ async function localResourceCountsOf(project: SetupProject): Promise<ReadonlyMap
   }
 }
 
-/** Compares only the last part of the names, since some have an organization and a project. @returns `undefined` for an unknown stack. */
+/**
+ * Returns a stack's number of resources; `undefined` if there is no such stack. Only the last part of the names is compared, because a name
+ * may begin with an organization and a project. If several stacks match, the largest number counts.
+ */
 function resourceCountOf(
   reference: string,
   resourceCounts: ReadonlyMap<string, number>,
@@ -160,7 +170,7 @@ function whyTaken(
   if (hasSettings(fileName)) return fileExistsMessage(reference);
   const resources = resourceCountOf(reference, resourceCounts);
   if (resources === undefined) return undefined;
-  // An empty stack is only taken over if its file is here. Otherwise it may belong to a project in another directory.
+  // An empty stack is only reused if its file is in this directory. Otherwise it may belong to a project in another directory.
   if (resources === 0 && existsSync(fileName)) return undefined;
   const removal =
     resources === 0 ? `, or if no other directory uses it: pulumi stack rm ${reference}` : "";

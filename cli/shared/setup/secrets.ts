@@ -1,4 +1,5 @@
-// Adds encrypted secrets to the text of a stack file. Pulumi only does the encryption, so the file keeps its comments and its layout.
+// Adds encrypted secrets to the text of a stack file. Pulumi encrypts them into a temporary file, and this code copies the results into the
+// text, which so keeps its comments and its layout. In a stack file, an encrypted value is a map `{ secure: CIPHERTEXT }`.
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
@@ -28,7 +29,7 @@ export async function withSecrets(
   secrets: SecretValues,
 ): Promise<string> {
   if (Object.keys(secrets).length === 0) return text;
-  // This schema keeps every value as it is written. The usual one would turn 0644, which is octal to Pulumi, into 644.
+  // The YAML schema "failsafe" keeps every value as it is written. The default schema would turn 0644, which is octal to Pulumi, into 644.
   const document = parseDocument(text, { schema: "failsafe" });
   const [error] = document.errors;
   if (error !== undefined) {
@@ -40,7 +41,7 @@ export async function withSecrets(
   // The top-level keys beside `config` say how the stack's secrets are encrypted, such as `encryptionsalt`.
   const encryption = without(documentValue(document) as Tree, "config");
   const { config = {}, ...usedEncryption } = await encryptWithPulumi(encryption, stack, secrets);
-  // Pulumi chooses a salt if the file has none.
+  // If the stack file has no salt, Pulumi has just chosen one. The file needs that salt to decrypt the secrets.
   for (const [key, value] of Object.entries(usedEncryption))
     if (!document.has(key)) document.set(key, value);
   const configNode = document.get("config");
@@ -64,7 +65,13 @@ export async function withSecrets(
   return text.includes("\r\n") ? edited.replace(/\r?\n/g, "\r\n") : edited;
 }
 
-/** Refuses a secret to which no entry can be added. @param name the secret's key as the file spells it, perhaps with a prefix. */
+/**
+ * Throws if no entry can be added to a secret.
+ *
+ * @param writtenKeys the keys directly below `config`. The key `<<` is YAML's merge key.
+ * @param name the secret's key as the file spells it, such as `pki` or `PROJECT:pki`.
+ * @param secret the secret's name without the project.
+ */
 function requireOpenForEntries(
   document: Document,
   writtenKeys: readonly string[],
@@ -85,7 +92,7 @@ function requireOpenForEntries(
   }
 }
 
-/** The YAML library would write `{ a: , b: 1 }` as `{ a:, b: 1 }`, in which Pulumi reads the key `a:`. */
+/** Writes `null` for each empty value in braces. The YAML library would print `{ a: , b: 1 }` as `{ a:, b: 1 }`, whose key is `a:` to Pulumi. */
 function spellOutNulls(document: Document): void {
   visit(document, {
     Map(_, { flow, items }) {
@@ -97,7 +104,10 @@ function spellOutNulls(document: Document): void {
   });
 }
 
-/** Sets `secure` below these keys. An empty section or a plain text on the way becomes a map, and keeps its comments. */
+/**
+ * Puts an encrypted value at the path `keys`, such as `["config", "pki", "ca.key"]`. An empty section or a plain text on that path becomes
+ * a map, and keeps its comments.
+ */
 function setEncrypted(document: Document, keys: readonly string[], { secure }: Tree): void {
   for (let depth = 1; depth <= keys.length; depth++) {
     const place = keys.slice(0, depth);

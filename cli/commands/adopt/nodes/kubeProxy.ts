@@ -20,10 +20,14 @@ import { yamlTree } from "./yamlTree";
 const keysWithMeaningfulZero =
   /^(oomScoreAdj|.*\.masqueradeBit|iptables\.localhostNodePorts|conntrack\.(maxPerCore|min|tcp(Established|CloseWait)Timeout))$/;
 
-/** Returns kube-proxy's settings, and what kubeadm would undo. */
+/**
+ * Returns kube-proxy's settings, and findings of three kinds. An `obstacle` refuses the adoption. A `loss` is an edit that the takeover
+ * ends, which the user must accept. A `restart` announces that the takeover restarts kube-proxy.
+ */
 export async function describeKubeProxy(cluster: FoundCluster): Promise<Description> {
   const daemonSet = await cluster.get("/apis/apps/v1/namespaces/kube-system/daemonsets/kube-proxy");
   if (daemonSet === undefined) return describeAbsent("proxy", cluster);
+  // `cluster.configuration` is kubeadm's ClusterConfiguration, and `editRecord` is the kubectl command that edits it.
   if (valueAt(cluster.configuration, "proxy.disabled") === true) {
     const disabled = obstacle(
       "kube-proxy runs, although the ConfigMap kubeadm-config has proxy.disabled",
@@ -41,7 +45,8 @@ export async function describeKubeProxy(cluster: FoundCluster): Promise<Descript
     );
     return { settings: {}, findings: [notKubeadms] };
   }
-  // A "leaf" is one setting: its keys and its value. The leaves that a stack file would refuse are dropped, and reported in `remarks`.
+  // A "leaf" is one setting: its keys and its value. `dropRefusedSettings` keeps the leaves that a stack file accepts, and has a loss in
+  // `remarks` for each other leaf. `unknownKeys` are the kept keys that a stack file only accepts if `allowUnknownKeys` lists them.
   const defaults = leavesOf(kubeadmDefaults(cluster));
   const custom = leavesOf(proxyConfig).filter((leaf) => !isUnset(leaf) && !isAmong(leaf, defaults));
   const {
@@ -49,7 +54,7 @@ export async function describeKubeProxy(cluster: FoundCluster): Promise<Descript
     remarks,
     unknown: unknownKeys,
   } = dropRefusedSettings("kubernetes.kubeProxy", { leaves: custom, remarks: [] }, cluster.version);
-  // kube-proxy's image is the fourth in the list, after those of the three control plane components.
+  // kube-proxy's image is the fourth in the list, after the three control plane components. `false` leaves etcd's image out.
   const image = kubeadmImages(cluster.version, cluster.configuration, false)[3] ?? "";
   const losses = [
     ...remarks,
@@ -94,7 +99,7 @@ function kubeadmDefaults({ version, configuration }: FoundCluster): Tree {
 function isUnset(leaf: Leaf): boolean {
   // kubespray writes one node's name into hostnameOverride. The argument in kubeadm's DaemonSet overrides it anyway.
   if (leaf.value === null || isAt(leaf, "hostnameOverride")) return true;
-  // kubeadm writes all fields, with 0, false or "" for those that nobody has set. A feature gate that is false has been set.
+  // kubeadm writes all fields, with 0, false or "" for those that nobody has set. But a feature gate is only listed if somebody has set it.
   return (
     isZero(leaf.value) &&
     !keysWithMeaningfulZero.test(leafPathOf(leaf)) &&
@@ -102,6 +107,7 @@ function isUnset(leaf: Leaf): boolean {
   );
 }
 
+/** Finds the edits of kube-proxy's ConfigMap that kubeadm will undo. `data` has all entries, and `proxyConfig` is the parsed config.conf. */
 function configMapLosses(
   { configuration }: FoundCluster,
   data: Tree,
@@ -146,6 +152,7 @@ function configMapLosses(
 
 /** Whether anybody but kubeadm may have edited an object. If not, kubeadm writes the same object again, and nothing restarts. */
 function hasOtherAuthor(object: Tree | undefined): boolean {
+  // Writes to the status come from controllers, and are no edits. An object without `managedFields` has unknown authors.
   const authors = listAt(object, "metadata.managedFields").filter(
     (entry) => valueAt(entry, "subresource") !== "status",
   );

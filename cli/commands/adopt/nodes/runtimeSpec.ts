@@ -1,5 +1,5 @@
-// Lets an adopted cluster do without containerd's `base_runtime_spec` where that is possible. containerd does not start without the file
-// that this setting names, and a new machine lacks that file.
+// A part of `kubeadm-ha adopt`. containerd's setting `base_runtime_spec` names a file with the default OCI spec of all containers. A new
+// machine lacks that file, and containerd would not start there. So the setting is kept out of the stack file where that is possible.
 import { isDeepStrictEqual } from "node:util";
 
 import { jsonIn } from "../../../../config/common/json";
@@ -13,8 +13,8 @@ import { leafPathOf } from "./leaves";
 const specSettingPath = "containerd.runtimes.runc.base_runtime_spec";
 
 /**
- * The fields that are left out when two specs are compared. `process.rlimits` has the limit of open files, so it may differ, and
- * {@link onlyLimitIn} checks it separately. The others differ between versions of containerd, or the kubelet sets them for each container.
+ * The fields that are left out when two specs are compared. {@link onlyLimitIn} checks `process.rlimits` separately, because it has the
+ * limit of open files. The other fields differ between versions of containerd, or the kubelet sets them for each container.
  */
 const uncompared = [
   "ociVersion",
@@ -27,7 +27,9 @@ const uncompared = [
 /**
  * Replaces a `base_runtime_spec` that only limits open files, as kubespray's does, by that limit.
  *
- * @returns the node's containerd, and the value for `containerd.openFiles` if the setting was replaced.
+ * @param inventory what was read from the node.
+ * @param found the node's containerd: its settings (`leaves`, each with its keys and its value), and the findings about them (`remarks`).
+ * @returns `found` unchanged, or else without `base_runtime_spec` and with the value for the stack file's `containerd.openFiles`.
  */
 export async function withoutRuntimeSpec(
   inventory: Inventory,
@@ -57,7 +59,7 @@ function onlyLimitIn(spec: unknown, defaultSpec: unknown): number | undefined {
   const defaultFields = uncompared.reduce<Tree>(without, defaultSpec);
   const limits = listAt(spec, "process.rlimits");
   const hard = valueAt(limits[0], "hard");
-  // The setting is one number, so the soft limit must equal the hard one. The schema then checks its range.
+  // `containerd.openFiles` is one number, so the soft limit must equal the hard limit. The stack file's schema then checks its range.
   const differsOnlyInLimit =
     isDeepStrictEqual(nodeFields, defaultFields) &&
     isDeepStrictEqual(limits, [{ type: "RLIMIT_NOFILE", hard, soft: hard }]);

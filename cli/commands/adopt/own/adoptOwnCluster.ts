@@ -1,5 +1,5 @@
 // `kubeadm-ha adopt` without a host: the recovery of a stack whose Pulumi state is lost, but whose stack file still exists. It also serves
-// clusters of version 0.1.0, whose state ("format 1") later versions cannot use.
+// clusters of kubeadm-ha 0.1.0, whose state later versions cannot use. That state is called "format 1" or "the first format".
 import { writeFileSync } from "node:fs";
 
 import { isMap, isScalar, parseDocument, Scalar } from "yaml";
@@ -40,7 +40,7 @@ export type OwnClusterOptions = Pick<StackOptions, "stack" | "configFile">;
 export async function adoptOwnCluster(options: OwnClusterOptions): Promise<void> {
   const stack = findStack(options);
   const { reference, name, fileName } = stack;
-  // This throws if the stack has resources, unless they are of format 1. Such a state is still read for the cluster's id and etcd's CA.
+  // This throws if the stack has resources, unless they are of format 1. A state of format 1 still gives the cluster's id and etcd's CA.
   const hasPreviousState = (await ensureEmptyStack(stack)) === "first format";
   const previousState = hasPreviousState ? await readFormerState(reference) : undefined;
   const { stackFile, text } = await readConfiguration(name, ["--stack", reference], fileName);
@@ -48,8 +48,9 @@ export async function adoptOwnCluster(options: OwnClusterOptions): Promise<void>
   refuseMaintenance(settings);
 
   const { sshPrivateKey } = stackFile;
+  // A host's identity is its marker and its `sections`, which are named texts that the host has printed, such as its key files.
   const identities = readIdentities({ settings, sshPrivateKey });
-  // A cluster of format 1 gets a new id, and `withNewId` shows its hosts with that id.
+  // A cluster of format 1 gets a new id. `withNewId` puts that id into our copy of each marker, for the checks below.
   const hosts = (await withProgress("reading the hosts", identities)).map(withNewId);
   const clusterId = clusterIdOf(hosts);
   if (clusterId === undefined || !hosts.some(({ sections }) => sections.has("pki/ca.key"))) {
@@ -62,12 +63,14 @@ export async function adoptOwnCluster(options: OwnClusterOptions): Promise<void>
   const keysInStackFile = JSON.parse(stackFile.pki ?? "{}") as Readonly<Record<string, string>>;
   const keysInState = etcdCaOf(previousState, settings.spec);
   const keysOnHosts = keysOf(settings.spec, { ...keysInState, ...keysInStackFile }, hosts);
+  // `keys.added` has the entries that must be added to the stack file's secret `pki`.
   const keys = { ...keysOnHosts, added: { ...keysInState, ...keysOnHosts.added } };
   const findings = [
     ...ownerFindings(settings, clusterId, hosts),
     ...firstFormatFindings(settings.spec, clusterId, previousState, hosts),
     ...keys.findings,
-    // If the key of an external etcd's CA is lost, the first run rotates that CA, which a reinstalled host would block.
+    // If the key of an external etcd's CA is lost, the first run rotates that CA. A reinstalled host can only join after the rotation, so
+    // it is an obstacle now.
     ...(keys.lacksEtcdCa ? reinstalledFindings(hosts) : []),
   ];
   const obstacles = findings.filter(({ kind }) => kind === "obstacle");
@@ -90,11 +93,12 @@ export async function adoptOwnCluster(options: OwnClusterOptions): Promise<void>
     secrets,
   );
   writeFileSync(fileName, await withProgress("encrypting the keys", newText));
+  // `effectsOf` predicts what the first `pulumi up` will restart or change.
   report(stack, clusterId, [...findings, ...effectsOf(settings, keys, hosts)]);
   sayNext(stack, hasPreviousState);
 }
 
-/** A run skips a host in maintenance, and keeps what the state has about it. An empty state has nothing to keep. */
+/** Refuses hosts in maintenance. A run skips such a host and keeps what the state has about it, but an empty state has nothing to keep. */
 function refuseMaintenance({ spec }: StackSettings): void {
   const names = hostEntriesOf(spec).flatMap(({ host }) => (host.maintenance ? host.name : []));
   if (names.length === 0) return;
@@ -104,7 +108,11 @@ function refuseMaintenance({ spec }: StackSettings): void {
   );
 }
 
-/** Sets `adopt.clusterId` in the stack file's text, and `adopt.hosts` for the hosts of format 1. The file keeps its comments. */
+/**
+ * Sets `adopt.clusterId` and `adopt.hosts` in the stack file's text. The file keeps its comments.
+ *
+ * @param digests for each host of format 1, by name: a digest of its settings, by which the takeover sees that the host has not changed.
+ */
 function withAdoptSection(
   text: string,
   { project }: LostStack,
