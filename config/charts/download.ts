@@ -31,20 +31,22 @@ export function downloadChart(
   const { name = "", version = "" } = chart;
   const repository = (chart.repository ?? "").replace(/\/+$/, "");
   const url = repository.replace(/^oci:/, "https:");
-  const entry = registryEntryFor(url, registries) ?? registries.find(({ host }) => isAt(url, host));
+  const entry =
+    registryEntryFor(url, registries) ?? registries.find(({ host }) => namesHost(url, host));
   const { host = "", username, caFile } = entry ?? {};
   const password = Object.hasOwn(passwords, host) ? passwords[host] : undefined;
   const login =
     username !== undefined && password !== undefined ? { username, password } : undefined;
-  const auth = login && Buffer.from(`${login.username}:${login.password}`).toString("base64");
+  const encodedLogin =
+    login && Buffer.from(`${login.username}:${login.password}`).toString("base64");
   const caArguments =
     caFile === undefined ? [] : ["--ca-file", helm.write("ca", readCaFile(caFile) ?? "")];
 
-  const run = (args: readonly string[], input?: string): void => {
+  const runHelm = (args: readonly string[], input?: string): void => {
     const { error } = helm.run(args, input);
     if (error === undefined) return;
     // A server's answer may repeat what it was sent.
-    const redactedError = [auth, password].reduce<string>(
+    const redactedError = [encodedLogin, password].reduce<string>(
       (text, secret) => (secret === undefined ? text : text.replaceAll(secret, "[secret]")),
       error,
     );
@@ -58,8 +60,10 @@ export function downloadChart(
   // under the name `source`, with the password on standard input.
   if (repository.startsWith("oci:")) {
     const server = host === "docker.io" ? dockerHub : (repository.split("/")[2] ?? "");
-    const logins = JSON.stringify({ auths: auth === undefined ? {} : { [server]: { auth } } });
-    run([
+    const logins = JSON.stringify({
+      auths: encodedLogin === undefined ? {} : { [server]: { auth: encodedLogin } },
+    });
+    runHelm([
       ...pull,
       ...caArguments,
       "--registry-config",
@@ -68,17 +72,17 @@ export function downloadChart(
     ]);
   } else {
     const userArguments = login ? [`--username=${login.username}`, "--password-stdin"] : [];
-    run(
+    runHelm(
       ["repo", "add", "--force-update", ...caArguments, ...userArguments, "source", repository],
       login?.password,
     );
-    run([...pull, `source/${name}`]);
+    runHelm([...pull, `source/${name}`]);
   }
   // The archive is the only file in this new directory.
   return readFileSync(join(directory, readdirSync(directory)[0] ?? ""));
 }
 
 /** Matches a URL by the host's name in `registries`. `oci://docker.io` needs this, because Docker Hub's server has another name. */
-function isAt(url: string, host: string): boolean {
+function namesHost(url: string, host: string): boolean {
   return url.startsWith("https:") && comparableHostOf(url) === host;
 }

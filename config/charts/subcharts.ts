@@ -22,17 +22,17 @@ export interface Origin {
 
 /** Locates a template. @param source the template as Helm names it, such as `charts/database/templates/secret.yaml`. */
 export function templateOriginOf(source: string, files: Archive["files"]): Origin {
-  const [prefix = ""] = /^(charts\/[^/]+\/)*/.exec(source) ?? [];
+  const [subchartsPrefix = ""] = /^(charts\/[^/]+\/)*/.exec(source) ?? [];
   let current: ChartDirectory = { folder: "", keys: [] };
   const charts = [current];
-  for (const [, key = ""] of prefix.matchAll(/charts\/([^/]+)\//g)) {
+  for (const [, key = ""] of subchartsPrefix.matchAll(/charts\/([^/]+)\//g)) {
     current = {
       folder: subchartDirectoryOf(key, current.folder, files),
       keys: [...current.keys, key],
     };
     charts.push(current);
   }
-  return { file: current.folder + source.slice(prefix.length), charts };
+  return { file: current.folder + source.slice(subchartsPrefix.length), charts };
 }
 
 /** The contents of a file that Helm has accepted; `undefined` if it is missing, or if only Helm can read it. */

@@ -26,11 +26,11 @@ export function parseEtcdAccess(text: string | undefined): EtcdAccess | undefine
 
 /** Reports files with which no API server would reach the etcd. If the secret is not decrypted, only the names of its files are checked. */
 export function etcdAccessProblems(file: StackFile): Problem[] {
-  const isEncrypted = file.unreadSecrets?.includes("pki") === true;
+  const isUndecrypted = file.unreadSecrets?.includes("pki") === true;
   const files = pkiFilesIn(file.pki);
   // `ownKeysProblems` (ownKeys.ts) reports a secret that cannot be parsed.
   if (files === undefined) return [];
-  const areNamesUnknown = isEncrypted && file.pki === undefined;
+  const areNamesUnknown = isUndecrypted && file.pki === undefined;
   if (areNamesUnknown) return [];
   const missing = Object.values(etcdAccessFiles)
     .filter((name) => files[name] === undefined)
@@ -38,7 +38,7 @@ export function etcdAccessProblems(file: StackFile): Problem[] {
       path: pkiPathOf(name),
       message: `is missing: the API servers need it for an existing etcd; run ${setPkiFileCommand(name)}`,
     }));
-  if (isEncrypted) return missing;
+  if (isUndecrypted) return missing;
   const { authorities, chain, problems } = parseAccessFiles(files);
   const [client] = chain;
   // One valid CA is enough: while a CA is rotated, a bundle also has a CA that is not valid yet, or no longer.

@@ -21,7 +21,7 @@ import { action, onHosts, type Action } from "../plan";
 import type { Situation } from "../situation";
 import { formatList } from "../words";
 
-const page = "kubeadm-ha/docs/configure/failover.md";
+const manualPage = "kubeadm-ha/docs/configure/failover.md";
 
 /** Reads from the last run's parameters which parts of the fast failover the cluster has. */
 function appliedFailover({ state }: Situation): { isFast: boolean; hasNodeDns: boolean } {
@@ -41,7 +41,7 @@ export function failoverActions(situation: Situation): Action[] {
     const { grace, toleration } = timersOf(wanted.spec);
     const text =
       `switch the fast failover ${applied.isFast ? "off" : "on"}: a silent node is NotReady after ${grace} s, and new pods leave it ${toleration} s later; ` +
-      `pods that exist keep their tolerations until you restart them (${page}#pods-that-exist)`;
+      `pods that exist keep their tolerations until you restart them (${manualPage}#pods-that-exist)`;
     actions.push(
       action("change", text, [], { mayRestart: onHosts(stayingNodeNames, ["kube-proxy"]) }),
     );
@@ -118,19 +118,21 @@ function singlePointOfFailureWarnings(spec: Spec): Objection[] {
   const cost = `their pods leave their Services after ${grace} s, and are evicted ${toleration} s later`;
   if (spec.controlPlanes.length === 1) {
     const problem = `with \`failover: fast\` and one control plane node, healthy nodes can count as dead after a crash of the API server: ${cost}`;
-    return [{ problem, fix: `use three control plane nodes, or remove \`failover\` (${page})` }];
+    return [
+      { problem, fix: `use three control plane nodes, or remove \`failover\` (${manualPage})` },
+    ];
   }
   const isExisting = spec.loadBalancer.kind === "existing";
   const problem = `with \`failover: fast\`, a failure of ${isExisting ? "your" : "the only"} load balancer also stops the controller managers, and if only some nodes lose it, ${cost}`;
   const fix = isExisting
     ? "see that it survives the loss of a machine, and closes the connections to an API server within 10 s after /readyz has failed"
     : "give the cluster several load balancers with a virtual IP";
-  return [{ problem, fix: `${fix} (${page}#what-it-needs)` }];
+  return [{ problem, fix: `${fix} (${manualPage}#what-it-needs)` }];
 }
 
 function dnsWarnings(spec: Spec): Objection[] {
   const cost = "some DNS queries fail until a dead node is NotReady";
-  const fix = `see ${page}#dns-on-each-node`;
+  const fix = `see ${manualPage}#dns-on-each-node`;
   if (minor(spec.kubernetes.version) < nodeDnsFrom) {
     const problem = `before Kubernetes 1.${nodeDnsFrom} the nodes get no DNS server of their own, so ${cost}`;
     return [{ problem, fix: `none is needed: the upgrade to 1.${nodeDnsFrom} adds these servers` }];

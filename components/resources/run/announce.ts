@@ -63,9 +63,14 @@ export async function announcePlan(
   const { runs } = state;
   const asked = askedOf(wanted);
   const unfinished = unfinishedOf(runs, asked);
-  const { plan: planned, rollout, downloaders, questions } = planOf(state, wanted, unfinished);
+  const {
+    plan: planWithPlaceholders,
+    rollout,
+    downloaders,
+    questions,
+  } = planOf(state, wanted, unfinished);
   // The detour through JSON reaches every text of the plan, and replaces each placeholder for an unknown value with "(not known yet)".
-  const plan = JSON.parse(withPlaceholdersNamed(JSON.stringify(planned))) as Plan;
+  const plan = JSON.parse(withPlaceholdersNamed(JSON.stringify(planWithPlaceholders))) as Plan;
 
   // `kubeadm-ha plan` runs a preview, and names a file in this variable to get the plan as JSON.
   const planFile = process.env[planFileVariable];

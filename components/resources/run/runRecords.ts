@@ -61,14 +61,14 @@ export function markEnd(
   { parent, after, hasEnded, protect }: RunEnd,
 ): pulumi.Resource {
   // The list is only complete when the ledger has closed, because resources are registered until then. By then `mark` exists, too.
-  const others: Promise<pulumi.Input<pulumi.Resource>[]> = hasEnded.then(() =>
+  const otherResources: Promise<pulumi.Input<pulumi.Resource>[]> = hasEnded.then(() =>
     protect ? allBut(mark, parent) : [],
   );
   const mark: pulumi.Resource = new RunMark(
     `${state.cluster}-run-ended`,
     hasEnded.then((ended) => (ended ? record : state.runs.ended)),
     protect
-      ? { parent, protect, dependsOn: others }
+      ? { parent, protect, dependsOn: otherResources }
       : { parent, dependsOn: after.filter((step) => step !== undefined) },
   );
   return mark;

@@ -120,26 +120,26 @@ function falsePassFindings(script: string): ScriptFinding[] {
     .filter((line) => !/^\s*(#|$)/.test(line));
   // These commands begin with `!`, and have no `&&` or `||` that acts on their result. An indented `!` may be part of a condition.
   const negated = lines.filter((line) => /^! /.test(line) && !/&&|\|\|/.test(line));
-  const doubts: ScriptFinding[] = [];
-  const doubt = (what: string, fix: string): void =>
-    void doubts.push({ what, fix, isCertain: false });
+  const warnings: ScriptFinding[] = [];
+  const warn = (what: string, fix: string): void =>
+    void warnings.push({ what, fix, isCertain: false });
   if (lines.length === 0) {
-    doubt("it has only a comment, so it always passes", "write the script after `run: |`");
+    warn("it has only a comment, so it always passes", "write the script after `run: |`");
   }
   if (negated.some((line) => line !== lines.at(-1))) {
-    doubt(
+    warn(
       "`bash -e` ignores the result of a line that begins with `!`, unless it is the last line",
       "end that line with `|| exit 1`",
     );
   }
   if (negated.some((line) => /^! +kubectl\b/.test(line))) {
-    doubt(
+    warn(
       "`! kubectl` also passes when kubectl cannot reach the API",
       'test the output instead: found=$(kubectl get … --ignore-not-found -o name); test -z "$found"',
     );
   }
   if (/(?<!\\)\\$/.test(script)) {
-    doubt("it ends with a backslash, so YAML may have cut it at ` #`", "write it after `run: |`");
+    warn("it ends with a backslash, so YAML may have cut it at ` #`", "write it after `run: |`");
   }
-  return doubts;
+  return warnings;
 }

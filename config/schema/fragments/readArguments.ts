@@ -52,9 +52,9 @@ function readItem(item: unknown, path: string, report: Report): Argument[] {
     return [];
   }
   const { name, value, ...others } = item;
-  for (const [key, other] of Object.entries(others)) {
+  for (const [key, otherValue] of Object.entries(others)) {
     const message =
-      other === null
+      otherValue === null
         ? "YAML ends a value at a comma, and reads the rest as this key; put the value in quotes"
         : `unknown key; an argument is written as ${example}`;
     report(`${path}.${key}`, message);
