@@ -9,7 +9,7 @@ import { flannelDaemonSet } from "./flannel";
 export interface NetworkDaemon {
   /** The network's value of `network.cni.plugin`. */
   readonly name: string;
-  /** A text that only this network's manifests contain. */
+  /** A text that only this network's manifests contain. {@link otherNetworks} searches for it, to tell which network a manifest installs. */
   readonly mark: string;
   /** The network's DaemonSet, and the label selector of its pods. kubeadm-ha gives those pods the annotation `kubeadm-ha/configuration`. */
   readonly daemonSet: {
@@ -18,11 +18,11 @@ export interface NetworkDaemon {
     readonly selector: string;
   };
   /**
-   * Whether steps ignore this network's DaemonSet if it lacks that annotation, and so is not ours. The user may manage it with Helm, or
-   * run it on top of another network.
+   * Whether a DaemonSet without the annotation `kubeadm-ha/configuration` counts as the user's, which steps leave alone. That holds for
+   * Cilium, because the user may manage it with Helm, or run it on top of another network.
    */
   readonly leftToUser: boolean;
-  /** How a user removes the network from a cluster, in one line. */
+  /** The instructions for removing the network by hand, as one line of an error message. */
   readonly removal: string;
 }
 
@@ -41,15 +41,16 @@ export const networkDaemons: readonly NetworkDaemon[] = [
     mark: "cilium-agent",
     daemonSet: { ...ciliumDaemonSet, selector: "k8s-app=cilium" },
     leftToUser: true,
-    // The operator goes first, because it taints a node whose agent has ended.
+    // Cilium's operator is deleted first. Otherwise it would taint each node on which the agent, the DaemonSet's pod, has ended.
     removal:
       "`kubectl -n kube-system delete --cascade=foreground deployment/cilium-operator`, `kubectl -n kube-system delete daemonset/cilium namespace/cilium-secrets`, delete /etc/cni/net.d/05-cilium.conflist on every node, reboot the nodes one after the other",
   },
 ];
 
 /**
- * Lists the pod networks that must not run beside the network in `manifest`, one per line, for the step `check-members`. The manifest is
- * empty if the stack file has no network.
+ * Lists the pod networks that `manifest` does not install, one per line. The step `check-members` refuses a cluster that runs one of them.
+ *
+ * @param manifest the manifest of the stack file's pod network; empty if the stack file has none.
  */
 export function otherNetworks(manifest: string): string {
   return podNetworkLines(

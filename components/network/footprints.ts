@@ -1,14 +1,14 @@
 /**
- * What a pod network leaves on a node, so that a reset or a teardown can remove it. Both look for all known networks whatever the stack
- * file says: the user may have installed one, or the host may have had one before. Routes have no names, so they are in
- * `network-routes.sh`.
+ * What a pod network leaves on a node. A teardown removes all of it, and the reset of a node (as with `kubeadm reset`) a part. Both look
+ * for all known networks, whatever the stack file says: the user may have installed a network, or the host may have had one before.
+ * Routes are not listed here, because they have no names. The script `network-routes.sh` removes them.
  *
- * A reset of a node removes `links`, `filterPrefixes`, `pins`, `runFolder` and `addressFolders`. Only a teardown removes the rest.
+ * A reset removes only `links`, `filterPrefixes`, `pins`, `runFolder` and `addressFolders`.
  */
 export interface Footprint {
   /** The network's interfaces, as extended regular expressions for the whole name. */
   readonly links: readonly string[];
-  /** The prefixes of its tc filters on the host's own interfaces. */
+  /** How the names of its traffic control (tc) filters begin. These filters sit on the host's own interfaces. */
   readonly filterPrefixes?: readonly string[];
   /**
    * Patterns of its BPF pins, the files below /sys/fs/bpf that keep programs and maps alive. They are in the order of removal: first the
@@ -21,16 +21,17 @@ export interface Footprint {
   readonly addressFolders?: readonly string[];
   /** Its remaining directories. */
   readonly folders?: readonly string[];
+  /** Its single files, such as its CNI plugin. */
   readonly files: readonly string[];
   /** The prefixes of its iptables chains. */
   readonly chainPrefixes: readonly string[];
-  /** The prefixes of its rules' comments. They identify rules in other chains that do not jump to the network's own chains. */
+  /** How the comments of its iptables rules begin. They identify the rules that are neither in one of its chains nor jump to one. */
   readonly commentPrefixes?: readonly string[];
   /** The prefixes of its IP sets. */
   readonly setPrefixes?: readonly string[];
   /** Its nftables tables, each as `family name`. */
   readonly tables?: readonly string[];
-  /** Patterns of BPF pins that stay until the next boot, because programs that cannot be detached need them. */
+  /** Patterns of BPF pins that only a teardown handles. They must stay until the next boot, for programs that cannot be detached. */
   readonly lastingPins?: readonly string[];
 }
 
@@ -47,7 +48,8 @@ const flannel: Footprint = {
 const cilium: Footprint = {
   // A plain `lxc.*` would also match lxcbr0, the bridge of LXC itself.
   links: ["cilium_(host|net|vxlan|geneve|wg0|ipip[46])", "lxc_health", "lxc[0-9a-f]{12}"],
-  // Cilium uses tc filters before Linux 6.6. Later kernels attach these programs by a pin, as all kernels do for XDP and socket programs.
+  // Before Linux 6.6, Cilium attaches its BPF programs to interfaces with tc filters, and on later kernels with pins. Its XDP and socket
+  // programs have pins on all kernels.
   filterPrefixes: ["cil_"],
   pins: ["/sys/fs/bpf/cilium", "/sys/fs/bpf/tc/globals/cilium_*"],
   runFolder: "/run/cilium",

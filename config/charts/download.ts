@@ -1,3 +1,4 @@
+// Downloads the Helm chart of an add-on, with the program `helm` on this machine.
 import { mkdtempSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 
@@ -21,7 +22,8 @@ const dockerHub = "https://index.docker.io/v1/";
 /**
  * Downloads a chart's archive from its repository or its registry.
  *
- * @throws ChartFault
+ * @param helm runs `helm` with a private temporary directory. `helm.path` names a file there, and `helm.write` writes one and returns its path.
+ * @throws ChartFault if the download fails.
  */
 export function downloadChart(
   helm: Helm,
@@ -30,6 +32,7 @@ export function downloadChart(
 ): Buffer {
   const { name = "", version = "" } = chart;
   const repository = (chart.repository ?? "").replace(/\/+$/, "");
+  // The server's entry in `registries` is looked up by an HTTPS URL: first by the server that the entry stands for, then by its name.
   const url = repository.replace(/^oci:/, "https:");
   const entry =
     registryEntryFor(url, registries) ?? registries.find(({ host }) => namesHost(url, host));
@@ -45,7 +48,7 @@ export function downloadChart(
   const runHelm = (args: readonly string[], input?: string): void => {
     const { error } = helm.run(args, input);
     if (error === undefined) return;
-    // A server's answer may repeat what it was sent.
+    // Helm's error may quote the server's answer, which may repeat the login. So the password is removed, both plain and in Base64.
     const redactedError = [encodedLogin, password].reduce<string>(
       (text, secret) => (secret === undefined ? text : text.replaceAll(secret, "[secret]")),
       error,
@@ -56,8 +59,8 @@ export function downloadChart(
   };
   const directory = mkdtempSync(helm.path("download-"));
   const pull = ["pull", "--version", version, "--destination", directory];
-  // The login never appears in an argument. For an OCI registry it is in a file of Docker's format. A classic repository is first added
-  // under the name `source`, with the password on standard input.
+  // The password never appears in an argument, where `ps` would show it. For an OCI registry it is in a file like Docker's config.json. A
+  // classic repository is first added to Helm under the name `source`, with the password on standard input.
   if (repository.startsWith("oci:")) {
     const server = host === "docker.io" ? dockerHub : (repository.split("/")[2] ?? "");
     const logins = JSON.stringify({
@@ -82,7 +85,7 @@ export function downloadChart(
   return readFileSync(join(directory, readdirSync(directory)[0] ?? ""));
 }
 
-/** Matches a URL by the host's name in `registries`. `oci://docker.io` needs this, because Docker Hub's server has another name. */
+/** Whether the URL's host is this name from `registries`. `registryEntryFor` misses `docker.io`, whose real server has another name. */
 function namesHost(url: string, host: string): boolean {
   return url.startsWith("https:") && comparableHostOf(url) === host;
 }

@@ -8,7 +8,7 @@ import type { Archive } from "./archive";
 export interface ChartDirectory {
   /** The chart's path in the archive, with a slash at the end; empty for the outermost chart. */
   readonly folder: string;
-  /** The keys below which the chart's values are, from the top of the outermost chart's values. */
+  /** Where the chart's values are within the outermost chart's values, such as `["database"]`; empty for the outermost chart. */
   readonly keys: readonly string[];
 }
 
@@ -20,7 +20,13 @@ export interface Origin {
   readonly charts: readonly ChartDirectory[];
 }
 
-/** Locates a template. @param source the template as Helm names it, such as `charts/database/templates/secret.yaml`. */
+/**
+ * Locates a template in the archive.
+ *
+ * @param source the template as Helm names it, such as `charts/database/templates/secret.yaml`. If `database` is an alias of the chart
+ *   `postgresql`, the file may be `charts/postgresql/templates/secret.yaml`.
+ * @param files the text of each file in the archive, by its path.
+ */
 export function templateOriginOf(source: string, files: Archive["files"]): Origin {
   const [subchartsPrefix = ""] = /^(charts\/[^/]+\/)*/.exec(source) ?? [];
   let current: ChartDirectory = { folder: "", keys: [] };
@@ -35,22 +41,25 @@ export function templateOriginOf(source: string, files: Archive["files"]): Origi
   return { file: current.folder + source.slice(subchartsPrefix.length), charts };
 }
 
-/** The contents of a file that Helm has accepted; `undefined` if it is missing, or if only Helm can read it. */
+/** Parses a YAML file of a chart. It returns `undefined` for a missing file, and for a file that Helm accepts but our parser refuses. */
 export function yamlIn(text: string | undefined): unknown {
   try {
+    // With `json: true`, a duplicate key is no error.
     return loadYaml(text ?? "", { json: true });
   } catch {
     return undefined;
   }
 }
 
-/** Finds a subchart's directory in the archive. `key` is its alias or its name, and the parent's dependencies map an alias to the name. */
+/** Finds a subchart's directory in the archive. `key` is the subchart's alias or its name, and `parent` is the parent chart's directory. */
 function subchartDirectoryOf(key: string, parent: string, files: Archive["files"]): string {
   const read = (file: string, path: string): unknown => valueAt(yamlIn(files.get(file)), path);
+  // The parent's dependencies map an alias to the name. Older charts list them in requirements.yaml.
   const dependency = ["Chart.yaml", "requirements.yaml"]
     .flatMap((file) => read(parent + file, "dependencies"))
     .find((candidate) => valueAt(candidate, "alias") === key);
   const name = valueAt(dependency, "name") ?? key;
+  // A directory can have any name, so the subchart is recognized by the name in its Chart.yaml.
   const chartFile = [...files.keys()]
     .filter((file) => file.startsWith(parent))
     .filter((file) => /^charts\/[^/]+\/Chart\.yaml$/.test(file.slice(parent.length)))

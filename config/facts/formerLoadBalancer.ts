@@ -1,5 +1,6 @@
 // To move a running cluster to another API endpoint, the user describes the old load balancer in `formerLoadBalancer`. The old endpoint
-// keeps working while that section is there. It is either "shared" (on the hosts of the present load balancer) or "separate".
+// keeps working while that section is there. The former load balancer is "shared" if it runs on the hosts of the present one, and
+// "separate" otherwise. A load balancer is "managed" if kubeadm-ha installs it.
 import type { ManagedLoadBalancerSpec, Spec } from "../schema/spec";
 
 type LoadBalancers = Pick<Spec, "loadBalancer" | "formerLoadBalancer">;
@@ -18,18 +19,20 @@ export function managedFormerBalancerOf({
   return former?.kind === "existing" ? undefined : former;
 }
 
-/** The former load balancer, if it shares the hosts of the present one. Those hosts then also serve its port and its virtual IP. */
+/** The former load balancer, if it is shared. The present load balancer's hosts then also serve the former port and virtual IP. */
 export function sharedFormerBalancerOf(spec: LoadBalancers): ManagedLoadBalancerSpec | undefined {
   const former = managedFormerBalancerOf(spec);
   // A former load balancer that lists hosts is separate.
   if (former === undefined || former.hosts.length > 0) return undefined;
   const present = spec.loadBalancer;
+  // Only the kinds that kubeadm-ha installs have the field `hosts`.
   const isPresentManaged = "hosts" in present;
+  // Both must be in the same place: on the control plane nodes, or on the present load balancer's own hosts.
   const sharesHosts = isPresentManaged && present.onControlPlanes === former.onControlPlanes;
   return sharesHosts ? former : undefined;
 }
 
-/** The settings as they were before the move, if the former load balancer has separate hosts; otherwise `undefined`. */
+/** A copy of the settings with a separate former load balancer as the only one, as before the move; `undefined` if there is none. */
 export function specOfSeparateFormer<S extends LoadBalancers>(
   spec: S,
 ): (S & Pick<Spec, "endpoint">) | undefined {
@@ -39,12 +42,15 @@ export function specOfSeparateFormer<S extends LoadBalancers>(
   return { ...spec, loadBalancer, endpoint, formerLoadBalancer: undefined };
 }
 
-/** Whether the host at this path of the stack file only serves the former endpoint. */
+/** Whether a host only serves the former endpoint. `path` is the place of its entry, such as `formerLoadBalancer.hosts[0]`. */
 export function isOfFormerLoadBalancer({ path }: { readonly path: string }): boolean {
   return path.startsWith("formerLoadBalancer.");
 }
 
-/** The configuration that a host gets. The hosts of a former load balancer keep the old settings, so a move does not even contact them. */
+/**
+ * Returns the configuration for the host with this entry. A host of a separate former load balancer gets the settings from before the move.
+ * Its steps then have no change, so the move does not even contact that host.
+ */
 export function configOfHost<C extends { readonly spec: Spec }>(
   config: C,
   entry: { readonly path: string },

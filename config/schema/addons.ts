@@ -1,4 +1,5 @@
-// The schema of the stack file's sections `addons` and `addonsMayDelete`.
+// The schema of the stack file's sections `addons` and `addonsMayDelete`. The `describe` texts are the settings' documentation for users,
+// and "it" in them is the add-on.
 import { z } from "zod";
 
 import { chart } from "./chart";
@@ -72,12 +73,15 @@ const addon = z
 /** The user's add-ons: manifests and Helm charts. */
 export const addons = z.array(addon).default([]);
 
-/** Objects that hold data, and that may be pruned all the same. */
+/**
+ * The objects with data that a run may delete. A run deletes ("prunes") the objects that have left an add-on. But an object that holds data,
+ * such as a Namespace, is only deleted if this list names it.
+ */
 export const addonsMayDelete = z
   .array(
     z
       .string()
-      // The alternatives are those that the message lists. A custom resource's GROUP has at least one dot.
+      // The error message below spells out this pattern. Examples: `Namespace/shop`, `Certificate.cert-manager.io/shop/web`.
       .regex(
         /^(Namespace|CustomResourceDefinition|PersistentVolume|PersistentVolumeClaim\/[a-z0-9-]+|[A-Za-z][A-Za-z0-9-]*(\.[a-z0-9-]+){2,}(\/[a-z0-9-]+)?)\/[a-z0-9.-]+$/,
         "must be Namespace/NAME, CustomResourceDefinition/NAME, PersistentVolume/NAME, PersistentVolumeClaim/NAMESPACE/NAME, or for a custom resource KIND.GROUP/NAMESPACE/NAME or KIND.GROUP/NAME",

@@ -34,7 +34,7 @@ import { secretKeys, type SecretKey, type StackFile } from "../sources/stackFile
 export interface StackSettings {
   /** The settings with all defaults applied, without the hosts in {@link lostHosts}. */
   readonly spec: NamedSpec;
-  /** Permanently lost machines that are still in the stack file. */
+  /** The hosts with `gone: true`: machines that are lost for good, but still have an entry in the stack file. */
   readonly lostHosts: readonly HostEntry[];
   /** How to log in to each host, by host name. */
   readonly logins: ReadonlyMap<string, SshLogin>;
@@ -69,22 +69,24 @@ export function resolveSettings(file: StackFile, checksLocalFiles = true): Stack
   ];
   const hasTextProblem = ({ path }: Problem): boolean =>
     textProblems.some((other) => other.path === path);
-  // Short forms are a bare `workers:`, and taints in kubectl's notation.
+  // Short forms are written out: for example, a `workers:` without items, or a taint in kubectl's notation.
   const values = expandShortForms(file.values);
-  // The valid sections are checked further even if others are invalid, so that the user sees all problems at once.
+  // `validSections` has the top-level sections that pass the schema. The checks below run on them even if other sections are invalid, so
+  // that the user sees all problems at once.
   const validSections = validPartOf(values);
+  // `validate` checks `values` against the schema. Its second argument is what the rules beyond the schema get to see.
   const validation = validate(values, {
     ...validSections,
     name: validSections.name ?? defaultName,
   });
   const settingProblems = validation.ok ? [] : validation.problems;
-  // `null` says that the stack has an SSH key whose value is not known, and `undefined` that it has none.
+  // `localFileProblems` takes `null` for an SSH key whose value is not known, and `undefined` if the stack has no key.
   const sshKey = isKnown(file, "sshPrivateKey") ? file.sshPrivateKey : null;
   const fileProblems = checksLocalFiles ? localFileProblems(validSections, sshKey) : [];
   const problems = [
     ...(values["name"] === undefined ? defaultNameProblems(defaultName) : []),
     ...textProblems,
-    // A setting that is in the wrong place is not reported as missing, too.
+    // A misplaced setting is already in `textProblems`, and must not also be reported as missing.
     ...settingProblems.filter((problem) => !hasTextProblem(problem)),
     ...fileProblems.filter(({ path }) => !followsFromOthers(path, settingProblems)),
     ...encryptionProblems(file),
@@ -104,7 +106,7 @@ export function resolveSettings(file: StackFile, checksLocalFiles = true): Stack
   return { ...separateLostHosts({ ...spec, name: spec.name ?? defaultName }), ...loginsOf(spec) };
 }
 
-/** Whether a secret's value can be checked. It cannot if it was not decrypted, for example. */
+/** Whether a secret's value can be checked. `unreadSecrets` names the secrets whose value is not at hand, such as those not decrypted. */
 function isKnown({ unreadSecrets = [] }: StackFile, secret: SecretKey): boolean {
   return !unreadSecrets.includes(secret);
 }
@@ -121,6 +123,7 @@ function secretContentProblems(
 ): Problem[] {
   const { backup, controlPlanes, etcd, kubernetes, registries } = validSections;
   const problems: Problem[] = [];
+  // kubeadm-ha makes no backups of an existing etcd, so no credentials are needed for them.
   if (backup && etcd?.topology !== "existing" && isKnown(file, "backupCredentials")) {
     problems.push(...backupCredentialsProblems(backup, file.backupCredentials));
   }
@@ -138,6 +141,7 @@ function secretContentProblems(
   if (isKnown(file, "chartSecrets")) {
     problems.push(...chartSecretsProblems(chartsOf(validSections), file.chartSecrets));
   }
+  // These two check the secret `pki`: the CAs and keys that the user brings, and the client certificate for an existing etcd.
   problems.push(...ownKeysProblems(file, etcd?.topology));
   if (etcd?.topology === "existing") problems.push(...etcdAccessProblems(file));
   return problems;
@@ -150,7 +154,10 @@ function defaultNameProblems(name: string): Problem[] {
   return [{ path: "name", message }];
 }
 
-/** Whether a problem with a local file may change or disappear when other problems are fixed. */
+/**
+ * Whether the problem with the local file at `path` may only follow from `others`, and so is not reported yet. That is so if a setting below
+ * `path` is invalid, or a setting that decides what the file must contain.
+ */
 function followsFromOthers(path: string, others: readonly Problem[]): boolean {
   // The versions decide which checksums are needed.
   const decidingPaths = path === "etcd.checksumsFile" ? ["etcd.version", "kubernetes.version"] : [];
@@ -172,7 +179,7 @@ export function problemsText(fileName: string, problems: readonly Problem[]): st
   return `${fileName} has ${count}; nothing was changed:\n${lines.join("\n")}`;
 }
 
-/** Reports a secret that is not encrypted, and a setting that is: a setting's value is plain text in Pulumi's state anyway. */
+/** Reports secrets that are not encrypted. It also reports encrypted ordinary settings, since those are plain text in Pulumi's state anyway. */
 function encryptionProblems(file: StackFile): Problem[] {
   const { encryptedKeys, values } = file;
   const settings = Object.keys(specSchema.shape)

@@ -11,7 +11,7 @@ import type { Spec } from "../schema/spec";
 import { readManifest, type ManifestObject } from "./manifest";
 import { readLocalFile } from "./readLocalFile";
 
-/** An add-on. Hosts get it in this form. */
+/** An add-on with its manifest read or rendered. The step that applies the add-ons gets them in this form. */
 export interface Addon {
   readonly name: string;
   /** The manifest's text; empty if its file cannot be read. */
@@ -42,16 +42,19 @@ export const hookEvents = [...changeEvents, ...uninstallEvents] as const;
 /** One of {@link hookEvents}. */
 export type HookEvent = (typeof hookEvents)[number];
 
-/** What a chart has beside its objects. */
+/** What an add-on from a Helm chart has in addition to its manifest. */
 export interface Release {
   readonly name: string;
-  /** A digest of the objects and of the hooks of {@link changeEvents}. Secrets could be guessed from it: compare it, and never show it. */
+  /**
+   * A digest of the chart's objects and of its hooks for {@link changeEvents}, which tells whether the release has changed. It must never be
+   * shown, because secrets could be guessed from it.
+   */
   readonly revision: string;
   /** For each event, a manifest of its hooks in the order in which they run. Hooks that will not run have only a kind and a name. */
   readonly hooks: Readonly<Partial<Record<HookEvent, string>>>;
   /** Whether the hooks of {@link uninstallEvents} run when the release is removed. Default: false. */
   readonly uninstallHooks?: true;
-  /** The values of `chartSecrets` that the chart was rendered with. If there are any, messages may only show the names of its objects. */
+  /** The values from the secret `chartSecrets` that went into the chart. If there are any, messages show objects only by their names. */
   readonly secrets: readonly string[];
 }
 
@@ -90,7 +93,10 @@ export function hooksOf(addon: Addon, event: HookEvent): ManifestObject[] {
   return objectsOf({ ...addon, manifest: addon.release?.hooks[event] ?? "" });
 }
 
-/** The objects of an add-on that are applied, each with its namespace. A caller that has parsed the manifest can pass the result. */
+/**
+ * Returns the objects of an add-on that are applied. An object without a namespace gets the add-on's, unless its kind has no namespaces.
+ * The second parameter is the parsed manifest, which a caller can pass to save the parsing.
+ */
 export function objectsOf(
   addon: Addon,
   { objects } = readManifest(addon.manifest),
@@ -110,7 +116,7 @@ export function isSkipped({ skippedHooks = [] }: Addon, object: ManifestObject):
   return skippedHooks.includes(hookAnnotationOf(object));
 }
 
-/** The object's annotation `helm.sh/hook`, such as `pre-install,pre-upgrade`; empty for an object that is not a hook. */
+/** Returns the annotation `helm.sh/hook`, such as `pre-install,pre-upgrade`; empty if there is none. `value` is the object's parsed YAML. */
 export function hookAnnotationOf({ value }: ManifestObject): string {
   const annotations = valueAt(value, "metadata.annotations");
   const hook = isTree(annotations) ? annotations["helm.sh/hook"] : undefined;
@@ -136,6 +142,7 @@ function isClusterScoped(type: GroupKind, objects: readonly ManifestObject[]): b
 export function kindDefinedBy({ kind, name, value }: ManifestObject): GroupKind | undefined {
   if (kind !== "CustomResourceDefinition") return undefined;
   const defined = valueAt(value, "spec.names.kind");
+  // A CRD's name is PLURAL.GROUP.
   const group = name.slice(name.indexOf(".") + 1);
   return typeof defined === "string" ? { kind: defined, group } : undefined;
 }
@@ -154,8 +161,8 @@ export function apisDefinedBy(objects: readonly ManifestObject[]): string[] {
 }
 
 /**
- * Whether the object takes the metrics API away from the metrics-server that the setting `metricsServer` installs. A mere patch of the
- * APIService, such as a label, does not: a field that the object leaves out counts as having our value.
+ * Whether the object would take the metrics API away from kubeadm-ha's own metrics-server (the setting `metricsServer`). That is so if it is
+ * that API's APIService, and gives one of three fields another value than ours. An object that only adds a label, for example, does no harm.
  */
 export function takesMetricsApi({ kind, name, value }: ManifestObject): boolean {
   if (kind !== "APIService" || name !== "v1beta1.metrics.k8s.io") return false;

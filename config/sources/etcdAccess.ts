@@ -1,5 +1,5 @@
 // Reads and checks the CA, the client certificate and the key with which the API servers log in to an etcd that the user runs
-// (`etcd.topology: existing`). All three are entries of the secret `pki`.
+// (`etcd.topology: existing`). All three are entries of the secret `pki`, which maps file names to PEM texts. `etcdAccessFiles` has the names.
 import type { X509Certificate } from "node:crypto";
 
 import type { Problem } from "../common/problem";
@@ -17,16 +17,18 @@ export interface EtcdAccess {
   readonly key: string;
 }
 
-/** Reads the three files from the secret `pki`; `undefined` if a file is missing or has a mistake. */
+/** Reads the three files from `text`, the secret `pki` as JSON. It returns `undefined` if a file is missing or has a mistake. */
 export function parseEtcdAccess(text: string | undefined): EtcdAccess | undefined {
   const { authorities, chain, key } = parseAccessFiles(pkiFilesIn(text) ?? {});
   if (authorities.length === 0 || chain.length === 0 || key === undefined) return undefined;
   return { authorities: authorities.join(""), certificate: chain.join(""), key };
 }
 
-/** Reports files with which no API server would reach the etcd. If the secret is not decrypted, only the names of its files are checked. */
+/** Reports the files that are missing or unusable, so that the API servers could not log in to etcd. */
 export function etcdAccessProblems(file: StackFile): Problem[] {
+  // A secret that was not decrypted still shows its files' names, unless it is encrypted as a whole. Only the names are checked then.
   const isUndecrypted = file.unreadSecrets?.includes("pki") === true;
+  // A missing secret counts as one without files.
   const files = pkiFilesIn(file.pki);
   // `ownKeysProblems` (ownKeys.ts) reports a secret that cannot be parsed.
   if (files === undefined) return [];
@@ -41,7 +43,7 @@ export function etcdAccessProblems(file: StackFile): Problem[] {
   if (isUndecrypted) return missing;
   const { authorities, chain, problems } = parseAccessFiles(files);
   const [client] = chain;
-  // One valid CA is enough: while a CA is rotated, a bundle also has a CA that is not valid yet, or no longer.
+  // One valid CA is enough. While the user rotates the CA, the file may also have a CA that is not valid yet, or has expired.
   const hasValidAuthority = authorities.some((authority) => dateMistakeOf(authority) === undefined);
   const [firstAuthority] = authorities;
   const authorityMistake =
@@ -99,7 +101,7 @@ function parseAccessFiles(files: PkiFiles): {
     const message = `is not the certificate of ${etcdAccessFiles.key}; set a pair`;
     problems.push({ path: pkiPathOf(etcdAccessFiles.certificate), message });
   }
-  // Go expects the key's certificate to be the first in the file.
+  // The API server, like any Go program, expects the certificate that belongs to the key to be the first in the file.
   const chain = client
     ? [client, ...clientCertificates.filter((certificate) => certificate !== client)]
     : [];

@@ -1,5 +1,8 @@
 // Writes the lines and warnings of a plan about `failover: fast`, which shortens the time until pods leave a dead node. The restarts for
 // its shorter timers are listed by nodes.ts.
+// A `Situation` has what earlier runs did (`state`), what the stack file asks for (`wanted`), and the hosts that this run neither adds nor
+// removes ("staying"). `state.applied(STEP)` returns the parameters of that step's last success, or `undefined` if it has never run.
+// Two timers matter: a silent node is NotReady after `grace` seconds, and its pods are evicted `toleration` seconds later.
 import { minor } from "semver";
 
 import type { Objection } from "../../../config/common/failure";
@@ -25,7 +28,7 @@ const manualPage = "kubeadm-ha/docs/configure/failover.md";
 
 /** Reads from the last run's parameters which parts of the fast failover the cluster has. */
 function appliedFailover({ state }: Situation): { isFast: boolean; hasNodeDns: boolean } {
-  // The step `addons` only gets the first parameter with `failover: fast`, and the second if each node has a DNS server.
+  // The step `addons` only gets CLIENT_ENVIRONMENT with `failover: fast`, and NODE_DNS only if each node has a DNS server.
   const { CLIENT_ENVIRONMENT, NODE_DNS } = state.applied("addons") ?? {};
   return { isFast: CLIENT_ENVIRONMENT !== undefined, hasNodeDns: NODE_DNS !== undefined };
 }
@@ -42,6 +45,7 @@ export function failoverActions(situation: Situation): Action[] {
     const text =
       `switch the fast failover ${applied.isFast ? "off" : "on"}: a silent node is NotReady after ${grace} s, and new pods leave it ${toleration} s later; ` +
       `pods that exist keep their tolerations until you restart them (${manualPage}#pods-that-exist)`;
+    // The arguments of `action` are the line's kind, its text, the hosts that it names, and its effects.
     actions.push(
       action("change", text, [], { mayRestart: onHosts(stayingNodeNames, ["kube-proxy"]) }),
     );
@@ -71,15 +75,15 @@ export function serverMoveActions({ state, wanted: { spec }, stayingHosts }: Sit
 }
 
 function maySwitchServer(state: Situation["state"], spec: Spec, node: ControlPlaneSpec): boolean {
-  // `state.applied` returns the parameters of a step's last success.
   const before = state.applied(`${node.name}-use-load-balancer`);
   const after = failoverParameters(spec, node);
   // `FAILOVER_SERVER` is the address that the kubelet and the controller manager use. It is only set with `failover: fast`.
   if (before?.FAILOVER_SERVER !== after.FAILOVER_SERVER) return true;
   if (!hasFastFailover(spec)) return false;
-  // Neither component may talk to an older API server. So both use their node's own API server during an upgrade, and also while a control
-  // plane node is in maintenance, because that node may miss an upgrade.
+  // Kubernetes forbids both components to talk to an API server that is older than they are, and the load balancer could choose one. So they
+  // use their node's own API server during an upgrade, and also while a control plane node is in maintenance and may miss an upgrade.
   const changesVersion = before?.KUBERNETES_VERSION !== after.KUBERNETES_VERSION;
+  // IN_MAINTENANCE has the names of the control plane nodes that were in maintenance.
   const changesMaintenance =
     before?.IN_MAINTENANCE !== undefined &&
     before.IN_MAINTENANCE !== controlPlaneNamesInMaintenance(spec);
@@ -87,7 +91,8 @@ function maySwitchServer(state: Situation["state"], spec: Spec, node: ControlPla
 }
 
 /**
- * Warns of what the fast failover cannot do in this cluster. Only the run that switches it on, changes its DNS or moves the endpoint warns.
+ * Warns of what the fast failover cannot do in this cluster. The warnings are not repeated in every run: a run only warns if it switches the
+ * fast failover on, adds or removes the nodes' DNS servers, or moves the endpoint.
  */
 export function failoverWarnings(situation: Situation): Objection[] {
   const { spec } = situation.wanted;
@@ -98,10 +103,14 @@ export function failoverWarnings(situation: Situation): Objection[] {
   return [...endpointMoveWarnings(situation), ...aboutDns];
 }
 
-/** The nodes move to a new endpoint one at a time. The first controller manager that has moved sees the other nodes as silent. */
+/**
+ * Warns of a move to a new endpoint. The nodes move one at a time. If the old endpoint is dead, the first controller manager that has moved
+ * gets no heartbeats from the nodes that have not moved yet, and takes them for dead.
+ */
 function endpointMoveWarnings({ state, wanted }: Situation): Objection[] {
   const { spec, kubeadm } = wanted;
   const keepsEndpoint = establishedEndpoint(state) === kubeadm.endpoint;
+  // A preview may not know the new endpoint yet, and then cannot tell whether it moves.
   if (keepsEndpoint || wanted.isUnknown(kubeadm.endpoint)) return [];
   const { grace, toleration } = timersOf(spec);
   return [

@@ -10,7 +10,7 @@ export interface KeepalivedSettings {
   /** Time between advertisements, in multiples of 10 ms. */
   readonly advertIntervalMs: number;
   readonly virtualIp: string;
-  /** The former endpoint's virtual IP, which moves with the current virtual IP. */
+  /** The previous virtual IP, while the cluster moves to a new endpoint. The host that has `virtualIp` also holds this address. */
   readonly formerVirtualIp?: string | undefined;
   /** The host that gets this configuration. */
   readonly own: HostAddress;
@@ -24,12 +24,12 @@ export interface KeepalivedSettings {
  * Builds keepalived's configuration. One load balancer has the virtual IP, and keeps it when a failed load balancer comes back
  * (docs/develop/design.md#the-virtual-ip).
  *
- * The host replaces `@INTERFACE@` with the interface that has its address.
+ * The text has the placeholder `@INTERFACE@`. The script that installs it fills in the network interface that has the host's address.
  */
 export function keepalivedConfig(settings: KeepalivedSettings): string {
   const { routerId, advertIntervalMs, virtualIp, own, peers, position } = settings;
-  // Each host gets another priority: 250, 240, 230 and so on. With more than 20 hosts the steps shrink, so that all stay above 50. If the
-  // virtual IP's host fails, the host with the highest priority takes over.
+  // If the virtual IP's host fails, the host with the highest priority takes over. The priorities are 250, 240, 230 and so on. With more
+  // than 20 hosts the distance of 10 shrinks, so that all priorities stay above 50.
   const priority = 250 - position * Math.min(10, Math.floor(200 / (peers.length + 1)));
   return `${header}
 global_defs {
@@ -80,8 +80,9 @@ ${formerAddress(settings)}  track_script {
 /**
  * Builds the block for the former virtual IP, which the hosts keep while the cluster moves to a new one.
  *
- * keepalived drops an advertisement whose list of addresses differs from its own, so each change of that list briefly divides the peers.
- * `excluded` keeps the former address out of the list. Removing that address at the end of the move then changes no list.
+ * keepalived ignores a peer's advertisement if its list of addresses differs from the host's own list. So while that list changes, the
+ * load balancers briefly do not hear each other. An address in `virtual_ipaddress_excluded` is held too, but is not in the advertisements.
+ * The former address can therefore be removed at the end of the move without that interruption.
  */
 function formerAddress({ virtualIp, formerVirtualIp = virtualIp }: KeepalivedSettings): string {
   if (formerVirtualIp === virtualIp) return "";

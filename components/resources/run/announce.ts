@@ -26,17 +26,21 @@ import type { StackState } from "../../state/state";
 import { addonsPart, clusterPart } from "../../steps/repeats";
 import { registryFilesOf } from "../hosts/registries";
 
-/** What the rest of a run needs from its plan: the records of its beginning and end, its turns, and whether it has anything to do. */
+/**
+ * What the rest of a run needs from its plan. `begun` and `ended` are the records that the run saves in the state (runRecords.ts). `rollout`
+ * lists the nodes' turns. `hasWork` says whether the plan has any action.
+ */
 export type AnnouncedPlan = Unfinished["next"] & {
   readonly rollout: Rollout;
   readonly hasWork: boolean;
 };
 
 /**
- * Prints the plan of a run. No resource of the cluster may be registered before.
+ * Prints the plan of a run. The caller must not have registered any resource of the cluster yet, because the plan may refuse the run.
  *
  * @param name the name of the cluster's component.
  * @param encryptsSecrets whether the API servers encrypt Secrets in etcd.
+ * @param keys the cluster's keys before and after this run.
  * @throws RunError if the plan refuses the run.
  */
 export async function announcePlan(
@@ -47,6 +51,7 @@ export async function announcePlan(
   keys: KeyChange,
 ): Promise<AnnouncedPlan> {
   const etcdCasDigest = config.etcdAccess?.authorities.apply((text) => digestOf(text));
+  // `wanted` is all that the stack file asks for, as plain values. Where a preview does not know a setting, its text has a placeholder.
   const wanted = wantedOf({
     ...config,
     secretFiles: await valueIfKnown(config.secretFiles),
@@ -59,10 +64,12 @@ export async function announcePlan(
     isUnknown: hasPlaceholder,
     now: new Date(),
   });
-  // `asked` has digests of this run's settings. Compared with the records of the last runs, they show what a failed run has left half done.
+  // `asked` has digests of this run's settings, and `runs` has those of the last run that began and the last run that ended. From the three,
+  // `unfinishedOf` finds what a failed run has left half done.
   const { runs } = state;
   const asked = askedOf(wanted);
   const unfinished = unfinishedOf(runs, asked);
+  // `downloaders` (the hosts that download something) and `questions` (what to ask the cluster) are only for `kubeadm-ha plan --live`.
   const {
     plan: planWithPlaceholders,
     rollout,
@@ -85,10 +92,11 @@ export async function announcePlan(
   };
   if (planFile) appendFileSync(planFile, `${JSON.stringify(written)}\n`);
   if (plan.refusals.length > 0) throw new pulumi.RunError(refusalText(plan));
-  // A program that passes the settings as arguments may have several clusters, so its plan names the cluster.
+  // `isMocked` is true in unit tests with Pulumi's mocks. `config.args` is set if a program passes the settings as arguments. Such a program
+  // may have several clusters, so the last argument makes the plan name its cluster.
   if (!isMocked()) await pulumi.log.info(planText(plan, config.args !== undefined));
   for (const warning of plan.warnings) void pulumi.log.warn(objectionText(warning));
-  // The repetitions on a host that does not answer are postponed, which changes the records of this run.
+  // Steps that must be repeated after a failed run are postponed if their host does not answer. The records are computed again with that.
   const postponed = await unreachableRepetitions(config, unfinished);
   const { next } = unfinishedOf(runs, asked, postponed);
   return { ...next, rollout, hasWork: plan.actions.length > 0 };
@@ -99,7 +107,10 @@ async function valueIfKnown<T>(output: pulumi.Output<T>): Promise<T | undefined>
   return (await settle(output)).known?.value;
 }
 
-/** Adds what `kubeadm-ha plan --live` needs to reach the hosts that download. It must not take a placeholder for an address. */
+/**
+ * Adds what `kubeadm-ha plan --live` needs to reach the hosts that download. `unknown` lists the hosts that it must skip, because their
+ * login or a download's address is still a placeholder. `settings` stands in for the stack file if a program passes arguments instead.
+ */
 function withHostAccess(
   downloaders: Downloaders,
   config: ClusterConfig,
@@ -113,9 +124,11 @@ function withHostAccess(
 }
 
 /**
- * After a run that did not finish, the steps of some parts (a host, the cluster or the add-ons) run once more. This function finds the
- * parts whose host does not answer, so that their repetition can wait. That host may be why the last run has failed, and a run with the
- * previous stack file must not fail for the same reason. A preview contacts no host, and a host behind a jump host cannot be asked.
+ * Returns the parts whose repetition must wait, because their host does not answer. A "part" is one host, the cluster or the add-ons. After
+ * a run that did not finish, the steps of the parts in `repeated` run once more.
+ *
+ * A silent host may be the reason why the last run failed. A user who then reverts the stack file must not meet the same failure again.
+ * Nothing is postponed in a preview, which contacts no host, or with a jump host, behind which the hosts cannot be tested directly.
  */
 async function unreachableRepetitions(
   config: ClusterConfig,
@@ -129,6 +142,7 @@ async function unreachableRepetitions(
   const silentHosts = new Set<string>();
   const noteIfSilent = async (host: string): Promise<void> => {
     const login = config.logins.get(host);
+    // `pause` is the time between the attempts, and `answer` the time for the SSH server's greeting, both in milliseconds.
     const limits = { attempts: 2, pause: 1_000, answer: 5_000 };
     if (login) await untilItAnswers(login, limits).catch(() => silentHosts.add(host));
   };

@@ -1,5 +1,6 @@
-// Three records that a run leaves in the state: that it has begun to change hosts, that it has ended, and the state's format. If the first
-// two differ, the next run knows that this run did not finish, and which steps it must repeat.
+// The three resources with which a run leaves records in Pulumi's state: `run-begun`, `run-ended`, and the version of the state's format.
+// A `RunRecord` has digests of the settings that a run applies. If `run-begun` and `run-ended` have different records, the next run knows
+// that this run did not finish, and which steps it must repeat. The base class `RecordKeeper` keeps Pulumi from replacing these resources.
 import * as pulumi from "@pulumi/pulumi";
 
 import type { Dependencies } from "../../engine/command";
@@ -42,7 +43,7 @@ export interface RunEnd {
   readonly parent: pulumi.Resource;
   /** The last steps. */
   readonly after: Dependencies;
-  /** Whether all steps are done, as `Ledger.close` reports it. */
+  /** Resolves at the end of the run, when the ledger closes: to true if all steps are done, and to false if Pulumi has left some out. */
   readonly hasEnded: Promise<boolean>;
   /** The setting `protect` of the stack file. */
   readonly protect: boolean;
@@ -51,16 +52,16 @@ export interface RunEnd {
 /**
  * Records that a run has ended, in the resource `run-ended`. A run that has left steps out keeps the previous record.
  *
- * In a protected cluster, `run-ended` is protected and depends on all other resources, because a `pulumi destroy` without a preview deletes
- * every resource on which no protected resource depends, and only then fails. The resource `protection` cannot do that, because it must not
- * wait for add-ons that may fail.
+ * With `protect`, this resource also keeps the cluster from being deleted. `pulumi destroy --skip-preview` deletes every resource on which
+ * no protected resource depends, and only then fails. So `run-ended` is protected, and depends on all other resources. The cluster's other
+ * protected resource, `protection`, cannot have these dependencies, because it must not wait for add-ons that may fail.
  */
 export function markEnd(
   state: StackState,
   record: RunRecord,
   { parent, after, hasEnded, protect }: RunEnd,
 ): pulumi.Resource {
-  // The list is only complete when the ledger has closed, because resources are registered until then. By then `mark` exists, too.
+  // Resources are registered until `hasEnded` resolves, so the list is only made then. By that time `mark`, declared below, exists too.
   const otherResources: Promise<pulumi.Input<pulumi.Resource>[]> = hasEnded.then(() =>
     protect ? allBut(mark, parent) : [],
   );
@@ -88,8 +89,8 @@ function allBut(
 }
 
 /**
- * Records the state's format. It waits for nothing, so a run that fails has saved it, too. The format is a resource and not another
- * resource's output, because an older release of kubeadm-ha drops unknown outputs as soon as it registers their resource.
+ * Records the version of the state's format. This resource depends on no step, so even a run that fails saves it. The format is not just an
+ * output of another resource, because an older release of kubeadm-ha would drop that unknown output when it registers the resource.
  */
 export class FormatMark extends RecordKeeper {
   /** @param cluster the name of the cluster's component. */

@@ -1,9 +1,11 @@
 # A guard is a small service that keeps one client program away from sick servers, for example an API server from a hanging etcd member.
 # Each second it checks the servers' health. A server that fails FALL times in a row is "out": nftables resets the client's connections to
 # it, and the client uses the other servers by itself (docs/develop/design.md#the-guards).
-# This is a program of its own, without the shared scripts. It has no `set -e`, because it must outlive every failed command. `guardProgram`
-# in bundle.ts puts the settings in front of it. SERVERS has a line `NAME ADDRESS` for each server, and the client runs as CLIENT_USER. Only
-# the guard of etcd gets OWN_NAME and OWN_ADDRESS, with which it also watches this host's API server.
+# This is a program of its own, without the shared scripts. It has no `set -e`, because it must outlive every failed command.
+# `guardProgram` in bundle.ts puts the settings in front of it. GUARD is the guard's name, and the client runs as CLIENT_USER. SERVERS has a
+# line `NAME ADDRESS` for each server. A health check asks PORT for HEALTH_PATH, with curl's TLS_OPTIONS, and may take TIMEOUT seconds.
+# The guard of etcd has a second job: it takes out this host's API server (OWN_NAME, OWN_ADDRESS) if that has lost etcd. Only this guard gets
+# those two settings, the load balancer's address (ENDPOINT), and the API servers' CA (API_CA).
 # Uses guard/close-connections.sh (close_connections).
 : "${GUARD:?}" "${CLIENT_USER:?}" "${SERVERS:?}" "${PORT:?}" "${HEALTH_PATH:?}" "${TLS_OPTIONS:?}" "${TIMEOUT:?}" "${FALL:?}"
 : "${HOLD_FILE:=}" "${OWN_NAME:=}" "${OWN_ADDRESS:=}" "${ENDPOINT:=}" "${API_CA:=}"
@@ -12,10 +14,11 @@ TABLE="ip kubeadm-ha-guard-$GUARD"
 # These maps have, for each server's name: its address (ADDRESSES), its last answer (ANSWERS), an `x` for each failure in a row (FAILURES),
 # and why it is out (OUT).
 declare -A ADDRESSES=() ANSWERS=() FAILURES=() OUT=()
-# The servers that are out, and have given one good answer.
+# RECOVERING marks the servers that are out, and have given one good answer.
 declare -A RECOVERING=()
 
 while read -r name address; do ADDRESSES[$name]=$address; done <<<"${SERVERS%$'\n'}"
+# NAMES lists only the guarded servers. This host's API server is added to ADDRESSES afterwards, so that the same rules can block it.
 NAMES=("${!ADDRESSES[@]}")
 [[ -z $OWN_NAME ]] || ADDRESSES[$OWN_NAME]=$OWN_ADDRESS
 CLIENT_UID=$(id -u "$CLIENT_USER") || exit
@@ -33,6 +36,7 @@ main() {
 
 # play_round: asks all servers once, updates the rules, and logs which servers were taken out or are back.
 play_round() {
+  # `before` has the names that were out before this round, each between spaces. It is two spaces if there were none.
   local before=" ${!OUT[*]} " name
   ask_servers
   apply_hold
@@ -49,26 +53,27 @@ play_round() {
   for name in $before; do [[ -n ${OUT[$name]:-} ]] || echo "$name is back"; done
 }
 
-# ask_servers: sets ANSWERS, with one call of curl. After a round without a healthy server, it also asks this host's API server, and the
-# endpoint.
+# ask_servers: sets ANSWERS, with one call of curl. If the previous round found no healthy server, the guard of etcd also asks this host's
+# API server and the endpoint, for judge_own_api_server.
 ask_servers() {
   local requests=() name status code connected
   # shellcheck disable=SC2086 # TLS_OPTIONS has several words
   for name in "${NAMES[@]}"; do add_request "$name" "https://${ADDRESSES[$name]}:$PORT$HEALTH_PATH" $TLS_OPTIONS; done
   if [[ -n $OWN_NAME && ${#ANSWERS[@]} != 0 ]] && ! any_healthy; then
     add_request "$OWN_NAME" "https://$OWN_ADDRESS:6443/readyz" --cacert "$API_CA"
-    # The load balancer may give a request to this host's API server. No host's name has an underscore.
+    # The endpoint is asked three times, because the load balancer may pick this host's API server. _1 to _3 cannot be names of hosts.
     for name in _1 _2 _3; do add_request "$name" "https://$ENDPOINT/readyz" --cacert "$API_CA"; done
   fi
   ANSWERS=()
-  # `status` is curl's exit code: 7 if it cannot connect, and 28 for a timeout. `connected` is 0 if the timeout came before a connection.
+  # `status` is curl's exit code: 7 if it cannot connect, and 28 for a timeout. `code` is the HTTP status, or 000 without an answer.
+  # `connected` is 0 if the timeout came before a connection. `${requests[@]:1}` drops the first request's `--next`.
   while read -r name status code connected; do
     case "$status $code $connected" in
       "0 200 "*) ANSWERS[$name]=healthy ;;
       "0 "*) ANSWERS[$name]=unhealthy ;;
       "7 "* | "28 000 0") ANSWERS[$name]=unreachable ;;
       "28 "*) ANSWERS[$name]=silent ;;
-      # While keys are rotated, the client may trust other certificates than the files have. So an error of TLS says nothing of the server.
+      # While keys are rotated, the running client may trust other certificates than curl reads from the files. So a TLS error is no failure.
       *) ANSWERS[$name]=unknown ;;
     esac
   done < <(curl --disable --no-progress-meter --parallel --parallel-immediate "${requests[@]:1}" 2>/dev/null)
@@ -80,12 +85,13 @@ add_request() {
   requests+=(--write-out "$1 %{exitcode} %{http_code} %{num_connects}\n" "$2")
 }
 
-# apply_hold: marks a server as `held`, which keeps it out, on behalf of a kubeadm-ha command. HOLD_FILE has the line `NAME DEADLINE`, where
-# the deadline is an uptime of the host, in seconds.
+# apply_hold: lets a kubeadm-ha command keep a server out for a while. The command writes the line `NAME DEADLINE` into HOLD_FILE. Until the
+# host's uptime reaches DEADLINE, in seconds, that server's answer is replaced with `held`.
 apply_hold() {
   local name deadline uptime
   [[ -n $HOLD_FILE ]] && read -r name deadline 2>/dev/null <"$HOLD_FILE" || return 0
   read -r uptime _ </proc/uptime
+  # Both times lose their fractions, and all but digits, because arithmetic would run a command in the text. The 0 covers an empty deadline.
   uptime=${uptime%.*} deadline=0${deadline%.*}
   if [[ -n $name && -n ${ANSWERS[$name]:-} ]] && ((${uptime//[^0-9]/} < 10#${deadline//[^0-9]/})); then ANSWERS[$name]=held; fi
 }
@@ -119,8 +125,8 @@ judge_servers() {
   done
 }
 
-# judge_own_api_server: takes this host's API server out if it has lost etcd while other API servers work. The load balancers' health check
-# leaves an external etcd out, so only this host can see that.
+# judge_own_api_server: takes this host's API server out if it has lost etcd while other API servers work. The load balancers cannot notice
+# that, because their health check ignores an external etcd.
 judge_own_api_server() {
   # _1, _2 and _3 are the three requests to the endpoint (ask_servers).
   local others=" ${ANSWERS[_1]:-} ${ANSWERS[_2]:-} ${ANSWERS[_3]:-} "
@@ -139,13 +145,14 @@ count_failure() {
   if [[ -n ${OUT[$1]:-} ]] || ((${#failures} >= FALL)); then OUT[$1]=$2; fi
 }
 
+# take_back NAME: lets the client use this server again, and forgets its failures.
 take_back() {
   unset 'OUT[$1]' 'FAILURES[$1]' 'RECOVERING[$1]'
 }
 
-# load_rules: replaces the table in one transaction. The table only exists while a server is out, and `kubeadm-ha status` reads the reasons
-# from its comments. Its addresses expire unless a later round renews them, so a guard that has died blocks nothing. The set has `typeof`
-# for the same reason as those of the firewall (components/render/hosts/firewallRules.ts).
+# load_rules: replaces the nftables table in one transaction. The table only exists while a server is out. Its set `out` has the blocked
+# addresses, each with a comment from which `kubeadm-ha status` reads the reason. An address expires unless a later round renews it, so a
+# guard that has died blocks nothing. The set is declared with `typeof`, because `type` crashes the nft of older kube-proxy images.
 load_rules() {
   local name
   {
@@ -158,7 +165,7 @@ load_rules() {
         type filter hook output priority filter;
         ip daddr @out tcp dport $PORT meta skuid $CLIENT_UID reject with tcp reset
       }"
-    # This host's API server stays open to root, for our steps, and to the guard, which must see it recover.
+    # These two chains block this host's API server. Root (our steps) and the guard's own user, which must see it recover, still reach it.
     [[ -z $OWN_NAME ]] || echo "chain from_others {
         type filter hook input priority filter;
         ip daddr @out tcp dport 6443 iif != lo reject with tcp reset

@@ -1,15 +1,17 @@
 # A small service on a load balancer that forwards ports to the nodes. It closes the connections to a node that has died, so that their
-# clients connect again and get another node (docs/develop/design.md#the-guards). It blocks nothing, because HAProxy and nginx both pass
-# over a dead node by themselves. HAProxy's own options would not do: `tcp-ut` would also end an upload whose application reads nothing for
-# ten seconds, and `shutdown-sessions` would end the requests that a stopping Traefik still answers.
-# Like guard.sh, this is a program of its own without `set -e`, because it must outlive every failed command. SERVERS has a line
-# `NAME ADDRESS` for each node, and the load balancer runs as CLIENT_USER.
+# clients connect again and get another node (docs/develop/design.md#the-guards). New connections need no help, because HAProxy and nginx
+# skip a dead node by themselves.
+# HAProxy's own options for this would also end healthy connections: `tcp-ut` an upload whose application reads nothing for ten seconds, and
+# `shutdown-sessions` the requests that the ingress controller, Traefik, still answers while it stops.
+# This is a program of its own without `set -e`, because it must outlive every failed command. SERVERS has a line `NAME ADDRESS` for each
+# node, and PORTS has the forwarded node ports. A node is suspect after SILENT_SECONDS without an answer. The load balancer runs as
+# CLIENT_USER, and close_connections reads that user's id from CLIENT_UID.
 # Uses guard/close-connections.sh (close_connections).
 : "${CLIENT_USER:?}" "${SERVERS:?}" "${PORTS:?}" "${SILENT_SECONDS:?}"
 
-# Nothing listens on the port of the discard protocol, so a living node refuses a connection at once, and no application sees the check.
+# The check connects to this port, on which nothing listens. A living node refuses at once, which counts as an answer. No application notices.
 CLOSED_PORT=9
-# These maps have, for each node's address: its name, and when it last answered.
+# These maps have, for each node's address: its name (NAMES), and when it last answered (HEARD), by bash's clock SECONDS.
 declare -A NAMES=() HEARD=()
 
 while read -r name address; do NAMES[$address]=$name HEARD[$address]=$SECONDS; done <<<"${SERVERS%$'\n'}"
@@ -26,9 +28,11 @@ main() {
   done
 }
 
-# ask_nodes: checks all nodes once. This host checks itself too: if not even that is answered, the host is too busy to tell who is dead.
+# ask_nodes: checks all nodes once. The host also checks itself, at 127.0.0.1. If not even that check is answered, the host is too busy to
+# tell who is dead, and all nodes count as heard.
 ask_nodes() {
   local addresses=(127.0.0.1 "${!NAMES[@]}") answered address heard
+  # The expansion appends `:CLOSED_PORT` to each address. The newline in front lets the patterns below match the start of any line.
   answered=$'\n'$(answering 1 "${addresses[@]/%/:$CLOSED_PORT}")
   for address in "${!NAMES[@]}"; do
     heard=${HEARD[$address]}
@@ -42,20 +46,21 @@ ask_nodes() {
   done
 }
 
-# close_if_dead ADDRESS: closes the node's connections unless one of the ports in use still answers, because a firewall may drop the check
-# of CLOSED_PORT. Each port is asked several times, because a node port may lead to a pod on another node that has died.
+# close_if_dead ADDRESS: closes the connections to a suspect node, unless one of the ports with open connections still answers. This second
+# check is needed because a firewall may drop the packets for CLOSED_PORT.
 close_if_dead() {
   local port target targets=() again=() _
   for port in $PORTS; do [[ -z $(ss -Hnt state established dst "$1:$port") ]] || targets+=("$1:$port"); done
   [[ ${#targets[@]} != 0 && -z $(answering 2 "${targets[@]}") ]] || return 0
+  # A node port may lead to a pod on another node, which may be the dead one. So each port gets eight more tries, in parallel.
   for _ in {1..8}; do again+=("${targets[@]}"); done
   [[ -z $(answering 1 "${again[@]}") ]] || return 0
   echo "${NAMES[$1]} does not answer: closing the connections to it"
   for target in "${targets[@]}"; do close_connections "$target"; done
 }
 
-# answering SECONDS ADDRESS:PORT...: prints the targets that accept or refuse a connection in that time. curl is not used, because it cannot
-# tell a refusal from a missing route.
+# answering SECONDS ADDRESS:PORT...: prints the targets that accept or refuse a connection in that time. It tries all in parallel, with
+# bash's /dev/tcp. curl is not used, because it cannot tell a refusal from a missing route.
 answering() {
   # shellcheck disable=SC2016 # The inner shell expands these.
   LC_ALL=C timeout "$1" bash -c 'for target; do

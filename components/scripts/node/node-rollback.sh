@@ -1,14 +1,17 @@
-# Takes a failed update of a node back. Before the update, it keeps the last settings of the kubelet and containerd that worked, and in an
-# upgrade also the kubelet's binary. update-node.sh returns to these copies if the node fails its smoke test.
+# Functions with which update-node.sh rolls back a failed update of a node. Before the update, they copy the working settings of the kubelet
+# and containerd, and in an upgrade also the kubelet's binary. If the node then fails its smoke test, they put the copies back.
+# "Former", "previous" and "kept" all mean these copies.
 # Uses host/containerd-service.sh (allows_open_files), lib/commands.sh (run_logged), lib/files.sh (write_if_changed).
 # Uses lib/flush.sh (end_work).
 
+# This directory has the copies of the settings. STATE is /var/lib/kubeadm-ha, and LIBRARY is /usr/local/lib/kubeadm-ha.
 FORMER_NODE_FILES=$STATE/former-kubelet
-# The binary is kept because its package cannot be installed again: each minor version has its own repository.
+# The binary is copied because apt cannot install the old package again: each minor version has its own repository.
 FORMER_KUBELET=$LIBRARY/former-kubelet/kubelet
 # After a failed upgrade, this drop-in makes systemd run the previous kubelet instead of the installed one.
 FORMER_KUBELET_UNIT=/etc/systemd/system/kubelet.service.d/kubeadm-ha-former.conf
 
+# node_files: prints the paths of the kubelet's and containerd's settings, which an update may change.
 node_files() {
   printf '%s\n' "$KUBELET_CONFIG_FILE" "$KUBELET_ARGUMENTS_FILE" "$KUBEADM_FLAGS_FILE" "$CONTAINERD_TOML" "$CONTAINERD_LIMITS"
 }
@@ -18,17 +21,17 @@ keep_node_files() {
   local file
   rm -rf "$FORMER_NODE_FILES.new"
   install -d -m 0700 "$FORMER_NODE_FILES.new"
-  # The file must exist to get a copy, because a file without a copy never counts as changed.
+  # differs_from_former only sees changes of files that have a copy. So a missing file of arguments is first created empty.
   run_logged touch "$KUBELET_ARGUMENTS_FILE"
-  # For the same reason, containerd's drop-in for the limit of open files is created empty if the limit is too low. Its first text then
-  # counts as a change, and restarts containerd.
+  # CONTAINERD_LIMITS is the drop-in that raises containerd's limit of open files. If the limit is too low, the update will write this file,
+  # and must then restart containerd. So it is created empty, too.
   if [[ ! -e $CONTAINERD_LIMITS ]] && ! allows_open_files; then run_logged install -D -m 0644 /dev/null "$CONTAINERD_LIMITS"; fi
   for file in $(node_files); do [[ ! -f $file ]] || run_logged cp -p "$file" "$FORMER_NODE_FILES.new"; done
   run_logged sync "$FORMER_NODE_FILES.new"/*
   run_logged mv "$FORMER_NODE_FILES.new" "$FORMER_NODE_FILES"
 }
 
-# keep_former_kubelet: copies the kubelet's binary. The copy of an interrupted or failed upgrade stays.
+# keep_former_kubelet: copies the kubelet's binary. A copy from an interrupted or failed upgrade stays, since it is the version that worked.
 keep_former_kubelet() {
   [[ ! -f $FORMER_KUBELET ]] || return 0
   run_logged install -D -m 0755 "$(command -v kubelet)" "$FORMER_KUBELET.new"
@@ -60,10 +63,12 @@ ExecStart=$FORMER_KUBELET \$KUBELET_KUBECONFIG_ARGS \$KUBELET_CONFIG_ARGS \$KUBE
 
 # run_installed_kubelet: makes systemd use the package's kubelet again, from its next start on.
 run_installed_kubelet() {
+  # end_work flushes the disk, and then deletes its arguments.
   end_work "$FORMER_KUBELET_UNIT"
   run_logged systemctl daemon-reload
 }
 
+# delete_previous_node_files: deletes the copies of the settings and of the binary, once no rollback needs them.
 delete_previous_node_files() {
   end_work "$FORMER_NODE_FILES" "${FORMER_KUBELET%/*}"
 }

@@ -56,10 +56,11 @@ function checkScript(script: string): ScriptFinding[] {
     : "correct the command, and write it as a block after `run: |` if it has ` #`, where YAML ends a value without quotes";
   return [
     {
+      // An invisible character is the likely cause of a syntax error, so its description replaces the general fix.
       what: `bash cannot parse it: ${error}`,
       fix: invisible === undefined ? fix : `${invisible.what}; ${invisible.fix}`,
-      // The bash 3.2 of macOS lacks syntax that the hosts know, so its complaint is only a warning. A control plane node parses the script
-      // again before a node is updated.
+      // This machine may have the bash 3.2 of macOS, which refuses some syntax that the hosts' bash knows. Its error is only a warning. That
+      // is safe, because a control plane node parses the script again before any node is updated.
       isCertain: bashMajorVersion() >= 4,
     },
   ];
@@ -76,7 +77,8 @@ function syntaxError(script: string): string | undefined {
   const { error, stderr } = bash([...options, "-n"], `${script}\n`);
   const cannotRunBash = error !== undefined && !stderr;
   if (cannotRunBash) return undefined;
-  // The exit code does not tell: it is 0 after an error inside [[ ]]. So the first message that is not a warning counts.
+  // The exit code is useless here, because it is 0 after a syntax error inside [[ ]]. The result is the first message that is no warning,
+  // with `?` for each control character.
   const complaint = stderr.split("\n").find((line) => /^bash: (?!.*\bwarning: )/.test(line));
   return complaint?.replace(/^bash: /, "").replace(/\p{Cc}/gu, "?");
 }
@@ -88,8 +90,9 @@ function bash(args: readonly string[], input = ""): SpawnSyncReturns<string> {
 }
 
 /**
- * Finds an invisible character, such as a no-break space, which bash takes for a letter. It is certainly a mistake outside of quotes,
- * comments and here-documents. To find out where it is, it is replaced with `;;;`, which is a syntax error anywhere but in those.
+ * Finds an invisible character, such as a no-break space, which bash takes for a letter. Such a character may be harmless in quotes,
+ * comments and here-documents, and is certainly a mistake anywhere else. To tell the two apart, the character is replaced with `;;;`, and
+ * the script is parsed again: `;;;` is a syntax error except in those three places.
  *
  * @param isParsed whether bash can parse the script as it is. If not, that test shows nothing.
  */
@@ -97,7 +100,8 @@ function invisibleFinding(script: string, isParsed: boolean): ScriptFinding | un
   const lines = script.split("\n");
   const findings = lines.flatMap((line, index): ScriptFinding[] => {
     const character = line.includes("\r") ? "a carriage return (U+000D)" : invisibleIn(line);
-    // Texts in other alphabets, comments and the messages of `echo` have such characters for good reasons.
+    // Texts in other alphabets, comments and the messages of `echo` may have such characters on purpose. A line counts as being in another
+    // alphabet if it has a visible character outside of ASCII.
     const hasOtherAlphabet = !/^[\t\r -~]*$/.test(withoutInvisible(line));
     const isCommentOrEcho = /^\s*(#|echo [^;&|]*$)/.test(line);
     if (character === undefined || hasOtherAlphabet || isCommentOrEcho) return [];
@@ -107,7 +111,7 @@ function invisibleFinding(script: string, isParsed: boolean): ScriptFinding | un
   });
   const certainFinding = findings.find(({ isCertain }) => isCertain);
   if (certainFinding !== undefined) return certainFinding;
-  // A script of one line needs no warning here, because invisibleProblems.ts warns of every such setting.
+  // A script of one line needs no warning here, because invisibleProblems.ts already checks every setting whose value is one line.
   return lines.length > 1 ? findings[0] : undefined;
 }
 
@@ -118,7 +122,8 @@ function falsePassFindings(script: string): ScriptFinding[] {
     .replace(/(\\|&&|\|)[ \t]*\n/g, "$1 ")
     .split("\n")
     .filter((line) => !/^\s*(#|$)/.test(line));
-  // These commands begin with `!`, and have no `&&` or `||` that acts on their result. An indented `!` may be part of a condition.
+  // `negated` has the commands that begin with `!`, and have no `&&` or `||` that acts on their result. Indented lines are skipped, because
+  // their `!` may be part of a condition.
   const negated = lines.filter((line) => /^! /.test(line) && !/&&|\|\|/.test(line));
   const warnings: ScriptFinding[] = [];
   const warn = (what: string, fix: string): void =>

@@ -9,15 +9,15 @@ import type { Report } from "./readArguments";
 import { readFragment, withoutIndexes } from "./readFragment";
 import { secondsOf } from "./scalars";
 
-/** Settings as their programs read them, and what they would not understand. */
+/** The result of reading: the settings with their fragments converted, and the problems, such as unknown keys. */
 interface SettingsAndProblems<T> {
   readonly settings: T;
   readonly problems: readonly Problem[];
 }
 
 /**
- * The settings that kubeadm-ha sets itself. A fragment may repeat their values, and config/checks/rules/decidedSettings.ts refuses any
- * other value, so they are dropped here.
+ * The paths below `kubernetes` of the settings that kubeadm-ha decides itself. They are dropped from the fragments. That loses nothing,
+ * because config/checks/rules/decidedSettings.ts refuses any value other than kubeadm-ha's own.
  */
 const decidedPaths = [
   ...["cluster", "kubelet", "kubeProxy"].flatMap((fragment) => [
@@ -40,7 +40,8 @@ const decidedPaths = [
 
 /**
  * Whether a setting has the sample value that `kubeadm config print init-defaults` prints: the name `kubernetes`, or the version with the
- * patch number 0. Such a value is not dropped here, so that the user can get a warning. It never reaches kubeadm.
+ * patch number 0. Unlike other values of {@link decidedPaths}, a sample value stays in the fragment, so that a later check can warn of it.
+ * kubeadm still gets kubeadm-ha's own value.
  */
 export function isSampleValue(kubernetes: Spec["kubernetes"], path: string): boolean {
   const sampleValues: Tree = {
@@ -50,14 +51,15 @@ export function isSampleValue(kubernetes: Spec["kubernetes"], path: string): boo
   return path in sampleValues && valueAt(kubernetes, path) === sampleValues[path];
 }
 
-/** Reads the fragments for kubeadm, the kubelet and kube-proxy. */
+/** Reads the fragments in the section `kubernetes`: `cluster` (kubeadm's ClusterConfiguration), `kubelet` and `kubeProxy`. */
 export function readKubernetes(
   kubernetes: Spec["kubernetes"],
 ): SettingsAndProblems<Spec["kubernetes"]> {
   const { version, allowUnknownKeys } = kubernetes;
   const timeoutPath = "cluster.apiServer.timeoutForControlPlane";
   const dropped = decidedPaths.filter((path) => !isSampleValue(kubernetes, path));
-  // Files for kubeadm's v1beta3 have this timeout. v1beta4 has no such key, and always waits for the default time.
+  // Files for kubeadm's API v1beta3 have this timeout, usually with the default of 240 seconds. v1beta4 has no such key, and waits that long
+  // anyway. So the default is dropped, and only another value is reported as an unknown key.
   const hasDefaultTimeout = secondsOf(valueAt(kubernetes, timeoutPath)) === 240;
   if (kubeadmApi(version) === "v1beta4" && hasDefaultTimeout) dropped.push(timeoutPath);
   const remaining = dropped.reduce<Tree>(without, kubernetes);
@@ -67,7 +69,7 @@ export function readKubernetes(
   const cluster = readSection("cluster");
   const settings = {
     ...kubernetes,
-    // Every key of `networking` has been dropped or refused by now.
+    // Each valid key of `networking` is in `decidedPaths`, and any other key has been reported. So the whole section can go.
     cluster: without(cluster, "networking"),
     kubelet: readSection("kubelet"),
     kubeProxy: readSection("kubeProxy"),
@@ -85,7 +87,7 @@ export function readContainerd(
   return { settings, problems };
 }
 
-/** Returns valid settings with all fragments converted. If Cilium replaces kube-proxy, kubeadm is told not to install kube-proxy. */
+/** Converts all fragments of settings that have been validated. If Cilium replaces kube-proxy, kubeadm is told not to install kube-proxy. */
 export function withReadFragments(spec: Spec): Spec {
   const { cni } = spec.network;
   const kubernetes = readKubernetes(spec.kubernetes).settings;
@@ -101,11 +103,11 @@ export function withReadFragments(spec: Spec): Spec {
   };
 }
 
-/** A node's entry or a pool, with its own fragments as their programs read them. */
+/** Converts the fragments in the own settings of a node, or of a pool (a group of workers with common settings). */
 function withReadOverrides<N extends OwnSettings>({ kubernetes, containerd }: Spec, node: N): N {
   const { cluster, kubelet, containerdSettings } = node;
   const version = node.kubeletVersion ?? kubernetes.version;
-  // Each own fragment is put in the place of the shared fragment, so that the same functions can read it.
+  // `readKubernetes` and `readContainerd` take a whole section. So each gets the cluster's section, with the node's fragment put into it.
   const readCluster = cluster && readKubernetes({ ...kubernetes, cluster }).settings;
   const readKubelet = kubelet && readKubernetes({ ...kubernetes, version, kubelet }).settings;
   const readRuntime =
@@ -118,7 +120,12 @@ function withReadOverrides<N extends OwnSettings>({ kubernetes, containerd }: Sp
   };
 }
 
-/** Returns a function that reads fragments, and the list to which each of its calls adds problems. `allowed` is `allowUnknownKeys`. */
+/**
+ * Returns a function that reads fragments, and the list to which each of its calls adds problems.
+ *
+ * @param version the version of Kubernetes, which decides which keys exist.
+ * @param allowed the setting `allowUnknownKeys`: the paths of unknown keys that are no problem. Indexes such as `[0]` in them are ignored.
+ */
 function fragmentReader(
   version: string,
   allowed: readonly string[] = [],

@@ -3,7 +3,7 @@ import { isTree } from "../../common/tree";
 import type { KubeadmApi } from "../../constants/versions";
 import { commaAdvice, readText, wrongType } from "./scalars";
 
-/** Takes note of a problem at a path of the stack file. */
+/** Records a problem at a path of the stack file. `code` lets callers recognize an unknown key without reading the message. */
 export type Report = (path: string, message: string, code?: "unknown-key") => void;
 
 interface Argument {
@@ -14,8 +14,11 @@ interface Argument {
 const example = "{ name: event-ttl, value: 2h }";
 
 /**
- * Reads `extraArgs` as a map or as a list, whatever the version, and returns the form that its kubeadm reads: a map for v1beta3, a list
- * for v1beta4.
+ * Converts `extraArgs` to the form that the cluster's kubeadm reads: a map for kubeadm's API v1beta3, and a list for v1beta4. The user may
+ * write either form with any version.
+ *
+ * @param path the place of `extraArgs` in the stack file, for messages.
+ * @returns `undefined` if the input is neither a list nor a map (a "tree").
  */
 export function readArguments(
   input: unknown,
@@ -53,6 +56,7 @@ function readItem(item: unknown, path: string, report: Report): Argument[] {
   }
   const { name, value, ...others } = item;
   for (const [key, otherValue] of Object.entries(others)) {
+    // YAML reads `{ name: a, value: b,c }` as if it had a third key `c`, whose value is null.
     const message =
       otherValue === null
         ? "YAML ends a value at a comma, and reads the rest as this key; put the value in quotes"
@@ -70,10 +74,12 @@ function readItem(item: unknown, path: string, report: Report): Argument[] {
     return [];
   }
   const [argument] = readArgument(name, value, `${path}.name`, `${path}.value`, report);
-  // Spreading the item first keeps the user's order of the keys, because another text would restart the component.
+  // The item is spread first, to keep the user's order of `name` and `value`. Another order would change the text of kubeadm's
+  // configuration, and that change would restart the component.
   return argument === undefined ? [] : [{ ...item, ...argument }];
 }
 
+/** Checks an argument's name, and converts its value (`input`) to a text. The result has one argument, or none if a problem was reported. */
 function readArgument(
   name: unknown,
   input: unknown,
@@ -82,6 +88,7 @@ function readArgument(
   report: Report,
 ): Argument[] {
   if (typeof name !== "string" || !/^[A-Za-z][\w.-]*$/.test(name)) {
+    // A wrong name without a value is probably the rest of the previous value, which YAML has cut at a comma.
     const advice = input === null ? `; ${commaAdvice}` : "";
     report(namePath, `must be the name of an argument, without dashes in front${advice}`);
     return [];

@@ -1,6 +1,8 @@
 # shellcheck disable=SC2034 # etcdctl.sh uses what seems unused here
-# Restores one member of an external etcd, which becomes a cluster of one that the others join. MEMBERS lists the wanted members (the layout
-# `member` of lib/records.sh). FROM is restore.from, and RESTORE is the restore's id, by which a repeated run sees that the work is done.
+# Restores one member of an external etcd from a snapshot. The member becomes a cluster of one, which the other members then join.
+# MEMBERS has a line `NAME ADDRESS IDENTITY` for each wanted member. FROM is the setting restore.from, which names the snapshot. RESTORE is
+# the restore's id. ADOPTED is only set for a cluster that was taken over.
+# "The record" is what kubeadm-ha keeps in etcd, in the keys kubeadm-ha/cluster (the cluster id), kubeadm-ha/members and kubeadm-ha/restored.
 # Uses backup/restore.sh (disarm_former_alarm, is_restored, replace_data, took_part).
 # Uses etcd/etcd-member.sh (configure_member, install_certificates, last_errors, refuse_another_etcd, start_etcd, stop_external_etcd).
 # Uses etcd/etcd-member.sh (write_etcd_record), etcd/etcdctl.sh (etcd_record, etcdctl_at, member_ids, serves).
@@ -12,8 +14,9 @@
 : "${CURRENT_PROXY_CAS:=}"
 
 main() {
-  # The functions of etcdctl.sh look for members in ETCD_HOSTS, and then ask HEALTHY_MEMBER.
+  # ETCD_HOSTS tells the functions of etcdctl.sh where to look for members.
   ETCD_HOSTS=$MEMBERS
+  # The restore is skipped if its id is already in this host's file LAST_RESTORE (took_part), or in etcd's record (is_restored).
   took_part "$RESTORE" || is_restored "$RESTORE" || restore_member
   mark_done "$LAST_RESTORE" "$RESTORE"
   rm -f "$FETCHED_SNAPSHOT"
@@ -24,7 +27,8 @@ restore_member() {
   note "restoring etcd"
   stop_external_etcd
   replace_data
-  # If keys have changed or credentials were revoked (these three parameters), the snapshot may have objects that still carry the old ones.
+  # The snapshot may have objects with old CAs or revoked credentials. CURRENT_CAS and CURRENT_PROXY_CAS (the front proxy's) are only set if
+  # the cluster's keys have ever changed, and HAS_REVOKED if credentials were revoked. Without them, nothing is deleted.
   delete_outdated_objects "/opt/etcd/v$ETCD_VERSION/etcd" "$CURRENT_CAS" "$HAS_REVOKED" "$CURRENT_PROXY_CAS"
   chown -R etcd:etcd "$ETCD_DATA"
   install_certificates
@@ -32,14 +36,18 @@ restore_member() {
   start_etcd
   wait_until 300 "etcd" serves "$ADDRESS" || die "etcd does not start with the restored data:
 $(last_errors)" "journalctl -u etcd"
+  # From here on, etcd_record and write_etcd_record talk to this member.
   HEALTHY_MEMBER=$ADDRESS
+  # The snapshot may bring an alarm CORRUPT with it, with which etcd would refuse all writes.
   disarm_former_alarm etcdctl_at "$ADDRESS"
   [[ -z $ADOPTED ]] || record_older_snapshot
   # This ends the step if the snapshot's record names another cluster.
   refuse_another_etcd
+  # This file says whose data the host holds: the cluster's id and the member's id.
   write_if_changed "$ETCD_MEMBER" 0600 "$CLUSTER_ID $(member_ids "$ADDRESS")"
   run_logged systemctl enable etcd
-  # The record gets today's machines, so that the next check does not take a replacement since the snapshot for a new replacement.
+  # The snapshot's record lists the machines of that time, and now gets today's. Otherwise the next run would take a machine that was
+  # replaced since the snapshot for one that it still has to replace.
   recorded=$(etcd_record members)
   MEMBERS=$(wanted_members "$recorded")
   write_etcd_record members "$(new_record "$recorded")"
@@ -48,8 +56,8 @@ $(last_errors)" "journalctl -u etcd"
   write_etcd_record restored "$RESTORE"
 }
 
-# record_older_snapshot: writes our keys into a restored etcd whose snapshot is older than the cluster's adoption. Such a snapshot has no
-# cluster id, or the id that the cluster had under the first format of kubeadm-ha (host/adoptee.sh).
+# record_older_snapshot: writes the record into a restored etcd if its snapshot is older than the cluster's adoption. Such a snapshot has no
+# cluster id, or the id that the cluster had under kubeadm-ha 0.1.0 (is_former_id). Any other snapshot is left as it is.
 record_older_snapshot() {
   local id
   id=$(etcd_record cluster)
