@@ -9,7 +9,7 @@ import { flannelDaemonSet } from "./flannel";
 export interface NetworkDaemon {
   /** The network's value of `network.cni.plugin`. */
   readonly name: string;
-  /** A text that only this network's manifests contain. {@link otherNetworks} searches for it, to tell which network a manifest installs. */
+  /** A text that only this network's manifests contain. {@link otherNetworks} tells by it which network a manifest installs. */
   readonly mark: string;
   /** The network's DaemonSet, and the label selector of its pods. kubeadm-ha gives those pods the annotation `kubeadm-ha/configuration`. */
   readonly daemonSet: {

@@ -1,9 +1,9 @@
 /**
- * What a pod network leaves on a node. A teardown removes all of it, and the reset of a node (as with `kubeadm reset`) a part. Both look
+ * What a pod network leaves on a node. A teardown removes it, and the reset of a node (as with `kubeadm reset`) a part of it. Both look
  * for all known networks, whatever the stack file says: the user may have installed a network, or the host may have had one before.
  * Routes are not listed here, because they have no names. The script `network-routes.sh` removes them.
  *
- * A reset removes only `links`, `filterPrefixes`, `pins`, `runFolder` and `addressFolders`.
+ * A reset removes only `links`, `filterPrefixes`, `pins`, `runFolder` and `addressFolders`. A teardown removes all but `lastingPins`.
  */
 export interface Footprint {
   /** The network's interfaces, as extended regular expressions for the whole name. */
@@ -31,7 +31,7 @@ export interface Footprint {
   readonly setPrefixes?: readonly string[];
   /** Its nftables tables, each as `family name`. */
   readonly tables?: readonly string[];
-  /** Patterns of BPF pins that only a teardown handles. They must stay until the next boot, for programs that cannot be detached. */
+  /** Patterns of BPF pins that stay until the next boot, because programs that cannot be detached need them. Preflight reports them. */
   readonly lastingPins?: readonly string[];
 }
 

@@ -74,8 +74,8 @@ const addon = z
 export const addons = z.array(addon).default([]);
 
 /**
- * The objects with data that a run may delete. A run deletes ("prunes") the objects that have left an add-on. But an object that holds data,
- * such as a Namespace, is only deleted if this list names it.
+ * The objects with data that a run may delete. A run deletes ("prunes") the objects that have left an add-on. But an object that holds
+ * data, such as a Namespace, is only deleted if this list names it.
  */
 export const addonsMayDelete = z
   .array(

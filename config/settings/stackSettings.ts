@@ -155,8 +155,8 @@ function defaultNameProblems(name: string): Problem[] {
 }
 
 /**
- * Whether the problem with the local file at `path` may only follow from `others`, and so is not reported yet. That is so if a setting below
- * `path` is invalid, or a setting that decides what the file must contain.
+ * Whether the problem with the local file at `path` may only follow from `others`, and so is not reported yet. That is so if a setting
+ * below `path` is invalid, or a setting that decides what the file must contain.
  */
 function followsFromOthers(path: string, others: readonly Problem[]): boolean {
   // The versions decide which checksums are needed.
@@ -179,7 +179,7 @@ export function problemsText(fileName: string, problems: readonly Problem[]): st
   return `${fileName} has ${count}; nothing was changed:\n${lines.join("\n")}`;
 }
 
-/** Reports secrets that are not encrypted. It also reports encrypted ordinary settings, since those are plain text in Pulumi's state anyway. */
+/** Reports secrets that are not encrypted. It also reports other settings that are, since Pulumi's state has those in plain text. */
 function encryptionProblems(file: StackFile): Problem[] {
   const { encryptedKeys, values } = file;
   const settings = Object.keys(specSchema.shape)

@@ -46,8 +46,8 @@ export type HookEvent = (typeof hookEvents)[number];
 export interface Release {
   readonly name: string;
   /**
-   * A digest of the chart's objects and of its hooks for {@link changeEvents}, which tells whether the release has changed. It must never be
-   * shown, because secrets could be guessed from it.
+   * A digest of the chart's objects and of its hooks for {@link changeEvents}, which tells whether the release has changed. It must never
+   * be shown, because secrets could be guessed from it.
    */
   readonly revision: string;
   /** For each event, a manifest of its hooks in the order in which they run. Hooks that will not run have only a kind and a name. */
@@ -116,7 +116,7 @@ export function isSkipped({ skippedHooks = [] }: Addon, object: ManifestObject):
   return skippedHooks.includes(hookAnnotationOf(object));
 }
 
-/** Returns the annotation `helm.sh/hook`, such as `pre-install,pre-upgrade`; empty if there is none. `value` is the object's parsed YAML. */
+/** Returns the annotation `helm.sh/hook`, such as `pre-install,pre-upgrade`; empty if there is none. `value` is the parsed object. */
 export function hookAnnotationOf({ value }: ManifestObject): string {
   const annotations = valueAt(value, "metadata.annotations");
   const hook = isTree(annotations) ? annotations["helm.sh/hook"] : undefined;
@@ -161,8 +161,8 @@ export function apisDefinedBy(objects: readonly ManifestObject[]): string[] {
 }
 
 /**
- * Whether the object would take the metrics API away from kubeadm-ha's own metrics-server (the setting `metricsServer`). That is so if it is
- * that API's APIService, and gives one of three fields another value than ours. An object that only adds a label, for example, does no harm.
+ * Whether the object would take the metrics API away from kubeadm-ha's own metrics-server (the setting `metricsServer`). That is so if it
+ * is that API's APIService, and gives one of three fields another value than ours. An object that only adds a label does no harm.
  */
 export function takesMetricsApi({ kind, name, value }: ManifestObject): boolean {
   if (kind !== "APIService" || name !== "v1beta1.metrics.k8s.io") return false;

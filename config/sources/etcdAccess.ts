@@ -1,5 +1,6 @@
 // Reads and checks the CA, the client certificate and the key with which the API servers log in to an etcd that the user runs
-// (`etcd.topology: existing`). All three are entries of the secret `pki`, which maps file names to PEM texts. `etcdAccessFiles` has the names.
+// (`etcd.topology: existing`). All three are entries of the secret `pki`, which maps file names to PEM texts. Their names are in
+// `etcdAccessFiles`.
 import type { X509Certificate } from "node:crypto";
 
 import type { Problem } from "../common/problem";

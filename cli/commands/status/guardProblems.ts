@@ -100,7 +100,7 @@ function fixFor({ kind, server, reports }: ServerOut): string {
   if (hasReason("no-etcd"))
     return `check the routes and firewalls from ${name} to the etcd members, for the port 2379`;
   if (!isUp(server) || hasReason("unhealthy")) return `run \`kubeadm-ha repair ${name}\``;
-  // The server answers on its own host, so the packets are lost on the way. One report points to one route, and several to the server's host.
+  // The server answers on its own host, so the packets are lost on the way. One report points to a route, several to the server's host.
   const port = kind === "etcd member" ? 2379 : 6443;
   return reports.length === 1
     ? `check the route and the firewalls between ${namesOf(reports)} and ${name}, for the port ${port}`

@@ -1,7 +1,8 @@
 // Asks the hosts for their pending maintenance, which `kubeadm-ha status` shows: updates of packages, restarts of services, and reboots.
 // The code calls this work "waiting", because it waits for `kubeadm-ha maintenance`.
 // Logins are slow, so the health check (observe.ts) has already collected most answers. Two kinds of hosts are left for this file: the
-// workers, and hosts on which apt had not listed the updates in time. Nodes with a nearly full disk are also asked for their largest volumes.
+// workers, and hosts on which apt had not listed the updates in time. A node with a nearly full disk is also asked for its
+// largest volumes.
 import { volumesDirectoryOf } from "../../../config/facts/topology";
 import type { Spec } from "../../../config/schema/spec";
 import { maintainedHostsOf } from "../../shared/hosts/maintainedHosts";

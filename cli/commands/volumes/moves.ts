@@ -65,7 +65,7 @@ export async function planMoves(
     }
     const { move, bytes, files, applications } = plan;
     // An application's `effect` is "blocks" if its pods may not be stopped, which refuses the move. It is "waits" if they may be stopped
-    // once another pod has started. That is no refusal, because `planWhenPodsMayStop` waits for the pod.
+    // soon, as when another pod is still starting. That is no refusal, because `planWhenPodsMayStop` waits for it.
     const blocked = blockingFailureOf(applications.filter(({ effect }) => effect === "blocks"));
     if (blocked === undefined)
       reservedBytes.set(move.to, (reservedBytes.get(move.to) ?? 0) + bytes);

@@ -92,7 +92,10 @@ function requireOpenForEntries(
   }
 }
 
-/** Writes `null` for each empty value in braces. The YAML library would print `{ a: , b: 1 }` as `{ a:, b: 1 }`, whose key is `a:` to Pulumi. */
+/**
+ * Writes `null` for each empty value in braces. Otherwise the YAML library would print `{ a: , b: 1 }` as `{ a:, b: 1 }`, in which Pulumi
+ * reads the key `a:`.
+ */
 function spellOutNulls(document: Document): void {
   visit(document, {
     Map(_, { flow, items }) {

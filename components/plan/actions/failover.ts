@@ -80,7 +80,7 @@ function maySwitchServer(state: Situation["state"], spec: Spec, node: ControlPla
   // `FAILOVER_SERVER` is the address that the kubelet and the controller manager use. It is only set with `failover: fast`.
   if (before?.FAILOVER_SERVER !== after.FAILOVER_SERVER) return true;
   if (!hasFastFailover(spec)) return false;
-  // Kubernetes forbids both components to talk to an API server that is older than they are, and the load balancer could choose one. So they
+  // Kubernetes forbids both components to talk to an API server older than they are, and the load balancer could choose one. So they
   // use their node's own API server during an upgrade, and also while a control plane node is in maintenance and may miss an upgrade.
   const changesVersion = before?.KUBERNETES_VERSION !== after.KUBERNETES_VERSION;
   // IN_MAINTENANCE has the names of the control plane nodes that were in maintenance.
@@ -91,7 +91,7 @@ function maySwitchServer(state: Situation["state"], spec: Spec, node: ControlPla
 }
 
 /**
- * Warns of what the fast failover cannot do in this cluster. The warnings are not repeated in every run: a run only warns if it switches the
+ * Warns of what the fast failover cannot do in this cluster. To avoid repeating the warnings, a run only warns if it switches the
  * fast failover on, adds or removes the nodes' DNS servers, or moves the endpoint.
  */
 export function failoverWarnings(situation: Situation): Objection[] {

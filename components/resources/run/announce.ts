@@ -27,7 +27,7 @@ import { addonsPart, clusterPart } from "../../steps/repeats";
 import { registryFilesOf } from "../hosts/registries";
 
 /**
- * What the rest of a run needs from its plan. `begun` and `ended` are the records that the run saves in the state (runRecords.ts). `rollout`
+ * What the rest of a run needs from its plan. `begun` and `ended` are the run's records for the state (runRecords.ts). `rollout`
  * lists the nodes' turns. `hasWork` says whether the plan has any action.
  */
 export type AnnouncedPlan = Unfinished["next"] & {
@@ -64,7 +64,7 @@ export async function announcePlan(
     isUnknown: hasPlaceholder,
     now: new Date(),
   });
-  // `asked` has digests of this run's settings, and `runs` has those of the last run that began and the last run that ended. From the three,
+  // `asked` has digests of this run's settings, and `runs` has those of the last run begun and the last run ended. From the three,
   // `unfinishedOf` finds what a failed run has left half done.
   const { runs } = state;
   const asked = askedOf(wanted);
@@ -92,7 +92,7 @@ export async function announcePlan(
   };
   if (planFile) appendFileSync(planFile, `${JSON.stringify(written)}\n`);
   if (plan.refusals.length > 0) throw new pulumi.RunError(refusalText(plan));
-  // `isMocked` is true in unit tests with Pulumi's mocks. `config.args` is set if a program passes the settings as arguments. Such a program
+  // `isMocked` is true in tests with Pulumi's mocks. `config.args` is set if a program passes the settings as arguments. Such a program
   // may have several clusters, so the last argument makes the plan name its cluster.
   if (!isMocked()) await pulumi.log.info(planText(plan, config.args !== undefined));
   for (const warning of plan.warnings) void pulumi.log.warn(objectionText(warning));

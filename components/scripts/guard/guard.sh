@@ -4,8 +4,8 @@
 # This is a program of its own, without the shared scripts. It has no `set -e`, because it must outlive every failed command.
 # `guardProgram` in bundle.ts puts the settings in front of it. GUARD is the guard's name, and the client runs as CLIENT_USER. SERVERS has a
 # line `NAME ADDRESS` for each server. A health check asks PORT for HEALTH_PATH, with curl's TLS_OPTIONS, and may take TIMEOUT seconds.
-# The guard of etcd has a second job: it takes out this host's API server (OWN_NAME, OWN_ADDRESS) if that has lost etcd. Only this guard gets
-# those two settings, the load balancer's address (ENDPOINT), and the API servers' CA (API_CA).
+# The guard of etcd has a second job: it takes out this host's API server (OWN_NAME, OWN_ADDRESS) if that has lost etcd. Only this guard
+# gets those two settings, the load balancer's address (ENDPOINT), and the API servers' CA (API_CA).
 # Uses guard/close-connections.sh (close_connections).
 : "${GUARD:?}" "${CLIENT_USER:?}" "${SERVERS:?}" "${PORT:?}" "${HEALTH_PATH:?}" "${TLS_OPTIONS:?}" "${TIMEOUT:?}" "${FALL:?}"
 : "${HOLD_FILE:=}" "${OWN_NAME:=}" "${OWN_ADDRESS:=}" "${ENDPOINT:=}" "${API_CA:=}"
@@ -73,7 +73,7 @@ ask_servers() {
       "0 "*) ANSWERS[$name]=unhealthy ;;
       "7 "* | "28 000 0") ANSWERS[$name]=unreachable ;;
       "28 "*) ANSWERS[$name]=silent ;;
-      # While keys are rotated, the running client may trust other certificates than curl reads from the files. So a TLS error is no failure.
+      # While keys are rotated, the running client may trust other certificates than curl does. So a TLS error is no failure.
       *) ANSWERS[$name]=unknown ;;
     esac
   done < <(curl --disable --no-progress-meter --parallel --parallel-immediate "${requests[@]:1}" 2>/dev/null)

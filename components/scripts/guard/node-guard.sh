@@ -9,7 +9,8 @@
 # Uses guard/close-connections.sh (close_connections).
 : "${CLIENT_USER:?}" "${SERVERS:?}" "${PORTS:?}" "${SILENT_SECONDS:?}"
 
-# The check connects to this port, on which nothing listens. A living node refuses at once, which counts as an answer. No application notices.
+# The check connects to this port, on which nothing listens. A living node refuses at once, which counts as an answer, and no
+# application sees the check.
 CLOSED_PORT=9
 # These maps have, for each node's address: its name (NAMES), and when it last answered (HEARD), by bash's clock SECONDS.
 declare -A NAMES=() HEARD=()

@@ -59,7 +59,7 @@ function checkScript(script: string): ScriptFinding[] {
       // An invisible character is the likely cause of a syntax error, so its description replaces the general fix.
       what: `bash cannot parse it: ${error}`,
       fix: invisible === undefined ? fix : `${invisible.what}; ${invisible.fix}`,
-      // This machine may have the bash 3.2 of macOS, which refuses some syntax that the hosts' bash knows. Its error is only a warning. That
+      // This machine may have the bash 3.2 of macOS, which refuses syntax that the hosts' bash knows. Its error is only a warning. That
       // is safe, because a control plane node parses the script again before any node is updated.
       isCertain: bashMajorVersion() >= 4,
     },

@@ -58,8 +58,8 @@ export function readKubernetes(
   const { version, allowUnknownKeys } = kubernetes;
   const timeoutPath = "cluster.apiServer.timeoutForControlPlane";
   const dropped = decidedPaths.filter((path) => !isSampleValue(kubernetes, path));
-  // Files for kubeadm's API v1beta3 have this timeout, usually with the default of 240 seconds. v1beta4 has no such key, and waits that long
-  // anyway. So the default is dropped, and only another value is reported as an unknown key.
+  // Files for kubeadm's API v1beta3 have this timeout, usually with the default of 240 seconds. v1beta4 has no such key, and waits that
+  // long anyway. So the default is dropped, and only another value is reported as an unknown key.
   const hasDefaultTimeout = secondsOf(valueAt(kubernetes, timeoutPath)) === 240;
   if (kubeadmApi(version) === "v1beta4" && hasDefaultTimeout) dropped.push(timeoutPath);
   const remaining = dropped.reduce<Tree>(without, kubernetes);
@@ -87,7 +87,7 @@ export function readContainerd(
   return { settings, problems };
 }
 
-/** Converts all fragments of settings that have been validated. If Cilium replaces kube-proxy, kubeadm is told not to install kube-proxy. */
+/** Converts all fragments of the validated settings. If Cilium replaces kube-proxy, kubeadm is told not to install kube-proxy. */
 export function withReadFragments(spec: Spec): Spec {
   const { cni } = spec.network;
   const kubernetes = readKubernetes(spec.kubernetes).settings;

@@ -79,7 +79,7 @@ function readItem(item: unknown, path: string, report: Report): Argument[] {
   return argument === undefined ? [] : [{ ...item, ...argument }];
 }
 
-/** Checks an argument's name, and converts its value (`input`) to a text. The result has one argument, or none if a problem was reported. */
+/** Checks an argument's name, and converts its value (`input`) to text. The result has one argument, or none if a problem was reported. */
 function readArgument(
   name: unknown,
   input: unknown,

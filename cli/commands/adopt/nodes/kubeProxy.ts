@@ -107,7 +107,7 @@ function isUnset(leaf: Leaf): boolean {
   );
 }
 
-/** Finds the edits of kube-proxy's ConfigMap that kubeadm will undo. `data` has all entries, and `proxyConfig` is the parsed config.conf. */
+/** Finds the edits of kube-proxy's ConfigMap that kubeadm will undo. `data` has all entries; `proxyConfig` is the parsed config.conf. */
 function configMapLosses(
   { configuration }: FoundCluster,
   data: Tree,

@@ -2,7 +2,7 @@
 # Restores one member of an external etcd from a snapshot. The member becomes a cluster of one, which the other members then join.
 # MEMBERS has a line `NAME ADDRESS IDENTITY` for each wanted member. FROM is the setting restore.from, which names the snapshot. RESTORE is
 # the restore's id. ADOPTED is only set for a cluster that was taken over.
-# "The record" is what kubeadm-ha keeps in etcd, in the keys kubeadm-ha/cluster (the cluster id), kubeadm-ha/members and kubeadm-ha/restored.
+# "The record" is what kubeadm-ha keeps in etcd: the keys kubeadm-ha/cluster (the cluster id), kubeadm-ha/members and kubeadm-ha/restored.
 # Uses backup/restore.sh (disarm_former_alarm, is_restored, replace_data, took_part).
 # Uses etcd/etcd-member.sh (configure_member, install_certificates, last_errors, refuse_another_etcd, start_etcd, stop_external_etcd).
 # Uses etcd/etcd-member.sh (write_etcd_record), etcd/etcdctl.sh (etcd_record, etcdctl_at, member_ids, serves).
