@@ -44,8 +44,8 @@ export function endpointIn(configuration: Tree): { readonly host: string; readon
  * control plane.
  */
 export function withImpliedEndpoint(configuration: Tree, nodes: readonly NodeFacts[]): Tree {
-  const [only, other] = nodes.filter(({ role }) => role === "control-plane");
-  if (endpointIn(configuration).host !== "" || !only?.address || other) return configuration;
+  const [only, second] = nodes.filter(({ role }) => role === "control-plane");
+  if (endpointIn(configuration).host !== "" || !only?.address || second) return configuration;
   return { ...configuration, controlPlaneEndpoint: `${only.address}:${apiServerPort}` };
 }
 
@@ -55,8 +55,8 @@ export function isWithoutLoadBalancer(
   controlPlanes: readonly HostAddress[],
 ): boolean {
   const { host, port } = endpointIn(configuration);
-  const [only, other] = controlPlanes;
-  return !other && port === apiServerPort && [only?.name, only?.address].includes(host);
+  const [only, second] = controlPlanes;
+  return !second && port === apiServerPort && [only?.name, only?.address].includes(host);
 }
 
 /** Whether the control planes run etcd as static pods. */

@@ -56,25 +56,27 @@ export async function chooseRoles(
   targets: readonly Target[],
   wanted: number | undefined,
 ): Promise<WantedHost[]> {
-  const hosts = targets.length;
-  if (wanted !== undefined && wanted > hosts) {
-    throw new Failure(`--control-planes ${wanted} needs ${wanted} hosts, and there are ${hosts}`);
+  const hostCount = targets.length;
+  if (wanted !== undefined && wanted > hostCount) {
+    throw new Failure(
+      `--control-planes ${wanted} needs ${wanted} hosts, and there are ${hostCount}`,
+    );
   }
-  const count = wanted ?? (hosts < 3 ? 1 : await askForControlPlanes(questions, hosts));
+  const count = wanted ?? (hostCount < 3 ? 1 : await askForControlPlanes(questions, hostCount));
   return targets.map((target, i) =>
     i < count
-      ? { target, role: "control-plane", schedulable: hosts - count < 2 }
+      ? { target, role: "control-plane", schedulable: hostCount - count < 2 }
       : { target, role: "worker" },
   );
 }
 
-async function askForControlPlanes(questions: Questions, hosts: number): Promise<number> {
+async function askForControlPlanes(questions: Questions, hostCount: number): Promise<number> {
   const label = (count: number): string => {
     // etcd keeps its quorum as long as fewer than half of its members have failed.
     const tolerated = count === 1 ? "none" : (count - 1) / 2;
-    return `${count}, of which ${tolerated} may fail; workers: ${hosts - count}`;
+    return `${count}, of which ${tolerated} may fail; workers: ${hostCount - count}`;
   };
-  const counts = [1, 3, 5, 7].filter((count) => count <= hosts);
+  const counts = [1, 3, 5, 7].filter((count) => count <= hostCount);
   const answer = await questions.select(
     { message: "How many control planes?", flag: "--control-planes COUNT", proposal: "3" },
     Object.fromEntries(counts.map((count) => [count, label(count)])),

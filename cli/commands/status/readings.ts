@@ -46,7 +46,7 @@ export function readingsOf(spec: Spec, answers: Answers, cluster: Cluster): Read
     .filter((server) => cluster.apiAnswers && isUp(server))
     .map(({ name }) => ({ name, ...factsOf(answers, name) }))
     .filter(({ leases }) => leases !== undefined);
-  const first = <K extends keyof HostFacts>(key: K): HostFacts[K] | undefined =>
+  const firstReading = <K extends keyof HostFacts>(key: K): HostFacts[K] | undefined =>
     sources.find((source) => source[key] !== undefined)?.[key];
   const leaders = allLeaders.filter((leader) => usesLease(spec, leader));
   const leases = newestLeasesOf(leaders, sources);
@@ -56,21 +56,21 @@ export function readingsOf(spec: Spec, answers: Answers, cluster: Cluster): Read
   );
   const reachedOnlyByIpv4 = new Map(hosts.map((host) => [host.name, host.reachedOnlyByIpv4 ?? []]));
   const readings = {
-    nodes: first("nodes") ?? hosts.find(({ nodes }) => nodes !== undefined)?.nodes,
-    unplacedPods: first("unplacedPods"),
-    stuckPods: first("stuckPods"),
-    localClaims: first("localClaims"),
-    volumeMoves: first("volumeMoves"),
-    pods: first("pods"),
-    waitingPods: first("waitingPods"),
-    kubeletStarts: first("kubeletStarts"),
-    unapprovedKubelets: first("unapprovedKubelets"),
-    unavailableApis: first("unavailableApis"),
-    unsafeIngresses: first("unsafeIngresses"),
-    ingressCertificates: first("ingressCertificates"),
-    keyReplacement: first("keyReplacement"),
+    nodes: firstReading("nodes") ?? hosts.find(({ nodes }) => nodes !== undefined)?.nodes,
+    unplacedPods: firstReading("unplacedPods"),
+    stuckPods: firstReading("stuckPods"),
+    localClaims: firstReading("localClaims"),
+    volumeMoves: firstReading("volumeMoves"),
+    pods: firstReading("pods"),
+    waitingPods: firstReading("waitingPods"),
+    kubeletStarts: firstReading("kubeletStarts"),
+    unapprovedKubelets: firstReading("unapprovedKubelets"),
+    unavailableApis: firstReading("unavailableApis"),
+    unsafeIngresses: firstReading("unsafeIngresses"),
+    ingressCertificates: firstReading("ingressCertificates"),
+    keyReplacement: firstReading("keyReplacement"),
   };
-  const wasAsked = ({ name }: { readonly name: string }): boolean =>
+  const wasKubeletAsked = ({ name }: { readonly name: string }): boolean =>
     [...kubelets.values()].some((statuses) => Object.hasOwn(statuses, name));
   // These readings may be missing in a healthy cluster, so they only count as unchecked after a timeout.
   const isReadOrAbsent = (key: keyof typeof readings): boolean =>
@@ -78,7 +78,8 @@ export function readingsOf(spec: Spec, answers: Answers, cluster: Cluster): Read
   // Each key is a name for the user, and its value says whether that thing was read, or did not need to be.
   const checked = {
     leaders: leaders.every((leader) => leases.has(leader)),
-    kubelets: readings.kubeletStarts !== undefined && cluster.nodes.filter(isUp).every(wasAsked),
+    kubelets:
+      readings.kubeletStarts !== undefined && cluster.nodes.filter(isUp).every(wasKubeletAsked),
     "system pods": readings.pods !== undefined,
     "waiting pods": readings.waitingPods !== undefined && readings.unplacedPods !== undefined,
     "the pod network": podsReached.size > 0,

@@ -92,9 +92,9 @@ async function readMembers(
     .reach(wanted.map((member) => ({ ...member, role: "etcd" })))
     .catch((error: unknown) => {
       const { what, fix } = obstacleOf(error);
-      const other =
+      const otherLoginFix =
         "for another login, name the member by its address: --ssh ADDRESS=[USER@]HOST[:PORT]";
-      throw new Failure(what, `${fix}; ${other}`);
+      throw new Failure(what, `${fix}; ${otherLoginFix}`);
     });
   // All hosts are read to the end, so that the user gets the reasons of all members at once.
   const results = await Promise.allSettled(hosts.map(readMember));
@@ -174,13 +174,13 @@ function healthyVersions(
   });
 }
 
-function versionReasons(versions: readonly string[], kubernetes: string): string[] {
+function versionReasons(versions: readonly string[], kubernetesVersion: string): string[] {
   const [version = ""] = versions;
   if (versions.length > 1) return [`its members have different versions: ${versions.join(", ")}`];
-  const lowest = lowestEtcdVersion(kubernetes);
+  const lowest = lowestEtcdVersion(kubernetesVersion);
   if (!/^3\.\d+\.\d+$/.test(version) || lt(version, lowest)) {
     return [
-      `its version is ${version}, and Kubernetes ${kubernetes} needs a release from ${lowest} on`,
+      `its version is ${version}, and Kubernetes ${kubernetesVersion} needs a release from ${lowest} on`,
     ];
   }
   const flaw = etcdReleaseFault(version);
@@ -190,7 +190,7 @@ function versionReasons(versions: readonly string[], kubernetes: string): string
 /** Gives the members their names in the stack file: DNS labels that no other host has. On a clash, the name is etcd-ADDRESS. */
 function withStackNames(
   listedMembers: readonly ListedMember[],
-  taken: readonly string[],
+  nodeNames: readonly string[],
 ): Pick<ListedMember, "name" | "address">[] {
   const labelOf = (name: string): string =>
     name
@@ -198,7 +198,7 @@ function withStackNames(
       .replace(/[^a-z0-9]+/g, "-")
       .slice(0, 63)
       .replace(/^-|-$/g, "");
-  const labels = [...taken, ...listedMembers.map(({ name }) => labelOf(name))];
+  const labels = [...nodeNames, ...listedMembers.map(({ name }) => labelOf(name))];
   return listedMembers
     .map(({ name, address }) => {
       const label = labelOf(name);

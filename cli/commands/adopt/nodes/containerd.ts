@@ -81,7 +81,7 @@ export function readContainerd(inventory: Inventory, cluster: FoundCluster): Con
   // Most custom settings are copied as they are. Registries, secrets and three further keys are handled separately.
   const isOfRegistries = (leaf: Leaf): boolean =>
     registrySections.some((section) => isAt(leaf, section));
-  const sandbox = sandboxOf(now, defaults, cluster);
+  const pauseImage = pauseImageSettingsOf(now, defaults, cluster);
   const registryDirectory = registryDirectoryOf(inventory, now, now.cri.some(isOfRegistries));
   const separatelyHandled = ["sandbox_image", "registry.config_path", systemdCgroupKey];
   const copied = custom.filter(
@@ -92,7 +92,7 @@ export function readContainerd(inventory: Inventory, cluster: FoundCluster): Con
     (leaf) => !isAmong(leaf, fromDropIns),
   );
   return {
-    leaves: [...copied, ...sandbox.leaves, ...registryDirectory.leaves],
+    leaves: [...copied, ...pauseImage.leaves, ...registryDirectory.leaves],
     registryLeaves: custom.filter(isOfRegistries),
     readsOurRegistryDirectory: registryDirectory.isOurs,
     remarks: [
@@ -105,7 +105,7 @@ export function readContainerd(inventory: Inventory, cluster: FoundCluster): Con
           `move it to the registry's hosts.toml in ${registryConfigPath}`,
         ),
       ),
-      ...sandbox.remarks,
+      ...pauseImage.remarks,
       ...registryDirectory.remarks,
     ],
   };
@@ -170,7 +170,7 @@ function pauseImageOf({ version, configuration }: FoundCluster): string {
 }
 
 /** Keeps a custom pause image. Another tag of kubeadm's own image is not kept, because it would stay through all upgrades. */
-function sandboxOf(
+function pauseImageSettingsOf(
   now: ContainerdDump,
   defaults: ContainerdDump,
   cluster: FoundCluster,

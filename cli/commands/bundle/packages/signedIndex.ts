@@ -26,15 +26,15 @@ export async function hasIndex(
   { suite }: Index,
   packages: string,
 ): Promise<boolean> {
-  const [signed, listed, key = ""] = indexFiles.map((name) =>
+  const [inRelease, storedPackages, key = ""] = indexFiles.map((name) =>
     readLocalFile(path.join(directory, layout.apt, suite, name)),
   );
   // The suite's name ends in a digest of the key and the packages, so a changed key file is noticed before it verifies anything.
-  if (listed !== packages || !suite.endsWith(`-${idOf(key, packages)}`)) return false;
+  if (storedPackages !== packages || !suite.endsWith(`-${idOf(key, packages)}`)) return false;
   return withGpg(async (gpg) => {
     await gpg(["--no-autostart", "--import"], key);
     try {
-      await gpg(["--verify"], signed);
+      await gpg(["--verify"], inRelease);
       return true;
     } catch (error) {
       if (isProgramFailure(error)) return false;
@@ -54,7 +54,7 @@ export function writeIndex(
     // The arguments are the key's name, its algorithm, its use, and when it expires.
     await gpg(["--quick-generate-key", "kubeadm-ha bundle", "ed25519", "sign", "never"]);
     const key = await gpg(["--export"]);
-    const listed = await gpg(["--with-colons", "--list-keys"]);
+    const keyListing = await gpg(["--with-colons", "--list-keys"]);
     const suite = `${system}-${idOf(key, packages)}`;
     // apt warns at each update unless Suite is the directory's name.
     const release = `Origin: kubeadm-ha
@@ -75,7 +75,7 @@ SHA256:
     fs.mkdirSync(partial, { recursive: true });
     for (const name of indexFiles) fs.writeFileSync(path.join(partial, name), texts[name]);
     fs.renameSync(partial, path.join(directory, layout.apt, suite));
-    return { suite, fingerprint: /^fpr:+(\w+)/m.exec(listed)?.[1] ?? "" };
+    return { suite, fingerprint: /^fpr:+(\w+)/m.exec(keyListing)?.[1] ?? "" };
   });
 }
 
