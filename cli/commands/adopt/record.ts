@@ -40,8 +40,8 @@ export function endpointIn(configuration: Tree): { readonly host: string; readon
 }
 
 /**
- * The record with the endpoint that the cluster uses. Without `controlPlaneEndpoint`, kubeadm gives everything the address of the only
- * control plane.
+ * Fills in a missing `controlPlaneEndpoint` with the address of the only control plane node, which kubeadm uses in that case. With several
+ * control plane nodes, the configuration is returned unchanged.
  */
 export function withImpliedEndpoint(configuration: Tree, nodes: readonly NodeFacts[]): Tree {
   const [only, second] = nodes.filter(({ role }) => role === "control-plane");
@@ -49,7 +49,7 @@ export function withImpliedEndpoint(configuration: Tree, nodes: readonly NodeFac
   return { ...configuration, controlPlaneEndpoint: `${only.address}:${apiServerPort}` };
 }
 
-/** Whether the endpoint is the API server of the only control plane, by its name or its address. */
+/** Whether the endpoint is the API server of the only control plane node, by that node's name or address. */
 export function isWithoutLoadBalancer(
   configuration: Tree,
   controlPlanes: readonly HostAddress[],
@@ -59,7 +59,7 @@ export function isWithoutLoadBalancer(
   return !second && port === apiServerPort && [only?.name, only?.address].includes(host);
 }
 
-/** Whether the control planes run etcd as static pods. */
+/** Whether the control plane nodes run etcd as static pods. */
 export function isStacked(configuration: Tree): boolean {
   return !isTree(valueAt(configuration, "etcd.external"));
 }

@@ -1,5 +1,6 @@
 // The main questions of `kubeadm-ha init`: the version of Kubernetes, the hosts' roles, and the load balancer. A question is only asked if
 // no option has answered it. Answers that are settings go into `overrides`, which also holds the values of --set and --settings.
+// Each question has a `flag`, the option that answers it without a terminal, and may have a `proposal`, its default answer.
 import { Failure } from "../../../config/common/failure";
 import { kubernetes } from "../../../config/schema/kubernetes";
 import { hostOrAddress, machineAddress } from "../../../config/schema/values";
@@ -30,7 +31,7 @@ export async function chooseVersion(
   hosts: readonly SurveyedHost[],
 ): Promise<void> {
   if (overrides.has("kubernetes.version")) return;
-  // A site with a mirror may have no internet access.
+  // A site with a mirror may have no internet access, so it gets a release that kubeadm-ha knows. Others get the newest patch release.
   const propose = overrides.has("mirror.apt") ? knownProposal : upstreamProposal;
   const proposal = await propose(podNetworkFor(hosts, overrides), new Date());
   const version = await questions.text(
@@ -85,10 +86,10 @@ async function askForControlPlanes(questions: Questions, hostCount: number): Pro
 }
 
 /**
- * Asks how clients reach the API, if several hosts would run the load balancer and nothing says which address they share.
+ * Asks how clients reach the API. The question is skipped if an endpoint or a virtual IP is set, or if only one host would balance.
  *
  * @param dedicatedHosts the load balancer hosts that the user has named.
- * @returns those hosts, or the host that the user names in the answer.
+ * @returns the dedicated load balancer hosts: `dedicatedHosts`, or the host that the user names in the answer.
  */
 export async function chooseLoadBalancer(
   questions: Questions,
@@ -140,7 +141,7 @@ function setVersion(version: string, overrides: Overrides): void {
 }
 
 function setExistingLoadBalancer(text: string, overrides: Overrides): void {
-  // A URL such as https://api.example.com:6443/ is accepted too. The rest has the form of an SSH target, but must have no user.
+  // A URL such as https://api.example.com:6443/ is accepted too. The parser for SSH's [USER@]HOST[:PORT] is reused, so a user is refused.
   const target = targetIn(text.replace(/^https:\/\/|\/$/g, "").toLowerCase());
   if (target?.user !== undefined || !hostOrAddress.safeParse(target?.host).success) {
     throw new Failure(`${JSON.stringify(text)} is not the address of a load balancer`, {

@@ -1,5 +1,6 @@
 // Chooses the name and the cluster address that each host gets in the stack file that `kubeadm-ha init` writes. The "imported file" is
-// that of `--from`, if there is one.
+// the description of an existing setup that the user may give with `--from`. A host's `name`, `address` and `device` come from that file,
+// and its `facts` from the host itself.
 import { Failure } from "../../../config/common/failure";
 import type { Role } from "../../../config/facts/topology";
 import { dnsLabel } from "../../../config/schema/values";
@@ -41,15 +42,16 @@ function labelOf(name: string): string | undefined {
 }
 
 /**
- * Returns the address at which the other hosts reach a host. The first of these wins: the address in the imported file, an address in the
- * network of the virtual IP, the one that SSH has reached, and that of the default route. If the file names an interface, only its
- * addresses count.
+ * Returns the address at which the other hosts reach a host. An address in the imported file wins. Otherwise the candidates are the host's
+ * addresses, narrowed to the interface that the file names, and then to the network of the virtual IP if the host is in that network.
+ * Among them, the address that SSH has reached comes first, and then the address of the default route.
  *
- * @throws Failure if that interface has none.
+ * @throws Failure if the interface in the imported file has no address.
  */
 export function addressOf(host: SurveyedHost, virtualIp: string | undefined): string {
   if (host.address !== undefined) return host.address;
   const { addresses, arrivedAt, defaultAddress } = host.facts;
+  // A host may hold the virtual IP right now, but that address can move away.
   const withoutVirtualIp = addresses.filter(({ address }) => address !== virtualIp);
   const usable = withoutVirtualIp.filter(
     ({ device }) => host.device === undefined || device === host.device,
@@ -69,7 +71,7 @@ export function addressOf(host: SurveyedHost, virtualIp: string | undefined): st
   const candidates = (nearVirtualIp.length > 0 ? nearVirtualIp : usable).map(
     ({ address }) => address,
   );
-  // SSH has reached `login.host` as we see it, and `arrivedAt` as the host sees it. Behind NAT, only the second is the host's own.
+  // `login.host` is the address that SSH has dialed, and `arrivedAt` the host's own address on that connection. They differ behind NAT.
   const preferred = [host.login.host, arrivedAt, defaultAddress].find((address = "") =>
     candidates.includes(address),
   );

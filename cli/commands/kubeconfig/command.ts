@@ -59,6 +59,7 @@ export function createCommand(): Command {
 }
 
 async function run(options: Options): Promise<void> {
+  // Without --user there is no person, and the administrator's kubeconfig is wanted.
   const person = personOf(options);
   const stack = await readStack(options);
   const text = person === undefined ? await stack.kubeconfig() : await issue(person, stack);
@@ -80,6 +81,7 @@ async function run(options: Options): Promise<void> {
   }
 }
 
+/** Lets a control plane node issue the person's kubeconfig, and returns its text. The nodes are tried until one succeeds. */
 async function issue(person: Person, stack: Stack): Promise<string> {
   const { spec } = stack.settings;
   const hosts = new StackHosts(stack);
@@ -93,7 +95,7 @@ async function issue(person: Person, stack: Stack): Promise<string> {
   return printed;
 }
 
-/** Writes a file, but overwrites nothing of value: only a file that is empty, as `mktemp` creates it, or that has this text already. */
+/** Writes a file that only its owner can read. An existing file must be empty, as `mktemp` creates it, or have this text already. */
 function writeNew(file: string, text: string): void {
   if (existsSync(file) && statSync(file).isFile()) {
     if (!["", text].includes(readFileSync(file, "utf8"))) {

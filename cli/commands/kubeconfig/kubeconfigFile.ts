@@ -12,8 +12,8 @@ import { writePrivateFile } from "../../shared/project/privateFile";
 import { lists, type Fields, type List } from "./entries";
 
 /**
- * A user's kubeconfig, which keeps its comments and everything that is not changed. As for kubectl, only the first YAML document counts,
- * and only the last value of a repeated key.
+ * A user's kubeconfig, edited so that its comments and its other contents stay. Like kubectl, this class reads only the first YAML
+ * document, and only the last value of a repeated key. A `List` is `clusters`, `users` or `contexts`, and an entry is a named item there.
  */
 export class KubeconfigFile {
   private readonly document: Document;
@@ -30,7 +30,7 @@ export class KubeconfigFile {
     // kubectl reads YAML 1.1, in which a name such as `no` needs quotes.
     this.document = parseDocument(text, { version: "1.1", uniqueKeys: false });
     const { errors, range } = this.document;
-    // The parser reports a second document as an error, which is none here. `range[2]` is the offset at which the first document ends.
+    // The parser reports a second document as an error, but kubectl accepts it. `range[2]` is the offset at which the first document ends.
     const hasMoreDocuments = errors.some(({ code }) => code === "MULTIPLE_DOCS");
     this.document.errors = errors.filter(({ code }) => code !== "MULTIPLE_DOCS");
     this.rest = hasMoreDocuments ? text.slice(range?.[2]) : "";
@@ -38,6 +38,7 @@ export class KubeconfigFile {
     const [error] = this.document.errors;
     if (error !== undefined)
       throw this.invalid(`line ${error.linePos?.[0].line ?? 1} is not valid YAML`);
+    // An empty file becomes a kubeconfig without entries.
     if (this.value() === null) {
       this.document.contents = this.document.createNode({ apiVersion: "v1", kind: "Config" });
     }
@@ -57,7 +58,7 @@ export class KubeconfigFile {
     const kubeconfig = this.value() as Partial<Record<List, (Fields | null)[] | null>>;
     const entry = kubeconfig[list]?.find((candidate) => candidate?.["name"] === name);
     if (!entry) return undefined;
-    // An entry of `clusters` has its fields under the key `cluster`, and so on.
+    // `lists` says under which key an entry has its fields: `cluster` in the list `clusters`, and so on.
     const fieldsKey = lists[list];
     return (entry[fieldsKey] ?? {}) as Fields;
   }
@@ -105,11 +106,12 @@ export class KubeconfigFile {
     writePrivateFile(this.path, text + this.rest);
   }
 
+  /** Returns the document as plain objects and arrays. This resolves YAML's aliases (`*name`), which can fail. */
   private value(): unknown {
     try {
       return documentValue(this.document);
     } catch (error) {
-      // The library's own message names an alias, which may be a password that lacks its quotes.
+      // The library's message is not shown, because it quotes the alias. An unquoted password that begins with `*` is read as an alias.
       throw this.invalid(
         error instanceof ExcessiveAliases ? error.reason : "an alias is not valid",
       );
@@ -134,6 +136,7 @@ export class KubeconfigFile {
   }
 }
 
+/** Finds the last occurrence of a key. The library's own `get` and `set` would take the first. */
 function lastPair(map: YAMLMap, name: string): Pair | undefined {
   return map.items.findLast(({ key }) => (isScalar(key) ? key.value : key) === name);
 }

@@ -36,7 +36,8 @@ export async function customNetworkDaemonsOf(
   if (cni.plugin === "manifest") return daemonsIn(readLocalFile(cni.file) ?? "");
   if (cni.plugin !== "chart") return [];
   const state = await stack.state().catch(ignoreFailure);
-  // These are the parameters of the last successful step `addons`. CNI_MANIFEST is the rendered chart.
+  // `applied` has the parameters with which the step `addons` last succeeded. CNI_MANIFEST is the rendered chart. If the state cannot be
+  // read, no DaemonSets are checked.
   const applied = state ? appliedIn(state).applied("addons") : undefined;
   return daemonsIn(applied?.["CNI_MANIFEST"] ?? "", cni.namespace);
 }
@@ -48,7 +49,7 @@ export function daemonsIn(
 ): readonly NetworkDaemon[] {
   let objects: readonly (ManifestObject | null)[];
   try {
-    // Like kubectl, this accepts a key that is there twice.
+    // With `json: true`, the parser accepts a repeated key, as kubectl does.
     objects = loadYamlDocuments(manifest, { json: true }) as (ManifestObject | null)[];
   } catch (error) {
     // No run can have applied a manifest that is not valid YAML.

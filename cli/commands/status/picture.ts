@@ -20,8 +20,8 @@ export type Paint = (color: "green" | "yellow" | "red" | "dim", text: string) =>
 const colors = { healthy: "green", degraded: "yellow", unavailable: "red" } as const;
 
 /**
- * Formats a status as text. The layers stand in the order in which a request passes the cluster. Each layer has one line for all parts
- * that work, and one line for each other state.
+ * Formats a status as text: a title, the cluster's layers, rows of further information, and then the problems and their causes.
+ * A row without text is left out.
  */
 export function picture(status: Status, now: Date, paint: Paint): string {
   const { newestBackup, certificatesExpire, newerPatch, probe, unchecked } = status;
@@ -34,6 +34,7 @@ export function picture(status: Status, now: Date, paint: Paint): string {
     lines.push(...row(label, texts));
   };
   addRow("ports", portLines(status.ports ?? []));
+  // `operation` is the command that holds the cluster's lock. `behind` lists the workers whose kubelets are older than the control plane's.
   if (status.operation) addRow("under way", [yellow(holderText(status.operation))]);
   addRow("behind", behindLines(status.behind ?? []));
   if (newestBackup !== null)
@@ -52,12 +53,17 @@ export function picture(status: Status, now: Date, paint: Paint): string {
   return `${lines.join("\n")}\n`;
 }
 
+/** Returns the result of `--probe`, and its warnings. `isPartial` says whether the smoke test had to leave out a check. */
 function smokeTestLines({ host, failure, warnings }: SmokeTestResult, paint: Paint): string[] {
   const passed = `passed ${isPartial(warnings) ? "only in part " : ""}on ${host}`;
   const result = failure === null ? passed : paint("red", `failed on ${host}`);
   return [result, ...warnings.flatMap((text) => `warning: ${text}`.split("\n"))];
 }
 
+/**
+ * Draws the layers in the order in which a request passes them: load balancers, control plane nodes, etcd, and workers. A `Part` is one
+ * host in one layer. Each layer has one line for all parts that work, and one line for each other state.
+ */
 function layersOf({ loadBalancers, apiServers, etcd, nodes }: Status, paint: Paint): string[] {
   const isControlPlane = ({ name }: Part): boolean =>
     apiServers.some((server) => server.name === name);
@@ -107,7 +113,7 @@ function layersOf({ loadBalancers, apiServers, etcd, nodes }: Status, paint: Pai
   ];
 }
 
-/** Returns one line for all hosts with the same pending updates, and lines for the hosts that were not checked. */
+/** Lists the updates, restarts and reboots that wait for `kubeadm-ha maintenance`. Hosts with the same tasks share a line. */
 function waitingLines({ hosts, unchecked, skipped }: Waiting, paint: Paint): string[] {
   const tasksByHost = hosts.map(({ name, updates, restarts, reboot }) => {
     const parts = [
@@ -130,7 +136,7 @@ function waitingLines({ hosts, unchecked, skipped }: Waiting, paint: Paint): str
   ];
 }
 
-/** Describes an etcd that the user manages. An API server is only ready while etcd serves it, and nothing else is known. */
+/** Describes an etcd that the user manages. Its only sign of health is a ready API server, which needs etcd to be ready. */
 function existingEtcdLine(ready: readonly Part[]): string {
   const serves = ready.length === 0 ? "" : `serves ${namesOf(ready)}; `;
   return `${serves}its members and backups are yours, and not checked`;
@@ -142,7 +148,7 @@ function row(label: string, texts: readonly string[]): string[] {
   return lines.map((text, i) => `  ${(i === 0 ? label : "").padEnd(14)}  ${text}`);
 }
 
-/** Lists the problems. The link to a runbook follows the last problem of each name. */
+/** Lists the problems. Problems of one kind have the same `name`, and the link to their runbook follows the last of them. */
 function problemSection({ problems }: Status, paint: Paint): string[] {
   const lines = problems.flatMap(({ name, text, runbook }, i) => {
     const line = `  ${paint("red", name)}  ${text.replaceAll("\n", "\n  ")}`;
@@ -163,16 +169,17 @@ function causeSection({ causes = [] }: Status, paint: Paint): string[] {
   }
   const commands = causes.flatMap(({ command }) => (command === null ? [] : [`  ${command}`]));
   if (commands.length === 0) return lines;
+  // A cause may have a `fix`, which the user makes by hand, and a `command`. If a cause has both, the fix comes first.
   const hasFixes = causes.some(({ fix, command }) => fix !== null && command !== null);
   return [...lines, "", hasFixes ? "After that fix, run:" : "To repair it, run:", ...commands];
 }
 
-/** A part with a note behind its name, if it applies. */
+/** Returns the part under a name such as `lb1 (virtual IP)` if the note applies, and otherwise under its plain name. */
 function withNote({ name }: Part, applies: boolean, note: string): { readonly name: string } {
   return { name: applies ? `${name} (${note})` : name };
 }
 
-/** Lists the versions of some parts. There is only one, unless the cluster is being upgraded or a pool is held back. */
+/** Returns a text such as `, 1.35.2 and 1.36.0`. Versions only differ during an upgrade, or while a pool of workers is held back. */
 function versionSuffix(parts: readonly { readonly version?: string | undefined }[]): string {
   const all = new Set(parts.flatMap(({ version }) => version ?? []));
   return all.size === 0 ? "" : `, ${[...all].sort().join(" and ")}`;

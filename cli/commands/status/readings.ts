@@ -1,5 +1,5 @@
 // For `kubeadm-ha status`, each control plane node reads Nodes, pods, leases and more from its own API server. This file combines these
-// readings into one, and lists what nobody could read.
+// readings into one, and lists what nobody could read. ./facts.ts describes each reading. A host's `slow` names its readings that timed out.
 import type { Spec } from "../../../config/schema/spec";
 import { factsOf, isUp, type Cluster } from "./cluster";
 import { usesLease, type Leader } from "./expected";
@@ -22,6 +22,7 @@ export interface Readings extends Pick<
   | "ingressCertificates"
   | "keyReplacement"
 > {
+  /** The Leases by which the controller managers and the schedulers elect their leaders. */
   readonly leases: ReadonlyMap<Leader, LeaseFacts>;
   /** By control plane node, and then by node: the HTTP status of a request through the API server to that node's kubelet. */
   readonly kubelets: ReadonlyMap<string, NonNullable<HostFacts["kubelets"]>>;
@@ -38,16 +39,23 @@ type Source = HostFacts & { readonly name: string };
 
 const allLeaders: readonly Leader[] = ["kube-controller-manager", "kube-scheduler"];
 
-/** Combines the answers of the control plane nodes that work. */
+/**
+ * Combines the answers of the control plane nodes that work.
+ *
+ * @param answers what each host has reported, by the host's name.
+ * @param cluster which parts are up, and whether the API answers at its endpoint.
+ */
 export function readingsOf(spec: Spec, answers: Answers, cluster: Cluster): Readings {
   const hosts = [...answers.keys()].map((name) => ({ name, ...factsOf(answers, name) }));
-  // An API server that has lost etcd stays ready for some seconds, and answers from its cache. Only a server that has read leases counts.
+  // An API server that has lost etcd stays ready for some seconds, and answers from its cache. So a server only counts as a source if it
+  // could also read the leases.
   const sources = cluster.apiServers
     .filter((server) => cluster.apiAnswers && isUp(server))
     .map(({ name }) => ({ name, ...factsOf(answers, name) }))
     .filter(({ leases }) => leases !== undefined);
   const firstReading = <K extends keyof HostFacts>(key: K): HostFacts[K] | undefined =>
     sources.find((source) => source[key] !== undefined)?.[key];
+  // A component's arguments can turn its election off, or name another Lease. Then its usual Lease is not expected.
   const leaders = allLeaders.filter((leader) => usesLease(spec, leader));
   const leases = newestLeasesOf(leaders, sources);
   const kubelets = kubeletStatusesOf(sources);
@@ -56,6 +64,7 @@ export function readingsOf(spec: Spec, answers: Answers, cluster: Cluster): Read
   );
   const reachedOnlyByIpv4 = new Map(hosts.map((host) => [host.name, host.reachedOnlyByIpv4 ?? []]));
   const readings = {
+    // If no source has the Nodes, any host's list is taken, which that host has read at the cluster's endpoint.
     nodes: firstReading("nodes") ?? hosts.find(({ nodes }) => nodes !== undefined)?.nodes,
     unplacedPods: firstReading("unplacedPods"),
     stuckPods: firstReading("stuckPods"),
@@ -72,7 +81,7 @@ export function readingsOf(spec: Spec, answers: Answers, cluster: Cluster): Read
   };
   const wasKubeletAsked = ({ name }: { readonly name: string }): boolean =>
     [...kubelets.values()].some((statuses) => Object.hasOwn(statuses, name));
-  // These readings may be missing in a healthy cluster, so they only count as unchecked after a timeout.
+  // Some readings may be missing in a healthy cluster. Such a reading only counts as unchecked if it has timed out.
   const isReadOrAbsent = (key: keyof typeof readings): boolean =>
     readings[key] !== undefined || !sources.some(({ slow }) => slow?.includes(key));
   // Each key is a name for the user, and its value says whether that thing was read, or did not need to be.
@@ -104,7 +113,7 @@ export function readingsOf(spec: Spec, answers: Answers, cluster: Cluster): Read
   return { ...readings, leases, kubelets, podsReached, reachedOnlyByIpv4, unchecked };
 }
 
-/** Each host computes a lease's age with its own clock. The lowest age counts, so that a clock that is ahead raises no false alarm. */
+/** Picks each leader's Lease with the lowest age. Hosts compute ages with their own clocks, and a fast clock must raise no false alarm. */
 function newestLeasesOf(
   leaders: readonly Leader[],
   sources: readonly Source[],
@@ -120,7 +129,7 @@ function newestLeasesOf(
   return newestLeases;
 }
 
-/** Collects the kubelets' HTTP statuses. The status 0 (no answer) is dropped if the API server that has asked is slow itself. */
+/** Collects the kubelets' HTTP statuses. The status 0 (no answer) is dropped if the API server was slow, and so may be the one at fault. */
 function kubeletStatusesOf(sources: readonly Source[]): Readings["kubelets"] {
   const statusesByServer = new Map<string, Record<string, number>>();
   for (const { name, kubelets, slow = [] } of sources) {

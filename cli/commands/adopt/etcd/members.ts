@@ -14,7 +14,7 @@ import { readMember, type Member } from "./member";
 import { pathIn } from "./service";
 import { throwIfUnmanageable, Unmanageable } from "./unmanageable";
 
-/** An etcd whose members our service can replace. */
+/** An external etcd that passes the checks, so kubeadm-ha's systemd service can replace the service of each member. */
 export interface RunningEtcd {
   readonly version: string;
   /** The members, sorted by name. */
@@ -33,6 +33,7 @@ interface ListedMember {
 /**
  * Logs in to the host of the first endpoint, asks its member for the member list, and then logs in to all members' hosts.
  *
+ * @param clients the API servers, each with the endpoints of etcd that it uses.
  * @throws Unmanageable if etcd has to stay under the user's management.
  * @throws Failure if a host cannot be reached, or a member is not healthy.
  */
@@ -42,7 +43,7 @@ export async function findMembers(
 ): Promise<RunningEtcd> {
   const nodes = [...cluster.controlPlanes, ...cluster.workers];
   const endpointAddresses = await addressesBehind(clients);
-  // A dedicated host is a machine that is no Kubernetes node.
+  // A dedicated host has an address that the stack file accepts, and is no Kubernetes node.
   const isDedicated = (address: string): boolean =>
     machineAddress.safeParse(address).success && !nodes.some((node) => node.address === address);
   throwIfUnmanageable([
@@ -84,6 +85,7 @@ export async function findMembers(
   };
 }
 
+/** Logs in to these members' hosts (`cluster.reach`), and reads how each host runs etcd. */
 async function readMembers(
   cluster: FoundCluster,
   wanted: readonly Pick<ListedMember, "name" | "address">[],
@@ -91,6 +93,7 @@ async function readMembers(
   const hosts = await cluster
     .reach(wanted.map((member) => ({ ...member, role: "etcd" })))
     .catch((error: unknown) => {
+      // `obstacleOf` splits the error into the problem and its fix. A second fix is added here.
       const { what, fix } = obstacleOf(error);
       const otherLoginFix =
         "for another login, name the member by its address: --ssh ADDRESS=[USER@]HOST[:PORT]";
@@ -109,7 +112,11 @@ async function readMembers(
   return members;
 }
 
-/** Runs etcdctl on a member's host, with the peer certificate as the client certificate. @returns the answers, by section. */
+/**
+ * Runs etcdctl on a member's host, with the files that the member's own options name. The peer certificate serves as client certificate.
+ *
+ * @returns etcdctl's outputs, by the names that the script ask-etcd gives them: `authentication`, `members`, `alarms`, `status/ADDRESS`.
+ */
 async function askEtcdctl({ host, service }: Member): Promise<ReadonlyMap<string, string>> {
   const answers = sectionsIn(
     await host.inspect("ask-etcd", {
@@ -119,7 +126,7 @@ async function askEtcdctl({ host, service }: Member): Promise<ReadonlyMap<string
       KEY_FILE: pathIn(service, "peer-key-file"),
     }),
   );
-  // This section has the output of `etcdctl auth status`, or its error. The only good answer is "Authentication Status: false".
+  // `status` is the output of `etcdctl auth status`, or its error. The only good answer is "Authentication Status: false".
   const status = answers.get("authentication");
   if (status === undefined) throw new Unmanageable([`${host.name} has no etcdctl`]);
   throwIfUnmanageable([
@@ -174,6 +181,7 @@ function healthyVersions(
   });
 }
 
+/** Says why kubeadm-ha cannot manage an etcd whose members have these distinct versions. The list is empty if it can. */
 function versionReasons(versions: readonly string[], kubernetesVersion: string): string[] {
   const [version = ""] = versions;
   if (versions.length > 1) return [`its members have different versions: ${versions.join(", ")}`];

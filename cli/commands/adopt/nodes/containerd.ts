@@ -1,7 +1,10 @@
 // Translates a node's containerd configuration into `containerd.settings`, for `kubeadm-ha adopt`. The first `pulumi up` replaces
 // config.toml with ours, so whatever differs from ours must become a setting, or be reported. The node's drop-ins in conf.d stay.
+//
 // A "leaf" is one setting, such as the keys ["containerd", "snapshotter"] with the value "overlayfs". A "dump" is the output of
-// `containerd config dump`, divided into the leaves of the CRI plugin (`cri`) and all `others`.
+// `containerd config dump`, divided into the leaves of the CRI plugin (`cri`) and all `others`. The `inventory` is what the node has
+// printed about itself. "Remarks" are findings for the report: an `obstacle` prevents the takeover, a `loss` is something that the takeover
+// would end, and a `note` only informs. `findingIfAny` makes one finding for a list of names, or none for an empty list.
 import { isDeepStrictEqual } from "node:util";
 
 import {
@@ -36,7 +39,7 @@ const intoDropIn = `move them to a file in ${dropInDirectory} that begins with t
 /** The old way to configure registries. containerd refuses these sections beside `registry.config_path`, which we set. */
 const registrySections = ["mirrors", "configs", "auths"].map((key) => `registry.${key}`);
 
-/** A node's containerd. */
+/** What `adopt` has learned about a node's containerd. It inherits `leaves`, the settings for the stack file, and `remarks`. */
 export interface Containerd extends ProgramSettings {
   /** The settings of {@link registrySections}, which may have passwords. */
   readonly registryLeaves: readonly Leaf[];
@@ -46,6 +49,7 @@ export interface Containerd extends ProgramSettings {
 
 /** Returns the settings with which our configuration means the same as this node's. Settings of its drop-ins are left out. */
 export function readContainerd(inventory: Inventory, cluster: FoundCluster): Containerd {
+  // The node prints three dumps: with its present config.toml, with no settings at all, and with only its drop-ins.
   const dumpOf = (name: string): ContainerdDump | undefined =>
     readDump(inventory.part(`containerd-${name}`));
   const now = dumpOf("now");
@@ -65,7 +69,8 @@ export function readContainerd(inventory: Inventory, cluster: FoundCluster): Con
     };
   }
 
-  // A setting is custom if it comes neither from containerd's defaults, nor from our own file, nor from a drop-in.
+  // A setting is custom if it comes neither from containerd's defaults, nor from our own file, nor from a drop-in. `isAmong` compares keys
+  // and values, and `hasKeys` only keys.
   const fromDropIns = withDropIns
     ? [...nonDefault(withDropIns.cri, defaults.cri), ...nonDefaultOutsideCri(withDropIns, defaults)]
     : [];
@@ -117,7 +122,7 @@ export async function dropInObstacles(
   leaves: readonly Leaf[],
   cluster: FoundCluster,
 ): Promise<Finding[]> {
-  // Without drop-ins there is nothing to try. Otherwise the node gets our file in the forms for containerd 1 and 2.
+  // Without drop-ins there is nothing to try. Otherwise the node gets our file twice: for containerd 1, and for containerd 2.
   if (filesIn(inventory, dropInDirectory).length === 0) return [];
   const rendered = (config: typeof containerdConfig): string =>
     config(treeOf(leaves)).replace(sandboxImagePlaceholder, () => pauseImageOf(cluster));
@@ -151,7 +156,7 @@ function nonDefault(leaves: readonly Leaf[], defaults: readonly Leaf[]): Leaf[] 
   );
 }
 
-/** Ignores the sections of plugins that no longer exist, which files of an older containerd have. Such sections have no effect. */
+/** Like `nonDefault`, for the leaves outside the CRI plugin. It skips plugins that this containerd lacks: their settings have no effect. */
 function nonDefaultOutsideCri({ others }: ContainerdDump, defaults: ContainerdDump): Leaf[] {
   return nonDefault(others, defaults.others).filter(
     ({ keys: [top, plugin] }) =>
@@ -165,11 +170,11 @@ function isSecret(leaf: Leaf): boolean {
 }
 
 function pauseImageOf({ version, configuration }: FoundCluster): string {
-  // Without etcd, the pause image is the last in the list.
+  // `false` leaves out etcd's image. The pause image is then the last of kubeadm's images.
   return kubeadmImages(version, configuration, false).at(-1) ?? "";
 }
 
-/** Keeps a custom pause image. Another tag of kubeadm's own image is not kept, because it would stay through all upgrades. */
+/** Keeps a custom pause image (`sandbox_image`). Another tag of kubeadm's image is dropped, or that tag would outlast all upgrades. */
 function pauseImageSettingsOf(
   now: ContainerdDump,
   defaults: ContainerdDump,
@@ -191,6 +196,7 @@ function pauseImageSettingsOf(
  * Checks the directories in which containerd looks for the files of registries (`registry.config_path`).
  *
  * @param hasSections whether the node configures registries in the old way, with {@link registrySections}.
+ * @returns also `isOurs`: whether containerd in effect reads only kubeadm-ha's directory, `registryConfigPath`.
  */
 function registryDirectoryOf(
   inventory: Inventory,
@@ -257,6 +263,7 @@ function serviceRemarks(inventory: Inventory, now: ContainerdDump): Finding[] {
       "on the node, run `mkdir -p /etc/systemd/system/containerd.service.d && printf '[Service]\\nKillMode=process\\n' >/etc/systemd/system/containerd.service.d/zz-kill-mode.conf && systemctl daemon-reload`";
     remarks.push(obstacle("a restart of containerd would end its containers", fix));
   }
+  // The node reports `edited` if config.toml has changed since containerd started.
   if (inventory.facts("edited").includes("containerd")) {
     const text = `${configFile} is newer than the running containerd; the stack file has the file's settings`;
     remarks.push(note(text));
@@ -264,6 +271,7 @@ function serviceRemarks(inventory: Inventory, now: ContainerdDump): Finding[] {
   return remarks;
 }
 
+/** Says that the drop-ins stay the user's. Our config.toml imports them, so it also warns of drop-ins that the present file ignores. */
 function dropInRemarks(
   inventory: Inventory,
   now: ContainerdDump,
@@ -283,7 +291,7 @@ function dropInRemarks(
   ];
 }
 
-/** Reports the settings outside the CRI's section. `pulumi up` keeps only `root` of them. */
+/** Reports the custom settings outside the CRI plugin. The takeover loses them, except for `root`, containerd's data directory. */
 function remarksOutsideCri(inventory: Inventory, leaves: readonly Leaf[]): Finding[] {
   const root = tomlTree(inventory.files.get(configFile) ?? "")?.["root"];
   const isRoot = (leaf: Leaf): boolean => isAmong(leaf, [{ keys: ["root"], value: root }]);
@@ -294,7 +302,7 @@ function remarksOutsideCri(inventory: Inventory, leaves: readonly Leaf[]): Findi
   const isVital = (leaf: Leaf): boolean =>
     ["root", "state", "grpc.address", "proxy_plugins"].some((path) => isAt(leaf, path)) ||
     /^plugins\.io\.containerd\.snapshotter\..*\.(root_path|pool_name)$/.test(leafPathOf(leaf));
-  // containerd logs at this level if its file names none.
+  // Losing this setting changes nothing, because `info` is the default level.
   const isImplied = (leaf: Leaf): boolean => isAt(leaf, "debug.level") && leaf.value === "info";
   const lost = leaves.filter((leaf) => !isRoot(leaf) && !isDebians(leaf) && !isImplied(leaf));
   return [

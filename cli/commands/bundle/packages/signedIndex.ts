@@ -1,5 +1,6 @@
-// Writes and verifies the apt index of a bundle's packages, as a flat repository. Each index is signed with a new key, whose private part
-// is destroyed at once, so that the key can never sign anything else.
+// A bundle is the directory of downloads that `kubeadm-ha bundle` makes for a site without internet access. This file writes and verifies
+// the apt index of its packages, as a flat repository. Each index is signed with a new key, whose private part is destroyed at once, so
+// that the key can never sign anything else.
 import fs from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
@@ -15,12 +16,17 @@ export type Index = Pick<BundledRepository, "suite" | "fingerprint">;
 /** The files of an index. */
 export const indexFiles = ["InRelease", "Packages", "key.asc"] as const;
 
-/** The date of every key and index. apt refuses those from the future, and a site's clock may be behind. */
+/** The date of every key and index. apt refuses a signature or an index from the future, and a site's clock may be behind. */
 const longAgo = new Date("2024-01-01T00:00:00Z");
 
+/** Runs `gpg` with these arguments and this standard input, and returns its output. */
 type Gpg = (args: readonly string[], input?: string) => Promise<string>;
 
-/** Whether a bundle has this index, undamaged and for exactly these packages. @param packages the text of the file Packages. */
+/**
+ * Whether the bundle in `directory` has this index, undamaged and for exactly these packages.
+ *
+ * @param packages the text that the file Packages must have.
+ */
 export async function hasIndex(
   directory: string,
   { suite }: Index,
@@ -43,7 +49,12 @@ export async function hasIndex(
   });
 }
 
-/** Writes a new index into a bundle. Its private key is destroyed. @param packages the text of the file Packages. */
+/**
+ * Writes a new index into the bundle in `directory`.
+ *
+ * @param system the name of the operating system, with which the suite's name begins.
+ * @param packages the text of the file Packages.
+ */
 export function writeIndex(
   directory: string,
   system: string,
@@ -79,7 +90,7 @@ SHA256:
   });
 }
 
-/** The part of a suite's name that differs for every other key or index. */
+/** The end of a suite's name: a short digest of the public key and the file Packages. */
 function idOf(key: string, packages: string): string {
   return sha256Of(key + packages).slice(0, 12);
 }
