@@ -29,7 +29,7 @@ export interface Archive {
  * @throws ChartFault
  */
 export function archiveOf(helm: Helm, chart: ChartSpec, logins: RegistryLogins): Archive {
-  const { file, name, version, digest: wanted } = chart;
+  const { file, name, version, digest: pinnedDigest } = chart;
   const bytes = file === undefined ? cachedOrDownloaded(helm, chart, logins) : readLocalBytes(file);
   const chartLabel = file ?? `${name ?? ""} ${version ?? ""}`;
   if (bytes === undefined)
@@ -48,11 +48,11 @@ export function archiveOf(helm: Helm, chart: ChartSpec, logins: RegistryLogins):
     );
   }
   const digest = ociDigestOf(bytes);
-  if (wanted === undefined) {
+  if (pinnedDigest === undefined) {
     const message = `is missing; to pin the archive that ${chartLabel} has now, set \`digest: ${digest}\``;
     throw new ChartFault(message, "digest");
   }
-  if (wanted !== digest) {
+  if (pinnedDigest !== digest) {
     const message = `${chartLabel} has another digest. If you have chosen another chart or version, set \`digest: ${digest}\`. If not, the chart has changed under its version: find out why before you trust it`;
     throw new ChartFault(message, "digest");
   }

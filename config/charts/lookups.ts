@@ -39,16 +39,16 @@ const maxTemplates = 12;
  * Searches a chart for calls of `lookup`. A helper template may have no access to the chart's context, so the stub can only report a call
  * by failing. If one template hands the result of a call to another template, only the first template is reported.
  *
- * @param shown the chart's ordinary rendering, which tells which Secrets and ConfigMaps are the chart's own.
+ * @param ordinaryRendering the chart's ordinary rendering, which tells which Secrets and ConfigMaps are the chart's own.
  * @param checksUpgrade whether the chart is also rendered as an upgrade, which can take other branches.
  */
 export function lookupsOf(
   subject: ChartWithValues,
-  shown: Rendering,
+  ordinaryRendering: Rendering,
   checksUpgrade: boolean,
 ): Lookups {
   const copy = new ChartCopy(subject, redirectToStub);
-  const ownByArguments = madeUpOwnObjects(shown, subject.entry.namespace);
+  const ownByArguments = madeUpOwnObjects(ordinaryRendering, subject.entry.namespace);
   const hasOwnObjects = Object.keys(ownByArguments).length > 0;
   const outsideLookups: Lookup[] = [];
   const changesFromOwnObjects: Change[] = [];

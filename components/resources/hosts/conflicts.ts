@@ -36,13 +36,13 @@ const routeLine = /^(route|no-route) ([\d.]+(?:\/\d+)?)$/;
  */
 export function suspectedConflicts(hosts: readonly CheckedHost[]): ReadonlyMap<string, string> {
   const conflicts = new Map<string, string>();
-  const firstHostWith = new Map<string, string>();
+  const firstHostByIdentityLine = new Map<string, string>();
   const peers = hosts.map((host) => ({ ...host, number: ip2long(host.address) }));
   for (const host of peers) {
     const lines = missingRoutes(host, peers);
     for (const line of identityLinesIn(host.printed)) {
-      const first = firstHostWith.get(line);
-      if (first === undefined) firstHostWith.set(line, host.name);
+      const first = firstHostByIdentityLine.get(line);
+      if (first === undefined) firstHostByIdentityLine.set(line, host.name);
       else lines.push(`${line} ${first}`);
     }
     if (lines.length > 0) conflicts.set(host.name, lines.map((line) => `${line}\n`).join(""));
