@@ -1,3 +1,7 @@
+// The Pulumi component for `etcd.topology: external`. Each call of `runStep` registers a Command that runs one script on a host:
+// - The script reads `parameters`. It does not read `runsAgainFor`, but runs again when one of those values changes.
+// - `publicOutput` says that the output is no secret, so that other resources may use it.
+// - With `host.forCluster`, the Command is named after the cluster instead of the host, so another host can take the step over.
 import type { remote } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 
@@ -70,6 +74,7 @@ export class EtcdCluster extends pulumi.ComponentResource implements ExternalEtc
   private readonly version: string;
   /** The members' hosts, in the order of the stack file. */
   private readonly hosts: readonly Host[];
+  /** The certificates of etcd's members and clients. `args.pki`, in contrast, has the keys of the whole cluster. */
   private readonly pki: EtcdPki;
   /** The patch release that members must run before they get the next minor version, if an upgrade needs one. */
   private readonly intermediate: IntermediateEtcd | undefined;
@@ -101,10 +106,10 @@ export class EtcdCluster extends pulumi.ComponentResource implements ExternalEtc
     this.registerOutputs();
   }
 
-  /** A text that changes when members were removed, so that the API servers' updates run again. */
+  /** The output of the member check if the stack file has dropped members, and else empty. It makes the API servers' updates run again. */
   get membersRemoved(): pulumi.Output<string> {
     return outputOf(this.membersChecked).apply((printed) => {
-      // The check prints the time, and after a space the names of the members that it has removed.
+      // The check prints the time. If the stack file has dropped members, a space and their names follow.
       const hasRemovedMembers = printed.includes(" ");
       return hasRemovedMembers ? printed : "";
     });
@@ -126,7 +131,6 @@ export class EtcdCluster extends pulumi.ComponentResource implements ExternalEtc
     const members = this.members.map(({ host: { name, address, mode }, joined }) => {
       return { name, address, id: printedIdOf(joined), mode };
     });
-    // `forCluster` names the Command after the cluster, so that another member's host can take the step over.
     return runStep(first.forCluster, "reconcile-etcd-members", {
       parameters: {
         CLUSTER_ID: this.args.pki.clusterId,
@@ -136,7 +140,8 @@ export class EtcdCluster extends pulumi.ComponentResource implements ExternalEtc
       dependsOn: [...this.joined, ...apiServersUpdated],
       publicOutput: true,
       runsAgainFor: {
-        // A failed run may have added or removed members. If the user then reverts the stack file, only the check's output shows that.
+        // A failed run may have added or removed members. If the user then reverts the stack file, the parameters above are as before.
+        // But the check has run again and printed a new time, so this step runs again too.
         CHECKED: this.membersChecked.stdout,
         RESTORED: this.restoreId,
       },
@@ -149,7 +154,10 @@ export class EtcdCluster extends pulumi.ComponentResource implements ExternalEtc
     return new EtcdPki(this.name, args, { parent: this });
   }
 
-  /** A stack that takes the cluster over after the loss of the state has a new CA for etcd, which the running members must get. */
+  /**
+   * Gives the running members and the API servers a new CA for etcd. That is needed when Pulumi's state was lost with the old CA's key, and
+   * a new stack takes the cluster over. Otherwise the result is `undefined`.
+   */
   private replaceLostCa(): remote.Command | undefined {
     const { spec, state, pki, hosts, lostHosts, endpointReady } = this.args;
     return replaceEtcdCa({
@@ -164,12 +172,13 @@ export class EtcdCluster extends pulumi.ComponentResource implements ExternalEtc
     });
   }
 
+  /** Sends the host its certificates and the backups' credentials. */
   private installSecrets(host: Host): HostWithSecrets {
     const secretsInstalled = host.installSecrets(
       "certificates-etcd",
       {
         ...this.pki.hostCertificates(host.name),
-        // With the list of the keys that rotations have dropped, a host refuses a run from an older state.
+        // `droppedKeys` lists the keys that rotations have retired. With that list, a host refuses a run from an outdated state.
         ...this.args.pki.droppedKeys,
         BACKUP_SETTINGS: this.args.backupSettings,
       },
@@ -199,7 +208,8 @@ export class EtcdCluster extends pulumi.ComponentResource implements ExternalEtc
     initialized: remote.Command,
   ): remote.Command | undefined {
     const { name, args } = this;
-    // Pulumi starts no step after a failure. So everything else that can fail must have ended before etcd is stopped.
+    // `prepareRestore` registers the steps that stop etcd. They wait for everything else that can fail: Pulumi starts no step after a
+    // failure, and etcd would stay stopped.
     const after = [initialized, ...args.hosts.prepared, ...args.endpointReady];
     const options = { parent: this, after, state: args.state };
     const restore = prepareRestore(name, args.spec.restore, members, options);
@@ -211,7 +221,7 @@ export class EtcdCluster extends pulumi.ComponentResource implements ExternalEtc
         MEMBERS: this.wantedMembers(),
         FROM: restore.from,
         RESTORE: this.restoreId,
-        // The snapshot may be older than the cluster's present keys.
+        // The snapshot may date from before a change of keys, so the step is told about the cluster's present keys.
         ...args.pki.restoredKeys(),
         ADOPTED: yesIf(args.pki.isAdopted),
       },
@@ -240,6 +250,7 @@ export class EtcdCluster extends pulumi.ComponentResource implements ExternalEtc
     });
   }
 
+  /** Upgrades one member after the other to the intermediate release. Returns the Command after which the joins may begin. */
   private installIntermediateOnAll(members: readonly HostWithSecrets[]): remote.Command {
     let last = this.membersChecked;
     for (const member of members) last = this.installIntermediate(member, last);
@@ -292,7 +303,7 @@ export class EtcdCluster extends pulumi.ComponentResource implements ExternalEtc
     return { host, joined };
   }
 
-  /** The members of the stack file, each with the identity of its machine. */
+  /** The members of the stack file, a line for each. The `identity` of a member's machine lets a step notice a replaced machine. */
   private wantedMembers(): pulumi.Output<string> {
     return this.args.hosts.results.apply((results) =>
       etcdMemberLines(

@@ -1,8 +1,9 @@
 // Lets one disruptive operation at a time work on a cluster (docs/develop/design.md#the-clusters-lock). The lock is a Kubernetes Lease,
 // which this class takes and renews over SSH on a control plane node. The CLI uses it too, so it must not load Pulumi's library.
 //
-// A command calls `take` once, `confirm` before each disruptive step, and `close` at its end. A holder that fails or is killed leaves its
-// name in the Lease, so the next holder knows that it must wait for steps that may still run on the hosts.
+// A command calls `take` once, `confirm` before each disruptive step, and `close` at its end. The command that has the lock is its
+// "holder". A holder that fails or is killed leaves its name in the Lease, and its steps may still run on the hosts. The next holder sees
+// that name, and waits for those steps.
 import { setTimeout as pause } from "node:timers/promises";
 
 import { failureText } from "../../config/common/failure";
@@ -32,7 +33,7 @@ export interface LockOptions extends LockReporter {
   readonly operation: string;
   /** Returns the hosts to ask. It is called for each request, because the caller may learn of more hosts. */
   readonly hosts: () => readonly LockHost[];
-  /** Makes the error that ends the caller. */
+  /** Turns a message into the error that the lock throws to stop the caller. */
   readonly refusal: (text: string) => Error;
   /** The holder's name, if a parent process has the lock already. That process also releases the lock. */
   readonly inherited?: string | undefined;
@@ -41,7 +42,7 @@ export interface LockOptions extends LockReporter {
 
 /**
  * A host's answer to a request for the Lease (`take_cluster_lock` in cluster-lock.sh). `taken` means that we have the Lease now, and `held`
- * that another operation has it. `renewed` is the time of that holder's last renewal.
+ * that another operation has it. `holder` is the name that the Lease had before the request, and `renewed` the time of its last renewal.
  */
 type LockAnswer =
   (HeldLock & { readonly state: "taken" | "held"; readonly renewed: string }) | Unavailable;
@@ -50,13 +51,13 @@ type LockAnswer =
 interface Unavailable {
   readonly state: "unavailable";
   readonly reasons: readonly string[];
-  /** Whether any node has run the step. If so, `ssh` works, and the API is what has failed. */
+  /** Whether any node was reached over SSH, and has asked the API. If so, the API is what has failed, and not `ssh`. */
   readonly hasAskedApi: boolean;
 }
 
 /** The lock of one cluster. It is renewed in the background from {@link take} until {@link close}, or until the process ends. */
 export class ClusterLock {
-  /** Who holds the lock for which command, as other callers read it in their refusals. */
+  /** This caller's name in the Lease. It says who runs which command, and other callers show it when they are refused. */
   readonly holder: string;
 
   private readonly times: LockTimes;
@@ -64,11 +65,11 @@ export class ClusterLock {
   private lastAnsweringNode: string | undefined;
   /** When the last request for the Lease was sent, as `Date.now()`. */
   private askedAt = 0;
-  /** The timer and `confirm` share one renewal. */
+  /** The renewal that is in flight, if any. The timer and `confirm` both wait for it, instead of sending a second request. */
   private pendingRenewal: Promise<LockAnswer> | undefined;
   /** The timer is `undefined` before `take` and after `close`. */
   private renewalTimer: NodeJS.Timeout | undefined;
-  /** If this is still true at the release, the next holder must check the hosts. */
+  /** Whether steps may still run on the hosts. If that is true at the release, the Lease keeps our name, and the next holder waits. */
   private mayHaveUnfinishedSteps = false;
   /** A description of the operation that has taken the lock away from this one. */
   private successor: string | undefined;
@@ -104,7 +105,7 @@ export class ClusterLock {
   /**
    * Checks that the caller still has the lock. Call it before each step that disturbs the cluster.
    *
-   * @param stopsIfLockIsLost with `false`, this call only notes that hosts are being changed.
+   * @param stopsIfLockIsLost with `false`, nothing is checked or thrown. The call then only records that a step is about to run.
    * @throws the refusal if another operation has taken the lock meanwhile.
    */
   async confirm(stopsIfLockIsLost = true): Promise<void> {
@@ -119,7 +120,7 @@ export class ClusterLock {
     );
   }
 
-  /** Releases the lock. Unless `hasFinished`, the next holder checks the hosts for what this operation has left. */
+  /** Releases the lock. @param hasFinished whether the operation has succeeded. If not, the next holder waits for its remaining steps. */
   close(hasFinished: boolean): void {
     if (this.renewalTimer === undefined) return;
     clearInterval(this.renewalTimer);
@@ -132,9 +133,9 @@ export class ClusterLock {
   private release(): void {
     // There is nothing to release if no node has ever answered, or if the lock is a parent process's.
     if (this.lastAnsweringNode === undefined || this.options.inherited !== undefined) return;
-    // `leave` keeps this holder's name in the Lease, and `end` removes it.
+    // Both actions free the lock. `leave` keeps this holder's name in the Lease, and `end` removes the name.
     const request = this.request(this.mayHaveUnfinishedSteps ? "leave" : "end");
-    // Only two nodes are tried. If neither answers, the Lease expires by itself.
+    // The request is synchronous, because it may run in an exit listener. Only two nodes are tried: the Lease also expires by itself.
     for (const host of this.controlPlanes().slice(0, 2)) {
       if (host.askSync(request)) return;
     }
@@ -142,7 +143,7 @@ export class ClusterLock {
 
   private readonly atExit = (code: number): void => this.close(code === 0);
 
-  /** Waits while another operation has the Lease: a living holder renews it, and the Lease of a killed holder expires. */
+  /** Requests the Lease. If another operation has it, this waits to see whether the holder lives and renews it, or is dead. */
   private async askUntilDecided(): Promise<LockAnswer> {
     const first = await this.requestLease();
     if (first.state !== "held") return first;
@@ -169,7 +170,8 @@ export class ClusterLock {
     const { hosts, refusal } = this.options;
     const former = holderText(held);
     const patience = { limit: this.times.work, pause: this.times.pause };
-    // With `look`, a host says whether it is still busy, and which hosts are out of service.
+    // The action `look` makes a host say whether a step or a reboot is still under way there. `awaitLeftWork` asks all hosts until none
+    // is busy or the time is over, and returns the hosts that are still busy.
     const ask = (host: LockHost): ReturnType<LockHost["ask"]> => host.ask(this.request("look"));
     // If this process dies during the wait, the next holder must wait too.
     this.mayHaveUnfinishedSteps = true;
@@ -183,6 +185,7 @@ export class ClusterLock {
     this.mayHaveUnfinishedSteps = false;
   }
 
+  /** Renews the Lease, unless the lock is closed or lost. If another operation has the Lease, that operation is noted as `successor`. */
   private async renew(): Promise<void> {
     if (this.renewalTimer === undefined || this.successor !== undefined) return;
     this.pendingRenewal ??= this.requestLease().finally(() => (this.pendingRenewal = undefined));
@@ -199,7 +202,8 @@ export class ClusterLock {
     let hasAskedApi = false;
     for (const host of this.controlPlanes()) {
       this.askedAt = Date.now();
-      // The last line that is not empty has the answer.
+      // `ask` returns the output as lines of fields. The last line that is not empty is the answer: a state, and then either the holder
+      // and two times, or the reason for a failure.
       const fields = await host.ask(this.request("take")).then(
         (lines) => lines.findLast(([word]) => word !== "") ?? [],
         (error: Error) => ["failed", error.message],
@@ -224,6 +228,7 @@ export class ClusterLock {
       .toSorted((a, b) => rank(a) - rank(b));
   }
 
+  /** Builds the parameters for the lock's script on a host. */
   private request(ACTION: "take" | "end" | "leave" | "look"): Parameters<LockHost["ask"]>[0] {
     const LEASE_SECONDS = String(Math.ceil(this.times.lease / 1000));
     return { ACTION, HOLDER: this.holder, LEASE_SECONDS };
@@ -232,6 +237,7 @@ export class ClusterLock {
 
 /** The warning for a caller that goes on without the lock. */
 function withoutLockWarning({ reasons, hasAskedApi }: Unavailable): string {
+  // If no node was reached, the cause may be on this machine. `sshClientFault` tests whether the program `ssh` works at all.
   const fault = hasAskedApi ? undefined : sshClientFault();
   const failure = hasAskedApi
     ? "no API server stores it"

@@ -2,12 +2,13 @@
 import type { SshLogin } from "../../config/sources/logins";
 import { shellQuote } from "../text/assignments";
 
-/** What `ssh` needs besides a login. The user's ~/.ssh/config is not read, because Pulumi does not read it either. */
+/** What `ssh` needs besides a login. */
 export interface SshAccess {
   /** The path of a known_hosts file. */
   readonly knownHosts: string;
   /** The file with the private key; `undefined` with an SSH agent. */
   readonly key: string | undefined;
+  /** The login of the jump host, if there is one. */
   readonly bastion: SshLogin | undefined;
 }
 
@@ -25,6 +26,7 @@ export function sshArguments(access: SshAccess, login: SshLogin): string[] {
 
 function options({ knownHosts, key }: SshAccess, { user, port, hostKey }: SshLogin): string[] {
   return [
+    // The user's ~/.ssh/config is not read, because Pulumi does not read it either.
     "-F",
     "none",
     "-o",
@@ -36,7 +38,7 @@ function options({ knownHosts, key }: SshAccess, { user, port, hostKey }: SshLog
     // Steps are silent for minutes, and a host may go down without closing its connections.
     "-o",
     "ServerAliveInterval=15",
-    // sntrup761 doubles the time of a login. Pulumi's own connections, which carry the cluster's keys, do not use it either.
+    // The key exchange sntrup761 is turned off, because it doubles the time of a login. Pulumi's own client does not use it either.
     "-o",
     "KexAlgorithms=-sntrup761*",
     "-o",
@@ -44,7 +46,7 @@ function options({ knownHosts, key }: SshAccess, { user, port, hostKey }: SshLog
     "-o",
     "GlobalKnownHostsFile=none",
     "-o",
-    // A login only lacks a host key if that key is yet to be learned.
+    // A login without a host key is the first contact, in which that key is learned. Every other login must match its known key.
     `StrictHostKeyChecking=${hostKey === undefined ? "no" : "yes"}`,
     ...(key === undefined ? [] : ["-o", "IdentitiesOnly=yes", "-i", key]),
     "-p",

@@ -1,4 +1,5 @@
 // Gets a Helm chart's .tgz archive, checks its version and digest against the stack file, and unpacks its files into memory.
+// `helm.write` puts a file into a private working directory for Helm, and returns the file's path.
 import { dirname, join } from "node:path";
 
 import { FAILSAFE_SCHEMA } from "js-yaml";
@@ -23,10 +24,10 @@ export interface Archive {
 }
 
 /**
- * Takes a chart's archive from its file, from the cache or from its repository. The digest is in the stack file, so every machine
- * refuses the same archives, whatever its cache has.
+ * Takes a chart's archive from its file, from the cache or from its repository. The archive must have the digest in the stack file, so the
+ * result does not depend on what this machine has cached.
  *
- * @throws ChartFault
+ * @throws ChartFault, whose second argument names the chart's setting that is at fault, such as `digest`.
  */
 export function archiveOf(helm: Helm, chart: ChartSpec, logins: RegistryLogins): Archive {
   const { file, name, version, digest: pinnedDigest } = chart;
@@ -59,7 +60,7 @@ export function archiveOf(helm: Helm, chart: ChartSpec, logins: RegistryLogins):
   return { path, files };
 }
 
-/** An archive's path in the cache. It includes the version, so a user who changes the version but not the digest gets no old archive. */
+/** An archive's path in the cache. The path has the version too, or a new version with an unchanged digest would find the old archive. */
 export function cachedArchive({ name, version, digest = "" }: ChartSpec): string {
   return join(chartCache(), `${name ?? ""}-${version ?? ""}-${digest.replace("sha256:", "")}.tgz`);
 }
@@ -69,6 +70,7 @@ function cachedOrDownloaded(helm: Helm, chart: ChartSpec, logins: RegistryLogins
   const cached = digest === undefined ? undefined : readLocalBytes(cachedArchive(chart));
   if (cached !== undefined && ociDigestOf(cached) === digest) return cached;
   const bytes = downloadChart(helm, chart, logins);
+  // The download is cached under its real digest. The caller checks whether that is the pinned one.
   const file = cachedArchive({ ...chart, digest: ociDigestOf(bytes) });
   try {
     writeToCache(file, bytes);
@@ -85,6 +87,7 @@ function cachedOrDownloaded(helm: Helm, chart: ChartSpec, logins: RegistryLogins
 function unpack(helm: Helm, file: string): ReadonlyMap<string, string> {
   const chunks = new Map<string, Buffer[]>();
   try {
+    // tar's `list` visits each entry without extracting it to the disk.
     list({
       file,
       sync: true as const,
@@ -110,6 +113,7 @@ function unpack(helm: Helm, file: string): ReadonlyMap<string, string> {
   return new Map(entries);
 }
 
+/** Returns the version in Chart.yaml; `undefined` if that file is missing, is invalid, or has no version. */
 function versionIn(files: Archive["files"]): string | undefined {
   try {
     // The failsafe schema reads every value as text, so the version 1.10 does not become the number 1.1.

@@ -28,11 +28,11 @@ export function writeToCache(file: string, bytes: Buffer): void {
 }
 
 /**
- * Returns what `render` has returned for the same inputs in an earlier run, or else calls it. A cache that is damaged or cannot be
- * written only costs time.
+ * Returns the cached result of `render` for these inputs, or else calls `render` and caches its result. Errors of the cache are ignored:
+ * the chart is then rendered again.
  *
  * @param inputs everything that the result depends on, except for the secrets.
- * @param secrets the secret values that the result depends on. They go through scrypt, so that the file does not help to guess them.
+ * @param secrets the secret values that the result depends on. They enter the key through scrypt, which makes guessing them slow.
  * @param render returns a value that JSON can represent.
  */
 export function cachedRendering<T>(
@@ -65,6 +65,7 @@ export function cachedRendering<T>(
   return rendered;
 }
 
+/** Returns the content of a cache file: the nonce, the authentication tag, and then the compressed and encrypted text. */
 function encrypted(text: string, key: Buffer): Buffer {
   const nonce = crypto.randomBytes(nonceBytes);
   const encryptor = crypto.createCipheriv(cipher, key, nonce);
@@ -84,7 +85,7 @@ function decrypted(bytes: Buffer, key: Buffer): string {
 
 let codeDigest: string | undefined;
 
-/** A digest of the code that renders and reads charts. Another version of kubeadm-ha may do that in another way. */
+/** A digest of the code in this directory and in ../sources. With it, another version of kubeadm-ha does not reuse these renderings. */
 function digestOfRenderingCode(): string {
   return (codeDigest ??= [__dirname, join(__dirname, "../sources")]
     .flatMap(filesIn)

@@ -2,7 +2,9 @@
 // finds nothing under `helm template`. In a copy of the chart, each call is redirected to a stub, which is a template of ours. The stub
 // answers a call for one of the chart's own Secrets or ConfigMaps. For any other object it fails, with the call's arguments in its error.
 //
-// A search for the word would not do: it would warn of nearly every chart that includes Bitnami's library.
+// A text search for `lookup` would warn of nearly every chart that includes Bitnami's library, whether the calls run or not.
+//
+// An "action" is the text between `{{` and `}}` in a template. A chart's "own objects" are the Secrets and ConfigMaps that it renders.
 import { isTree, valueAt } from "../common/tree";
 import { hasExplicitNamespace } from "../sources/addons";
 import { tokensOf, withActions } from "./actions";
@@ -24,22 +26,23 @@ export interface Lookup {
 export interface Lookups {
   /** The calls for objects outside of the chart. */
   readonly outsideLookups: readonly Lookup[];
-  /** What changes if the chart finds its own Secrets and ConfigMaps with other contents. */
+  /** How the rendering changes if `lookup` finds the chart's own objects, as it would in a running cluster. */
   readonly changesFromOwnObjects: readonly Change[];
-  /** `undefined` if the search is complete. */
+  /** Why the search has ended early; `undefined` if it is complete. */
   readonly whyIncomplete?: string;
 }
 
 const stubName = "kubeadm-ha.lookup";
 
-/** Each template with a `lookup` costs one more rendering. */
+/** The search gives up after this many templates with a `lookup`, because each costs one more rendering. */
 const maxTemplates = 12;
 
 /**
- * Searches a chart for calls of `lookup`. A helper template may have no access to the chart's context, so the stub can only report a call
- * by failing. If one template hands the result of a call to another template, only the first template is reported.
+ * Searches a chart for calls of `lookup`. The stub reports a call by failing, because it cannot note the call anywhere: a helper template
+ * may have no access to the chart's context. If one template hands a call's result to another, only the first template is reported.
  *
- * @param ordinaryRendering the chart's ordinary rendering, which tells which Secrets and ConfigMaps are the chart's own.
+ * @param subject the chart's archive, its entry in the stack file, and its values.
+ * @param ordinaryRendering the rendering of the unchanged chart, which tells which Secrets and ConfigMaps are the chart's own.
  * @param checksUpgrade whether the chart is also rendered as an upgrade, which can take other branches.
  */
 export function lookupsOf(
@@ -47,6 +50,7 @@ export function lookupsOf(
   ordinaryRendering: Rendering,
   checksUpgrade: boolean,
 ): Lookups {
+  // In this copy of the chart, every action has gone through `redirectToStub`.
   const copy = new ChartCopy(subject, redirectToStub);
   const ownByArguments = madeUpOwnObjects(ordinaryRendering, subject.entry.namespace);
   const hasOwnObjects = Object.keys(ownByArguments).length > 0;
@@ -64,8 +68,8 @@ export function lookupsOf(
       return copy.render(isUpgrade);
     };
 
-    // First nothing is found, as on a new cluster. Each error reports one call. The stub is then silenced in that call's template, so that
-    // the next rendering gets further.
+    // First the stub finds nothing, as on a new cluster. A failed rendering is Helm's error text, which reports one call. The stub is then
+    // silenced in that call's template, so that the next rendering gets further.
     let withNothingFound = render({ findsOwn: false });
     while (isHelmError(withNothingFound)) {
       const lookup = lookupReportedIn(withNothingFound);
@@ -121,8 +125,8 @@ function redirectToStub(action: string): string {
 }
 
 /**
- * The stub gets the arguments of `lookup` as a list, and looks them up in a table of the chart's own objects. If they are not there, it
- * fails with its name and the arguments in base64, which {@link lookupReportedIn} decodes.
+ * Returns the stub's template. The stub gets the arguments of `lookup` as a list, and looks them up in a table of the chart's own objects.
+ * If they are not there, it fails with its name and the arguments in base64, which {@link lookupReportedIn} decodes.
  *
  * @param findsOwn whether it returns the chart's own objects, or an empty result as on a new cluster.
  */
@@ -178,6 +182,7 @@ function silenceStubIn(
   copy: ChartCopy,
   { archive: { files } }: ChartWithValues,
 ): void {
+  // `source` is Helm's name for the template, and `file` is the template's path in the archive. They can differ for a subchart.
   const { file } = templateOriginOf(source, files);
   const text = withActions(files.get(file) ?? "", redirectToStub);
   // Helm renders no file whose name begins with an underscore: templates/a.yaml becomes templates/_kubeadm-ha.lookup.a.yaml.

@@ -3,7 +3,7 @@
 // tests/validation/apiServerFiles.test.ts compares them with real API servers.
 import type { Tree } from "../common/tree";
 
-/** The last minor version whose sources were read. A later one may accept more. */
+/** The last minor version of Kubernetes whose sources were read for this file: 38 means 1.38. A later version may accept more. */
 export const apiServerFilesKnownUpTo = 38;
 
 /** Names, each with the first minor version of Kubernetes that has it: 34 means 1.34, and 0 means all versions. */
@@ -11,29 +11,33 @@ export type FirstMinors = Readonly<Record<string, number>>;
 
 /** What the API server demands of the file that one of its arguments names. Without a `kind`, the file only has to be YAML. */
 export interface ApiServerFile {
+  /** The `kind` that the file must have. */
   readonly kind?: string;
+  /** The accepted values of `apiVersion`. */
   readonly apiVersions?: FirstMinors;
   /** The first minor version that checks the `apiVersion`. Default: all versions check it. */
   readonly versionedFrom?: number;
-  /** The fields at any level. From the minor version `strictFrom` on, the API server refuses all others. */
+  /** The names of the known fields, in one flat list for all levels of nesting. */
   readonly fields?: FirstMinors;
+  /** The first minor version that refuses unknown fields. */
   readonly strictFrom?: number;
-  /** A field whose content is not described here. */
+  /** A field whose content is not checked, so that any names may occur below it. */
   readonly opaque?: string;
-  /** A list that must not be empty. */
+  /** The name of a field that must be a list with at least one item. */
   readonly list?: string;
-  /** The paths, without indexes, of URLs that must have HTTPS. */
+  /** The fields whose URLs must have HTTPS. The paths have no indexes: `jwt.issuer.url` stands for `jwt[0].issuer.url`, and so on. */
   readonly httpsUrls?: readonly string[];
   /** The API server does not start if it gets this file together with one of these arguments. */
   readonly excludes?: RegExp;
   /** Maps a field to an argument. The API server does not start if the file has the field and the argument is set, too. */
   readonly excludesWith?: Readonly<Record<string, string>>;
-  /** The argument without which the file is not read. */
+  /** A second argument that must be set, or the API server does not read the file. */
   readonly readWith?: string;
-  /** Whether the content has an older or shorter form, which the API server still reads without the `kind`. */
+  /** Recognizes an older or shorter form of the file, which the API server accepts without this `kind`. That form is not checked. */
   readonly hasOtherForm?: (content: Tree) => boolean;
 }
 
+/** Takes names that are separated by white space, and marks each as known to all versions. */
 const inAllVersions = (names: string): FirstMinors =>
   Object.fromEntries(names.split(/\s+/).map((name) => [name, 0]));
 
@@ -125,7 +129,7 @@ export const apiServerFiles: Readonly<Record<string, ApiServerFile>> = {
   "authorization-webhook-config-file": {},
 };
 
-/** The feature gates with which a field can be used one minor version earlier, while it is in alpha. */
+/** Maps a field to its feature gate. With that gate on, the field can be used as alpha, one minor version earlier than `fields` says. */
 export const alphaGates: Readonly<Record<string, string>> = {
   anonymous: "AnonymousAuthConfigurableEndpoints",
 };

@@ -1,4 +1,5 @@
-// What the setting `failover: fast` means for a cluster (docs/configure/failover.md).
+// The timers and other values that follow from `failover: fast`, the setting that makes a cluster react sooner to a dead machine
+// (docs/configure/failover.md).
 import { minor } from "semver";
 
 import { valueAt } from "../common/tree";
@@ -8,7 +9,7 @@ import { endpointText, loadBalancerHostsOf } from "./topology";
 
 /** The timers that decide how soon Kubernetes reacts to a dead node, in seconds. */
 export interface Timers {
-  /** A kubelet renews its Lease four times within this time. */
+  /** The duration of a node's Lease. The kubelet renews the Lease four times within this time. */
   readonly lease: number;
   /** A node that has not renewed its Lease for this time is not Ready. */
   readonly grace: number;
@@ -20,7 +21,7 @@ export interface Timers {
   readonly renewDeadline: number;
 }
 
-/** Kubernetes' own timers. Before 1.32 the grace period was 40 seconds. */
+/** Kubernetes' default timers. Before 1.32, `grace` was 40 seconds. */
 export const defaultTimers: Timers = {
   lease: 40,
   grace: 50,
@@ -47,8 +48,10 @@ export function hasFastFailover({ failover }: Pick<Spec, "failover">): boolean {
 }
 
 /**
- * Whether each node gets a DNS server of its own: a copy of kubeadm's CoreDNS pod, behind kubeadm's Service. Two alternatives were ruled
- * out: NodeLocal DNS would need another image, another Corefile and rules for Cilium, and `internalTrafficPolicy: Local` has no fallback.
+ * Whether each node gets a DNS server of its own: a copy of kubeadm's CoreDNS pod, which the usual Service prefers for that node's pods.
+ *
+ * NodeLocal DNS is not used, because it would need another image, another Corefile and rules for Cilium. Nor is
+ * `internalTrafficPolicy: Local`, because it cannot fall back to another node's server.
  */
 export function hasNodeDns(spec: Spec): boolean {
   const { version, cluster } = spec.kubernetes;
@@ -57,16 +60,16 @@ export function hasNodeDns(spec: Spec): boolean {
 }
 
 /**
- * The environment with which Kubernetes' client library gives up a dead connection to the API after 7 seconds. By default that takes 45
- * seconds, in which a kubelet renews no Lease and kube-proxy learns of no dead pod. It is empty without `failover: fast`.
+ * The environment variables with which Kubernetes' client library gives up a dead connection to the API after 3 + 4 seconds. By default
+ * that takes 45 seconds, in which a kubelet renews no Lease and kube-proxy learns of no dead pod. Empty without `failover: fast`.
  */
 export function clientEnvironmentOf(
   spec: Pick<Spec, "failover">,
 ): readonly { readonly name: string; readonly value: string }[] {
   if (!hasFastFailover(spec)) return [];
   return [
-    // A client pings the API after this idle time. When the virtual IP moves, an idle watch would otherwise notice nothing for 30 seconds,
-    // and neither would any client on the host that had the address.
+    // A client pings the API after this idle time. The default of 30 seconds is too long when the virtual IP moves: until its ping, an idle
+    // watch does not notice that its connection is dead. Nor does any client on the host that has lost the address.
     { name: "HTTP2_READ_IDLE_TIMEOUT_SECONDS", value: "3" },
     { name: "HTTP2_PING_TIMEOUT_SECONDS", value: "4" },
   ];

@@ -1,9 +1,9 @@
-// The controls of the CIS Kubernetes Benchmark that `profile: hardened` meets through settings. withProfile.ts applies their values, and
-// weakenedControls.ts warns where the user's settings miss their demands. Both read these tables, so they cannot disagree.
-// For example, `control("1.2.15", "profiling", must.off, false)` demands that `profiling` is off, and makes the profile set it to false.
+// The controls of the CIS Kubernetes Benchmark that `profile: hardened` meets through settings. A control has a demand, which is a test of
+// a setting (./demands.ts), and may have a value that the profile sets. For example, `control("1.2.15", "profiling", must.off, false)`
+// demands that `profiling` is off, and makes the profile set it to false.
+// withProfile.ts applies the values, and weakenedControls.ts warns where the user's settings fail a demand.
 //
-// The controls for file permissions are not here: a node's step `update` sets those. The earlier step `prepare` must not, because the
-// step `check-members` between them may still refuse the profile.
+// The controls for file permissions are not here. A node's step `update` sets those permissions.
 import { controlPlaneFilesPath } from "../sources/controlPlaneFiles";
 import * as must from "./demands";
 import { auditDirectory, profileFiles } from "./files";
@@ -12,7 +12,7 @@ import { auditDirectory, profileFiles } from "./files";
 export interface Control {
   /** The control's number in the CIS Kubernetes Benchmark 1.12, or a name if it has no number. */
   readonly id: string;
-  /** An argument, or for the kubelet and kube-proxy the path of a key. */
+  /** The setting: the name of an argument, or the path of a key in `kubeletControls` and `otherControls`. */
   readonly name: string;
   readonly demand: must.Demand;
   /** What the profile sets. Without it, the default of kubeadm or of the component meets the demand. */
@@ -26,6 +26,7 @@ function control(id: string, name: string, demand: must.Demand, value?: Control[
   return { id, name, demand, ...(value !== undefined && { value }) };
 }
 
+/** The TLS cipher suites that the profile sets for the API server and the kubelet. */
 const cipherSuites = ["ECDSA", "RSA"].flatMap((key) =>
   ["AES_128_GCM_SHA256", "AES_256_GCM_SHA384", "CHACHA20_POLY1305"].map(
     (cipher) => `TLS_ECDHE_${key}_WITH_${cipher}`,
@@ -34,8 +35,10 @@ const cipherSuites = ["ECDSA", "RSA"].flatMap((key) =>
 
 /** Our `enable-admission-plugins` replaces kubeadm's, so it must repeat NodeRestriction. */
 const admissionPlugins = ["NodeRestriction", "DenyServiceExternalIPs"];
+/** The path, on a control plane node, of a configuration file that the profile brings, such as its audit policy. */
 const profileFilePath = (kind: keyof typeof profileFiles): string =>
   `${controlPlaneFilesPath}/${profileFiles[kind]}`;
+/** Controls that only demand that each of these arguments has a value. */
 const allGiven = (id: string, ...names: readonly string[]): Control[] =>
   names.map((name) => control(id, name, must.given));
 
@@ -67,6 +70,7 @@ export const argumentControls: Readonly<Record<Component, readonly Control[]>> =
     control("1.2.14", "enable-admission-plugins", must.having("NodeRestriction")),
     control("1.2.15", "profiling", must.off, false),
     control("1.2.16", "audit-log-path", must.given, `${auditDirectory}/audit.log`),
+    // `must.keeping(30)` accepts 30 or more, and also 0, which means no limit.
     control("1.2.17", "audit-log-maxage", must.keeping(30), 30),
     control("1.2.18", "audit-log-maxbackup", must.keeping(10), 10),
     control("1.2.19", "audit-log-maxsize", must.keeping(100), 100),

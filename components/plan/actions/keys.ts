@@ -1,5 +1,8 @@
-// Writes the lines of a plan about credentials and keys. ../keys/keyChange.ts has worked out the keys before (`former`) and after (`next`)
-// this run. Their `stage` grows with each change that the hosts must follow.
+// Writes the lines of a plan about credentials and keys. `situation.wanted.keys` comes from ../keys/keyChange.ts:
+// - `former` and `next` describe the keys before and after this run.
+// - Their `stage` is a counter that grows with each change of keys that the hosts must follow.
+// - `hasEnded` says whether a run has brought all hosts to `former`. If not, this run resumes that change.
+// `stayingHosts` are the hosts that stay in the cluster on the same machine, and are not in maintenance.
 import { keysInWords, type ReplaceableKey } from "../../../config/constants/keys";
 import { authorityNames } from "../../../config/sources/ownKeys";
 import { tokenParameters } from "../../render/keys/parameters";
@@ -24,17 +27,20 @@ function revocationActions({ wanted: { keys } }: Situation): Action[] {
   const { former, next } = keys;
   // The user revokes credentials by raising this counter, the setting `keys.credentials`.
   if (next.credentials === former.credentials) return [];
+  // In a cluster from before kubeadm-ha 0.8.0, the stack's kubeconfig shares its certificate with the hosts' steps, and cannot be revoked.
   const text = former.sharesKubeconfig
     ? "revoke the join credential, and give the stack a kubeconfig that can be revoked; THE PRESENT KUBECONFIG STAYS VALID until you rotate the cluster's CA, because an earlier release has issued it"
     : "revoke the stack's kubeconfig and the join credential, and issue new ones";
+  // The line names no hosts. `interrupts` says that clients are locked out, although nothing restarts.
   return [action("change", `${text}; nothing restarts`, [], { interrupts: true })];
 }
 
+/** Returns the line for an extension of CAs, or for a phase of a rotation. The list is empty if the run does neither. */
 function keyChangeActions(situation: Situation): Action[] {
   const { former, next, hasEnded } = situation.wanted.keys;
   const hasNothingToDo = next.stage === former.stage && hasEnded;
   if (hasNothingToDo) return [];
-  // `renewal` is the stage in which a CA last got a new certificate for its key.
+  // To extend a CA is to give its key a new certificate. `renewal` is the stage in which that last happened.
   const extended = authorityNames.filter((name) => next.versions[name].renewal === next.stage);
   if (extended.length > 0) {
     const text = `install new certificates of ${keysInWords(extended)}, with the same keys`;
@@ -44,11 +50,12 @@ function keyChangeActions(situation: Situation): Action[] {
   const { replacement } = next;
   if (replacement === undefined) return [];
   const { keys, phase } = replacement;
-  // The old key for Secrets is never removed, so only the first two phases restart anything for it.
+  // `encryption` is the key for Secrets. Its old key is never removed, so only the phases `trust` and `switch` restart anything for it.
   const keysThatRestart = keys.filter(
     (key) => key !== "encryption" || phase === "trust" || phase === "switch",
   );
-  // Kubelets restart for another CA, and when another key begins to sign tokens, because their pods must get new tokens.
+  // Kubelets restart when the cluster's CA changes. They also restart when a new key begins to sign the tokens of service accounts
+  // (NEW_TOKENS), because their pods must get new tokens.
   const touchesKubelets = keys.includes("ca") || tokenParameters(next).NEW_TOKENS !== undefined;
   const erases = phase === "drop";
   return [
@@ -83,7 +90,10 @@ function phaseText({ keys, phase }: Replacement): string {
   }[phase];
 }
 
-/** Builds a line with `text`, and adds what restarts to read these keys. */
+/**
+ * Builds a line with `text`, and adds what restarts to read these keys. The kubelets only restart if `touchesKubelets` is set, and one of
+ * the keys concerns them. `erases` marks the line as destructive.
+ */
 function restartAction(
   { stayingHosts, stayingNodeNames, wanted, hasOnlyOne }: Situation,
   text: string,

@@ -21,12 +21,12 @@ interface Peer extends CheckedHost {
 /** Matches a line that identifies a machine. The pattern is strict, because these lines are passed on to another host's shell. */
 const identityLine = /^(machine-id|product_uuid|hostname) [A-Za-z0-9._-]{1,64}$/;
 
-/** A host without a default route prints its networks as `route`. Any host prints its routes that lead nowhere as `no-route`. */
+/** Matches `route NETWORK`, which only a host without a default route prints, and `no-route NETWORK`, for a route that leads nowhere. */
 const routeLine = /^(route|no-route) ([\d.]+(?:\/\d+)?)$/;
 
 /**
- * Finds hosts that seem to conflict with others: clones of one machine, and hosts without a route to another host. Only the host itself
- * can tell for certain, so a conflict only registers a second preflight, `<host>-recheck`.
+ * Finds hosts that seem to conflict with others: clones of one machine, and hosts without a route to another host. The outputs may be
+ * outdated, so the caller only registers a second preflight for each such host, `<host>-recheck`. That step fails if the conflict is real.
  *
  * This function must not throw for a conflict. The first preflights' outputs stay in the state, so every later run would throw too, even
  * after a fix. A failed recheck is not stored, so the next run repeats it.
@@ -60,7 +60,7 @@ function missingRoutes(host: Peer, all: readonly Peer[]): string[] {
   const unreachable = networksOf(host, "no-route");
   // A host that prints neither kind of line has a default route, and reaches everybody.
   if (routes.length + unreachable.length === 0) return [];
-  // `&` gives a signed number in JavaScript, and `>>> 0` makes it unsigned like `netLong`.
+  // This is `Netmask.contains` without the parsing. `&` gives a signed number, and `>>> 0` makes it unsigned like `netLong`.
   const contains = (networks: readonly Netmask[], number: number): boolean =>
     networks.some(({ maskLong, netLong }) => (number & maskLong) >>> 0 === netLong);
   const hasDefaultRoute = routes.length === 0;

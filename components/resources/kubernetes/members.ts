@@ -1,5 +1,8 @@
 // Keeps the cluster's nodes equal to those of the stack file. `check-members` runs before any node changes, and `reconcile-members` removes
-// nodes after the new nodes have joined.
+// nodes after the new nodes have joined. A "member" is a Kubernetes node here.
+//
+// `runStep` registers a Command that runs a script with `parameters`. The script does not read `runsAgainFor`, but runs again when one of
+// those values changes. During a restore, workers may "wait": their steps are only registered once the cluster is restored.
 import type { remote } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 
@@ -23,8 +26,8 @@ import { stackedIntermediate } from "./intermediateEtcd";
 import type { JoinedNode } from "./join";
 
 /**
- * Lists the nodes of the stack file, each with the identity of its machine, by which the step notices a replaced machine. A worker that
- * waits for a restore has had no preflight yet. Like a host in maintenance, it gets `-`, which means the same machine as before.
+ * Lists the nodes of the stack file. The `identity` of a node's machine comes from its preflight, and reveals a replaced machine. A waiting
+ * worker has had no preflight yet. Like a host in maintenance, it gets the identity `-`, which means the same machine as before.
  */
 export function wantedMembers({ spec, hosts }: Cluster): pulumi.Output<string> {
   return hosts.results.apply((results) =>
@@ -43,7 +46,8 @@ export function wantedMembers({ spec, hosts }: Cluster): pulumi.Output<string> {
  * members, and removes the entries of machines that were replaced.
  *
  * @param dependsOn the cluster's initialization, and the restore if there is one.
- * @param scope `members` is the usual check. A restore adds two: `workers` for the workers that have waited, and `pod-security` at its end.
+ * @param scope `members` is the usual check. A restore runs the step twice more: as `workers` for the workers that have waited, and at its
+ *   end as `pod-security` (see {@link checkRestoredPods}).
  */
 export function checkMembers(
   cluster: Cluster,
@@ -72,7 +76,7 @@ export function checkMembers(
       ROLLBACK_FROM: kubernetes.rollback?.from,
     },
     parent: cluster.beforeJoins,
-    // These two values also serve as records, from which later runs read the last restore and the last rollback.
+    // Pulumi's state keeps these two values, and later runs read there which restore and which rollback came last.
     runsAgainFor: {
       RESTORED: cluster.restoreId,
       ROLLED_BACK_TO: rolledBackTo(cluster.state, cluster.spec),
@@ -88,7 +92,7 @@ export function checkMembers(
 }
 
 /**
- * Warns of pods that the hardened profile refuses in a restored cluster, whose namespaces have the labels of the snapshot.
+ * Warns of pods that `profile: hardened` refuses after a restore. The namespaces then have the Pod Security labels of the snapshot.
  *
  * @param dependsOn all other steps, because the pod network and add-ons may change the labels.
  */
@@ -97,7 +101,7 @@ export function checkRestoredPods(
   { hosts }: ClusterMembers,
   dependsOn: Dependencies,
 ): void {
-  // Only a restored cluster whose Pod Security the profile configures needs the check.
+  // The check is only needed if the cluster was restored, and the profile configures Pod Security. Only then are there exemptions.
   if (cluster.restoreId === "" || podSecurityExemptions(cluster.config.spec) === undefined) return;
   checkMembers({ ...cluster, hosts }, dependsOn, "pod-security");
 }
@@ -114,8 +118,8 @@ export interface ClusterMembers {
 }
 
 /**
- * Returns the values for which the steps after the joins run again. A failed run may have added or removed hosts. If the user then reverts
- * the stack file, only the output of `check-members` shows that something has happened.
+ * Returns `runsAgainFor` for the steps after the joins. A failed run may have added or removed hosts. If the user then reverts the stack
+ * file, those steps have the same parameters as before. But `check-members` has run again, and its new output makes them run again too.
  */
 export function membershipOf(
   { restoreId }: Cluster,
@@ -171,6 +175,7 @@ export function reconcileMembers(cluster: Cluster, members: ClusterMembers): rem
  * deleting such an entry changes no parameter, and runs no step.
  */
 function lostNodes({ state, spec, config }: Cluster): string[] {
+  // `registered` returns the parameters that an earlier run has stored for the step.
   const lostBefore = state.registered("reconcile-members")?.LOST_HOSTS?.split(" ") ?? [];
   const gone = config.lostHosts.flatMap(({ host, role }) =>
     role === "worker" || role === "control-plane" ? host.name : [],

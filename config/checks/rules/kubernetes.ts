@@ -5,7 +5,7 @@ import { valueAt } from "../../common/tree";
 import { kubeadmApi, kubeadmValidityHours } from "../../constants/versions";
 import type { Settings } from "./rule";
 
-/** Arguments of a stacked etcd that the steps on hosts need as they are. */
+/** The arguments of a stacked etcd that the user must not change, because kubeadm-ha's scripts rely on their values. */
 const fixedEtcdArguments: readonly string[] = [
   "name",
   "data-dir",
@@ -29,8 +29,10 @@ export function localEtcdProblems({
   return [{ path: "kubernetes.cluster.etcd.local", message }];
 }
 
+/** Refuses the fixed arguments among the `extraArgs` of `etcd.local`. */
 function fixedArgumentProblems(localEtcd: unknown): Problem[] {
   return argumentsOf(localEtcd).flatMap(([name, value]) => {
+    // kubeadm-ha sets this value itself (components/render/kubernetes/kubeadmCluster.ts), so the user may repeat it.
     const repeatsOurValue = name === "initial-cluster-state" && value === "existing";
     if (!fixedEtcdArguments.includes(String(name)) || repeatsOurValue) return [];
     const message = `${String(name)} must keep its default; remove this argument`;
@@ -47,6 +49,7 @@ export function certificateProblems({ kubernetes }: Settings<"kubernetes">): Pro
     const message = `${earlyRenewalHours} is too high; it must be less than ${path}.validityHours, ${validityHours}`;
     return [{ path: `${path}.earlyRenewalHours`, message }];
   }
+  // v1beta3 is the configuration API of kubeadm before 1.31. It has no setting for the validity, which is always a year.
   if (kubeadmApi(version) === "v1beta3" && validityHours !== kubeadmValidityHours) {
     const message = `kubeadm ${version} only issues certificates for a year; remove this setting`;
     return [{ path: `${path}.validityHours`, message }];
