@@ -1,23 +1,25 @@
 # Creates, verifies and rotates the snapshots of etcd on this host, for backups and before risky changes. A snapshot's name has the time,
-# the host and etcd's revision, as in 20260105T030000Z-cp1-r4711.db.
+# the host and etcd's revision, as in 20260105T030000Z-cp1-r4711.db. STATE is kubeadm-ha's data directory on the host, and LIBRARY has its
+# programs, such as etcdutl.
 # Uses etcd/etcdctl.sh (etcdctl_at, status_field), host/adoption.sh (was_adopted), lib/commands.sh (run_logged, run_or_die).
 # Uses lib/lib.sh (as_number, die, note, warn).
 
 SNAPSHOTS=$STATE/snapshots
-# This file has passwords, so it comes with the certificates. It is missing if backups are disabled.
+# The settings of the backups. They have passwords, so the step for certificates installs the file. It is missing if backups are disabled.
 BACKUP_SETTINGS_FILE=$STATE/backup.env
 # This file has the warnings of the last backup on this host, which check-backups shows.
 BACKUP_WARNINGS=$STATE/backup-warnings
+# Other scripts print this fix if can_restore fails.
 GET_ETCDUTL="copy etcdutl from the release archive of your etcd (3.5.10 or later) to $LIBRARY/etcdutl on every etcd member"
 
-# can_restore [PROGRAM]: succeeds if etcdutl, or this program, has the commands that a restore needs. It reads the help, because etcdctl
-# also succeeds for a command that it lacks.
+# can_restore [PROGRAM]: succeeds if etcdutl, or this program, has the commands that a restore needs. It searches the help text, because the
+# exit code proves nothing: etcdctl also succeeds for a command that it lacks.
 # shellcheck disable=SC2120 # etcd-programs.sh names one
 can_restore() {
   [[ $("$LIBRARY/${1:-etcdutl}" snapshot restore --help 2>&1) == *--bump-revision* ]]
 }
 
-# backup_warning WHAT FIX: warns, and keeps the warning in a file. If systemd runs the backup, it would otherwise only be in the journal.
+# backup_warning WHAT FIX: warns. The step `backup` also keeps the warning in a file, because only the journal sees a scheduled backup.
 backup_warning() {
   if [[ $STEP == backup ]]; then warn "$@" >>"$BACKUP_WARNINGS"; fi
   warn "$@"
@@ -38,7 +40,8 @@ snapshot_names() {
   [[ ! -d $SNAPSHOTS ]] || find "$SNAPSHOTS" -maxdepth 1 -name '2*.db' -printf '%f\n' | oldest_first
 }
 
-# snapshot_file NAME: prints the path of that snapshot on this host, also if it is only kept for an upgrade; fails if there is none.
+# snapshot_file NAME: prints the path of that snapshot on this host, and fails if there is none. It also looks in the directories
+# before-1.MINOR, which keep the snapshots from before upgrades.
 snapshot_file() {
   local file
   for file in "$SNAPSHOTS"/{,before-*/}"$1"; do
@@ -50,8 +53,8 @@ snapshot_file() {
   return 1
 }
 
-# oldest_first < NAMES: sorts snapshots by their revisions, which only grow, also in a restore. The dates may come from wrong clocks, so
-# they only decide between snapshots of the same data, and a date in the future comes first.
+# oldest_first < NAMES: sorts snapshots by their revisions, which only grow, also in a restore. Dates may come from wrong clocks, so they
+# only order snapshots with the same revision. Among those, a date in the future counts as the oldest.
 oldest_first() {
   # awk puts two keys for sort in front of each name: the revision, and 0 for a date more than five minutes ahead, or else 1.
   awk -v now="$(date -u -d '5 minutes' +%Y%m%dT%H%M%SZ)" '
@@ -59,7 +62,7 @@ oldest_first() {
 }
 
 # backup_records ADDRESS: prints what etcd has recorded of each member's last backup: the host, the time in seconds since 1970, and the
-# snapshot's name. The member at this address also answers without quorum.
+# snapshot's name. With `--consistency=s`, the member at this address answers even without quorum.
 backup_records() {
   # etcdctl prints each key, kubeadm-ha/backup/HOST, in one line, and its value, `TIME NAME`, in the next.
   etcdctl_at "$1" get kubeadm-ha/backup/ --prefix --consistency=s |
@@ -71,8 +74,8 @@ newest_record() {
   awk -v limit=$((EPOCHSECONDS + 300)) 'NF && $2 <= limit { print $2, $3 }' | sort -n | tail -n 1
 }
 
-# create_snapshot ADDRESS: takes a snapshot of the etcd member there, and sets SNAPSHOT to its name. Older ones are deleted only after it is
-# verified.
+# create_snapshot ADDRESS: takes a snapshot of the etcd member there, and sets SNAPSHOT to its name. Older snapshots are only deleted after
+# the new one is verified.
 create_snapshot() {
   local new=$SNAPSHOTS/new.$$ revision
   install -d -m 0700 "$SNAPSHOTS"
@@ -102,13 +105,15 @@ create_snapshot() {
 }
 
 # snapshot_before WHAT: takes a snapshot before a change of etcd, unless this step has already taken one, or backups are disabled.
+# The caller must have set HEALTHY_MEMBER, the address of a member that works (find_healthy_member in etcd/etcdctl.sh).
 snapshot_before() {
   if [[ -n ${SNAPSHOT:-} ]] || ! load_backup_settings; then return 0; fi
   note "a snapshot before $1"
   create_snapshot "$HEALTHY_MEMBER"
 }
 
-# snapshot_before_takeover: takes a snapshot before a cluster is adopted. A hard link keeps it when the rotation has deleted the original.
+# snapshot_before_takeover: takes a snapshot before a cluster is adopted. A hard link in BEFORE_ADOPTION, the directory with the host's
+# previous configuration, keeps that snapshot after the rotation has deleted it.
 snapshot_before_takeover() {
   snapshot_before "the takeover"
   if [[ -n ${SNAPSHOT:-} ]] && was_adopted; then run_logged cp -lf "$SNAPSHOTS/$SNAPSHOT" "$BEFORE_ADOPTION/etcd.db"; fi
@@ -126,7 +131,7 @@ refuse_full_disk() {
     "make room there, or delete old snapshots (to continue without a snapshot: backup.enabled: false)"
 }
 
-# has_valid_checksum FILE: checks the SHA-256 that etcd appends to a snapshot. `snapshot status` does not check it.
+# has_valid_checksum FILE: checks the SHA-256 in the last 32 bytes of a snapshot. `etcdutl snapshot status` does not check it.
 has_valid_checksum() {
   [[ $(head -c -32 "$1" | sha256sum) == "$(tail -c 32 "$1" | od -An -v -tx1 | tr -d ' \n')  -" ]]
 }
@@ -140,8 +145,8 @@ snapshot_revision() {
   cat "$1" 2>>"$LOG" >/dev/null || return 1
   mib=$(($(stat -Lc %s "$1") / 1024 / 1024))
   {
-    # The limits are 1 GiB more than the file's size, and two minutes plus a second for each 8 MiB. The errors go to the log, and are cut
-    # where they quote a value, which may be a Secret.
+    # The memory limit is the file's size plus 1 GiB. The time limit is two minutes, plus a second for each 8 MiB. The output reaches grep
+    # through descriptor 3. The errors go to the log, and sed cuts them where they quote a value, which may be a Secret.
     (ulimit -d $(((1024 + mib) * 1024)) && exec timeout $((120 + mib / 8)) "$LIBRARY/etcdutl" snapshot status "$1" -w json) 2>&1 >&3 |
       sed -nE '1,20 { s/ value: .*//; p }' | cut -c 1-300 >>"$LOG"
   } 3>&1 | grep -oP '"revision":\K\d+'
@@ -157,15 +162,15 @@ delete_old_snapshots() {
   local names
   mapfile -t names < <(deletion_order)
   while ((${#names[@]} > 0)); do
-    # The new snapshot is not among the names, and counts too.
+    # The new snapshot counts too, but is not among the names. Hence `>=`.
     ((${#names[@]} >= SNAPSHOTS_KEPT || $(mib_of_snapshots | as_number) > SNAPSHOTS_MIB)) || break
     rm -f "$SNAPSHOTS/${names[0]}"
     names=("${names[@]:1}")
   done
 }
 
-# deletion_order: prints all snapshots except the new SNAPSHOT, the oldest first. Snapshots with a higher revision than the new one date
-# from before a rollback of etcd by hand. They come before all others, because they would otherwise stay forever.
+# deletion_order: prints all snapshots except the new SNAPSHOT, the oldest first. There is one exception. If somebody has rolled etcd back
+# by hand, old snapshots have higher revisions than the new one. They are printed first, or they would look new and stay forever.
 deletion_order() {
   snapshot_names | awk -v new="$SNAPSHOT" '
     $0 == new { is_after_new = 1; next }

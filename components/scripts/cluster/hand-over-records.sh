@@ -1,13 +1,13 @@
 # Removes kubeadm-ha's own objects, annotations and etcd keys from a cluster, for `kubeadm-ha release`. That command (the step hand-over)
-# leaves a running cluster that no stack manages any more.
+# leaves a running cluster that no stack manages any more. `die PROBLEM FIX` ends the step, and RUN_AGAIN is the advice to repeat the command.
 # Uses cluster/cluster.sh (recorded_id), etcd/etcdctl.sh (etcdctl_at), host/adoption.sh (was_adopted).
 # Uses host/steps/hand-over.sh (is_released), lib/commands.sh (cannot_check, run_logged, run_or_die), lib/lib.sh (die), node/node.sh (kube).
 
-# These functions use kubeadm's own credential, which is still there if the command runs a second time.
+# `kube` (kubectl) uses this kubeconfig. It is kubeadm's own, so it still works after an interrupted release has removed ours.
 ADMIN_CONF=/etc/kubernetes/admin.conf
 
-# check_own_cluster: ends the step unless the API answers for this stack's cluster. The cluster's record (the ConfigMap kubeadm-ha) may only
-# be missing if the command has already removed it, or if an adoption failed before it wrote the record.
+# check_own_cluster: ends the step unless the API answers for this stack's cluster, by the id in the cluster's record (the ConfigMap
+# kubeadm-ha). The record may be missing in two cases: an earlier attempt has removed it, or an adoption failed before it wrote the record.
 check_own_cluster() {
   local id
   id=$(recorded_id) || die "the Kubernetes API does not answer with $ADMIN_CONF" "repair the cluster (\`kubeadm-ha status\`), then $RUN_AGAIN"
@@ -20,12 +20,13 @@ check_own_cluster() {
 # is not the user's, and the annotation is about to be removed.
 refuse_open_turns() {
   local found
+  # TURN_OF_NODE defines the jq function `turn`, which reads that annotation. `turn.by` is the command that has cordoned the node.
   found=$(kube get nodes -o json | jq -r "$TURN_OF_NODE"' [.items[] | select(turn.cordon) | "\(.metadata.name) (\(turn.by))"] | join(", ")') ||
     cannot_check "whether a node is out of service" "see that the API answers"
   [[ -z $found ]] || die "these nodes are still out of service: $found" "let that command finish, or uncordon them; then $RUN_AGAIN"
 }
 
-# remove_cluster_records: deletes the cluster's record last, because the record lists the objects that have our annotation.
+# remove_cluster_records: removes our objects and annotations. The cluster's record goes last, because it lists the annotated objects.
 remove_cluster_records() {
   local record
   check_own_cluster
@@ -36,6 +37,7 @@ remove_cluster_records() {
   record=$(kube -n kube-system get configmap kubeadm-ha --ignore-not-found -o json)
   # Each field `objects.NAME` of the record lists the objects that kubeadm-ha has applied for the add-ons or the pod network.
   jq -r '.data | to_entries[] | select(.key | startswith("objects.")).value' <<<"$record" | disown_objects
+  # kubeadm-ha keeps its records of add-ons in Secrets with this label.
   run_logged kube -n kube-system delete secrets -l "$ADDON_LABEL"
   run_logged kube -n kube-system delete configmap kubeadm-ha --ignore-not-found
 }
@@ -48,8 +50,8 @@ remove_our_roles() {
   ((${#ours[@]} == 0)) || run_logged kube -n kube-system delete --ignore-not-found "${ours[@]}"
 }
 
-# disown_objects < LINES: removes our annotation from each object, given as `KIND GROUP NAMESPACE NAME`. The annotation does no harm, so a
-# webhook that refuses the change does not stop the command.
+# disown_objects < LINES: removes OWNER_ANNOTATION, which marks an object as kubeadm-ha's, from each `KIND GROUP NAMESPACE NAME`. The group
+# `-` is the core group. A remaining annotation does no harm, so a failure is only a warning, and an object that is gone is ignored.
 disown_objects() {
   local kind group namespace name said
   while read -r kind group namespace name; do
@@ -61,8 +63,8 @@ disown_objects() {
   done
 }
 
-# remove_etcd_records: deletes the keys below kubeadm-ha/. A host without etcdctl has already done that, because its files are removed
-# afterwards. A host without etcd's client key has written no keys.
+# remove_etcd_records: deletes etcd's keys below kubeadm-ha/. Two kinds of hosts skip this. On a host without etcdctl, an earlier attempt
+# has deleted the keys, and then our programs. A host without a client certificate for etcd has never written any keys.
 remove_etcd_records() {
   [[ -x $LIBRARY/etcdctl && -f $PKI/etcd/client.key ]] || return 0
   run_or_die "etcd does not delete the keys of kubeadm-ha" "see that the member on this host runs and that etcd has quorum, then $RUN_AGAIN" \

@@ -1,4 +1,5 @@
 # Stops, starts and replaces chosen static pods of kubeadm on a control plane node, such as etcd. The node's other pods keep running.
+# ADDRESS is this host's address, and STATE is kubeadm-ha's data directory on the host.
 # Uses control-plane/control-plane-files.sh (install_files), control-plane/running-pods.sh (refuse_second_manifests).
 # Uses etcd/etcdctl.sh (serves), failover/failover-server.sh (end_cut_off_controller_manager, stand_in_for_kubelet).
 # Uses lib/commands.sh (run_logged), lib/lib.sh (die), lib/wait.sh (wait_until), node/node.sh (api_answers).
@@ -9,7 +10,7 @@ MANIFESTS=/etc/kubernetes/manifests
 STOPPED_MANIFESTS=$STATE/stopped-manifests
 # While an update replaces static pods, this directory has the last manifests that worked.
 FORMER_MANIFESTS=$STATE/former-manifests
-# This directory has the wanted manifests until they work.
+# An update renders the new manifests into this directory. They stay there until their pods work.
 RENDERED=$STATE/rendered-manifests
 
 # static_pods: prints the names of kubeadm's static pods in the order in which they must end. An API server must not run without its etcd.
@@ -28,7 +29,7 @@ works() {
   esac
 }
 
-# is_healthy NAME PORT: asks a static pod at the address at which the kubelet checks it.
+# is_healthy NAME PORT: asks a static pod's /healthz. The address comes from the probes in the pod's manifest.
 is_healthy() {
   local address
   address=$(sed -n 's/^ *host: //p' "$MANIFESTS/$1.yaml" | head -n 1)
@@ -51,7 +52,7 @@ stop_static_pods() {
   done
 }
 
-# start_static_pods NAME...: starts these static pods, as far as they were stopped.
+# start_static_pods NAME...: starts those of these static pods that stop_static_pods has stopped.
 start_static_pods() {
   without_kubelet restore_manifests "$@"
 }
@@ -61,29 +62,29 @@ restore_manifests() {
   for name; do move_manifest "$name" "$STOPPED_MANIFESTS" "$MANIFESTS"; done
 }
 
-# move_manifest NAME FROM TO: moves and flushes a manifest. Between two file systems, mv deletes the original while the copy is only in the
-# page cache.
+# move_manifest NAME FROM TO: moves a manifest, if it exists, and flushes it to the disk. Without the flush, a power loss could lose the
+# manifest: between two file systems, mv deletes the original while the copy is only in the page cache.
 move_manifest() {
   [[ -f $2/$1.yaml ]] || return 0
   mv -f "$2/$1.yaml" "$3/"
   sync "$3/$1.yaml"
 }
 
-# add_wanted_files_to_rendered: copies the files that the static pods read, such as an audit policy, to where replace_static_pods expects
-# them.
+# add_wanted_files_to_rendered: copies WANTED_FILES to where replace_static_pods expects them. These are the files that the static pods
+# read, such as an audit policy, as the stack file wants them.
 add_wanted_files_to_rendered() {
   run_logged cp -a "$WANTED_FILES" "$RENDERED/files"
 }
 
-# replace_static_pods DIRECTORY NAME...: gives these pods the manifests and files of the directory, each file as a whole. No pod ends before
-# all new manifests are on the disk. Until then their names begin with a dot, so that the kubelet ignores them.
+# replace_static_pods DIRECTORY NAME...: ends these pods, and installs DIRECTORY/NAME.yaml and DIRECTORY/files for them. No pod ends before
+# all new manifests are on the disk. They are first copied under names that begin with a dot, which the kubelet ignores, and renamed last.
 replace_static_pods() {
   local name
   for name in "${@:2}"; do
     run_logged install -m 0600 "$1/$name.yaml" "$MANIFESTS/.$name.new"
     run_logged sync -d "$MANIFESTS/.$name.new"
   done
-  # The API server ends first, or a load balancer would lead clients to it for some seconds while it has no etcd.
+  # If etcd is replaced, the API server ends first. Otherwise a load balancer would send it clients for some seconds while it has no etcd.
   if [[ " $* " == *" etcd "* ]]; then end_containers kube-apiserver; fi
   for name in "${@:2}"; do end_containers "$name"; done
   install_files "$1/files"
@@ -99,15 +100,15 @@ without_kubelet() {
   systemctl stop "$unit.timer" >>"$LOG" 2>&1 || true
   systemd-run --quiet --collect --unit="$unit" --on-active=3min systemctl start kubelet >>"$LOG" 2>&1 || true
   run_logged systemctl stop kubelet
-  # With `failover: fast`, a silent node soon counts as dead, so a background job renews the node's Lease. CHOSEN_SERVER_FILE exists once
-  # the node has that setting. FAILOVER_SERVER is a parameter of the steps that apply the setting, so it also covers the first such run.
+  # With `failover: fast`, a node without a kubelet soon counts as dead. So a background job renews the node's Lease in the kubelet's place.
+  # CHOSEN_SERVER_FILE exists on a node that has that setting. The parameter FAILOVER_SERVER covers the run that first applies the setting.
   if [[ -f $CHOSEN_SERVER_FILE || -n ${FAILOVER_SERVER:-} ]]; then
     stand_in_for_kubelet &>/dev/null &
     stand_in=$!
   fi
   "$@"
-  # With `failover: fast`, this ends the controller manager if this node's API server is down, and no other one answers in its place. The
-  # controller manager would otherwise remain the leader, miss the nodes' Leases, and take all nodes for dead.
+  # With `failover: fast`, a controller manager that reaches no API server is ended. It would otherwise remain the leader, miss the renewals
+  # of the nodes' Leases, and take all nodes for dead.
   end_cut_off_controller_manager
   # The argument is the verb for systemctl: `start`, as opposed to `restart`.
   start_kubelet start
@@ -117,7 +118,7 @@ without_kubelet() {
 }
 
 # end_containers NAME: ends the containers with this name in kube-system's pods. They are killed after ten seconds, because an API server
-# with open watches would take a minute. Only the containers that ran at the beginning count, because a running kubelet may start new ones.
+# with open watches would take a minute. The list is made once, so a container that a running kubelet starts meanwhile is left alone.
 end_containers() {
   local running containers
   running=$(running_containers "$1") || die "containerd does not answer" "see journalctl -u containerd, restart it, then $RUN_AGAIN"
@@ -154,6 +155,7 @@ running_containers() {
   [[ -z $tasks ]] || grep -xF "$tasks" <<<"$containers" || true
 }
 
+# running_tasks: prints the ids of all running containers of Kubernetes. In containerd, a task is a container's process, with the same id.
 running_tasks() {
   ctr -n k8s.io tasks ls 2>>"$LOG" | awk '$3 == "RUNNING" { print $1 }'
 }

@@ -1,5 +1,6 @@
 # The first part of every host's preparation: it marks the host as this cluster's, and makes it ready to install packages.
-# The marker is the file that names the host's cluster, name and role. A teardown only erases a host whose marker matches.
+# MARKER is the file that names the host's cluster, name and role. A teardown only erases a host whose marker matches. STATE is kubeadm-ha's
+# data directory on the host.
 # Uses host/adoptee.sh (advice_for_changed_host, has_changed_since_adopt, is_adoptee), host/adoption.sh (adopt_host).
 # Uses host/firewall.sh (remove_firewall), host/hosts-file.sh (write_hosts_entries), host/install-scripts.sh (install_scripts).
 # Uses host/service-updates.sh (reserve_service_updates), lib/baseline.sh (digest_of, to_baseline), lib/flush.sh (mark_done).
@@ -13,18 +14,23 @@ prepare_base() {
   wait_for_cloud_init
   # The scripts come before the marker, because the teardown of a host with a marker needs them.
   install_scripts
+  # The baseline gets the scripts' digest, so that `kubeadm-ha drift` notices a changed script.
   to_baseline folder "$SCRIPTS" "$(digest_of "$SCRIPTS")"
   install -d -m 0700 "$STATE"
+  # On a host that the stack takes over, this saves the previous configuration, and records that the host has joined.
   if is_adoptee; then adopt_host; fi
-  # This file says that the user runs etcd. It must exist before the marker, because without it a teardown deletes /var/lib/etcd.
+  # The file USERS_ETCD tells a teardown that the user runs etcd, so /var/lib/etcd must stay. The marker allows a teardown, so it is written
+  # after that file. mark_done writes a file durably.
   [[ -z ${EXISTING_ETCD:-} ]] || : >"$USERS_ETCD"
   mark_done "$MARKER" "cluster=$CLUSTER_ID
 name=$HOST_NAME
 role=$ROLE"
-  # With the claim, a teardown cleans this host only when it leaves the stack (launch/claim.sh).
+  # While the claim exists, a teardown does nothing. The claim is only removed when the host leaves the stack (launch/claim.sh).
   [[ -f $STATE/claim ]] || : >"$STATE/claim"
   write_hosts_entries "$HOSTS_ENTRIES"
+  # This exempts the cluster's services from the system's automatic updates, unless SERVICE_UPDATES is `system`.
   reserve_service_updates "$SERVICE_UPDATES"
+  # Another step installs the firewall, but an unwanted firewall is removed here, before any new host tries to join.
   [[ -n $HAS_FIREWALL ]] || remove_firewall
   use_proxy
   trust_mirror
@@ -33,8 +39,10 @@ role=$ROLE"
 # refuse_another_owner: ends the step if the host belongs to another cluster, has another name or role, or was released.
 refuse_another_owner() {
   local owner
+  # An adoptee has no owner, and its settings are still as `kubeadm-ha adopt` has read them.
   if is_adoptee; then return; fi
   ! has_changed_since_adopt || die "its settings have changed since \`kubeadm-ha adopt\` read them" "$(advice_for_changed_host)"
+  # `owner` prints `CLUSTER NAME ROLE` from the marker, or nothing. `kubeadm-ha release` puts `released-` in front of the cluster's id.
   owner=$(owner)
   [[ $owner != released-* ]] || die "this host was released to plain kubeadm" \
     "give up its stack, and take the cluster over again with \`kubeadm-ha adopt\` (kubeadm-ha/docs/operate/releasing.md)"
@@ -42,12 +50,13 @@ refuse_another_owner() {
     "remove that entry in one \`pulumi up\`, add this one in the next"
 }
 
-# wait_for_cloud_init: waits for a machine's first boot, in which SSH already answers while cloud-init installs packages and writes
-# /etc/hosts. If cloud-init was installed after the boot, it does not run before the next boot, and `--wait` would not end.
+# wait_for_cloud_init: waits for the end of a machine's first boot. SSH already answers while cloud-init still installs packages and writes
+# /etc/hosts. The first line skips a cloud-init that was not enabled in this boot, for which `--wait` would never end.
 wait_for_cloud_init() {
   [[ -e /run/cloud-init/enabled ]] || return 0
   local begin=$SECONDS
   # Its exit status says whether cloud-init has failed, which does not matter here.
   timeout 300 cloud-init status --wait >>"$LOG" 2>&1 || true
+  # This only logs how long the wait took.
   waited "$begin" cloud-init
 }

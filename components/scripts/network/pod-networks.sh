@@ -1,6 +1,6 @@
 # Finds the DaemonSets of kube-proxy and the pod network in the cluster, and removes what they leave on a node that is reset or torn down.
-# The arrays NETWORK_* describe all pod networks that kubeadm-ha knows. They are appended to this file when it is installed
-# (components/programs/networkVariables.ts).
+# The arrays NETWORK_* list the DaemonSets, interfaces, directories and BPF objects of all pod networks that kubeadm-ha knows. They are
+# appended to this file when it is installed (components/programs/networkVariables.ts). `attempt` runs a command, and only notes a failure.
 # Uses host/teardown-folders.sh (unmount_below), lib/commands.sh (attempt), lib/lib.sh (die, note).
 # Uses network/network-firewall.sh (remove_chains, remove_sets, remove_tables), network/network-routes.sh (remove_routes).
 # Uses node/node.sh (kube).
@@ -19,8 +19,8 @@ network_daemons() {
   done
 }
 
-# is_left_to_user NAMESPACE/NAME: succeeds if the user has installed this DaemonSet, and its network is one that kubeadm-ha then leaves
-# alone.
+# is_left_to_user NAMESPACE/NAME: succeeds if kubeadm-ha must leave this DaemonSet alone. That needs two things: the DaemonSet is in the list
+# NETWORK_DAEMONS_LEFT_TO_USER, and the user has installed it.
 is_left_to_user() {
   local annotations
   [[ " ${NETWORK_DAEMONS_LEFT_TO_USER[*]} " == *" $1 "* ]] || return 1
@@ -52,7 +52,7 @@ remove_network() {
   remove_tables
 }
 
-# any_of TEXT...: prints a regular expression that matches each of these.
+# any_of PATTERN...: prints a regular expression that matches any of the patterns, such as (a|b).
 any_of() {
   local IFS='|'
   printf '(%s)' "$*"
@@ -62,6 +62,7 @@ link_names() {
   ip -brief link show | sed 's/[@ ].*//'
 }
 
+# remove_links: deletes the pod networks' interfaces, and kube-ipvs0, which kube-proxy creates in IPVS mode.
 remove_links() {
   local link
   for link in $(link_names | grep -xE "$(any_of "${NETWORK_LINKS[@]}" kube-ipvs0)" || true); do
@@ -70,8 +71,9 @@ remove_links() {
   done
 }
 
-# remove_programs: detaches BPF programs from interfaces and cgroups, which for most of them means deleting a pin, a file in /sys/fs/bpf. A
-# program without its maps drops all packets, so the pins stay if a filter cannot be removed.
+# remove_programs: detaches the pod network's BPF programs. Some are attached as tc filters, which are deleted first. Most are held by a
+# pin, a file in /sys/fs/bpf. Pins also hold the programs' maps, and a filter without its maps drops all packets. So all pins stay if a
+# filter cannot be removed.
 remove_programs() {
   local link pattern
   # The pod network's own interfaces are skipped, because remove_links deletes them with their filters.
@@ -98,7 +100,7 @@ remove_filters() {
     done < <(tc filter show dev "$1" "$side" |
       sed -nE "s/^filter (protocol \S+ pref \S+) bpf (chain \S+ handle \S+) $(any_of "${NETWORK_FILTER_PREFIXES[@]}").*/\1 \2/p" || true)
   done
-  # The qdisc clsact holds the filters. It only goes if it had filters of the pod network, and has no others.
+  # The qdisc clsact holds an interface's filters. It is only deleted if the pod network had filters there, and no other filter is left.
   if [[ $removed == yes && -z $(tc filter show dev "$1" ingress)$(tc filter show dev "$1" egress) ]]; then
     attempt tc qdisc delete dev "$1" clsact
   fi

@@ -1,4 +1,5 @@
-# The basics of all steps on nodes: access to the API (`kube`), whether this host has joined, and `kubeadm reset`.
+# The basics of all steps on nodes: access to the API (`kube`), whether this host has joined, and `kubeadm reset`. STATE is kubeadm-ha's
+# data directory on the host, and LOG is the step's log file.
 # Uses host/teardown-limits.sh (within), host/unfinished-work.sh (forget_work_after_reset), lib/commands.sh (run_logged, run_or_die).
 # Uses lib/files.sh (contains), lib/lib.sh (die), lib/wait.sh (waited), network/pod-networks.sh (reset_network).
 # Uses node/teardown-node.sh (list_mounted_volumes, stop_kubelet_in_time, unmount_volumes).
@@ -11,10 +12,12 @@ JOINED_FILE=$STATE/joined
 USERS_ETCD=$STATE/existing-etcd
 # This directory has the packages that prepare-node has downloaded for the upgrade of the kubelet.
 KUBELET_PACKAGES=$STATE/kubelet-packages
-# This file's name sorts after 99-sysctl.conf, which is Debian 12's /etc/sysctl.conf.
+# The kernel's settings. The name sorts after 99-sysctl.conf, which is Debian 12's /etc/sysctl.conf, so that these settings win.
 SYSCTLS=/etc/sysctl.d/99-zz-kubeadm-ha.conf
+# The kubelet reads the name servers from RESOLV_CONF. Without systemd-resolved, the rule in TMPFILES makes that a link to /etc/resolv.conf.
 TMPFILES=/etc/tmpfiles.d/kubeadm-ha.conf
 RESOLV_CONF=/run/systemd/resolve/resolv.conf
+# This drop-in makes the kubelet wait until its data directories are mounted.
 KUBELET_MOUNTS=/etc/systemd/system/kubelet.service.d/kubeadm-ha.conf
 # kubectl would otherwise leave its discovery cache in root's home.
 export KUBECACHEDIR=/run/kubeadm-ha/kubectl
@@ -33,8 +36,8 @@ embedded() {
   sed -n "s/^ *client-$1-data: //p" "$2" 2>>"$LOG" | base64 -d 2>>"$LOG"
 }
 
-# mode_of_copy PATH: prints the mode for a key or a certificate in kubeadm's directory. The user's etcd may run on this host, and read its
-# CA there.
+# mode_of_copy PATH: prints the file mode for a key or a certificate that is copied to kubeadm's directory. Only root may read these files,
+# except for the CA certificate of an etcd that the user runs: a member on this host may read it from there.
 mode_of_copy() {
   if [[ $1 == */pki/etcd/ca.crt && -f $USERS_ETCD ]]; then echo 644; else echo 600; fi
 }
@@ -51,12 +54,12 @@ joined_before() {
 }
 
 # This pattern matches the errors of API servers that are starting or stopping, and of load balancers in front of them. nginx has no health
-# check that would keep requests away from such a server.
+# check that would keep requests away from such a server. `orbidden` matches both Forbidden and forbidden.
 UNREADY='orbidden|authorized|credentials|unable to handle|was refused|reset by|EOF|GOAWAY|handshake'
 
-# retry_api COMMAND...: repeats the command while it fails because an API server is not ready, for up to 20 s from its first failure. A
-# starting API server refuses all requests until it has loaded its RBAC roles. Waiting for /readyz is not enough, because a server can
-# restart a moment later. The group system:masters needs no roles, but a credential with that group could never be revoked.
+# retry_api COMMAND...: repeats the command while it fails because an API server is not ready, for up to 20 s from its first failure.
+# A starting API server refuses all requests until it has loaded its RBAC roles. Two other remedies do not work. After a wait for /readyz,
+# the server can restart again. A credential in the group system:masters needs no roles, but could never be revoked.
 retry_api() {
   local begin='' input='' said
   # If the last argument is `-`, as in `-f -`, the standard input is kept for each attempt.
@@ -75,8 +78,8 @@ retry_api() {
   [[ -z $said ]] || printf '%s\n' "$said" >&2
 }
 
-# kube ARGUMENTS...: runs kubectl with this host's credential. A control plane node has the administrator's credential (cluster.sh). A
-# worker has the kubelet's, with the further rights of components/render/kubernetes/addonParameters.ts.
+# kube ARGUMENTS...: runs kubectl with this host's credential. On a control plane node, cluster.sh sets ADMIN_CONF to the administrator's
+# kubeconfig. A worker uses its kubelet's, to which components/render/kubernetes/addonParameters.ts grants further rights.
 kube() {
   retry_api kubectl --kubeconfig "${ADMIN_CONF:-/etc/kubernetes/kubelet.conf}" --request-timeout=20s "$@"
 }
@@ -107,14 +110,14 @@ remember_images() {
   LISTED_IMAGES=$(kubeadm_images) || LISTED_IMAGES=''
 }
 
-# reset_kubeadm: undoes a kubeadm run on this host without contacting the cluster. Without the administrator's kubeconfig `kubeadm reset`
-# removes no etcd member and does not wait for one. `within SECONDS LEFTOVER COMMAND` gives a part a time limit, and adds the text to
-# LEFTOVERS if the time runs out.
+# reset_kubeadm: undoes a kubeadm run on this host without contacting the cluster. `within SECONDS LEFTOVER COMMAND` runs a command with a
+# time limit. If the time runs out, it adds the text LEFTOVER to the array LEFTOVERS, and refuse_leftovers then ends the step.
 reset_kubeadm() {
   stop_kubelet_in_time stop
   unmount_volumes
   within 10 "the mounts below /var/lib/kubelet" list_mounted_volumes
   refuse_leftovers
+  # Without the administrator's kubeconfigs, `kubeadm reset` neither removes an etcd member nor waits for one.
   rm -f /etc/kubernetes/admin.conf /etc/kubernetes/super-admin.conf
   within 300 "what \`kubeadm reset\` removes, which has not ended in five minutes" reset_with run_logged
   refuse_leftovers
@@ -122,6 +125,7 @@ reset_kubeadm() {
   # The next Node may get another pod range, but a bridge would keep its old address, and no pod would start.
   within 300 "the pod network" reset_network
   refuse_leftovers
+  # The markers of unfinished work, and the baseline of the step `update`, describe a node that no longer exists.
   forget_work_after_reset
   rm -rf "$BASELINES/update"
 }
@@ -133,21 +137,21 @@ refuse_leftovers() {
     die "this host cannot be reset, because this stays:$(printf '\n    %s' "${LEFTOVERS[@]}")" "reboot the host, then $RUN_AGAIN"
 }
 
-# reset_with run_logged|attempt: runs `kubeadm reset` through this function. The phase remove-etcd-member is skipped beside the user's etcd,
-# because it empties /var/lib/etcd if it finds no cluster's settings.
+# reset_with run_logged|attempt: runs `kubeadm reset`. With run_logged a failure ends the step, and with attempt it is only noted. If the
+# user runs etcd, the phase remove-etcd-member is skipped, because it empties /var/lib/etcd when it cannot read the cluster's settings.
 reset_with() {
   local skipped=()
   [[ ! -f $USERS_ETCD ]] || skipped=(--skip-phases=remove-etcd-member)
   "$1" kubeadm reset --force --cri-socket unix:///run/containerd/containerd.sock "${skipped[@]}"
 }
 
-# A kubelet can store any text as its version. The jq function `kubelet_version` reads a Node's version, and gives NO_VERSION for any other
-# text.
+# A kubelet can store any text as its version. VERSION_OF_NODE defines the jq function `kubelet_version`, which returns a Node's version if
+# that looks like v1.36.4, and otherwise NO_VERSION.
 NO_VERSION=none
 VERSION_OF_NODE='def kubelet_version: .status.nodeInfo.kubeletVersion // ""
   | if test("\\Av[0-9](\\.(0|[1-9][0-9]{0,3})){2}([-+][0-9A-Za-z.+_-]{1,64})?\\z") then . else "'$NO_VERSION'" end;'
 
-# node_versions: prints a line of the layout `node-version` for each Node. The versions begin with a v.
+# node_versions: prints `NAME VERSION` for each Node (the layout `node-version` of lib/records.sh). The versions begin with a v.
 node_versions() {
   kube get nodes -o json | jq -r "$VERSION_OF_NODE"' .items[] | "\(.metadata.name) \(kubelet_version)"'
 }

@@ -1,6 +1,7 @@
 # The part of the teardown that removes Kubernetes, the pod network and the containers from a node that has left the stack.
-# A teardown must end even if a mount or a process hangs. So each part runs as `within SECONDS LEFTOVER COMMAND`, where LEFTOVER tells the
-# user what stays if the time runs out. The directories in FOLDERS are removed at the end, if they are empty.
+# A teardown must end even if a mount or a process hangs. So each part runs as `within SECONDS LEFTOVER COMMAND`. If the time runs out,
+# `within` sets TIMED_OUT, and adds the text LEFTOVER to LEFTOVERS, the list that tells the user what stays. An empty text adds nothing.
+# `attempt` runs a command, and only notes a failure. The caller removes the directories in FOLDERS at the end, if they are empty.
 # Uses host/adoption.sh (was_adopted), host/hardened-files.sh (unharden_files), host/ipv6.sh (restore_ipv6).
 # Uses host/registry-files.sh (remove_registry_files), host/shutdown-delay.sh (remove_shutdown_delay).
 # Uses host/teardown-folders.sh (empty_in_time, has_mounts_below, mounts_below, unmount_below), host/teardown-limits.sh (within).
@@ -11,14 +12,16 @@ clean_node() {
   local ours=(/etc/kubernetes /var/lib/{kubelet,cni/results} /var/log/{pods,containers})
   # USERS_ETCD exists if the user runs etcd, whose data may lie on this node.
   [[ -f $USERS_ETCD ]] || ours+=(/var/lib/etcd)
+  # NETWORK_FOLDERS and NETWORK_FILES list what the known pod networks leave on a host.
   ours+=("${NETWORK_FOLDERS[@]}")
   stop_kubelet_in_time disable --now
+  # The next two parts undo changes to the host: a firewall rule of an interrupted turn, and the file modes of `profile: hardened`.
   within 60 "the rule that closes the served ports" open_served_ports
   within 60 "the modes of the hardened files" unharden_files
   unmount_volumes
   within 60 '' reset_if_possible
   stop_containers
-  # A container may have mounted something since.
+  # The volumes are unmounted a second time, because a container may have mounted something before it ended.
   unmount_volumes
   within 10 "the mounts below /var/lib/kubelet" list_mounted_volumes
   within 15 "the network namespaces of the pods" unmount_below /run/netns/cni-
@@ -30,7 +33,7 @@ clean_node() {
   FOLDERS+=(/var/lib/cni/networks /var/lib/cni)
   FOLDERS+=(/usr/libexec/kubernetes{/kubelet-plugins{/volume{/exec,},},} /lib/modules /run/netns)
   FOLDERS+=(/etc/cni{/net.d,} /opt/cni{/bin,} /etc/containerd{/certs.d,/conf.d,} /opt/containerd{/bin,/lib,})
-  # swap.target waits 90 s for a device that is missing.
+  # This limit is long, because the part starts swap.target, which waits 90 s for a swap device that is missing.
   within 120 "the settings of the kubelet and of the kernel" remove_node_settings
   remove_containerd
 }
@@ -39,7 +42,6 @@ clean_node() {
 # would only kill it after 90 s.
 stop_kubelet_in_time() {
   within 20 '' attempt systemctl "$@" kubelet
-  # `within` sets TIMED_OUT. Its empty LEFTOVER means that running out of time is not worth a report.
   [[ $TIMED_OUT == no ]] || within 10 "the kubelet, which does not stop" kill_unit kubelet
 }
 
@@ -73,6 +75,8 @@ reset_if_possible() {
   if command -v kubeadm >/dev/null && ! in_kubelet_directory has_mounts_below; then reset_with attempt; fi
 }
 
+# remove_node_settings: removes our settings for the kubelet and the kernel. return_original puts back the file that the host had before
+# kubeadm-ha, or deletes ours if the host had none.
 remove_node_settings() {
   restore_ipv6
   rm -f "$KUBELET_SHUTDOWN_DELAY"
@@ -80,7 +84,9 @@ remove_node_settings() {
   return_original "$KUBELET_ARGUMENTS_FILE"
   rm -f "${NETWORK_FILES[@]}" /run/xtables.lock /etc/modules-load.d/kubeadm-ha.conf "$SYSCTLS" "$TMPFILES" \
     "$NODE_MODULES_FILE" "$NODE_SYSCTLS_FILE"
+  # A link is ours (host/node-network.sh). A regular file belongs to systemd-resolved.
   if [[ -L $RESOLV_CONF ]]; then rm -f "$RESOLV_CONF"; fi
+  # Swap is only turned on again if we have turned it off.
   if [[ -f $STATE/swap-masked ]]; then
     attempt systemctl unmask swap.target
     attempt systemctl start swap.target
@@ -89,23 +95,24 @@ remove_node_settings() {
   rmdir "${KUBELET_MOUNTS%/*}" 2>/dev/null || true
 }
 
-# remove_cni_configuration: deletes the files that are newer than the host's preparation. An older file, such as Podman's, is not ours, and
-# gets its name back if Cilium has put it aside.
+# remove_cni_configuration: deletes the pod network's files in /etc/cni/net.d. They are the files that are newer than MARKER, which the
+# host's preparation has written. An older file, such as Podman's, stays. If Cilium has renamed it to NAME.cilium_bak, it gets its name back.
 remove_cni_configuration() {
   local folder=/etc/cni/net.d originals=$STATE/cni-originals file kept=()
   [[ -d $folder ]] || return 0
-  # A file that was renamed looks new, so an interrupted teardown needs this list.
+  # Renaming changes a file's ctime, by which the files are deleted below. So the files to keep are listed first. The list is stored, because
+  # a repeated teardown would no longer find them as *.cilium_bak.
   find "$folder" -maxdepth 1 -name '*.cilium_bak' ! -newer "$MARKER" -printf '%f\n' >>"$originals"
   while read -r file; do
     [[ ! -e $folder/$file ]] || attempt mv -f "$folder/$file" "$folder/${file%.cilium_bak}"
     kept+=(! -name "${file%.cilium_bak}")
   done <"$originals"
-  # The marker file was written by the preparation, so a file that has changed since then is the pod network's.
   attempt find "$folder" -mindepth 1 -cnewer "$MARKER" "${kept[@]}" -delete
-  # On an adopted node, the pod network is older than the preparation. Its files begin with a low number.
+  # On an adopted node, the pod network's files are older than the marker. They are found by their names, such as 10-calico.conflist.
   if was_adopted; then attempt find "$folder" -maxdepth 1 -regex '.*/[01].-.*' -delete; fi
 }
 
+# remove_containerd: removes our settings, and stops containerd. Its data are only erased if kubeadm-ha has installed containerd.
 remove_containerd() {
   local run=/run/containerd
   within 60 "the settings of containerd" remove_containerd_settings
@@ -123,6 +130,7 @@ remove_containerd() {
   fi
 }
 
+# remove_containerd_settings: CERTS_D is containerd's directory for registries, and CONTAINERD_UNIT has the drop-ins of its systemd unit.
 remove_containerd_settings() {
   remove_registry_files
   return_original "$CERTS_D/_default/hosts.toml"
@@ -147,6 +155,7 @@ stop_containers() {
   is_stuck=$TIMED_OUT
   # The kubelet creates this slice, and does not remove it.
   within 30 "processes of pods, in kubepods.slice" kill_unit kubepods.slice
+  # If the deletion has timed out, the user is told which containers still run.
   [[ $is_stuck == no ]] || within 10 "the containers, which containerd does not list" list_running_containers
 }
 

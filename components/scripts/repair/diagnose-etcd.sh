@@ -1,5 +1,7 @@
-# The part of the step diagnose for the etcd member on this host, stacked or external. MEMBERS lists all hosts with a member. Each function
-# examine_* reports the cause of a fault with report_cause (findings.sh), which always fails, or succeeds silently.
+# The part of the step diagnose for the etcd member on this host. ROLE is `etcd` for an external member, which is a systemd service, and
+# `control-plane` for a stacked member, which is a static pod. MEMBERS lists all hosts with a member, and ADDRESS is this host's address.
+# Each function examine_* succeeds silently, or reports a fault and fails. `report_cause PART CODE TEXT [ERROR]` prints the report, and
+# always fails. service_finding and static_pod_finding look for the cause themselves, and report it in the same way.
 # Uses control-plane/static-pods.sh (running_containers), etcd/etcd-release.sh (release_works).
 # Uses etcd/etcdctl.sh (etcd_members, etcdctl_at, find_healthy_member, has_data, member_ids, own_membership, serves).
 # Uses lib/ports.sh (tcp_open), repair/diagnose-control-plane.sh (static_pod_finding), repair/diagnose-node.sh (certificate_problem).
@@ -15,23 +17,25 @@ examine_etcd() {
     report_cause etcdctl damaged "$LIBRARY/etcdctl does not work, so etcd cannot be asked"
     return
   fi
+  # A member serves if it answers a read. HEALTHY_MEMBER is the address that the functions of etcdctl.sh ask.
   if serves "$ADDRESS"; then
     HEALTHY_MEMBER=$ADDRESS
     if is_reported_corrupt; then report_cause etcd damaged "etcd reports that the data of this member are corrupt (alarm CORRUPT)"; fi
     return
   fi
+  # An external member's binaries are in RELEASES. This check runs them from LIBRARY, the directory of kubeadm-ha's programs.
   if [[ $ROLE == etcd ]] && ! release_works "$LIBRARY"; then
     report_cause etcd binary "the binary of etcd in $RELEASES is missing or corrupt"
     return
   fi
-  # This member does not serve. The other members tell whether etcd has quorum without it.
+  # This member does not serve. If another member does, etcd has quorum. The argument is the address to skip.
   ETCD_HOSTS=$MEMBERS find_healthy_member "$ADDRESS" || has_quorum=no
   if [[ $ROLE == etcd ]]; then error=$(service_log etcd | best_error_line); else error=$(pod_log etcd | best_error_line); fi
   damage=$(member_damage "$error" "$has_quorum")
   if [[ -n $damage ]]; then
     report_cause etcd damaged "$damage" "$error"
   elif [[ $has_quorum == no ]] && tcp_open "$ADDRESS" 2380; then
-    # The member runs, and only lacks quorum, which is reported below.
+    # The member listens on its peer port, so it runs. It only lacks quorum, which is reported below.
     :
   elif [[ $ROLE == etcd ]]; then
     service_finding etcd "does not serve"
@@ -43,29 +47,31 @@ examine_etcd() {
   return 1
 }
 
-# examine_member_certificates: reports an expired certificate of an external etcd, which only Pulumi can issue again. Damaged certificates
-# are found by the comparison with the baseline.
+# examine_member_certificates: reports an expired certificate of an external etcd, which only Pulumi can issue again. Other problems of the
+# certificate are ignored here: the comparison of the host's files with their baseline finds damaged ones.
 examine_member_certificates() {
   local problem
+  # The arguments are the name for the message, the certificate, and the key.
   problem=$(certificate_problem "$ETCD_PKI/peer.crt" "$ETCD_PKI"/peer.{crt,key})
   [[ $problem != *" has expired" ]] || report_cause certificates expired "$problem"
 }
 
-# member_damage ERROR HAS-QUORUM: prints why this member has to join again, or nothing.
+# member_damage ERROR HAS-QUORUM: prints why this member has to join again, or nothing. ERROR is the most telling line of etcd's log.
 member_damage() {
   if ! has_data; then
     echo "the etcd member has no data"
   elif [[ $1 =~ $DAMAGED_MEMBER ]] && has_crashed; then
     echo "the data of the etcd member are damaged"
   elif [[ $2 == yes ]] && etcd_members &>/dev/null && [[ $(own_membership "$(member_ids "$ADDRESS")") != voter ]]; then
+    # The other members have answered, and their list lacks this host, or has it as a learner.
     echo "this host is no voting member of etcd"
   elif [[ $ROLE == control-plane && ! -f $COMPLETE_DATA ]]; then
-    # COMPLETE_DATA is a file that a stacked member gets beside its data when it has joined.
+    # A stacked member gets the file COMPLETE_DATA in its data directory when it has joined. Data without that file are new and useless.
     echo "the etcd member has lost its data, and has started with new ones"
   fi
 }
 
-# has_crashed: succeeds if etcd has crashed. The errors of a member that runs, or that somebody has stopped, prove no damage.
+# has_crashed: succeeds if the service keeps failing, or the static pod has no running container. Only then does an error prove damage.
 has_crashed() {
   if [[ $ROLE == etcd ]]; then [[ $(service_state etcd) == fails ]]; else [[ -z $(running_containers etcd) ]]; fi
 }

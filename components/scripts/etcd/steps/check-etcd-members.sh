@@ -1,8 +1,14 @@
-# Runs before any member joins an external etcd, on one etcd host, which need not be a member yet. It refuses what would cost etcd its
-# quorum, and removes the members of replaced machines. It prints the time, and the names of the members that the stack file has dropped.
-# A dropped member that still runs only leaves later, after the API servers have stopped using it.
-# MEMBERS lists the wanted members (the layout `member` of lib/records.sh). They are compared with the record, the list of members that
-# kubeadm-ha keeps. It is stored in etcd itself, so it can be read without the Kubernetes API, and is part of every snapshot.
+# Compares an external etcd with the stack file, before any member joins. It runs on one etcd host, which need not be a member yet.
+# It refuses a change that would cost etcd its quorum, and removes the members whose machines were replaced. A member that the stack file
+# has dropped is only removed here if it is down. Otherwise it leaves later in the run, when the API servers no longer use it.
+# The step prints the time, and the names of the dropped members.
+#
+# There are three lists, each with a line for each member:
+# - MEMBERS has the members that the stack file wants.
+# - RECORD has the members that kubeadm-ha has recorded. It is stored in etcd, so it needs no Kubernetes API, and is in every snapshot.
+# - ETCD-MEMBERS is etcd's own list, or a part of that list.
+# `pick LAYOUT COLUMNS COLUMN=VALUE...` prints columns of the matching lines. `except LAYOUT COLUMN WORDS` drops the matching lines.
+# The layout `member` names the columns of the first two lists, and the layout `etcd` those of the third (lib/records.sh).
 # Uses backup/upgrade-snapshots.sh (snapshot_before_version), etcd/etcd-member.sh (require_majority, write_etcd_record).
 # Uses etcd/etcd-upgrade.sh (make_etcd_ready_for, release_before_upgrade, running_versions).
 # Uses etcd/etcdctl.sh (etcd_members, etcd_record, host_of, refuse_majority_loss, remove_etcd_member, serves).
@@ -19,6 +25,7 @@ main() {
   # and `removed` the members that the stack file has dropped. `leaving` is etcd's list without the members that stay.
   local recorded members leaving replaced removed
   recorded=$(etcd_record members)
+  # A host in maintenance keeps its recorded line.
   MEMBERS=$(wanted_members "$recorded")
   members=$(etcd_members)
   replaced=$(replaced_members "$recorded")
@@ -26,7 +33,8 @@ main() {
   # The members that stay are taken out by name, because one of them may have the address of a member that leaves.
   leaving=$(except etcd name "$(staying_members "$recorded")" <<<"$members")
   refuse_running_machines "$replaced" "$recorded" "$leaving"
-  # If no machine is replaced, the members leave one after the other, and then more of them may go.
+  # With IN_TURN, the quorum check assumes that the members leave one at a time, which lets more of them go. That only holds if no machine
+  # is replaced. The check gets the ids of all voters that will leave.
   # shellcheck disable=SC2034 # refuse_majority_loss reads it
   [[ -n $replaced ]] || local IN_TURN=yes
   # shellcheck disable=SC2046 # a list of ids
@@ -35,9 +43,10 @@ main() {
   remove_entries "$replaced" "$recorded" "$leaving"
   remove_entries "$(not_serving "$removed" "$recorded")" "$recorded" "$leaving"
   record_etcd_members "$recorded"
+  # Before some upgrades, etcd must save a checkpoint, so that the new version does not replay old log entries.
   make_etcd_ready_for "$ETCD_VERSION"
-  # The time makes reconcile-etcd-members run again after each check, because a run that failed may have removed members that are wanted
-  # again.
+  # The time changes this step's output, which makes the step reconcile-etcd-members run after each check. That is needed when a failed run
+  # has removed members, and the user has then reverted the stack file.
   printf '%(%s)T%s' -1 "${removed:+ ${removed//$'\n'/ }}"
 }
 
@@ -67,13 +76,15 @@ refuse_another_release() {
   ((wanted_minor <= running_minor + 1)) ||
     die "etcd runs $lowest and the stack file wants $ETCD_VERSION: etcd upgrades one minor version at a time" \
       "set etcd.version to a 3.$((running_minor + 1)) first; nothing was changed"
+  # The upgrade starts from the oldest running release, or from INTERMEDIATE_ETCD, a later patch release that this run may install first.
+  # lowest_etcd_before prints the oldest release from which etcd allows the upgrade.
   if ((wanted_minor != running_minor)) && older "$(release_before_upgrade "$lowest")" "$(lowest_etcd_before "$wanted_minor")"; then
     die "etcd runs $lowest: upgrades to 3.$wanted_minor are safe from $(lowest_etcd_before "$wanted_minor") on (etcd's upgrade guide)" \
       "set etcd.version to the newest 3.$running_minor first; nothing was changed"
   fi
 }
 
-# keep_snapshot_of_version: takes a snapshot before Kubernetes changes its version. The control plane nodes cannot, as etcd is elsewhere.
+# keep_snapshot_of_version: takes a snapshot before Kubernetes changes its version. With an external etcd, that is a job for an etcd host.
 keep_snapshot_of_version() {
   local recorded
   recorded=$(etcd_record version)
@@ -88,6 +99,7 @@ refuse_running_machines() {
   local name client
   for name in $1; do
     client=$(pick etcd client peer="https://$(recorded_address "$name" "$2"):2380" learner=false <<<"$3")
+    # A member without a client URL has never started. IF_SAME_MACHINE, below, is the advice for a machine that only looks replaced.
     [[ -n $client && $client != - ]] || continue
     ! serves "$(host_of "$client")" ||
       die "the old machine of $name still runs, and the stack file now has another one under this name" \
@@ -95,7 +107,7 @@ refuse_running_machines() {
   done
 }
 
-# remove_learners ETCD-MEMBERS: removes all learners. No member joins while this step runs, so an interrupted join has left them.
+# remove_learners ETCD-MEMBERS: removes all learners. No member joins while this step runs, so each learner is left from an interrupted join.
 remove_learners() {
   local id name
   while read -r id name; do
@@ -115,13 +127,14 @@ remove_entries() {
   local name id members
   for name in $1; do
     for id in $(entries_of "$name" "$2" "$3"); do
-      # If it was a learner, remove_learners has already removed it.
+      # The list is read again, because remove_learners may already have removed this member.
       members=$(etcd_members)
       if [[ -n $(pick etcd id id="$id" <<<"$members") ]]; then remove_etcd_member "$id" "$name"; fi
     done
   done
 }
 
+# record_etcd_members RECORD: records the wanted members, if that changes the record. Dropped members stay in it until they have left etcd.
 record_etcd_members() {
   local members
   members=$(new_record "$1")

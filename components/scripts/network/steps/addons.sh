@@ -1,7 +1,7 @@
 # Gives the pod network, kube-proxy and CoreDNS the version and the settings of the stack file. The step also gives kubelets the rights to
 # drain their own nodes and run their smoke tests. It runs on one control plane node, after all control plane nodes are updated.
-# CNI_MANIFEST has the pod network's objects, and is empty if the user installs the network. DNS_ADDRESS, POD_NETWORK_HELP and DUAL_STACK
-# are for the smoke test in daemon-trial.sh. CLIENT_ENVIRONMENT and NODE_DNS are for failover/node-dns.sh.
+# CNI_MANIFEST has the pod network's objects, and is empty if the user installs the network. Some parameters are only read by other files:
+# DNS_ADDRESS, POD_NETWORK_HELP and DUAL_STACK by network/daemon-trial.sh, and CLIENT_ENVIRONMENT and NODE_DNS by failover/node-dns.sh.
 # Uses addons/charts.sh (install_with, placed_objects, release_objects).
 # Uses addons/manifests.sh (apply_manifest, objects_in, record_objects, recorded_objects, with_owner), addons/prune.sh (prune_objects).
 # Uses cluster/cluster.sh (cluster_record, nodes_down, write_cluster_record).
@@ -20,8 +20,7 @@ main() {
   run_logged kube apply -f - <<<"$DRAIN_RBAC"
   allow_node_smoke_tests
   remember_images
-  # What `failover: fast` adds to kube-proxy and CoreDNS is removed before their updates if it is no longer wanted, and otherwise set again
-  # after them.
+  # `failover: fast` adds settings to kube-proxy and CoreDNS. Unwanted ones are removed before the updates, and wanted ones set afterwards.
   remove_unwanted_failover
   update_kube_proxy
   update_coredns
@@ -30,8 +29,8 @@ main() {
   ignore_nodes_that_are_down
 }
 
-# ignore_nodes_that_are_down: raises maxUnavailable of the network's DaemonSets. A DaemonSet replaces one pod at a time, and the pod of a
-# node that is down counts as that pod, so no other pod would be replaced.
+# ignore_nodes_that_are_down: raises maxUnavailable of the network's DaemonSets to one more than the number of nodes that are down. With
+# the default of 1, the unavailable pod of such a node would block the update of all other pods.
 ignore_nodes_that_are_down() {
   local down daemons daemon
   down=$(nodes_down)
@@ -44,37 +43,44 @@ ignore_nodes_that_are_down() {
   done
 }
 
-# install_pod_network: applies the network's objects as an add-on named pod-network, and deletes those that it no longer has. CNI_CHART is
-# only given if they come from a Helm chart.
+# install_pod_network: applies the network's objects as an add-on named pod-network, and deletes those that it no longer has. If they come
+# from a Helm chart, CNI_CHART describes that chart in JSON.
 install_pod_network() {
   local chart=${CNI_CHART:-'{}'} objects release recorded adopts=no
+  # `objects` are the manifest's objects; placed_objects gives them the chart's namespace if they have none. `release` has the objects that
+  # a chart has besides its manifest, such as its hooks. `recorded` has the objects of earlier runs, from the cluster's record.
   objects=$(objects_in "the pod network" "$CNI_MANIFEST") || exit
   objects=$(placed_objects "$chart" <<<"$objects")
   release=$(release_objects "the pod network" "$chart") || exit
   recorded=$(recorded_objects pod-network)
-  # Earlier releases of kubeadm-ha have neither recorded nor marked what they applied. With ADOPTS, such objects get our mark too.
+  # with_owner annotates the objects that are ours, and may be pruned later. Old versions of kubeadm-ha neither recorded nor annotated what
+  # they applied. So if nothing is recorded, ADOPTS=yes also claims existing objects that only kubeadm-ha can have created.
   [[ -n $recorded ]] || adopts=yes
   objects=$(ADOPTS=$adopts with_owner pod-network "$objects")
   record_objects pod-network "$objects"$'\n'"$release"
+  # install_with calls `apply_pod_network "$objects"`, and runs a chart's hooks before and after that.
   ADOPTS=$adopts install_with pod-network "the pod network" "$chart" "$objects" apply_pod_network "$objects"
   prune_objects pod-network "$objects"$'\n'"$release"
 }
 
+# apply_pod_network OBJECTS: tries a change on this node alone, and then applies it to the cluster. If the trial fails, the step ends with
+# a message that names the setting network.cni.
 apply_pod_network() {
   try_on_this_node pod-network network.cni "$1"
   apply_manifest pod-network "the pod network" "$1"
 }
 
-# update_kube_proxy: does nothing in a cluster whose pod network replaces kube-proxy. It only acts if the digest of the settings differs
-# from the one in the cluster's record. Otherwise kube-proxy would restart needlessly, because kubeadm replaces the whole DaemonSet, and so
-# removes the annotation of its last restart.
+# update_kube_proxy: lets kubeadm install kube-proxy again, if the digest of its image and settings differs from the one in the cluster's
+# record. Doing so every time would restart kube-proxy needlessly: kubeadm replaces the whole DaemonSet, which removes the annotation of the
+# last restart. A cluster whose pod network replaces kube-proxy has no such DaemonSet, and gets none.
 update_kube_proxy() {
   local installed wanted manifest
   installed=$(kube -n kube-system get daemonset kube-proxy --ignore-not-found -o name)
   [[ -n $installed ]] || return 0
   wanted=$(sha256sum <<<"$(image kube-proxy)$KUBE_PROXY_CONFIG")
   [[ $(cluster_record kubeProxy) != "${wanted%% *}" ]] || return 0
-  # An interrupted run has already kept the previous configuration.
+  # If the file exists, an interrupted run has saved the previous configuration, and the cluster may have the new one already.
+  # ANSWER, below, is a scratch file for errors.
   [[ -f $FORMER_KUBE_PROXY_CONFIG ]] || write_if_changed "$FORMER_KUBE_PROXY_CONFIG" 0600 "$(kube_proxy_config)"
   manifest=$(kube_proxy_manifest 2>"$ANSWER") ||
     die "kubeadm rejects the settings of kube-proxy: $(tail -n 2 "$ANSWER")" "correct kubernetes.kubeProxy in the stack file, then $RUN_AGAIN"
@@ -92,6 +98,7 @@ update_kube_proxy() {
 kube_proxy_manifest() {
   local phase=(kubeadm init phase addon kube-proxy)
   if older "$(kubeadm version -o short)" v1.32.0; then
+    # The dry run writes temporary files. They go to the directory of the step's lock, below /run.
     KUBEADM_INIT_DRYRUN_DIR=${LOCK%/*} "${phase[@]}" --dry-run --config /dev/stdin <<<"$KUBEADM_CONFIG" |
       sed -n 's/^.dryrun. Attached object:$/---/p; s/^\t//p'
   else
@@ -119,13 +126,14 @@ update_coredns() {
   unprotect_corefile
 }
 
-# kubeadm replaces a Corefile that looks like the default of a release up to 1.30. Its comparison skips the target of `forward` and the
-# zones of `kubernetes` (Default in github.com/coredns/corefile-migration), so such edits would be lost. With this text before `.:53`, the
-# file means the same to CoreDNS, but kubeadm takes it for edited. Putting a copy back afterwards would instead let pods start with the
-# wrong file.
+# The Corefile is CoreDNS's configuration. When kubeadm upgrades CoreDNS, it overwrites a Corefile that looks like the default of a release
+# up to 1.30. Its comparison skips the target of `forward` and the zones of `kubernetes` (Default in github.com/coredns/corefile-migration),
+# so the user's edits there would be lost. The text below prevents that. Inserted before `.:53`, it changes nothing for CoreDNS, but makes
+# kubeadm take the file for edited. Restoring a copy afterwards would be worse, because pods would start with the wrong file meanwhile.
 COREFILE_PROTECTION=$'# kubeadm-ha removes this line and the following dns:// when it has upgraded CoreDNS.\ndns://'
 
-# protect_corefile: inserts that text, unless the Corefile has a directive that no such default has, or really is the default of 1.30.
+# protect_corefile: inserts COREFILE_PROTECTION, except in two cases. A Corefile with an unusual directive already looks edited to kubeadm.
+# The exact default of 1.30 has no edits to lose.
 protect_corefile() {
   # $usual matches a line that a default Corefile may have. $default is the default of 1.30, with single spaces between its words.
   # shellcheck disable=SC2016 # these are variables of jq
@@ -138,7 +146,7 @@ protect_corefile() {
       then sub("(?<before>(^|\n)[ \t]*)\\.:53"; "\(.before)\($protection).:53") else . end'
 }
 
-# unprotect_corefile: removes that text again, also after an interrupted run.
+# unprotect_corefile: removes COREFILE_PROTECTION again, also after an interrupted run.
 unprotect_corefile() {
   # shellcheck disable=SC2016 # this is a variable of jq
   edit_corefile 'split($protection) | join("")'
