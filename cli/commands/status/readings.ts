@@ -1,5 +1,5 @@
 // For `kubeadm-ha status`, each control plane node reads Nodes, pods, leases and more from its own API server. This file combines these
-// readings into one, and lists what nobody could read. ./facts.ts describes each reading. A host's `slow` names its readings that timed out.
+// readings into one, and lists what nobody could read. ./facts.ts describes each reading. A host's `slow` lists those that timed out.
 import type { Spec } from "../../../config/schema/spec";
 import { factsOf, isUp, type Cluster } from "./cluster";
 import { usesLease, type Leader } from "./expected";

@@ -1,5 +1,5 @@
 # Removes kubeadm-ha's own objects, annotations and etcd keys from a cluster, for `kubeadm-ha release`. That command (the step hand-over)
-# leaves a running cluster that no stack manages any more. `die PROBLEM FIX` ends the step, and RUN_AGAIN is the advice to repeat the command.
+# leaves a running cluster that no stack manages any more. `die PROBLEM FIX` ends the step, and RUN_AGAIN advises to repeat the command.
 # Uses cluster/cluster.sh (recorded_id), etcd/etcdctl.sh (etcdctl_at), host/adoption.sh (was_adopted).
 # Uses host/steps/hand-over.sh (is_released), lib/commands.sh (cannot_check, run_logged, run_or_die), lib/lib.sh (die), node/node.sh (kube).
 

@@ -19,7 +19,7 @@ network_daemons() {
   done
 }
 
-# is_left_to_user NAMESPACE/NAME: succeeds if kubeadm-ha must leave this DaemonSet alone. That needs two things: the DaemonSet is in the list
+# is_left_to_user NAMESPACE/NAME: succeeds if kubeadm-ha must leave this DaemonSet alone. That is so if the DaemonSet is in
 # NETWORK_DAEMONS_LEFT_TO_USER, and the user has installed it.
 is_left_to_user() {
   local annotations

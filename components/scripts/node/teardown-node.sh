@@ -96,12 +96,12 @@ remove_node_settings() {
 }
 
 # remove_cni_configuration: deletes the pod network's files in /etc/cni/net.d. They are the files that are newer than MARKER, which the
-# host's preparation has written. An older file, such as Podman's, stays. If Cilium has renamed it to NAME.cilium_bak, it gets its name back.
+# host's preparation has written. An older file, such as Podman's, stays. If Cilium has renamed it to *.cilium_bak, that is undone.
 remove_cni_configuration() {
   local folder=/etc/cni/net.d originals=$STATE/cni-originals file kept=()
   [[ -d $folder ]] || return 0
-  # Renaming changes a file's ctime, by which the files are deleted below. So the files to keep are listed first. The list is stored, because
-  # a repeated teardown would no longer find them as *.cilium_bak.
+  # Renaming changes a file's ctime, by which the files are deleted below. So the files to keep are listed first. The list is stored,
+  # because a repeated teardown would no longer find them as *.cilium_bak.
   find "$folder" -maxdepth 1 -name '*.cilium_bak' ! -newer "$MARKER" -printf '%f\n' >>"$originals"
   while read -r file; do
     [[ ! -e $folder/$file ]] || attempt mv -f "$folder/$file" "$folder/${file%.cilium_bak}"

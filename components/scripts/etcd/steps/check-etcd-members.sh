@@ -107,7 +107,7 @@ refuse_running_machines() {
   done
 }
 
-# remove_learners ETCD-MEMBERS: removes all learners. No member joins while this step runs, so each learner is left from an interrupted join.
+# remove_learners ETCD-MEMBERS: removes all learners. No member joins during this step, so each learner is left from an interrupted join.
 remove_learners() {
   local id name
   while read -r id name; do
