@@ -3,7 +3,8 @@
 // demands that `profiling` is off, and makes the profile set it to false.
 // withProfile.ts applies the values, and weakenedControls.ts warns where the user's settings fail a demand.
 //
-// The controls for file permissions are not here. A node's step `update` sets those permissions.
+// The controls for file permissions are not here. A node's step `update` sets those permissions. The earlier step `prepare` would be too
+// soon, because the cluster's check (`check-members`) runs after it, and may still refuse the profile.
 import { controlPlaneFilesPath } from "../sources/controlPlaneFiles";
 import * as must from "./demands";
 import { auditDirectory, profileFiles } from "./files";
