@@ -78,9 +78,9 @@ function updateWorker(
   joined: remote.Command,
   parent: WorkerNode,
 ): remote.Command {
-  const update = workerUpdate(cluster.settings, spec, cluster.pki.keys);
+  const updateArgs = workerUpdate(cluster.settings, spec, cluster.pki.keys);
   // The kubelet may restart, so `turns.take` puts the checks of the worker's applications, and a drain if necessary, around the step.
   return cluster.turns.take(host, "update", [joined, ...updatesAfter], (dependsOn) =>
-    runStep(host, "update-worker", { ...update, parent, dependsOn }),
+    runStep(host, "update-worker", { ...updateArgs, parent, dependsOn }),
   );
 }

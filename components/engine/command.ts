@@ -124,7 +124,7 @@ export function command(
   name: string,
   step: Step | "host-key",
   target: StepTarget,
-  { secret, publicOutput, showsProgress, options, ...order }: StepOptions,
+  { secret, publicOutput, showsProgress, options, ...placement }: StepOptions,
   { create, ...args }: { create?: string; delete?: string; stdin: pulumi.Output<string> },
 ): remote.Command {
   // A Command without `create` is registered, but runs nothing now. Examples are the teardown, and the steps of a host in maintenance.
@@ -137,7 +137,7 @@ export function command(
   const stdin = pulumi.concat(assignments(runValues), args.stdin);
   const showsWarnings = connects && publicOutput === true;
   const outputOptions: pulumi.CustomResourceOptions = {
-    ...(showsWarnings && hooksOption(order.parent, (hooks) => hooks.warn())),
+    ...(showsWarnings && hooksOption(placement.parent, (hooks) => hooks.warn())),
     // Standard error is always secret, and so is standard output unless the step says otherwise. Pulumi keeps no output of a deletion.
     ...(!hasDelete && {
       additionalSecretOutputs: publicOutput === true ? ["stderr"] : ["stdout", "stderr"],
@@ -145,8 +145,8 @@ export function command(
   };
   const merged = [
     // The ledger's hook comes before the hook that waits for SSH, so that a step whose host does not answer counts as begun and failed.
-    connects ? hooksOption(order.parent, ({ ledger }) => ledger.inOrder()) : {},
-    optionsOnHost(target, order, { name, step, connects, hasDelete }),
+    connects ? hooksOption(placement.parent, ({ ledger }) => ledger.inOrder()) : {},
+    optionsOnHost(target, placement, { name, step, connects, hasDelete }),
     outputOptions,
     options,
   ].reduce<pulumi.CustomResourceOptions>((all, next) => pulumi.mergeOptions(all, next), {});
@@ -166,7 +166,11 @@ export function command(
   );
   // The ledger later compares the Command's outputs with these inputs, unless the Command ignores new inputs.
   const ignoresChanges = merged.ignoreChanges?.some((input) => ["*", "stdin"].includes(input));
-  ledgerOf(order.parent).watch(name, registered, ignoresChanges ? undefined : { create, stdin });
+  ledgerOf(placement.parent).watch(
+    name,
+    registered,
+    ignoresChanges ? undefined : { create, stdin },
+  );
   return registered;
 }
 

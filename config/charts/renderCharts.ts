@@ -101,7 +101,7 @@ function renderInOrder(
     }
     const apis = [...stableApis, ...contents.flatMap((earlier) => earlier.apis)];
     const render = (): void => {
-      const chart = knownChart(
+      const chart = cachedOrRenderedChart(
         helm,
         entry,
         { kubernetes: spec.kubernetes.version, apis },
@@ -119,7 +119,7 @@ function renderInOrder(
 }
 
 /** Takes a chart from the cache, or renders it. @throws ChartFault */
-function knownChart(
+function cachedOrRenderedChart(
   helm: Helm,
   entry: ChartEntry,
   cluster: Capabilities,

@@ -207,13 +207,15 @@ function uncopiedKeys(directory: string): string {
 
 /** Checks that each node reaches the cluster at the new endpoint, and that the endpoint is not that node itself. @throws Failure */
 async function checkEndpoint(plan: ConversionPlan): Promise<void> {
-  const record = { controlPlaneEndpoint: plan.endpoint };
-  const { host } = endpointIn(record);
-  const isOnlyControlPlane = isWithoutLoadBalancer(record, plan.controlPlanes);
+  const configuration = { controlPlaneEndpoint: plan.endpoint };
+  const { host } = endpointIn(configuration);
+  const endpointIsOnlyControlPlane = isWithoutLoadBalancer(configuration, plan.controlPlanes);
   await forAllHosts(plan.nodes, async (node) => {
     // A node's own name or address is only allowed as the endpoint if that node is the only control plane node.
     const isNodesAddress = [node.name, ...node.addresses].includes(host);
-    const isRefused = isNodesAddress ? !isOnlyControlPlane : await node.resolvesToLocalhost(host);
+    const isRefused = isNodesAddress
+      ? !endpointIsOnlyControlPlane
+      : await node.resolvesToLocalhost(host);
     if (isRefused) {
       throw new Failure(
         `${node.name}: --endpoint ${host} leads to this node itself, and so to no load balancer that a new node could use`,

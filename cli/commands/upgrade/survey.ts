@@ -86,12 +86,12 @@ export class UpgradeSurvey {
       this.missingImages(images),
       this.missingArchives(archives),
     ]);
-    const releases = hops.flatMap(({ intermediate, etcd }) => [intermediate ?? [], etcd ?? []]);
+    const etcdReleases = hops.flatMap(({ intermediate, etcd }) => [intermediate ?? [], etcd ?? []]);
     // Only an external etcd is installed from archives. Without archives, no checksum is needed.
     const lacksChecksum = (release: string): boolean =>
       archives.length > 0 && !etcdChecksumsOf(this.spec, release)[architecture as Architecture];
     return {
-      checksums: [...new Set(releases.flat())].filter(lacksChecksum),
+      checksums: [...new Set(etcdReleases.flat())].filter(lacksChecksum),
       packages: hops
         .map(({ spec }) => spec.kubernetes.version)
         .filter((version) => version !== from)
@@ -177,9 +177,9 @@ export class UpgradeSurvey {
     ask: (probe: HostProbe) => Promise<string[]>,
   ): Promise<{ readonly probe: HostProbe; readonly lines: string[] }> {
     const probeOf = ({ name }: HostSpec): HostProbe => new HostProbe(name, this.spec, this.hosts);
-    const isNew = ({ name }: HostSpec): number => (this.state.applied(`${name}-prepare`) ? 0 : 1);
+    const rankOf = ({ name }: HostSpec): number => (this.state.applied(`${name}-prepare`) ? 0 : 1);
     const { host, printed } = await onFirstWorkingHost(
-      hosts.filter(({ maintenance }) => !maintenance).sort((a, b) => isNew(a) - isNew(b)),
+      hosts.filter(({ maintenance }) => !maintenance).sort((a, b) => rankOf(a) - rankOf(b)),
       async (candidate) => (await ask(probeOf(candidate))).join("\n"),
     );
     return { probe: probeOf(host), lines: printed.split("\n").filter(Boolean) };

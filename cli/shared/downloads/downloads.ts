@@ -126,12 +126,12 @@ function olderKubeletVersionsOf(spec: Spec): string[] {
   return [...new Set(heldPoolsOf(spec).map(({ kubeletVersion }) => kubeletVersion))];
 }
 
-function archivesOf(version: string, files: string | undefined): readonly Download[] {
+function archivesOf(version: string, filesMirror: string | undefined): readonly Download[] {
   return ["amd64", "arm64"].map((architecture) => {
     const name = `v${version}/etcd-v${version}-linux-${architecture}.tar.gz`;
     return {
       source: `${etcdReleases}/${name}`,
-      mirror: files === undefined ? null : `${files}/etcd/${name}`,
+      mirror: filesMirror === undefined ? null : `${filesMirror}/etcd/${name}`,
     };
   });
 }

@@ -18,16 +18,16 @@ export function podLines(spec: Spec, host: HostAddress, secrets: ControlPlaneFil
     .flatMap(({ name, virtualIp, manifest, files }) => {
       const pod = parsePodManifest(manifest.text);
       // A container's name is NAMESPACE/POD-NODE/CONTAINER, because the kubelet appends the node's name to a static pod's name.
-      const containers = podListIn(pod, "containers").map(
+      const containerLines = podListIn(pod, "containers").map(
         (container) => `container ${fullPodNameOf(pod)}-${host.name}/${String(container["name"])}`,
       );
       // The manifest is the last file, because the kubelet starts the pod at once.
-      const texts = [...files, manifest].map(({ path, mode, text }) => {
+      const fileLines = [...files, manifest].map(({ path, mode, text }) => {
         const secrecy = placeholderNamesIn(text, "secret").length > 0 ? "secret" : "plain";
         const encoded = Buffer.from(withSecrets(text, secrets)).toString("base64");
         return `file ${path} ${mode} ${secrecy} ${encoded}`;
       });
-      return [...(virtualIp ? [`address ${virtualIp}`] : []), ...containers, ...texts].map(
+      return [...(virtualIp ? [`address ${virtualIp}`] : []), ...containerLines, ...fileLines].map(
         (line) => `${name} ${line}\n`,
       );
     })

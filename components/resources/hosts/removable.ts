@@ -85,9 +85,9 @@ export class LostHost extends pulumi.ComponentResource {
     opts: pulumi.ComponentResourceOptions,
   ) {
     super(hostType, resourceName, {}, opts);
-    const dropped = { retainOnDelete: true };
-    const { teardown, claim } = claimMachine(this, hostsReady, dropped);
-    configureMonitoring(this, teardown, { dependsOn: [claim], options: dropped });
+    const withoutDeletion = { retainOnDelete: true };
+    const { teardown, claim } = claimMachine(this, hostsReady, withoutDeletion);
+    configureMonitoring(this, teardown, { dependsOn: [claim], options: withoutDeletion });
     this.registerOutputs();
   }
 }

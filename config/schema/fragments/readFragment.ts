@@ -147,7 +147,7 @@ function readList(
 
 /** Reads a map with any names. A few maps, such as `evictionHard`, only take the names and values that `limitedMaps` lists. */
 function readMap(input: Tree, key: Key, path: string, context: FragmentContext): Tree {
-  const entry = itemKeyOf(key);
+  const itemKey = itemKeyOf(key);
   const limitedMap = limitedMaps[key.path];
   const readEntry = (name: string, value: unknown, childPath: string): unknown => {
     if (limitedMap && !limitedMap.keys.includes(name) && !isUnchecked(childPath, context)) {
@@ -156,13 +156,13 @@ function readMap(input: Tree, key: Key, path: string, context: FragmentContext):
       return undefined;
     }
     // As in `readObject`, an entry without a value stays, and removes the generated entry.
-    if (value === null && ["object", "any"].includes(entry.type)) return value;
-    if (entry.type !== "text") return readValue(value, entry, childPath, context);
+    if (value === null && ["object", "any"].includes(itemKey.type)) return value;
+    if (itemKey.type !== "text") return readValue(value, itemKey, childPath, context);
     const text = valueOrReport(readText(value), childPath, context);
     if (typeof text !== "string" || limitedMap?.values === undefined) return text;
-    const [wanted, isValid] = limitedMap.values;
+    const [description, isValid] = limitedMap.values;
     if (isValid(text)) return text;
-    return valueOrReport({ problem: `must be ${wanted}` }, childPath, context);
+    return valueOrReport({ problem: `must be ${description}` }, childPath, context);
   };
   return Object.fromEntries(
     Object.entries(input).map(([name, value]) => [name, readEntry(name, value, `${path}.${name}`)]),

@@ -62,27 +62,29 @@ function hasWildcardFor(names: readonly string[], host: string): boolean {
 /**
  * Returns the part of kubeadm's ClusterConfiguration that lists the names which the certificates have, and which new ones would lack.
  *
- * @param record the ClusterConfiguration in the ConfigMap kubeadm-config. Its names are not copied, only compared with the certificates.
+ * @param kubeadmConfig the ClusterConfiguration in the ConfigMap kubeadm-config. Its names are not copied, only compared with the certificates.
  */
 export function certificateNameSettings(
   nodes: readonly CertifiedNode[],
   kubeadmCluster: KubeadmCluster,
-  record: Tree,
+  kubeadmConfig: Tree,
   report: Report,
 ): Tree {
   // Returns the names that the certificate `file` has on any node, except the `defaultNames`, which a new certificate gets anyway.
   const extraNames = (
     file: string,
-    pathInRecord: string,
+    settingPath: string,
     defaultNames: readonly string[],
   ): readonly string[] => {
-    const certified = nodes.flatMap(({ certificates }) => namesIn(certificates.get(file)));
-    const recordedNames = [valueAt(record, pathInRecord) ?? []].flat().map(String);
-    const unused = recordedNames.filter((name) => !certified.includes(canonicalName(name)));
-    if (unused.length > 0) {
+    const certifiedNames = nodes.flatMap(({ certificates }) => namesIn(certificates.get(file)));
+    const recordedNames = [valueAt(kubeadmConfig, settingPath) ?? []].flat().map(String);
+    const uncertifiedNames = recordedNames.filter(
+      (name) => !certifiedNames.includes(canonicalName(name)),
+    );
+    if (uncertifiedNames.length > 0) {
       report(
         "note",
-        `the ConfigMap kubeadm-config has ${unused.join(", ")} in ${pathInRecord}, which no certificate has; the stack file follows the certificates`,
+        `the ConfigMap kubeadm-config has ${uncertifiedNames.join(", ")} in ${settingPath}, which no certificate has; the stack file follows the certificates`,
       );
     }
     const extra = nodes.flatMap(({ host, certificates }) =>

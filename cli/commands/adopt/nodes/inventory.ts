@@ -33,7 +33,7 @@ export const resolverFiles = ["/etc/resolv.conf", "/run/systemd/resolve/resolv.c
 /** The present value of the sysctl net.ipv4.ip_local_reserved_ports. */
 export const reservedPortsFile = "/proc/sys/net/ipv4/ip_local_reserved_ports";
 
-const files = [
+const filesToRead = [
   ...Object.values(filesOfNeeds),
   ownSourcesFile,
   ...resolverFiles,
@@ -58,7 +58,7 @@ export async function inventoryOf(host: FoundNode): Promise<Inventory> {
     linesOf(part("facts")).flatMap((line) =>
       line.startsWith(`${kind} `) ? [line.slice(kind.length + 1)] : [],
     );
-  return { host, files: await host.readFiles(files), facts, part };
+  return { host, files: await host.readFiles(filesToRead), facts, part };
 }
 
 /** The lines of a text that are not empty. */

@@ -63,8 +63,8 @@ export async function describeRegistries(
     note(`the settings registries and mirror.images write containerd's files for ${list}`),
   );
   // The facts "logins" are the paths of the user's own files with logins for the kubelet, such as /var/lib/kubelet/config.json.
-  const hasOwnLogins = nodes.some(([inventory]) => inventory.facts("logins").length > 0);
-  const loginLosses = findingIfAny(endangeredLogins(sharedRegistries, hasOwnLogins), (list) =>
+  const hasUserLoginFile = nodes.some(([inventory]) => inventory.facts("logins").length > 0);
+  const loginLosses = findingIfAny(endangeredLogins(sharedRegistries, hasUserLoginFile), (list) =>
     loss(
       `containerd's login to ${list} moves to the setting registries; beside mirrors or the kubelet's own logins, it may not reach a registry that only takes tokens`,
       'see "Who gets a login" in kubeadm-ha/docs/configure/containerd.md, or give the pods imagePullSecrets',
@@ -87,11 +87,13 @@ function nodeFindings(
   unshared: readonly RegistrySource[],
   hasLogin: boolean,
 ): Finding[] {
-  const replaced = inventory.facts("logins").filter((file) => hasLogin && file === kubeletLogins);
+  const overwrittenLoginFiles = inventory
+    .facts("logins")
+    .filter((file) => hasLogin && file === kubeletLogins);
   const places = (kind: RegistrySource["kind"]): string[] =>
     unshared.filter((source) => source.kind === kind).map(({ place }) => place);
   return [
-    ...findingIfAny(replaced, (file) =>
+    ...findingIfAny(overwrittenLoginFiles, (file) =>
       obstacle(
         `containerd's login moves to the setting registries, whose logins take the place of your ${file}`,
         "move that file's logins to /var/lib/kubelet/config.json, and remove it",
@@ -121,13 +123,13 @@ function nodeFindings(
  */
 function endangeredLogins(
   sharedRegistries: ReadonlyMap<string, RegistryAccess>,
-  hasOwnLogins: boolean,
+  hasUserLoginFile: boolean,
 ): string[] {
   const mirrorHosts = [...sharedRegistries.values()].flatMap(({ mirrors = [] }) =>
     mirrors.map(comparableHostOf),
   );
   const isEndangered = (host: string, { mirrors }: RegistryAccess): boolean =>
-    hasOwnLogins ||
+    hasUserLoginFile ||
     mirrors !== undefined ||
     mirrorHosts.includes(host) ||
     sharedRegistries.has(anyRegistry);
@@ -242,9 +244,9 @@ async function sourcesInSections(
     const place = `registry.${section}."${key}"`;
     return { registry: name === "*" ? anyRegistry : name, place, kind: "section", access };
   };
-  const cas = tables("configs").map(([, table]) => textAt(table, "tls.ca_file"));
+  const caFiles = tables("configs").map(([, table]) => textAt(table, "tls.ca_file"));
   // `readFiles` would take a path with `*` for a pattern.
-  const paths = cas.filter((path) => /^\/[^*\n]+$/.test(path));
+  const paths = caFiles.filter((path) => /^\/[^*\n]+$/.test(path));
   const files =
     paths.length > 0 ? await inventory.host.readFiles(paths) : new Map<string, string>();
   return [

@@ -34,13 +34,13 @@ export interface Keys {
 export function keysOf(spec: Spec, stackEntries: Files, hosts: readonly HostIdentity[]): Keys {
   // A new or reinstalled control plane node has no keys.
   const nodesWithKeys = hosts.filter(({ sections }) => sections.has("pki/ca.key"));
-  const names = nodesWithKeys.map(({ host }) => host.name);
+  const nodeNames = nodesWithKeys.map(({ host }) => host.name);
   const isStacked = spec.etcd.topology === "stacked";
   const keyNames = ownKeyNames.filter((name) => isStacked || name !== "etcd/ca");
   const added: Record<string, string> = {};
   const findings: Finding[] = [];
   const reportObstacle = (what: string, fix: string): void =>
-    void findings.push({ kind: "obstacle", hosts: names, what, fix });
+    void findings.push({ kind: "obstacle", hosts: nodeNames, what, fix });
 
   /** Returns the file's text, and reports an obstacle if the nodes that have the file disagree. */
   const commonText = (file: string, texts: readonly (string | undefined)[]): string | undefined => {
@@ -59,8 +59,8 @@ export function keysOf(spec: Spec, stackEntries: Files, hosts: readonly HostIden
   const filesOnHosts: Record<string, string> = {};
   for (const file of keyNames.flatMap(pkiFileNamesOf)) {
     const path = `/etc/kubernetes/pki/${file}`;
-    const sections = nodesWithKeys.map(({ sections }) => sections.get(`pki/${file}`));
-    const text = commonText(path, sections);
+    const copies = nodesWithKeys.map(({ sections: copies }) => copies.get(`pki/${file}`));
+    const text = commonText(path, copies);
     if (text !== undefined) filesOnHosts[file] = text;
     else reportObstacle(`no control plane has ${path}`, "put a copy of the file there");
   }
