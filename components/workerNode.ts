@@ -22,8 +22,8 @@ export interface WorkerNodeArgs {
 }
 
 /**
- * A worker. The component installs the credential for the join, runs `kubeadm join` after the resources of `opts.dependsOn`, and then
- * keeps the kubelet and containerd equal to the stack file.
+ * A worker. The component installs the join credential, and runs `kubeadm join` after the resources of `opts.dependsOn`. Its last step,
+ * `update`, applies the stack file's version and settings to the kubelet and containerd, in this run and after each later change.
  */
 export class WorkerNode extends pulumi.ComponentResource implements JoinedNode {
   readonly spec: NodeSpec;
@@ -43,7 +43,8 @@ export class WorkerNode extends pulumi.ComponentResource implements JoinedNode {
     const { joined, uid } = joinCluster(
       cluster,
       { spec, host, secretsInstalled },
-      // The output of that step changes whenever it writes the credential. The join then runs again, and deletes the credential.
+      // The output of `secretsInstalled` is not the credential itself, and no secret. It changes whenever that step writes the credential.
+      // The join then runs again, and deletes the credential from the host.
       { parent: this, dependsOn, credential: pulumi.unsecret(secretsInstalled.stdout) },
     );
     const updated = updateWorker(args, joined, this);
@@ -62,13 +63,14 @@ function installJoinCredential(
   joinsAfter: readonly pulumi.Resource[],
 ): remote.Command {
   return host.installSecrets("certificates-worker", cluster.pki.workerCertificates, {
-    // After a restore or a maintenance, the host may have to join again.
+    // The step runs again when one of these values changes: after a restore of etcd or a maintenance, the host may have to join again.
     runsAgainFor: {
       RESTORED: cluster.restoreId,
       AFTER_MAINTENANCE: afterMaintenance(cluster, host),
     },
     publicOutput: true,
-    // A worker that is down must not interrupt a restore, so a restore contacts the workers last.
+    // Usually the credential is installed as early as possible. In a restore this step waits as long as the join does, so that a worker
+    // that is down cannot interrupt the restore.
     dependsOn: cluster.spec.restore ? joinsAfter : [],
   });
 }
@@ -79,7 +81,8 @@ function updateWorker(
   parent: WorkerNode,
 ): remote.Command {
   const updateArgs = workerUpdate(cluster.settings, spec, cluster.pki.keys);
-  // The kubelet may restart, so `turns.take` puts the checks of the worker's applications, and a drain if necessary, around the step.
+  // The kubelet may restart, so the step runs in a turn. `turns.take` waits for the listed Commands, checks the worker's applications, and
+  // drains the worker if necessary. It then calls the function with the resources that the step must wait for.
   return cluster.turns.take(host, "update", [joined, ...updatesAfter], (dependsOn) =>
     runStep(host, "update-worker", { ...updateArgs, parent, dependsOn }),
   );

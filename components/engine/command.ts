@@ -42,7 +42,7 @@ export interface StepTarget {
   readonly machineId?: string | undefined;
   /** The resources that the machine consists of, if the program creates it. Pulumi deletes them after the host's steps. */
   readonly createdBy?: pulumi.Input<pulumi.Resource[]> | undefined;
-  /** Numbers that make steps run once more after a run that did not finish (`RunRecord.repeats`). */
+  /** After a run that did not finish, the steps of some hosts must run again. Each such host gets a new number here, under its name. */
   readonly repeats?: Readonly<Record<string, number>> | undefined;
   /**
    * True for a host that is in maintenance or gone, and must not be contacted. Its existing Commands stay as the state has them. New
@@ -54,11 +54,11 @@ export interface StepTarget {
 /** The Pulumi options of a step, and how its input and output are treated. */
 export interface StepOptions {
   readonly parent: pulumi.Resource;
-  /** List single resources only. Pulumi would wait for all children of a component. */
+  /** The resources to wait for. Do not list a component, because Pulumi would wait for all its children. */
   readonly dependsOn: Dependencies;
   /** Whether the parameters have secrets. The state then encrypts the whole standard input. Default: false. */
   readonly secret?: boolean;
-  /** Whether the step's output is no secret. Other resources may then use the output, and its warnings are shown. Default: false. */
+  /** Whether the step's standard output has no secrets. Other resources may then use it, and its warnings are shown. Default: false. */
   readonly publicOutput?: boolean;
   /** Pulumi shows what the step writes to standard error while it runs. Those lines must be short, and have no secrets. Default: false. */
   readonly showsProgress?: boolean;
@@ -66,7 +66,7 @@ export interface StepOptions {
   readonly options?: pulumi.CustomResourceOptions;
 }
 
-/** The options of a step that only runs when it is due. Otherwise it stays as the state has it, so that the next run has no changes. */
+/** Returns resource options that freeze a step while it is not due. Pulumi then ignores the step's new parameters, and does not run it. */
 export function onlyIfDue(isDue: boolean): pulumi.CustomResourceOptions | undefined {
   return isDue ? undefined : { ignoreChanges: ["*"] };
 }
@@ -80,7 +80,7 @@ export interface StepSite {
 
 /** The arguments of one Command of a step. */
 export interface StepArgs<S extends Step> extends StepOptions {
-  /** The suffix of the Command's logical name, if a step has several Commands. Default: the first of `StepDefinition.resources`. */
+  /** The suffix of the Command's logical name, for a step with several Commands. Default: the first in `resources` of its definition. */
   readonly resource?: CommandName<S>;
   readonly parameters: StepInputs<S>;
   /** Values that no script reads. The step runs again when one of them changes. */
@@ -93,8 +93,9 @@ export function commandNameOf({ resourceName }: StepSite, step: Step, resource?:
 }
 
 /**
- * The steps that {@link runStep} can run: the script is installed on hosts (`roles`), or is short enough to be sent along. Steps that a
- * host starts by itself are excluded. The remaining steps have their own functions in hostCommands.ts and preparation.ts.
+ * The steps that {@link runStep} can run, selected by their definitions in steps/steps.ts. Such a step's script is either installed on the
+ * hosts of some `roles`, or is "short" and travels on standard input. Steps that a host starts by itself are excluded.
+ * The remaining steps have their own functions in hostCommands.ts and preparation.ts.
  */
 type OrdinaryStep = Exclude<
   StepWith<{ roles: unknown } | { program: "short" }>,
@@ -119,7 +120,11 @@ export function runStep<S extends OrdinaryStep>(
   });
 }
 
-/** Creates every `remote.Command` of the project, with the options that all share (docs/develop/design.md#steps-and-their-input). */
+/**
+ * Creates every `remote.Command` of the project, with the options that all share (docs/develop/design.md#steps-and-their-input).
+ * `create` and `delete` are the command lines that run on the host when Pulumi creates or deletes the Command.
+ * `hooksOption` picks some of the cluster's resource hooks (hooks.ts), and returns them as a resource option.
+ */
 export function command(
   name: string,
   step: Step | "host-key",
@@ -130,21 +135,23 @@ export function command(
   // A Command without `create` is registered, but runs nothing now. Examples are the teardown, and the steps of a host in maintenance.
   const connects = create !== undefined && !target.isOutOfReach;
   const hasDelete = args.delete !== undefined;
-  // Any step may get two more parameters: the name of its baseline, and a number that repeats the step after an unfinished run.
-  // The Command `host-key` only reads a file, and gets neither.
+  // Any step may get two more parameters: the name of its baseline, and its number in `repeats`.
+  // The Command `host-key` is not a step. It only reads the host's SSH key from a file, and gets neither parameter.
   const runValues =
     step === "host-key" ? {} : runParameters(step, target.host.name, target.repeats);
   const stdin = pulumi.concat(assignments(runValues), args.stdin);
   const showsWarnings = connects && publicOutput === true;
   const outputOptions: pulumi.CustomResourceOptions = {
     ...(showsWarnings && hooksOption(placement.parent, (hooks) => hooks.warn())),
-    // Standard error is always secret, and so is standard output unless the step says otherwise. Pulumi keeps no output of a deletion.
+    // Standard error is always secret, and so is standard output without `publicOutput`. A Command with a `delete` needs no such option,
+    // because Pulumi keeps no output of a deletion.
     ...(!hasDelete && {
       additionalSecretOutputs: publicOutput === true ? ["stderr"] : ["stdout", "stderr"],
     }),
   };
   const merged = [
-    // The ledger's hook comes before the hook that waits for SSH, so that a step whose host does not answer counts as begun and failed.
+    // `inOrder` records in the ledger that the step has begun, and fails the step if an earlier step is not done. It precedes the hook that
+    // waits for SSH in `optionsOnHost`, so that a step whose host does not answer counts as begun and failed.
     connects ? hooksOption(placement.parent, ({ ledger }) => ledger.inOrder()) : {},
     optionsOnHost(target, placement, { name, step, connects, hasDelete }),
     outputOptions,
@@ -157,14 +164,15 @@ export function command(
       ...(connects && { create }),
       connection: target.connection,
       stdin: secret === true ? pulumi.secret(stdin) : stdin,
-      // Logging is off, because Pulumi's status lines would show what a script prints, and a line of 64 KiB makes the plugin hang.
+      // Logging is off by default, because Pulumi would show what a script prints, and a line of 64 KiB makes the plugin hang.
       logging: showsProgress === true ? remote.Logging.Stderr : remote.Logging.None,
       // The plugin would send the previous output as environment variables, which sshd refuses with a warning at every update.
       addPreviousOutputInEnv: false,
     },
     merged,
   );
-  // The ledger later compares the Command's outputs with these inputs, unless the Command ignores new inputs.
+  // A Command's outputs repeat the inputs that it has last run with. So the ledger can tell from `create` and `stdin` whether Pulumi has
+  // left the step out. That comparison is skipped for a Command that ignores new inputs.
   const ignoresChanges = merged.ignoreChanges?.some((input) => ["*", "stdin"].includes(input));
   ledgerOf(placement.parent).watch(
     name,
@@ -195,7 +203,7 @@ export function optionsOnHost(
     dependsOn: dependsOn.filter((resource) => resource !== undefined),
     ...(isOutOfReach && {
       ignoreChanges: ["*"],
-      // This hook refuses `pulumi up --replace`.
+      // This hook refuses `pulumi up --replace` for the resource, and gives the maintenance as the reason.
       ...hooksOption(parent, (hooks) => hooks.keep("maintenance")),
     }),
     // These hooks wait for the SSH server, and retry or explain a failed connection.
@@ -206,19 +214,19 @@ export function optionsOnHost(
   return createdBy === undefined ? options : pulumi.mergeOptions(options, { dependsOn: createdBy });
 }
 
-/** The assignments that make all steps of a host run again for another machine. No script reads them. */
+/** Returns the assignments that identify the machine. No script reads them, but a new value makes all steps of the host run again. */
 export function machineInput({ generation, machineId }: StepTarget): string {
   return assignments({ GENERATION: String(generation), MACHINE: machineId });
 }
 
-/** Builds a Command's standard input: `before`, then the step's values as shell assignments, then `after`. */
+/** Builds a Command's standard input: `before`, then the machine's and the step's values as shell assignments, then `after`. */
 export function standardInput(
   step: Step,
   target: StepTarget,
   values: object,
   { before = "", after = "" }: { before?: string; after?: pulumi.Input<string> } = {},
 ): pulumi.Output<string> {
-  // The claim is the only step whose definition has no HOST_NAME.
+  // Every step except `claim` has the parameter HOST_NAME, which is added here so that callers need not pass it.
   const allValues = step === "claim" ? values : { ...values, HOST_NAME: target.host.name };
   return pulumi
     .all([pulumi.output(allValues), after])

@@ -11,7 +11,7 @@ export interface SshHost {
   readonly bastion?: SshLogin | undefined;
   /** Whether the login needs the SSH agent. Default: false. */
   readonly usesAgent?: boolean;
-  /** Whether this is the last available host of its role, so validation refuses `maintenance` for it. Default: false. */
+  /** Whether this is the last available host of its role. Such a host cannot get `maintenance: true`. Default: false. */
   readonly isLast?: boolean;
   /** Whether the host's entry has left the stack file. Default: false. */
   readonly isRemoved?: boolean;
@@ -19,7 +19,7 @@ export interface SshHost {
 
 /** The SSH server that a failure is about: the host, or its jump host. */
 interface FailedServer {
-  /** How a sentence calls the server: `the host at 10.0.1.11:22`. */
+  /** The words by which a message refers to the server, such as `the host at 10.0.1.11:22`. */
   readonly called: string;
   /** The entry of the stack file that has the server's address: a host's name, or `ssh.bastion`. */
   readonly place: string;
@@ -28,13 +28,13 @@ interface FailedServer {
   readonly login: SshLogin;
   /** The jump host in front of the server. */
   readonly bastion: SshLogin | undefined;
-  /** The advice for a machine that stays down; `undefined` if another machine may have caused the failure. */
+  /** The advice for a machine that stays down; `undefined` if the failed server is the jump host, or may be. */
   readonly ifDown: string | undefined;
 }
 
 /**
- * Failures of connections, by the error text (`sign`) of the command plugin's SSH client or of Node.js. The first match counts.
- * Each remedy ends in mid-sentence, because "run `pulumi up` again" follows.
+ * The known failures of connections. `sign` matches the error text of the command plugin's SSH client or of Node.js, and the first match
+ * counts. `what` describes the problem. `remedy` is the fix, and ends in mid-sentence because "run `pulumi up` again" is appended.
  */
 const knownFailures: readonly {
   readonly sign: RegExp;
@@ -113,14 +113,14 @@ const knownFailures: readonly {
  * @returns `undefined` for an unknown error, and if the step itself has failed, because its script then reports why.
  */
 export function connectionFailure(host: SshHost, step: string, error: string): string | undefined {
-  // The plugin repeats what a failed program has printed, which may contain anything.
+  // This text means that the connection worked and the script failed. The script's output follows, and could match a pattern by accident.
   if (/Process exited with status/.test(error)) return undefined;
   const failure = agentFailure(error) ?? serverFailure(host, error);
   if (failure === undefined) return undefined;
   return `${host.name}: ${step}: ${failure.what}\n  fix: ${failure.remedy} run \`pulumi up\` again`;
 }
 
-/** Tells the user how to continue without a host. */
+/** Tells the user how to continue without a host. Like a `remedy`, the text ends in mid-sentence. */
 function adviceIfHostStaysDown({ name, isLast = false, isRemoved = false }: SshHost): string {
   if (isRemoved) return `If ${name} stays down, put its entry back with \`gone: true\`. Then`;
   if (isLast) {
@@ -147,7 +147,7 @@ export function isRetryable(error: string): boolean {
   return failedToConnect && !hasRun && !failedToAuthenticate;
 }
 
-/** The plugin uses an SSH agent if there is one, even when it has a private key. */
+/** Explains a failure to reach the SSH agent's socket. The plugin contacts an agent if there is one, even when it has a private key. */
 function agentFailure(error: string): { what: string; remedy: string } | undefined {
   if (!/dial unix/.test(error)) return undefined;
   return {
@@ -157,6 +157,7 @@ function agentFailure(error: string): { what: string; remedy: string } | undefin
   };
 }
 
+/** Explains a failure of the host or of its jump host; `undefined` if the error is not a known one. */
 function serverFailure(host: SshHost, error: string): { what: string; remedy: string } | undefined {
   // "rejected: REASON" comes from the jump host's SSH server, if it could not open the connection to the host.
   const [, refusal] = /rejected: (.*)/.exec(error) ?? [];
@@ -169,7 +170,7 @@ function serverFailure(host: SshHost, error: string): { what: string; remedy: st
   return { what: kind.what(server), remedy: kind.remedy(server) };
 }
 
-/** With a jump host, the plugin opens TCP connections only to the jump host, so a `dial tcp` error is about the jump host. */
+/** Decides whether an error is about the host, about its jump host, or about either of them. */
 function failedServerOf(host: SshHost, error: string): FailedServer {
   const { name, login, bastion } = host;
   const hostText = `the host at ${hostAndPort(login)}`;
@@ -182,6 +183,7 @@ function failedServerOf(host: SshHost, error: string): FailedServer {
   };
   if (bastion === undefined) return { ...hostDetails, called: hostText };
   const jumpHostText = `the jump host at ${hostAndPort(bastion)}`;
+  // With a jump host, the plugin opens TCP connections only to the jump host. So a `dial tcp` error is about the jump host.
   if (/dial tcp/.test(error)) {
     const place = "ssh.bastion";
     const userKey = `${place}.user`;
@@ -195,6 +197,7 @@ function failedServerOf(host: SshHost, error: string): FailedServer {
     };
   }
   // The plugin logs in to both servers, and its message does not say which login has failed.
+  // `place` continues a remedy's words "the address and port of".
   const place = `${name} and of ssh.bastion`;
   return { ...hostDetails, called: `${hostText}, or ${jumpHostText},`, place, ifDown: undefined };
 }

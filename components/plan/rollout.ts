@@ -3,8 +3,11 @@
 // Each such step gets a turn: the time in which one node is out of service, with checks of its applications before and after it.
 // resources/kubernetes/turns.ts registers the turns, and `kubeadm-ha plan --live` previews them.
 //
-// `state.applied("w1-update")` returns the parameters of that step's last success. After a run that did not finish, a host may have to
-// repeat its steps. It then gets a new number in `repeats`, which each step records as `REPEATED` when it has run again.
+// A `Situation` compares the `state` with the `wanted` settings. `state.applied("w1-update")` returns the parameters with which the step
+// `update` last succeeded on w1. An `Action` is one line of the plan, with the services that it restarts.
+//
+// After a run that did not finish, a host may have to repeat its steps. This run then gives the host a new number, in
+// `unfinished.next.begun.repeats`. A step has been repeated once its parameter `REPEATED` has that number.
 import { minor } from "semver";
 
 import { specWithOverrides } from "../../config/facts/ownSettings";
@@ -45,11 +48,13 @@ export interface Rollout {
   readonly rules: Readonly<Record<"turns" | "removal", TurnRules>>;
 }
 
-/** A plan with what `kubeadm-ha plan --live` needs to ask its cluster. That part is not printed. */
+/** A plan with the additional field `run`, which is not printed. `kubeadm-ha plan --live` uses that field to question the cluster. */
 export interface WrittenPlan extends Plan {
   readonly run: LiveQuestions & {
+    /** The name of the cluster's Pulumi component. */
     readonly component: string;
     readonly rollout: Rollout;
+    /** The hosts that will download something, so that `--live` can check that they can get it. */
     readonly downloads?: Downloaders & {
       /** The downloading hosts that cannot be asked, because the preview does not know their addresses. */
       readonly unknown: readonly string[];
@@ -59,7 +64,10 @@ export interface WrittenPlan extends Plan {
   };
 }
 
-/** The plan's actions that may restart kubelets, by step. The actions of `keys` concern two steps: `update` and `kubelet-keys`. */
+/**
+ * The plan's actions that may restart kubelets, by the step that carries them out. `keys` is not a step: it has the actions of a change of
+ * keys, which the steps `update` and `kubelet-keys` carry out. The excluded steps get their turns from the state, without actions.
+ */
 export type DisturbingActions = Readonly<
   Record<
     Exclude<DisturbingStep, "kubelet-keys" | "verify-kubelets" | "kubelet-rollback"> | "keys",
@@ -67,7 +75,7 @@ export type DisturbingActions = Readonly<
   >
 >;
 
-/** Finds the turns of a run. */
+/** Finds the turns of a run, and the nodes that it repairs, removes or adds. */
 export function rolloutOf(
   situation: Situation,
   actions: DisturbingActions,
@@ -76,8 +84,8 @@ export function rolloutOf(
   const { wanted, erasedHosts, lost, replacedHosts, addedHosts, isRestoring } = situation;
   const { spec } = wanted;
   const nodes = nodesOf(spec);
-  // `setBack` has the hosts whose settings the user has reverted after a failed run. A revert that changes the minor version does not count
-  // as a repair: it gives a rollback up, so it is an upgrade and gets all checks.
+  // `setBack` has the hosts whose settings the user has reverted after a failed run. That counts as a repair, unless the minor version
+  // changes. In that case the user abandons a rollback, which amounts to an upgrade and gets all checks.
   const isReverted = (node: NodeSpec): boolean =>
     unfinished.setBack.has(node.name) && !changesMinor(situation, node);
   const repaired = nodes.filter((node) => isRestoring || isReverted(node)).map(({ name }) => name);
@@ -134,7 +142,8 @@ function turnsOf(
   unfinished: Unfinished,
 ): PlannedTurn[] {
   const { spec } = situation.wanted;
-  // A new cluster has no applications, and the user's commands could wait for add-ons that come later.
+  // A new cluster gets no turns. It has no applications, and the user's commands around a turn could wait for add-ons that come later.
+  // A cluster that is being taken over (`spec.adopt`) does have applications.
   if (!wasVerified(situation) && spec.adopt === undefined) return [];
 
   const restartedBy = (step: keyof DisturbingActions): string[] =>
@@ -159,7 +168,7 @@ function turnsOf(
       : [],
   };
 
-  // A rollback of a working cluster (`in-turns`) takes the workers first. Any other run takes the control plane nodes first.
+  // A rollback that goes node by node (`in-turns`) takes the workers first. Any other run takes the control plane nodes first.
   const nodesInOrder =
     situation.rollback === "in-turns" ? [...spec.workers, ...spec.controlPlanes] : nodesOf(spec);
   return (Object.keys(nodesByStep) as DisturbingStep[]).flatMap((step) => {
@@ -199,15 +208,18 @@ function restartedKubelets(
   { lost, replacedHosts }: Situation,
   actions: readonly Action[],
 ): string[] {
-  // When a dead control plane node, etcd host or load balancer is replaced, the API servers or static pods that name it may restart. No
-  // turn must block such a repair, so only the certain restarts count then.
+  // When a dead control plane node, etcd host or load balancer is replaced, the API servers or static pods that name it may restart.
+  // A turn's checks could block that repair. So during a repair, a restart that is only possible (`mayRestart`) causes no turn.
   const isRepair = [...lost, ...replacedHosts].some(({ role }) => role !== "worker");
   return actions
     .flatMap(({ restarts, mayRestart }) => (isRepair ? restarts : [...restarts, ...mayRestart]))
     .flatMap(({ host, service }) => (service === "kubelet" ? host : []));
 }
 
-/** A move of the endpoint stays in the plan until a run ends, so the nodes that have moved already are left out here. */
+/**
+ * Drops the nodes that use the new endpoint already. The plan lists all nodes until a run has finished the move. Each move of the endpoint
+ * has a number, which the step `use-endpoint` records as `MOVE`.
+ */
 function notYetMoved({ state, wanted }: Situation, nodes: readonly string[]): string[] {
   const move = String(endpointMoveOf(state, wanted.spec, wanted.isUnknown)?.count);
   return nodes.filter((name) => state.applied(`${name}-use-endpoint`)?.MOVE !== move);
@@ -220,7 +232,7 @@ function kubeletsToRollBack(situation: Situation, unfinished: Unfinished): strin
   const { version } = wanted.spec.kubernetes;
   return runningControlPlanes(situation).filter((name) => {
     const rolledBack = state.applied(`${name}-kubelet-rollback`);
-    // A kubelet that was rolled back is done, unless the step must be repeated because an upgrade may have failed since.
+    // A kubelet that was rolled back is done, unless the host has a new number in `repeats`: a failed run may have upgraded it again.
     const repetition = unfinished.next.begun.repeats[name]?.toString();
     const isDone = rolledBack !== undefined && rolledBack.REPEATED === repetition;
     if (isDone) return false;
@@ -237,7 +249,7 @@ function nodesToUpdate(
   const { state, stayingNodeNames } = situation;
   const changes = actions.update.filter(({ kind }) => kind !== "repeat");
   const repetitions = actions.update.filter(({ kind }) => kind === "repeat");
-  // A repetition stays in the plan until a run ends, also for the nodes that have had it.
+  // The plan lists a repetition until a run finishes, even for nodes that have repeated the step already. Those nodes need no turn.
   const hasToRepeat = (name: string): boolean =>
     state.applied(`${name}-update`)?.REPEATED !== String(unfinished.next.begun.repeats[name]);
   const adoptees = wasVerified(situation)
@@ -259,10 +271,11 @@ function adopteesToEncrypt(situation: Situation): string[] {
 }
 
 /**
- * Picks the nodes whose step has yet to follow a change of keys. Each change has a number, its stage, which the step records.
+ * Picks the nodes on which `step` has yet to follow a change of keys. The changes are numbered ("stages"), and the step records the stage
+ * that it has applied as `KEYS_STAGE`. `former` is the state of the keys before this run, and `next` is the state that this run applies.
  *
- * @param restarted the nodes that the present change restarts. Other nodes only count if they have missed an earlier stage in maintenance,
- *   which no action of the plan shows.
+ * @param restarted the nodes that the present change restarts. Any other node is only picked if it has missed an earlier, finished stage
+ *   while in maintenance. No action of the plan shows that case.
  */
 function nodesWithOutdatedKeys(
   { state, wanted }: Situation,
@@ -285,9 +298,11 @@ function effectsOf(situation: Situation, node: NodeSpec, step: DisturbingStep): 
   if (step === "kubelet-rollback") return { kind: "drain" };
   const lastUpdate = state.applied(`${node.name}-update`);
   if (step !== "update" || lastUpdate === undefined) return { kind: "restart" };
-  // In a rollback, a control plane node's kubelet has gone back in `kubelet-rollback`. Only such nodes have the parameter KUBEADM_CONFIG.
+  // In a rollback, the step `kubelet-rollback` has drained a control plane node and downgraded its kubelet, so the version causes no second
+  // drain. The parameter KUBEADM_CONFIG identifies a control plane node, because a worker's update lacks it.
   const isKubeletBack = rollback === "in-turns" && lastUpdate.KUBEADM_CONFIG !== undefined;
   if (!isKubeletBack && changesMinor(situation, node)) return { kind: "drain" };
+  // Otherwise the difference between the last and the new parameters of the update decides.
   return updateEffects(lastUpdate, wantedUpdate(state, wanted, node));
 }
 

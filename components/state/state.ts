@@ -13,7 +13,7 @@ import type { CommandName, ParameterName, Step, StepNamed } from "../steps/steps
 import { readAssignments } from "../text/assignments";
 import type { Surroundings } from "./surroundings";
 
-/** The parameters of these steps in a state. Any may be missing, because an earlier release may have run the step. */
+/** The parameters with which the step `S` has run. Any may be missing, because an earlier release may have run the step. */
 export type Applied<S extends Step> = Readonly<Partial<Record<ParameterName<S>, string>>>;
 
 /** The parameters of a node's update. */
@@ -31,8 +31,8 @@ export type Outputs = Readonly<Record<string, unknown>>;
 export type Resources = ReadonlyMap<string, Outputs>;
 
 /**
- * What a run has asked of each part. A part is a host (by its name), the cluster as a whole, or the add-ons. If a run has begun and not
- * ended, the next run repeats the steps of the parts that may be half changed.
+ * Records what one run was to apply to each "part": to each host (by its name), to the cluster as a whole, and to the add-ons.
+ * If a run has begun and not ended, the next run repeats the steps of the parts that may be half changed.
  */
 export interface RunRecord {
   /** For each part, a digest of the settings that concern it. */
@@ -49,7 +49,7 @@ export interface Runs {
   readonly ended: RunRecord | undefined;
 }
 
-/** A host that the stack cleans when its entry leaves the stack file. */
+/** A host that the state knows. The stack erases such a host when its entry leaves the stack file. */
 export interface StackHost {
   readonly name: string;
   readonly role: Role;
@@ -62,6 +62,7 @@ export interface StackHost {
 /** What distinguishes a machine from another machine under the same host name. */
 export interface KnownMachine {
   readonly address: string | undefined;
+  /** The entry's `generation`, which the user raises after reinstalling the machine. */
   readonly generation: number;
   readonly machineId: string | undefined;
   readonly hostKey: string | undefined;
@@ -69,7 +70,7 @@ export interface KnownMachine {
 
 /**
  * What cannot change in a cluster: `clusterId`, `etcd`, and the digest of each key that the user has provided, by file name. The state has
- * these values as the `keepers` of the cluster's RandomId resource.
+ * these values in the `keepers` (an arbitrary map of inputs) of the cluster's RandomId resource, which is named `id`.
  */
 export type Identity = Readonly<Record<string, string>>;
 
@@ -85,21 +86,25 @@ export interface StackState {
   readonly identity: Identity | undefined;
   /** The machines and settings of the last run. If the state lacks that record, the machines are read from the steps' parameters. */
   readonly settings: SettingsRecord | undefined;
-  /** The record with the SSH host keys that later runs must find again (`ssh.trustOnFirstUse`). */
+  /** The record with the SSH host keys that were learned with `ssh.trustOnFirstUse`, and that later runs require. Default: `settings`. */
   readonly pins: SettingsRecord | undefined;
-  /** The `KeyState` in JSON, with the private keys of the secret `pki`. */
+  /** The JSON of the `KeyState`, which tracks the changes of the cluster's keys. It includes the private keys of the secret `pki`. */
   readonly keyRecord: string | undefined;
-  /** The highest `keys.credentials` for which the stack has a kubeconfig; `undefined` if it has none that can be revoked. */
+  /**
+   * The number of the stack's newest kubeconfig. The user raises the setting `keys.credentials` to replace the kubeconfig.
+   * `undefined` if the stack has no numbered kubeconfig, and so none that can be revoked.
+   */
   readonly credentials: number | undefined;
   /**
-   * Whether a step has the SSH key in OpenSSH's long format. The cluster then keeps the format, because a change would run all steps again.
+   * Whether the steps' connections have the SSH private key in OpenSSH's format. New clusters pass the key in a shorter format, but such a
+   * cluster keeps OpenSSH's, because a changed connection would run all steps again.
    */
   readonly hasOpenSshKey: boolean;
   /** The records from which a run learns that the run before it did not finish. */
   readonly runs: Runs;
   /** The stack's resources outside of the cluster. {@link stackState} leaves this empty, for its caller to fill. */
   readonly surroundings: Surroundings;
-  /** Whether the state has this resource, of a type that {@link isRemembered}. */
+  /** Whether the state has this resource. Only resources that pass {@link isRemembered} are found. */
   has(resource: string): boolean;
   /** The parameters with which a step last succeeded; `undefined` if it never has. */
   readonly applied: ParameterReader;
@@ -107,7 +112,7 @@ export interface StackState {
   readonly registered: ParameterReader;
   /** What a step with a public output printed at its last success; empty if it never has succeeded. */
   printed(step: CommandName): string;
-  /** How a step logged in. */
+  /** The SSH address, port, user and host key of a step's connection. */
   login(step: CommandName): SshLogin | undefined;
   /** The certificate of a generated CA, or the public half of a generated key of the service accounts (PEM). */
   publicPart(resource: string): string | undefined;
@@ -115,7 +120,7 @@ export interface StackState {
   otherClusters(): StackState[];
 }
 
-/** Remote Commands and uploads, four types of our own, and the generated ids, passwords and CA certificates. */
+/** The types that later runs read: remote Commands and uploads, four types of our own, and generated ids, passwords and CA certificates. */
 const rememberedTypes =
   /^(command:remote:\w+|kubeadm-ha:index:(Settings|Manifests|Run|ClusterPki))$|:(RandomId|RandomPassword|SelfSignedCert)$/;
 
@@ -144,6 +149,7 @@ export function stackState(cluster: string, resources: Resources): StackState {
     const value = outputs(resource)?.[output];
     return typeof value === "string" ? value : undefined;
   };
+  // `registered` parses each step only once, and caches the result here.
   const parsedSteps = new Map<string, Applied<Step>>();
   // A step's parameters are the lines `NAME='value'` of its Command's standard input.
   const registered = (step: string): Applied<Step> | undefined => {
@@ -153,6 +159,7 @@ export function stackState(cluster: string, resources: Resources): StackState {
   };
   // The Commands of a host in maintenance are registered without a command line (`create`).
   const hasRun = (step: string): boolean => outputs(step)?.["create"] !== undefined;
+  // The records are the outputs of the resources `run-begun` and `run-ended`.
   const runRecord = (point: keyof Runs): RunRecord | undefined => {
     const record = textOutput(`run-${point}`, "record");
     return record === undefined ? undefined : (JSON.parse(record) as RunRecord);
@@ -175,6 +182,7 @@ export function stackState(cluster: string, resources: Resources): StackState {
     (name) => hostIn(steps, name) ?? [],
   );
   const kubeconfigNumbers = firstGroups(unprefixedNames, /^kubeconfig-(\d+)$/).map(Number);
+  // This is the fallback for a state in which `recordIn` finds no stored record of the settings.
   const settingsFromSteps = (): SettingsRecord | undefined => {
     const [anyHost] = hosts;
     if (anyHost === undefined) return undefined;
@@ -219,7 +227,7 @@ function loginIn(connection: SshLogin | undefined): SshLogin | undefined {
   return { host, port, user, hostKey };
 }
 
-/** Returns the pattern's first group for each name that matches. */
+/** Returns the text of the pattern's first capture group, for each name that matches. */
 function firstGroups(names: readonly string[], pattern: RegExp): string[] {
   return names.flatMap((name) => pattern.exec(name)?.[1] ?? []);
 }
@@ -235,7 +243,7 @@ function hostIn(steps: StepReader, name: string): StackHost | undefined {
   const { HOST_NAME, ROLE } = steps.registered(`${name}-teardown`) ?? {};
   // The name of another cluster may begin with this one's: for the cluster `a`, the host `w1` of the cluster `a-b` looks like `b-w1`.
   if (HOST_NAME !== name) return undefined;
-  // A host with `gone: true` has kept only its teardown, which never runs.
+  // A host with `gone: true` has no preflight any more. Its teardown is still in the state, but never runs.
   if (!steps.has(`${name}-preflight`)) return undefined;
   // A load balancer joins nothing, so its step `configure` makes it a member.
   const join = `${name}-${ROLE === "load-balancer" ? "configure" : "join"}` as const;

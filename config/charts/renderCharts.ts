@@ -22,6 +22,7 @@ import type { Capabilities } from "./template";
 
 /** A rendered chart whose objects have been read. */
 export interface KnownChart extends RenderedChart {
+  /** The chart's objects, and the APIs that its CRDs add. */
   readonly contents: AddonContents;
 }
 
@@ -37,6 +38,7 @@ export interface RenderedCharts {
 export interface ChartAccess {
   /** The stack file's name, for messages. */
   readonly fileName: string;
+  /** The passwords of the registries from which charts are pulled. */
   readonly passwords: RegistryPasswords;
   /** The secret `chartSecrets`; `undefined` if it is not known, or not needed. */
   readonly secrets: ChartSecrets | undefined;
@@ -58,10 +60,12 @@ export function renderCharts(spec: Spec, access: ChartAccess): RenderedCharts {
   const addons = addonsOf(spec);
   const helm = new Helm();
   try {
+    // A missing or outdated Helm is reported once, at the first chart's place in the stack file.
     throwIfAny(catchChartFault(entries[0].path, () => helm.requireVersion()));
     const { charts, addonContents, problems } = renderInOrder(helm, addons, spec, access);
     throwIfAny(problems);
 
+    // These checks need the rendered objects. `shown` is the rendering with placeholders instead of secrets, so no message can leak one.
     const shownAddons = addons.map((addon) => charts.addons.get(addon.name)?.shown ?? addon);
     const objects = addonContents.map((contents) => contents.objects);
     throwIfAny([
@@ -70,6 +74,7 @@ export function renderCharts(spec: Spec, access: ChartAccess): RenderedCharts {
     ]);
     return charts;
   } finally {
+    // This deletes Helm's private working directory.
     helm.remove();
   }
 }
@@ -83,6 +88,7 @@ function renderInOrder(
 ): { charts: RenderedCharts; addonContents: AddonContents[]; problems: Problem[] } {
   const { cni } = spec.network;
   const networkManifest = cni.plugin === "manifest" ? readLocalFile(cni.file) : undefined;
+  // The loop treats the pod network as a first add-on with the name "". A chart's `entry.addon` is `undefined` for the pod network.
   const networkAsAddon: Addon = { name: "", manifest: networkManifest ?? "" };
   const entries = chartsOf(spec);
 
@@ -99,6 +105,7 @@ function renderInOrder(
       contents.push(cachedContents(addon));
       continue;
     }
+    // Helm renders without a cluster, so it is told which APIs exist: those of Kubernetes, and those of the earlier CRDs.
     const apis = [...stableApis, ...contents.flatMap((earlier) => earlier.apis)];
     const render = (): void => {
       const chart = cachedOrRenderedChart(
@@ -114,6 +121,7 @@ function renderInOrder(
     };
     problems.push(...catchChartFault(entry.path, render));
   }
+  // The first item is the pod network's. If a chart has failed, items are missing, but the caller then only uses `problems`.
   const [, ...addonContents] = contents;
   return { charts: { network: networkChart, addons: addonCharts }, addonContents, problems };
 }
@@ -132,10 +140,12 @@ function cachedOrRenderedChart(
     return bytes && ociDigestOf(bytes);
   });
   const usedSecrets = secretNamesIn(chart.values).flatMap((name) => secrets?.[name] ?? []);
-  // The entry's path, such as `addons[2].chart`, is left out, so that reordering the add-ons does not by itself render a chart again.
+  // `inputs` and `usedSecrets` form the cache key. The entry's path, such as `addons[2].chart`, is left out, so that reordering the
+  // add-ons does not by itself render a chart again.
   const inputs = [helm.version, { ...entry, path: undefined }, fileDigests, cluster];
   const cached = cachedRendering(inputs, usedSecrets, () => {
     const archive = archiveOf(helm, chart, { registries, passwords });
+    // `applied` is what the hosts get, `shown` has placeholders instead of secrets, and `cautions` are warnings for the plan.
     const { applied, shown, cautions } = renderChart(helm, entry, archive, cluster, secrets);
     // Without secrets, `shown` is the same as `applied`, and is not cached a second time.
     if (usedSecrets.length === 0) return { applied, cautions, contents: readContents(applied) };
@@ -144,6 +154,7 @@ function cachedOrRenderedChart(
   return { ...cached, shown: cached.shown ?? cached.applied };
 }
 
+/** Runs `act`, and returns its ChartFault as a problem at the chart's `path` in the stack file. The list is empty if `act` succeeds. */
 function catchChartFault(path: string, act: () => void): Problem[] {
   try {
     act();

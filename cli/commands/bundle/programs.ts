@@ -5,7 +5,7 @@ import path from "node:path";
 
 import { Failure } from "../../../config/common/failure";
 
-/** The Debian or Ubuntu package of each program. */
+/** The Debian or Ubuntu packages to install for each program, as arguments of `apt-get install`. */
 const packageOf = {
   "apt-cache": "apt",
   "apt-get": "apt",
@@ -46,7 +46,7 @@ export function requirePrograms(programs: readonly Program[]): void {
  * Runs a program without a shell, and with messages in English.
  *
  * @returns its standard output.
- * @throws Failure with the code `program-failed`.
+ * @throws Failure with the code `program-failed`. Its message is the program's standard error, and `printed` has its standard output.
  */
 export function run(
   program: string,
@@ -60,12 +60,12 @@ export function run(
       const message = stderr.trim() || error.message;
       reject(new Failure(message, { code: "program-failed", printed: stdout }));
     });
-    // A program that fails early does not read its input.
+    // Writing fails with EPIPE if the program ends before it reads its input. That error is ignored: the callback above reports the result.
     child.stdin?.on("error", () => undefined).end(input);
   });
 }
 
-/** Whether a program has ended with an error. */
+/** Whether {@link run} has thrown this error because its program has failed. */
 export function isProgramFailure(error: unknown): error is Failure {
   return error instanceof Failure && error.code === "program-failed";
 }

@@ -1,5 +1,6 @@
-// Works out what `kubeadm-ha convert` must change on each node before the cluster can be adopted, and what stands in the way. A node's
-// "turn" is the time from its drain until it takes pods again. An annotation records it, so that an interrupted conversion can go on.
+// Works out what `kubeadm-ha convert` must change on each node, and what stands in the way. The command gives a cluster from another
+// installer, such as kubespray, the layout that `kubeadm-ha adopt` expects: programs from packages, and keys in /etc/kubernetes/pki.
+// An annotation of the Node records each node's turn (from its drain until it takes pods again), so an interrupted conversion can go on.
 import { asFailure, Failure, failureText } from "../../../config/common/failure";
 import type { Tree } from "../../../config/common/tree";
 import { forAllHosts } from "../../shared/hosts/pool";
@@ -21,11 +22,11 @@ export interface Layout {
   readonly parts: readonly string[];
   /** The installed packages of containerd. */
   readonly packages: readonly string[];
-  /** The programs that the conversion needs, and installs before any node is drained. */
+  /** The tools that the node lacks, such as jq. The conversion installs them before any node is drained. */
   readonly missingPrograms: readonly string[];
-  /** kubespray's timer for certificates, if the conversion disables it. */
+  /** kubespray's systemd timer that renews certificates, if the conversion disables it. */
   readonly timer: string | undefined;
-  /** The Node's name, if its conversion has begun and not ended. */
+  /** The Node's name, if a file on the node says that its conversion has begun and not ended. */
   readonly interruptedNode: string | undefined;
   /** Why the distribution's package cannot replace the node's containerd, if it is too old. */
   readonly whyPackageIsTooOld: string | undefined;
@@ -39,12 +40,13 @@ export interface ConversionPlan {
   readonly controlPlanes: readonly [ReachedNode, ...ReachedNode[]];
   /** The nodes that are drained, in their order. */
   readonly nodesToDrain: readonly (ReachedNode & Layout)[];
+  /** The package that all nodes get: the distribution's "containerd", or Docker's "containerd.io". */
   readonly containerdPackage: string;
   /** The directory from which the keys are copied; empty if they are in /etc/kubernetes/pki already. */
   readonly keysDirectory: string;
   /** The new endpoint as `host:port`; empty if the endpoint stays. */
   readonly endpoint: string;
-  /** Whether Calico gets that endpoint, too. */
+  /** Whether Calico's ConfigMap names the API's host, and so must get the new endpoint too. */
   readonly movesCalico: boolean;
   /** The ClusterConfiguration in the ConfigMap kubeadm-config. */
   readonly configuration: Tree;
@@ -79,11 +81,11 @@ export async function planConversion(
   options: ConvertOptions,
 ): Promise<ConversionPlan> {
   const { configuration, nodes: listed, calicoHost } = await cluster.read();
-  // The directory is "" if the keys are in /etc/kubernetes/pki already.
+  // `certificatesDir` is "" if the keys are in /etc/kubernetes/pki already. A directory that cannot be copied becomes an obstacle below.
   const certificatesDir = otherKeysDirectory(configuration);
   const keysDirectory = canCopy(certificatesDir) ? certificatesDir : "";
-  // An unfit node is one that `adopt` refuses, for example because it is not Ready. A node whose turn was interrupted may be without
-  // its kubelet or containerd, and must not count as unfit for that.
+  // An unfit node is one that `adopt` refuses, for example because it is not Ready. A node whose drain was interrupted is exempt, because
+  // the conversion itself may have stopped its kubelet or containerd.
   const unfit = listed.filter(
     (node) => !hasInterruptedDrain(node) && unfitNodeRefusals(node).length > 0,
   );
@@ -93,6 +95,7 @@ export async function planConversion(
   if (certificatesDir !== "" && !canCopy(certificatesDir))
     clusterObstacles.push(uncopiedKeys(certificatesDir));
   const fit = listed.filter((node) => !unfit.includes(node));
+  // `reach` logs in to the fit nodes. It only gets the unfit nodes because the option `--ssh` may name them.
   const reached = await cluster.reach(fit, configuration, unfit).catch((error: unknown) => {
     // The obstacles that are known so far are shown with the failed login, so that the user can correct all at once.
     throw new Failure([...clusterObstacles, asFailure(error).message].join("\n"));
@@ -103,6 +106,7 @@ export async function planConversion(
   }));
   const [first, ...others] = nodes.filter(({ role }) => role === "control-plane");
   if (first === undefined) {
+    // The control plane nodes may all be unfit. Then the obstacles say more than the message below.
     if (clusterObstacles.length > 0) throw new Failure(clusterObstacles.join("\n"));
     const fix = "kubectl label node NODE node-role.kubernetes.io/control-plane=";
     throw new Failure("no Node has the label of a control plane", fix);
@@ -121,6 +125,8 @@ export async function planConversion(
     // The obstacles are filled in at the end, because their checks need the rest of the plan.
     obstacles: [],
     controlPlanes: [first, ...others],
+    // Besides the nodes with something to convert, this takes the nodes that an earlier conversion has left halfway. Either the node's
+    // file (`interruptedNode`) or the Node's annotation (`hasInterruptedDrain`) shows that.
     nodesToDrain: nodes
       .filter(
         (node) =>
@@ -144,6 +150,7 @@ export async function planConversion(
   return { ...plan, obstacles: [...clusterObstacles, ...nodeObstacles, ...endpointObstacles] };
 }
 
+/** Formats a node's obstacles for the user. An outdated package is only an obstacle if the plan uses the distribution's package. */
 function obstaclesOf(node: ReachedNode & Layout, containerdPackage: string): string[] {
   const isTooOld = node.whyPackageIsTooOld !== undefined && containerdPackage === "containerd";
   const packageObstacle = `${node.whyPackageIsTooOld}\tuse Docker's package on all nodes: --containerd-package containerd.io`;
@@ -172,15 +179,15 @@ export function runEndpointStage(
 }
 
 /**
- * The kind of the turn that an earlier conversion has begun on a node, and has not ended: "drain", "restart", or "returned" if the node
- * takes pods again, and only the wait for its applications is left.
+ * Returns the kind of the turn that an earlier conversion has left unfinished on a node; `undefined` if there is no such turn.
+ * The kinds are "drain", "restart" and "returned". A "returned" node takes pods again, and only the wait for its applications is left.
  */
 export function unfinishedTurnOf({ node }: NodeFacts): string | undefined {
   const annotation = (name: string): string =>
     textAt(node, `metadata.annotations.kubeadm-ha/${name}`);
-  // Earlier releases had an annotation of their own.
+  // Earlier releases marked a drain with the annotation `converting`.
   if (annotation("converting") !== "") return "drain";
-  // The annotation is JSON, in which `by` names the operation. The turns of other operations do not count.
+  // The annotation `turn` is JSON, in which `by` names the command that has begun the turn. Turns of other commands do not count.
   const turn = annotation("turn");
   return turn.includes('"by":"kubeadm-ha convert"') ? /"kind":"(\w+)"/.exec(turn)?.[1] : undefined;
 }
@@ -207,11 +214,13 @@ function uncopiedKeys(directory: string): string {
 
 /** Checks that each node reaches the cluster at the new endpoint, and that the endpoint is not that node itself. @throws Failure */
 async function checkEndpoint(plan: ConversionPlan): Promise<void> {
+  // The two helpers of `adopt` read the endpoint from a ClusterConfiguration, so the new endpoint is wrapped in one.
   const configuration = { controlPlaneEndpoint: plan.endpoint };
   const { host } = endpointIn(configuration);
   const endpointIsOnlyControlPlane = isWithoutLoadBalancer(configuration, plan.controlPlanes);
   await forAllHosts(plan.nodes, async (node) => {
     // A node's own name or address is only allowed as the endpoint if that node is the only control plane node.
+    // Any other name is refused if it resolves to localhost on the node, as the name of a local proxy does.
     const isNodesAddress = [node.name, ...node.addresses].includes(host);
     const isRefused = isNodesAddress
       ? !endpointIsOnlyControlPlane

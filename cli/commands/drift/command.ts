@@ -17,10 +17,10 @@ interface Options extends StackOptions {
 
 const exitCodes = { clean: 0, drifted: 1, incomplete: 2 } as const;
 
-/** The exit code after an error, which cli/main.ts reads. */
+/** cli/main.ts exits with this code if the command throws. The usual code 1 would be taken for drift. */
 export const failed: number = exitCodes.incomplete;
 
-/** `kubeadm-ha drift`. */
+/** Defines the arguments, the options and the help text of `kubeadm-ha drift`. */
 export function createCommand(): Command {
   return stackCommand("drift", {
     summary: "show manual changes of hosts and add-ons, and the command that undoes them",

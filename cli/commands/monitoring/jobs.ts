@@ -49,7 +49,10 @@ export interface ScrapeJob {
   }[];
 }
 
-/** Selects a metric of one cluster, since one Prometheus may read several: `up` and `job="x"` give `up{cluster="prod",job="x"}`. */
+/**
+ * Builds a PromQL selector that only matches one cluster, since one Prometheus may scrape several clusters.
+ * For example, `series("up", 'job="x"')` gives `up{cluster="prod",job="x"}`.
+ */
 export type SeriesOf = (metric: string, ...matchers: string[]) => string;
 
 /** Returns the function that selects this cluster's time series. */
@@ -76,7 +79,7 @@ export function scrapeJobs(spec: NamedSpec): readonly ScrapeJob[] {
         issuedByCa,
         httpJob(name, jobs.endpoint, [{ name: "endpoint", address: endpoint.host }], endpoint.port),
       ),
-      // This is the shortest answer that needs a working API server.
+      // This job only checks that the API works through the endpoint. Of the paths that need a working API server, this answer is shortest.
       metrics_path: "/metrics/slis",
     },
     withTls(issuedByCa, httpJob(name, jobs.apiServer, controlPlanes, apiServerPort)),
@@ -86,7 +89,8 @@ export function scrapeJobs(spec: NamedSpec): readonly ScrapeJob[] {
     ),
     withTls(selfSigned, httpJob(name, jobs.scheduler, controlPlanes, metricsPorts.scheduler)),
   ];
-  // Older API servers do not let the client certificate read a kubelet's metrics. The version of a pool's kubelets does not matter.
+  // Before 1.34, the API servers do not authorize Prometheus' client certificate to read a kubelet's metrics. Only their version counts,
+  // also for a worker pool that stays at an older kubelet.
   if (!lt(kubernetes.version, "1.34.0"))
     list.push(withTls(selfSigned, httpJob(name, jobs.kubelet, nodes, metricsPorts.kubelet)));
   if (isKubeadmAddonEnabled(spec, "proxy"))
@@ -96,7 +100,10 @@ export function scrapeJobs(spec: NamedSpec): readonly ScrapeJob[] {
   return [...list, ...hostJobs(spec)];
 }
 
-/** Returns the jobs for what kubeadm-ha installs besides Kubernetes. kube-prometheus-stack finds everything else itself. */
+/**
+ * Returns the jobs for what kubeadm-ha installs besides Kubernetes: HAProxy, Traefik and the hosts' own metrics. A user of the chart
+ * kube-prometheus-stack needs only these jobs, because that chart finds Kubernetes' components itself.
+ */
 export function hostJobs(spec: NamedSpec): readonly ScrapeJob[] {
   const { name } = spec;
   const balancer = managedLoadBalancerOf(spec);
@@ -104,7 +111,7 @@ export function hostJobs(spec: NamedSpec): readonly ScrapeJob[] {
   if (balancer?.kind === "haproxy")
     list.push(httpJob(name, jobs.haproxy, loadBalancerHostsOf(spec), balancer.metrics.port));
   if (spec.ingress?.enabled) {
-    // The ports of the ingress come first among the forwarded ports, and Traefik runs on their nodes.
+    // The load balancers forward ports to nodes. The first forwarded port is the ingress's, so its nodes are those that run Traefik.
     const ingressNodes = forwardedPortsOf(spec)[0]?.nodes ?? [];
     list.push(httpJob(name, jobs.traefik, ingressNodes, ingressPorts.health));
   }
@@ -129,7 +136,7 @@ function httpJob(
 
 /** The TLS settings for servers whose certificates the cluster's CA has issued. */
 const issuedByCa = { ca_file: accessFiles.caCertificate };
-/** The TLS settings for servers whose certificates no CA has issued. */
+/** The TLS settings for servers with self-signed certificates, which Prometheus cannot verify. */
 const selfSigned = { insecure_skip_verify: true };
 
 function withTls(verification: typeof issuedByCa | typeof selfSigned, job: ScrapeJob): ScrapeJob {
@@ -140,6 +147,7 @@ function withTls(verification: typeof issuedByCa | typeof selfSigned, job: Scrap
 /** Returns PromQL for the age of etcd's newest backup in seconds. A date in the future, from a wrong clock, counts as no backup. */
 export function backupAgeOf(spec: NamedSpec): string {
   const newest = seriesOf(spec)("kubeadm_ha_newest_backup_timestamp_seconds");
-  // `<=` drops the dates in the future. If none is left, `* 0` gives the year 1970, so the age is huge rather than missing.
+  // `<=` drops the dates that are more than `dateTolerance` (milliseconds) in the future. If no date is left, the part after `or` gives
+  // the timestamp 0. The age is then huge rather than missing.
   return `time() - (max(${newest} <= time() + ${dateTolerance / 1000}) or max(${newest}) * 0)`;
 }

@@ -4,19 +4,19 @@ import type { Spec } from "../../../config/schema/spec";
 const hour = 3_600_000;
 const day = 24 * hour;
 
-/** The share of its quota that etcd may use. */
+/** The share of its storage quota that etcd's database may fill. */
 export const maxEtcdQuotaShare = 0.8;
 
 /**
- * A file system is low on space or inodes if less than this share is free. For `kubeadm-ha status`, the free amount must also be below
- * `kib` or `inodes`, because a tenth of a large disk lasts a long time.
+ * A file system is low on space or inodes if less than `share` of them is free. `kubeadm-ha status` also requires that less than `kib`
+ * KiB (10 GiB) or fewer than `inodes` inodes are free, because a tenth of a large disk lasts a long time.
  */
 export const lowDisk = { share: 0.1, kib: 10 * 1024 ** 2, inodes: 500_000 } as const;
 
-/** By how much the hosts' clocks may differ. */
+/** The largest acceptable difference between the hosts' clocks. */
 export const clockTolerance = 5000;
 
-/** By how much a date may be ahead of a clock. Kubernetes backdates its certificates by as much. */
+/** How far a timestamp, such as a backup's, may lie in the future. Kubernetes backdates its certificates by the same five minutes. */
 export const dateTolerance = 300_000;
 
 /** Whether a time, in seconds since 1970, is too far ahead to come from a clock that was right. */
@@ -24,19 +24,25 @@ export function isInFuture(seconds: number, now: Date): boolean {
   return seconds * 1000 > now.getTime() + dateTolerance;
 }
 
-/** How long before its expiry a kubelet's client certificate is reported. A kubelet renews it before the last tenth of its validity. */
+/**
+ * How long before its expiry a kubelet's client certificate is reported. A kubelet renews the certificate while at least a tenth of
+ * its validity is left. With only a twelfth left, the renewal is overdue.
+ */
 export function kubeletExpiryMarginOf(validity: number): number {
   return Math.min(21 * day, validity / 12);
 }
 
-/** How long before its expiry an Ingress's certificate is reported. cert-manager renews it when a third of its validity is left. */
+/**
+ * How long before its expiry an Ingress's certificate is reported. cert-manager renews the certificate when a third of its validity is
+ * left. With only a quarter left, the renewal is overdue.
+ */
 export function ingressExpiryMarginOf(validity: number): number {
   return Math.min(21 * day, validity / 4);
 }
 
 /**
- * How long before its expiry a host's certificate is reported: 21 days, or the last third of a short validity. `renew-certificates` runs
- * every week and renews in the last 30 days, so it has had its chance by then.
+ * How long before its expiry a host's certificate is reported: 21 days, or the last third of a short validity. The hosts' weekly timer
+ * `renew-certificates` renews in the last 30 days. With only 21 days left, that timer has missed at least one renewal.
  */
 export function expiryMarginOf({ kubernetes, etcd }: Spec): number {
   const validities = [

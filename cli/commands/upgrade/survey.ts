@@ -1,5 +1,6 @@
 // Before `kubeadm-ha upgrade` changes anything, this file asks the hosts whether they can download the packages, images and archives for
-// every version on the route, and asks the cluster whether clients use APIs that the route removes.
+// the whole upgrade. It also asks the cluster whether clients use APIs that the target version removes.
+// An upgrade's "route" is its list of "hops". Each hop is one run of `pulumi up`, such as the one from 1.34 to 1.35.
 import { minor, valid } from "semver";
 
 import { kubernetesRepository, mirrorSource } from "../../../components/render/hosts/apt";
@@ -39,7 +40,10 @@ export interface Offer {
   readonly complaints: readonly string[];
 }
 
-/** Asks the hosts. One control plane node answers for all nodes, and one etcd host for all etcd hosts. */
+/**
+ * Asks the hosts. One control plane node answers for all nodes, and one etcd host for all etcd hosts.
+ * A `HostProbe` puts the questions: `ask("packages", …)` runs the script read-route.sh with that question, and returns the printed lines.
+ */
 export class UpgradeSurvey {
   /** The warnings so far: what could not be checked, and problems such as a refused login. */
   readonly warnings = new Set<string>();
@@ -47,6 +51,7 @@ export class UpgradeSurvey {
   constructor(
     private readonly spec: Spec,
     private readonly hosts: Pick<StackHosts, "run">,
+    /** Returns the registry passwords with which the host of this name looks images up. */
     private readonly passwordsFor: (host: string) => RegistryPasswords,
     private readonly state: Pick<StackState, "applied">,
   ) {}
@@ -57,7 +62,7 @@ export class UpgradeSurvey {
     const entries = new Set(
       minors.map((minorVersion) => `deb ${kubernetesRepository(`1.${minorVersion}.0`)} /`),
     );
-    // The host's script reads the stack's mirror with its key, or else Kubernetes' own repository of each minor version.
+    // The script looks in the stack's apt mirror, if there is one. Otherwise it looks in Kubernetes' repository of each minor version.
     const sources = apt
       ? { APT_SOURCE: mirrorSource(apt), APT_KEY: aptKeyOf(this.spec) }
       : { SOURCES: [...entries].join("\n") };
@@ -79,6 +84,7 @@ export class UpgradeSurvey {
 
   /** Finds what the hosts cannot get for these hops. @param from the cluster's version, whose packages are installed already. */
   async missing(from: string, hops: readonly Hop[], offer: Offer): Promise<Missing> {
+    // A hop's `etcd` is the release of etcd after the hop. `intermediate` is a patch release that etcd may have to pass on its way there.
     const downloads = hops.map(({ spec, intermediate }) => releaseDownloads(spec, intermediate));
     const images = distinct(downloads.flatMap((hop) => hop.images));
     const archives = distinct(downloads.flatMap((hop) => hop.archives));
@@ -103,8 +109,8 @@ export class UpgradeSurvey {
   }
 
   /**
-   * The APIs that clients have used and the target lacks. This must be asked now: a run only checks the APIs of its own version, and then
-   * restarts the API servers, which forget what clients have used.
+   * Returns the APIs that clients have used and the target version lacks. This must be asked before the first hop. Each run only checks
+   * the APIs of its own version, and then restarts the API servers, which forget what clients have used.
    */
   async removedApis(from: string, target: string): Promise<string[]> {
     if (minor(from) === minor(target) || this.ignores("RemovedAPIs")) return [];
@@ -114,6 +120,7 @@ export class UpgradeSurvey {
     return lines;
   }
 
+  /** Whether the user has turned this check off in `kubernetes.ignorePreflightErrors`. */
   private ignores(check: string): boolean {
     const names = this.spec.kubernetes.ignorePreflightErrors.map((name) => name.toLowerCase());
     return names.includes("all") || names.includes(check.toLowerCase());
@@ -136,6 +143,7 @@ export class UpgradeSurvey {
     );
   }
 
+  /** Looks for the release archives of an external etcd. Also returns the etcd host's architecture, which is "" without archives. */
   private async missingArchives(
     archives: readonly Download[],
   ): Promise<{ readonly architecture: string; readonly missingArchives: Download[] }> {
@@ -153,7 +161,11 @@ export class UpgradeSurvey {
     return { architecture, missingArchives: this.missingAmong(forArchitecture, findings) };
   }
 
-  /** Returns the missing downloads, and records warnings. @param findings what is wrong with each download, if anything. */
+  /**
+   * Returns the downloads that the hosts cannot get, and records warnings. A download that could not be checked only gets a warning.
+   *
+   * @param findings what is wrong with the download at the same index; `undefined` if nothing is.
+   */
   private missingAmong(
     downloads: readonly Download[],
     findings: readonly (DownloadFinding | undefined)[],
@@ -164,14 +176,14 @@ export class UpgradeSurvey {
       if (finding === undefined) continue;
       const wasChecked = finding.kind !== "unchecked";
       if (wasChecked) missing.push(download);
-      // A file that the server simply lacks needs no explanation.
+      // `isAbsent` means that the server works and lacks the file. That needs no warning besides the entry in `missing`.
       if (!finding.isAbsent)
         this.warnings.add(wasChecked ? finding.problem : uncheckedLabel + finding.problem);
     }
     return missing;
   }
 
-  /** The first of these hosts that answers a question, and its answer. New hosts come last, because they have no containerd. */
+  /** Tries the hosts until one answers, and returns its probe and its lines. Unprepared hosts come last, because they lack containerd. */
   private async askFirstHost(
     hosts: readonly HostSpec[],
     ask: (probe: HostProbe) => Promise<string[]>,

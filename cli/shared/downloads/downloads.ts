@@ -43,7 +43,7 @@ export interface Downloads {
   /** The version of this format. */
   readonly version: 1;
   readonly images: readonly Download[];
-  /** The packages, without their dependencies. `version` is that of Kubernetes, without a revision, or `null` where any will do. */
+  /** The packages, without their dependencies. `version` is a Kubernetes version such as 1.35.2, or `null` if any version will do. */
   readonly packages: readonly { readonly name: string; readonly version: string | null }[];
   /** The release archives of an external etcd, for each processor architecture. */
   readonly archives: readonly Download[];
@@ -52,7 +52,7 @@ export interface Downloads {
 }
 
 /**
- * What a cluster with these settings needs. It contacts no host.
+ * Lists everything that the hosts of a cluster with these settings download. It contacts no host.
  *
  * @param intermediate a late patch release of etcd's old minor version, which etcd needs before it can go to the next minor version.
  * @param charts the rendered charts of these settings, if they have any.
@@ -60,7 +60,7 @@ export interface Downloads {
 export function downloadsOf(spec: Spec, intermediate?: string, charts?: RenderedCharts): Downloads {
   const { kubernetes, network } = spec;
   const forRelease = releaseDownloads(spec, intermediate);
-  // A chart is rendered twice. The rendering `shown` has stand-ins for the chart's secrets.
+  // Each chart has two renderings. "shown" selects the one that has placeholders instead of the chart's secrets.
   const images = new Set([
     ...forRelease.images.map(({ source }) => source),
     ...podNetworkOf(spec).images,
@@ -71,6 +71,7 @@ export function downloadsOf(spec: Spec, intermediate?: string, charts?: Rendered
     ...allAddonsOf(spec, charts, "shown").flatMap(imagesOfAddon),
     ...(spec.localStorage?.enabled ? [localPathHelperImage] : []),
   ]);
+  // `packagesOf` returns the parameters of a step. `PACKAGES` has the names of the role's packages, separated by spaces.
   const rolePackages = hostEntriesOf(spec).flatMap(({ role }) =>
     packagesOf(role, spec).PACKAGES.split(" "),
   );
@@ -101,7 +102,7 @@ export function releaseDownloads(
   const { etcd, mirror } = spec;
   const { version, cluster } = spec.kubernetes;
   const intermediateEtcdReleases = intermediate === undefined ? [] : [intermediate];
-  // An external etcd comes as an archive, and so needs no image.
+  // An external etcd comes as an archive, and so needs no image. kubeadm's list keeps the image for a stacked and an existing etcd.
   const needsEtcdImage = etcd.topology !== "external";
   const images = new Set([
     ...expectedImages(version, cluster, needsEtcdImage),
@@ -126,6 +127,7 @@ function olderKubeletVersionsOf(spec: Spec): string[] {
   return [...new Set(heldPoolsOf(spec).map(({ kubeletVersion }) => kubeletVersion))];
 }
 
+/** The archives of one etcd release. @param filesMirror the URL in the setting `mirror.files`, if the stack has one. */
 function archivesOf(version: string, filesMirror: string | undefined): readonly Download[] {
   return ["amd64", "arm64"].map((architecture) => {
     const name = `v${version}/etcd-v${version}-linux-${architecture}.tar.gz`;
@@ -146,7 +148,7 @@ function nameInMirror(image: string, spec: Spec): string | null {
 
 function imagesOfManifest(file: string): readonly string[] {
   try {
-    // Like kubectl, this accepts a key that is there twice.
+    // With `json: true`, js-yaml accepts a key that is there twice, as kubectl does.
     return imagesIn(loadYamlDocuments(readLocalFile(file) ?? "", { json: true }));
   } catch (error) {
     if (!(error instanceof YAMLException)) throw error;
@@ -154,12 +156,13 @@ function imagesOfManifest(file: string): readonly string[] {
   }
 }
 
+/** The images in an add-on's objects, including the objects of its chart's Helm hooks. */
 function imagesOfAddon(addon: Addon): readonly string[] {
   const objects = [...objectsOf(addon), ...hookEvents.flatMap((event) => hooksOf(addon, event))];
   return imagesIn(objects.map(({ value }) => value));
 }
 
-/** The warning for a version of Kubernetes whose images this release does not know. */
+/** The warning for a version of Kubernetes whose images this release of kubeadm-ha does not know. */
 export function unknownReleaseWarning(version: string): string {
   return `kubeadm-ha does not know which images of etcd, CoreDNS and pause Kubernetes ${version} has; compare the list with what \`kubeadm config images list --kubernetes-version v${version}\` prints, with the kubeadm of that version`;
 }

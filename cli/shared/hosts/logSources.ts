@@ -23,17 +23,19 @@ const units = (...names: readonly string[]): LogSource => ({
   journal: names.map((name) => `--unit=${name}`),
 });
 
-/** The kubelet keeps a container's log in `NAMESPACE_POD_UID/CONTAINER/RESTARTS.log`. */
+/** The log files of the pods whose names begin with `name`. The kubelet keeps them as `NAMESPACE_POD_UID/CONTAINER/RESTARTS.log`. */
 const pod = (name: string, namespace = "kube-system", container = name): LogSource => ({
   files: [`/var/log/pods/${namespace}_${name}-*/${container}/*.log`],
 });
 
 /** Returns the logs of the services and pods that run on hosts of a role, by the component's name. */
 export function logsOf(role: Role, spec: Spec): ReadonlyMap<string, LogSource> {
+  // "steps" is what kubeadm-ha's own scripts write to the journal. Every host has this log.
   const logs = new Map<string, LogSource>([["steps", { journal: ["--identifier=kubeadm-ha"] }]]);
   if (isKubernetesNode(role)) {
     for (const name of ["kubelet", "containerd"]) logs.set(name, units(name));
     for (const name of ["kube-proxy", "coredns"]) logs.set(name, pod(name));
+    // `networkDaemons` lists the DaemonSets of the built-in pod networks. "*" selects all containers of the chosen network's pod.
     for (const { name, daemonSet } of networkDaemons) {
       if (name === spec.network.cni.plugin)
         logs.set(name, pod(daemonSet.name, daemonSet.namespace, "*"));
@@ -46,6 +48,7 @@ export function logsOf(role: Role, spec: Spec): ReadonlyMap<string, LogSource> {
   }
   // An external etcd is a service of systemd, and a stacked etcd is a static pod.
   if (hasEtcd(role, spec)) logs.set("etcd", role === "etcd" ? units("etcd") : pod("etcd"));
+  // `balancer` has the load balancer's settings if hosts of this role run one. nginx logs to files as well as to the journal.
   const balancer = loadBalancerOfRole(role, spec);
   if (balancer !== undefined) {
     const files = ["/var/log/nginx/kubernetes.log", "/var/log/nginx/error.log"];
@@ -64,9 +67,10 @@ export function logsOf(role: Role, spec: Spec): ReadonlyMap<string, LogSource> {
   return logs;
 }
 
-/** Returns the files in which hosts of a role keep the whole output of each step's last run, by the step's name. */
+/** Returns the log file of each step that hosts of a role have, by the step's name. A file has the output of the step's last execution. */
 export function stepLogsOf(role: Role, spec: Spec): ReadonlyMap<string, LogSource> {
   const hasLoadBalancer = loadBalancerOfRole(role, spec) !== undefined;
+  // A control plane node that runs a load balancer has the steps of both roles.
   const { steps } = scriptsOf(hasLoadBalancer ? [role, "load-balancer"] : [role]);
   return new Map(steps.map((step) => [step, { files: [`/var/log/kubeadm-ha/${step}.log`] }]));
 }

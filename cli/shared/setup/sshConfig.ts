@@ -15,24 +15,30 @@ export interface Server {
   readonly knownHostsFiles: readonly string[];
   /** The server's name in the known_hosts files, if that is not its address. */
   readonly hostKeyAlias: string | undefined;
-  /** The jump host; or the name of an option, such as `ProxyCommand`, if ssh gets there in a way that Pulumi cannot follow. */
+  /**
+   * The jump host; `undefined` without one. A string means that ssh gets there in a way that Pulumi cannot follow, and is the name of the
+   * option that says so, such as `ProxyCommand`.
+   */
   readonly jump: Target | string | undefined;
 }
 
 /**
  * Resolves aliases and defaults with `ssh -G`. Pulumi does not read ssh's configuration, so the stack file gets the results.
  *
- * @throws Failure if the result cannot stand in a stack file.
+ * @param target a host as the user has typed it: a name, an address or an alias, and perhaps a user and a port.
+ * @throws Failure if ssh fails, or if a stack file does not accept the resulting host or user.
  */
 export async function resolveTarget(target: Target): Promise<Server> {
   const user = target.user === undefined ? [] : ["-l", target.user];
   const port = target.port === undefined ? [] : ["-p", String(target.port)];
+  // `ssh -G` does not connect. It prints a line `key value` for each effective option. The last argument is an empty standard input.
   const { code, stdout, stderr } = await runSsh(["-G", ...user, ...port, "--", target.host], "");
   if (code !== 0) throw new Failure(`${targetText(target)}: ssh -G has failed: ${stderr.trim()}`);
   const valuesOf = (key: string): string[] =>
     stdout
       .split(/\r?\n/)
       .flatMap((line) => (line.startsWith(`${key} `) ? line.slice(key.length + 1) : []));
+  // ssh's value "none" means that the option is turned off.
   const firstValueOf = (key: string): string | undefined =>
     valuesOf(key).find((value) => value !== "none");
   const server = {
@@ -44,7 +50,8 @@ export async function resolveTarget(target: Target): Promise<Server> {
       ...valuesOf("userknownhostsfile"),
       ...valuesOf("globalknownhostsfile"),
     ].flatMap(
-      // The names are separated by spaces, and may contain some. On Windows they begin with a drive or a placeholder.
+      // One line lists several paths with spaces between them, and a path may contain spaces too. So the line is only split where a new
+      // path begins: at `/` or `~`, and on Windows at a drive letter or at `__PROGRAMDATA__`.
       (files) => files.split(/ (?=[/~]|[A-Za-z]:[\\/]|__PROGRAMDATA__)/),
     ),
     hostKeyAlias: firstValueOf("hostkeyalias"),

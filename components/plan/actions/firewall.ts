@@ -1,4 +1,6 @@
-// Writes the lines and the warning of a plan about the setting `firewall`.
+// Writes the lines and the warning of a plan about the setting `firewall`. The firewall closes the "inner ports", such as those of etcd
+// and the kubelet, to everybody outside the cluster.
+// A `Situation` compares the `state`, which has what earlier runs have applied, with the `wanted` settings of the stack file.
 import type { Objection } from "../../../config/common/failure";
 import { configOfHost } from "../../../config/facts/formerLoadBalancer";
 import { hostsOf, type HostEntry } from "../../../config/facts/topology";
@@ -11,14 +13,14 @@ import { formatList } from "../words";
 const closePortsText = "close the inner ports to all but the cluster's hosts and pods";
 const loadRulesText = "load its new rules";
 
-/** Returns a line for each group of existing hosts whose firewall changes in the same way. Nothing restarts. */
+/** Returns a line for each group of hosts whose firewall changes in the same way. New and removed hosts get no line. */
 export function firewallActions(situation: Situation): Action[] {
   return groupByNonEmptyKey(situation.stayingHosts, (entry) =>
     firewallChangeOf(entry, situation),
   ).map(([change, entries]) => {
     const hosts = entries.map(({ host }) => host.name);
     const text = `change the firewall of ${formatList(hosts)}: ${change}`;
-    // New rules may lock out a client that only the user knows of.
+    // `interrupts` marks a line that may disturb users although nothing restarts. New rules may lock out a client that we do not know of.
     const interrupts = change === closePortsText || change === loadRulesText;
     return action("change", text, hosts, { interrupts });
   });
@@ -31,6 +33,7 @@ function firewallChangeOf(entry: HostEntry, { state, wanted }: Situation): strin
   if (!hasFirewall(wanted.spec))
     return before === undefined ? "" : "remove it, which opens the inner ports to everybody";
   if (before === undefined) return closePortsText;
+  // While the cluster moves to another load balancer, `configOfHost` gives the hosts of the old load balancer their previous settings.
   const after = firewallParameters(entry, configOfHost(wanted, entry));
   if (before.RULES !== after.RULES) return loadRulesText;
   const changes: string[] = [];
@@ -41,7 +44,7 @@ function firewallChangeOf(entry: HostEntry, { state, wanted }: Situation): strin
   return changes.join(", and ");
 }
 
-/** Warns of hosts in maintenance whose firewall does not learn of a new host. */
+/** Warns if hosts are added while others are in maintenance. The run skips the latter, so their firewalls keep blocking the new hosts. */
 export function firewallWarnings({
   state,
   wanted,

@@ -22,7 +22,8 @@ export function initConfiguration(cluster: KubeadmCluster, node: HostAddress): s
       // Nodes join with a client certificate, so kubeadm need not create a token.
       bootstrapTokens: [],
       ...patches(cluster),
-      // kubeadm waits four minutes for a control plane, but only after its first request, which fails after one minute by default.
+      // kubeadm waits four minutes for a new control plane, but its first API request gives up after one minute by default. This gives
+      // that request four minutes too. v1beta3 has no such setting.
       ...(cluster.api !== "v1beta3" && { timeouts: { kubernetesAPICall: "4m0s" } }),
     },
     clusterConfiguration(cluster),
@@ -31,7 +32,7 @@ export function initConfiguration(cluster: KubeadmCluster, node: HostAddress): s
   ]);
 }
 
-/** Builds kube-proxy's configuration. The cluster records a digest of its text, so another text installs kube-proxy again. */
+/** Builds kube-proxy's configuration. Any change of its text reinstalls kube-proxy, because the cluster records a digest of the text. */
 export function kubeProxyConfiguration({ isMonitored, fragments }: KubeadmCluster): Tree {
   const generated = {
     apiVersion: "kubeproxy.config.k8s.io/v1alpha1",
@@ -52,7 +53,8 @@ export function kubeletConfiguration(fragment: Tree, isVerified = false): Tree {
     apiVersion: "kubelet.config.k8s.io/v1beta1",
     kind: "KubeletConfiguration",
     cgroupDriver: "systemd",
-    // Without systemd-resolved, `prepare-node` creates this file. By default, kubeadm would give all nodes the first node's path.
+    // All nodes have this file: without systemd-resolved, the step `prepare-node` makes it a link to /etc/resolv.conf. Without the setting,
+    // kubeadm would detect a path on the first node, and give it to all nodes.
     resolvConf: "/run/systemd/resolve/resolv.conf",
     ...(isVerified && { serverTLSBootstrap: true }),
   };
@@ -73,7 +75,7 @@ export function imagesConfiguration(kubernetesVersion: string, fragment: Tree): 
   return yamlDocument(merge(generated, imageSettings(fragment)));
 }
 
-/** Picks the settings that name images, because a change of any other setting must not prepare every node again. */
+/** Picks the settings that affect images. The result goes to the step that prepares each node, which other settings must not run again. */
 function imageSettings({ imageRepository, dns, proxy, etcd }: Tree): Tree {
   const { imageRepository: etcdRepository, imageTag: etcdTag } = asTree(asTree(etcd)["local"]);
   const setsEtcdImage = (etcdRepository ?? etcdTag) !== undefined;
@@ -89,7 +91,7 @@ function imageSettings({ imageRepository, dns, proxy, etcd }: Tree): Tree {
   return JSON.parse(JSON.stringify(settings)) as Tree;
 }
 
-/** Where the join credential is (components/scripts/node/node.sh). */
+/** The kubeconfig with the join credential on a host. components/scripts/node/node.sh has the same path. */
 const joinKubeconfigPath = "/var/lib/kubeadm-ha/join.conf";
 
 /**
@@ -131,7 +133,8 @@ function nodeRegistration(cluster: KubeadmCluster, node: HostAddress): Record<st
   const ipv6Address = cluster.ipv6?.addresses.get(node.name);
   const args = {
     "node-ip": ipv6Address === undefined ? node.address : `${node.address},${ipv6Address}`,
-    // kubeadm only sets this argument if the hostname differs now. A host that is renamed later would lose its Node.
+    // By itself, kubeadm only sets this argument if the hostname differs from the node's name at the join. Without the argument, a kubelet
+    // would lose its Node if the host were renamed later.
     "hostname-override": node.name,
   };
   return {
@@ -146,7 +149,8 @@ function nodeRegistration(cluster: KubeadmCluster, node: HostAddress): Record<st
 }
 
 /**
- * Returns the checks that kubeadm is to ignore: those that the user lists, and one that would fail. kubeadm-ha has its own check for that.
+ * Returns the preflight checks that kubeadm is to ignore: those that the user lists, and one check that kubeadm-ha replaces with its own.
+ * Which check that is depends on etcd:
  *
  * - With stacked etcd, kubeadm wants /var/lib/etcd empty. But our step `init` has created the data, and a new file system has lost+found.
  * - With external etcd, kubeadm reads each member's version. If one member were down, no control plane node could join.

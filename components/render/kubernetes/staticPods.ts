@@ -1,6 +1,9 @@
-// Writes and reads the parameter `PODS` of the step `update-static-pods`, which describes the user's static pods. Each line begins with a
-// pod's name, followed by `address VIRTUAL_IP`, `container NAME`, or `file PATH MODE secret|plain BASE64`. user-pods.sh reads them on the
-// host.
+// Writes and reads the parameter `PODS` of the step `update-static-pods`, which describes the user's static pods. user-pods.sh reads it on
+// the host, and the plan reads it back from the state. Each line begins with the pod's name in the stack file:
+//
+//   NAME address VIRTUAL_IP                  the pod's virtual IP, if it has one
+//   NAME container NAMESPACE/POD/CONTAINER   one line for each container
+//   NAME file PATH MODE secret|plain BASE64  one line for each file; `secret` if a secret was filled into the text
 import {
   fullPodNameOf,
   podListIn,
@@ -12,16 +15,20 @@ import {
 import type { HostAddress, Spec } from "../../../config/schema/spec";
 import type { ControlPlaneFiles } from "../../../config/sources/controlPlaneFiles";
 
-/** Writes the lines for one control plane node. The result is secret, because the files have their secrets filled in. */
+/**
+ * Writes the lines for one control plane node. The result must be kept secret.
+ *
+ * @param secrets the values for the placeholders `{{secret.NAME}}` in the pods' files and manifests.
+ */
 export function podLines(spec: Spec, host: HostAddress, secrets: ControlPlaneFiles): string {
   return staticPodsOf(spec, host)
     .flatMap(({ name, virtualIp, manifest, files }) => {
       const pod = parsePodManifest(manifest.text);
-      // A container's name is NAMESPACE/POD-NODE/CONTAINER, because the kubelet appends the node's name to a static pod's name.
+      // `fullPodNameOf` gives NAMESPACE/POD. The node's name is appended, as the kubelet does for every static pod.
       const containerLines = podListIn(pod, "containers").map(
         (container) => `container ${fullPodNameOf(pod)}-${host.name}/${String(container["name"])}`,
       );
-      // The manifest is the last file, because the kubelet starts the pod at once.
+      // The manifest comes last, because the kubelet starts the pod as soon as the manifest is written, and the pod needs its files.
       const fileLines = [...files, manifest].map(({ path, mode, text }) => {
         const secrecy = placeholderNamesIn(text, "secret").length > 0 ? "secret" : "plain";
         const encoded = Buffer.from(withSecrets(text, secrets)).toString("base64");
@@ -36,10 +43,13 @@ export function podLines(spec: Spec, host: HostAddress, secrets: ControlPlaneFil
 
 /** One parsed line of `PODS`. */
 export interface PodLine {
+  /** The pod's name in the stack file. */
   readonly name: string;
+  /** "address", "container" or "file". */
   readonly kind: string;
+  /** The virtual IP, the container's name, or the file's path. */
   readonly value: string;
-  /** The rest of a `file` line, with the file's mode and text. */
+  /** The rest of a `file` line, `MODE secret|plain BASE64`; empty for other lines. */
   readonly details: string;
   readonly isSecret: boolean;
 }

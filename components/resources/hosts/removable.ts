@@ -1,5 +1,6 @@
-// The resources whose deletion runs something on a host, and what keeps Pulumi from running that by mistake. Above all this is the
-// teardown, which erases the host, and the claim: a file on the host that makes the teardown do nothing (docs/develop/design.md#claims).
+// Registers the Commands that run something on a host when Pulumi deletes them: the teardown, the claim and the monitoring step.
+// The teardown's deletion erases the host. But Pulumi also deletes a Command when it only replaces it. So the teardown does nothing while
+// the host has a file called the claim, which Pulumi removes first when the host really leaves (docs/develop/design.md#claims).
 import type { remote } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 import * as random from "@pulumi/random";
@@ -12,10 +13,13 @@ import { hasStep, targetOf, type HostArgs } from "./hostArgs";
 import { hostType, type Machine } from "./machine";
 import { hasRegistries } from "./registries";
 
-/** A host's entry, and the prefix of its resources' names, such as `cluster-w1`. */
+/** A host's settings (`args`), and the prefix of its resources' names, such as `cluster-w1`. */
 type NamedHost = Pick<Machine, "resourceName" | "args">;
 
-/** Returns the host's name and connection for a Command with a `delete`. Our hooks cannot retry a deletion, so the plugin itself must. */
+/**
+ * Returns the host's name and connection for a Command with a `delete`. Other Commands leave the retry of a failed connection to our
+ * resource hooks. The hooks cannot retry a deletion, so here Pulumi's command plugin does the retries.
+ */
 function deletionSiteOf({ resourceName, args }: NamedHost): StepSite {
   const retriesWithoutHooks = 10;
   return { resourceName, target: targetOf(args, retriesWithoutHooks) };
@@ -32,7 +36,9 @@ export interface ClaimedHost {
 /**
  * Registers a host's teardown and its claim.
  *
- * @param hostsReady the resource after which all machines have passed their preflights.
+ * @param parent the host's component.
+ * @param hostsReady a resource that is only done when all machines have passed their preflights.
+ * @param options further resource options for both Commands.
  */
 export function claimMachine(
   parent: NamedHost & pulumi.Resource,
@@ -54,8 +60,9 @@ export function claimMachine(
 }
 
 /**
- * Registers the step that lets Prometheus read the host's metrics. Returns `undefined` without the setting `monitoring`. A host that must
- * not be contacted keeps the step if it has one, because the step's deletion would run on the host.
+ * Registers the step that lets Prometheus read the host's metrics. Returns `undefined` without the setting `monitoring`.
+ * For a host that must not be contacted (`isOutOfReach`), the state decides instead of the setting: an existing step is kept, because its
+ * deletion would run on the host.
  */
 export function configureMonitoring(
   parent: NamedHost & pulumi.Resource,
@@ -74,8 +81,8 @@ export function configureMonitoring(
 }
 
 /**
- * A machine that is permanently lost. Nothing contacts it. Its teardown gets `retainOnDelete`, so that a later run drops the teardown from
- * the state without running it. The machine's other resources leave the state in this run.
+ * A machine that is permanently lost (`gone: true`). Nothing contacts it. Only its Commands with a `delete` are registered, and they get
+ * `retainOnDelete`, so that a later run drops them from the state without running them. Its other resources leave the state in this run.
  */
 export class LostHost extends pulumi.ComponentResource {
   constructor(
@@ -93,9 +100,11 @@ export class LostHost extends pulumi.ComponentResource {
 }
 
 /**
- * Registers the resource that carries the setting `protect` in a takeover, before the first host is changed. The usual such resource
- * (`protectCluster`) only comes at the end of a successful run. This one is a random id whose value is not used. It depends on all claims,
- * so while Pulumi may not delete it, Pulumi deletes no claim, and erases no host.
+ * Makes the setting `protect` effective during a takeover, before the first host is changed. Usually `protectCluster` does that, but only
+ * at the end of a successful run.
+ *
+ * The resource is a random id whose value is not used. It depends on all claims, and Pulumi cannot delete what a protected resource
+ * depends on. So the claims stay, and no host is erased.
  *
  * @param name the name of the cluster's component.
  */

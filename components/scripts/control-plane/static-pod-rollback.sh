@@ -1,18 +1,19 @@
-# Takes a failed change of a control plane node's static pods back. Before an update replaces them, it keeps their manifests and the files
-# that they read in FORMER_MANIFESTS. If the new pods do not work, the update returns to those copies.
+# Rolls back a failed change of a control plane node's static pods. Before an update replaces the manifests in MANIFESTS, it copies them to
+# the directory FORMER_MANIFESTS, together with the files that the pods read (USED_FILES). If the new pods fail, the copies are put back.
 # Uses control-plane/static-pods.sh (replace_static_pods, static_pods, without_kubelet, works).
 # Uses failover/failover-server.sh (point_controller_manager_here), lib/commands.sh (run_logged), lib/files.sh (write_file).
 # Uses lib/flush.sh (end_work, flush_to_disk), lib/lib.sh (die, note), lib/versions.sh (later_minor), lib/wait.sh (wait_until).
 # Uses node/node-baseline.sh (refresh_baseline_copies).
 
-# keep_former_manifests NAME...: copies the manifests of these pods. The copies of an interrupted run stay, because they are the last that
-# worked.
+# keep_former_manifests NAME...: copies the manifests of these pods, and USED_FILES. Copies from an interrupted run are not overwritten,
+# because they are the last that worked.
 keep_former_manifests() {
   local name
   install -d -m 0700 "$FORMER_MANIFESTS" "$USED_FILES"
   [[ -d $FORMER_MANIFESTS/files ]] || run_logged cp -a "$USED_FILES" "$FORMER_MANIFESTS/files"
   for name; do
     if [[ -f $MANIFESTS/$name.yaml && ! -f $FORMER_MANIFESTS/$name.yaml ]]; then
+      # write_file returns 1 if the file already had this text, which is no error.
       write_file "$FORMER_MANIFESTS/$name.yaml" 0600 <"$MANIFESTS/$name.yaml" || true
     fi
   done
@@ -27,8 +28,10 @@ roll_back_manifests_and_die() {
   wait_for_static_pods ||
     die "$failed does not work, neither with the new settings nor with the previous ones: $said" \
       "see /var/log/pods/kube-system_$failed-$HOST_NAME*; the next control planes were not changed"
-  # etcd has kept its new manifest, and works with it. The baseline gets that manifest, or a later update would take it for a manual change.
+  # If another pod has failed, etcd was not rolled back, and works with its new manifest. The baseline must get that manifest, or a later
+  # update would take it for a manual change.
   if [[ -f $FORMER_MANIFESTS/etcd.yaml && $failed != etcd ]]; then refresh_baseline_copies "$MANIFESTS/etcd.yaml"; fi
+  # end_work flushes the restored files to disk, and then deletes the copies.
   end_work "$FORMER_MANIFESTS"
   die "$failed does not work with the new settings: $said" \
     "correct kubernetes in the stack file, or this node's own settings, then $RUN_AGAIN;\
@@ -43,8 +46,9 @@ replace_with_former_manifests() {
     if [[ $name == etcd && $failed != etcd ]]; then continue; fi
     if [[ -f $FORMER_MANIFESTS/$name.yaml ]]; then names+=("$name"); fi
   done
-  # If the failed change was a downgrade, the controller manager that returns is newer than the other nodes' API servers. With
-  # `failover: fast`, which CHOSEN_SERVER_FILE shows, it would reach them through the load balancer.
+  # If the failed change was a downgrade to KUBERNETES_VERSION, the restored controller manager may be newer than other nodes' API servers,
+  # which Kubernetes does not support. With `failover: fast` (CHOSEN_SERVER_FILE exists), it could reach those servers through the load
+  # balancer. So it is pointed at this node's API server.
   previous_version=$(sed -n 's/^ *image: .*kube-controller-manager:v//p' "$FORMER_MANIFESTS/kube-controller-manager.yaml" 2>/dev/null) || true
   if [[ -f $CHOSEN_SERVER_FILE ]] && later_minor "$previous_version" "$KUBERNETES_VERSION"; then point_controller_manager_here; fi
   without_kubelet replace_static_pods "$FORMER_MANIFESTS" "${names[@]}"
@@ -60,8 +64,8 @@ static_pods_work() {
   [[ -z $(failing_static_pod) ]]
 }
 
-# failing_static_pod: prints the name of a static pod that does not work. etcd is checked first and the API server next, because the others
-# need them.
+# failing_static_pod: prints the name of the first static pod that fails its health check. A stacked etcd is checked first and the API
+# server next, because the others need them. static_pods lists etcd last, so the loop puts it in front once more.
 failing_static_pod() {
   local name
   for name in $(static_pods | sed -n '/^etcd$/p') $(static_pods); do
@@ -75,8 +79,8 @@ failing_static_pod() {
 # last_error NAME: prints the last error that a static pod has logged since it got its manifest, or else why the kubelet cannot start it.
 last_error() {
   local logs line
-  # These are the three newest log files. Each line has three columns of containerd in front. An error is a line of klog (E0104 …, F0104 …),
-  # a line of etcd's JSON, or one that begins with `error` or `panic`.
+  # find selects the three newest log files that were written after the manifest. cut removes the three columns that containerd puts in
+  # front of each line. grep matches the errors of klog (E0104 …, F0104 …) and of etcd's JSON, and lines that begin with `error` or `panic`.
   mapfile -t logs < <(find /var/log/pods -path "*/kube-system_$1-$HOST_NAME""_*/$1/*.log" -newer "$MANIFESTS/$1.yaml" -printf '%T@ %p\n' \
     2>>"$LOG" | sort -n | cut -d ' ' -f 2- | tail -n 3)
   line=$({ ((${#logs[@]} == 0)) || cat "${logs[@]}"; } | cut -d ' ' -f 4- | grep -E '^(Error|error|panic|[EF][0-9]{4} )|"level":"(error|fatal|panic)"' |

@@ -1,8 +1,8 @@
-# The part of the preflight that checks a node's IPv6 address and routes in a dual-stack cluster.
+# The part of the preflight that checks a node's IPv6 address and routes in a dual-stack cluster. `finding` records a problem that fails the
+# preflight, and `warn` only prints a warning. The host's name is put in front of both texts.
 # Uses host/peers.sh (own_interface), host/steps/preflight.sh (finding, has_its_role), lib/lib.sh (warn).
 
-# check_ipv6_address: reports if the node lacks IPV6_ADDRESS, or cannot rely on it. NETWORK_CARD_FOR names a pod network that needs the
-# node's two addresses on one interface.
+# check_ipv6_address: reports if the node lacks IPV6_ADDRESS, or cannot rely on it.
 check_ipv6_address() {
   local found interface others
   found=$(ip -6 -oneline address show to "$IPV6_ADDRESS" 2>/dev/null) || true
@@ -12,22 +12,26 @@ check_ipv6_address() {
     return
   fi
   read -r _ interface _ <<<"$found"
+  # `dadfailed` means that the kernel's duplicate address detection has found the address on another machine.
   [[ $found != *" dadfailed "* ]] ||
     finding "cannot use the address $IPV6_ADDRESS, because another machine in its network has it; give one of them another address"
   [[ $found != *" temporary "* ]] ||
     finding "has $IPV6_ADDRESS only as a temporary address, which expires; set \`ipv6Address\` to an address that stays"
+  # Some pod networks need both addresses of a node on one interface. NETWORK_CARD_FOR then has the pod network's name, and is otherwise
+  # empty. From here on, `others` is the interface with the IPv4 address ADDRESS. If there is no such interface, the check passes.
   others=$(own_interface)
   [[ -z $NETWORK_CARD_FOR || $interface == "${others:-$interface}" ]] ||
     finding "has $IPV6_ADDRESS on $interface and $ADDRESS on $others, but $NETWORK_CARD_FOR needs both on one interface; use two addresses of one interface, or another pod network: network.cni"
 }
 
-# warn_of_ipv6: warns of IPv6 routes that clash with the cluster's networks, or are missing. A prepared node is skipped: it was warned
-# earlier, and now has routes to pods.
+# warn_of_ipv6: warns of IPv6 routes that clash with the cluster's networks, or are missing. A node that is prepared already or is being
+# adopted (has_its_role) is skipped, because its routes to pods would look like clashes.
 warn_of_ipv6() {
   local subnet route
   ! has_its_role || return 0
   for subnet in $IPV6_POD_SUBNET $IPV6_SERVICE_SUBNET; do
-    # awk takes the first route inside the network, except for a route to all Services, which the warning below asks for.
+    # `root` lists the routes inside the subnet, and awk prints the first. It skips a route to exactly the Services' subnet, because the
+    # warning below asks the user to add that route.
     route=$(ip -6 route show root "$subnet" | awk -v services="$IPV6_SERVICE_SUBNET" '$1 != services && !found++')
     [[ -z $route ]] || warn "the cluster's network $subnet hides one that this host has a route to: ${route% }" \
       "choose other networks in network.ipv6 before you use the cluster: they cannot change later"
@@ -38,10 +42,11 @@ warn_of_ipv6() {
   warn_of_ifupdown
 }
 
-# warn_of_ifupdown: warns of interfaces with the method `inet6 dhcp`. ifupdown sets their accept_ra to 1 whenever they come up, unless the
-# stanza has another value.
+# warn_of_ifupdown: warns of interfaces that ifupdown configures with `inet6 dhcp`. ifupdown sets their accept_ra to 1, unless the stanza
+# has another value. With 1, the kernel ignores router advertisements once the node forwards packets, and so gets no default route.
 warn_of_ifupdown() {
   local names
+  # awk collects the interfaces with a stanza `iface NAME inet6 dhcp`, and drops those whose stanza sets accept_ra to a value other than 1.
   names=$(cat /etc/network/interfaces /etc/network/interfaces.d/* 2>/dev/null | awk '
     $1 == "iface" { name = $3 == "inet6" && $4 == "dhcp" ? $2 : ""; if (name) found[name] }
     $1 ~ /^accept[-_]ra$/ && $2 != 1 { delete found[name] }

@@ -2,9 +2,9 @@
 # of a list, so that scripts select them by name. For example, `pick host address name=cp1 <<<"cp1 10.0.0.1"` prints 10.0.0.1.
 # Each function reads its list once, and never passes the list as an argument of a program, for which it may be too long.
 
-# A last column whose name ends in three dots takes the rest of its line.
+# LAYOUTS has the column names of each kind of list. A last column whose name ends in three dots takes the rest of its line.
 declare -gA LAYOUTS=(
-  # components/text/records.ts writes these and explains their columns. Each `member` line is also a `host` line.
+  # components/text/records.ts writes these lists and explains their columns. The layout `host` also fits a list of `member` lines.
   ['host']='name address'
   ['member']='name address identity role ipv6'
   ['joined-etcd']='name address id mode'
@@ -13,7 +13,7 @@ declare -gA LAYOUTS=(
   ['scheduling']='name scheduling'
   ['pool']='name limit workers...'
   ['pod-network']='name namespace daemon removal...'
-  # The function in each comment writes the lines.
+  # Scripts write these lists. Each comment names the shell function that prints the lines.
   ['etcd']='id status name peer client learner'     # etcd_members
   ['etcd-data']='name from state revision'          # inspect_etcd_data
   ['etcd-report']='id name mode'                    # report_etcd_members
@@ -26,15 +26,18 @@ declare -gA LAYOUTS=(
   ['copy']='name bytes id owner'                    # read_copies
 )
 
-# A kubelet can store any text in the status of its Node and of its pods, and in its Node's annotations. Such a text only enters a list
-# through one of these functions of jq, so that it cannot begin another column or another line. jsonpath cannot do that.
+# JQ_COLUMNS defines two functions, for scripts to put in front of their jq programs. A kubelet can store any text in the status of its Node
+# and of its pods, and in its Node's annotations. Such a text must pass one of the functions before it enters a list, so that it cannot
+# begin another column or another line. kubectl's jsonpath has no such filter.
 # shellcheck disable=SC2016 # These variables are jq's.
-# as_line turns control characters (codes below 32) into spaces. as_word turns them and spaces into question marks.
+# as_line turns control characters (codes below 32) into spaces. as_word turns control characters and spaces into question marks.
 JQ_COLUMNS='def without_codes_below($lowest; $replacement): tostring | explode | map(if . < $lowest then $replacement else . end) | implode;
   def as_word: without_codes_below(33; "?" | explode[0]); def as_line: without_codes_below(32; " " | explode[0]);'
 
-# The awk programs below begin with these functions. column(name) gives a column's number, or 0 for `line`, and value(number) its text.
-# Values are compared as texts, because an id such as 1e5 looks like a number.
+# The awk programs below begin with this text, and pass the column names in the variable `layout`.
+#   BEGIN         numbers the columns, and sets has_rest if the last column takes the rest of the line
+#   column(name)  returns a column's number; the name `line` gives 0, which is awk's number for the whole line
+#   value(at)     returns the column with that number as a string (`$at ""`), so that an id such as 1e5 is not compared as a number
 # shellcheck disable=SC2016 # These variables are awk's.
 COLUMN_FUNCTIONS='
   BEGIN { has_rest = sub(/\.\.\.$/, "", layout); count = split(layout, names); for (i = 1; i <= count; i++) number[names[i]] = i }
@@ -52,8 +55,9 @@ COLUMN_FUNCTIONS='
 # pick LAYOUT 'COLUMN...' [COLUMN=VALUE | COLUMN!=VALUE]... < LINES: prints these columns of the lines that meet all conditions. The
 # column `line` is the whole line. Empty lines are left out.
 pick() {
-  # BEGIN turns the names of the printed columns into numbers, and splits each condition into a column, an operator and a value. `ARGC = 1`
-  # keeps awk from taking the conditions for files.
+  # BEGIN fills `at` with the numbers of the columns to print. It splits each condition into a column (`tested`), an operator (`equal` is 1
+  # for `=` and 0 for `!=`) and a value (`wanted`). `ARGC = 1` keeps awk from taking the conditions for file names.
+  # The second block skips a line that fails a condition, and prints the columns of any other line.
   awk -v layout="${LAYOUTS[$1]}" -v columns="$2" "$COLUMN_FUNCTIONS"'
     BEGIN {
       shown = split(columns, at)
@@ -82,14 +86,15 @@ except() {
 
 # filter_by_words 1|0 LAYOUT COLUMN WORDS < LINES: keeps (1) or drops (0) the lines that have one of the words in this column.
 filter_by_words() {
-  # awk first reads the words, and then the lines from standard input.
+  # awk first reads the words as a file of their own (NR == FNR), and then the lines from standard input.
   awk -v keep="$1" -v layout="${LAYOUTS[$2]}" -v tested="$3" "$COLUMN_FUNCTIONS"'
     BEGIN { tested = column(tested) }
     NR == FNR { for (i = 1; i <= NF; i++) words[$i]; next }
     NF && (value(tested) in words) == keep' <(printf '%s\n' "$4") -
 }
 
-# index_by_name ARRAY LAYOUT COLUMN LINES: fills the caller's associative array with this column of each line, under the line's name.
+# index_by_name ARRAY LAYOUT COLUMN LINES: fills the caller's associative array with this column of each line, under the line's `name`.
+# For example, `index_by_name address_of host address "cp1 10.0.0.1"` sets address_of[cp1] to 10.0.0.1.
 index_by_name() {
   local -n indexed=$1
   local key entry

@@ -1,14 +1,14 @@
-# System updates on Debian and Ubuntu. The preparation keeps unattended-upgrades and needrestart away from the cluster's services, and
-# `kubeadm-ha maintenance` finds and installs the updates.
+# System updates on Debian and Ubuntu. The step `prepare` exempts the cluster's services from automatic updates (unattended-upgrades) and
+# from automatic restarts (needrestart). `kubeadm-ha maintenance` finds and installs the updates instead, on one host at a time.
 # Uses lib/commands.sh (attempt, run_or_die), lib/files.sh (write_if_changed), lib/lib.sh (as_number), lib/proxy.sh (use_proxy).
 # Uses os/debian-dpkg.sh (dpkg_finish, dpkg_interrupted, dpkg_reinstall_half_unpacked, dpkg_unfinished).
 # Uses os/debian-repositories.sh (apt_host_has_source, containerd_source), os/debian.sh (apt_retry).
 
-# unattended-upgrades and needrestart read these files even if they are installed later. The names sort last, so that a file of the host
-# that assigns the whole list does not drop our entries.
+# These two files have the exemptions. They are written even if unattended-upgrades or needrestart is only installed later.
+# Their names sort last, so that an earlier file that sets the whole list of exemptions cannot drop our entries.
 APT_EXEMPTIONS=/etc/apt/apt.conf.d/99zz-kubeadm-ha
 NEEDRESTART_EXEMPTIONS=/etc/needrestart/conf.d/zz-kubeadm-ha.conf
-# This file caches apt's last answer: a line with the time of the last change of apt's files, and then the packages that had an update.
+# The cache of apt_upgradable. Its first line is the time at which apt's files last changed, and the other lines are package names.
 APT_ANSWER=/run/kubeadm-ha/upgradable
 
 # apt_patterns_of SERVICE...: prints the packages whose update replaces or restarts these services. unattended-upgrades takes each line
@@ -19,7 +19,7 @@ apt_patterns_of() {
     case $service in
       containerd) printf '%s\n' 'containerd$' 'containerd.io$' 'runc$' ;;
       nginx) printf '%s\n' 'nginx$' nginx- libnginx-mod- ;;
-      # An adopted member may have come from this package, whose update restarts etcd.service.
+      # An etcd host that was adopted may have its etcd from this package, whose update restarts etcd.service.
       etcd) printf '%s\n' 'etcd-server$' ;;
       haproxy | keepalived | nftables) printf '%s$\n' "$service" ;;
     esac
@@ -43,15 +43,16 @@ $(apt_patterns_of "$@" | sed 's/.*/  "&";/')
 # allow_automatic_updates: undoes exempt_from_automatic_updates.
 allow_automatic_updates() {
   rm -f "$APT_EXEMPTIONS" "$NEEDRESTART_EXEMPTIONS"
-  # These directories are only empty without needrestart.
+  # rmdir only removes empty directories, so they stay if needrestart is installed.
   rmdir /etc/needrestart{/conf.d,} 2>/dev/null || true
 }
 
 # exempted_updates SECONDS: prints the exempted packages that have an update in the host's package lists, one a line. The lists are not
-# refreshed. Fails if apt does not answer in time. With 0 seconds, only an earlier answer of apt counts.
+# refreshed. Fails if apt does not answer within SECONDS. With 0 seconds, apt is not asked, and only an up-to-date cache can answer.
 exempted_updates() {
   local patterns names
   [[ -f $APT_EXEMPTIONS ]] || return 0
+  # sed turns each line `  "PATTERN";` of the file into `^PATTERN`.
   patterns=$(sed -nE 's/^ *"(.*)";$/^\1/p' "$APT_EXEMPTIONS")
   names=$(apt_upgradable "$1") || return 1
   # Without patterns, `^$` matches no name.
@@ -64,6 +65,7 @@ apt_upgradable() {
   local changed said
   changed=$(find /var/lib/dpkg/status /var/lib/apt/lists /etc/apt -printf '%C@\n' 2>/dev/null | sort -n | tail -n 1) || true
   if [[ ! -f $APT_ANSWER || $(head -n 1 "$APT_ANSWER") != "$changed" ]]; then
+    # With 0 seconds the caller only accepts the cache, which is outdated here.
     (($(as_number "$1") > 0)) || return 1
     said=$(timeout "$1" apt-get -q -o APT::Get::Upgrade-Allow-New=true upgrade --simulate 2>>"$LOG") || return 1
     # An update is a line `Inst NAME [OLD-VERSION] …`. A new package has no old version.
@@ -73,7 +75,7 @@ $(awk '$1 == "Inst" && $3 ~ /^\[/ { print $2 }' <<<"$said" | sort)"
   tail -n +2 "$APT_ANSWER"
 }
 
-# unfinished_updates: prints the packages whose installation was interrupted, one a line.
+# unfinished_updates: prints the packages whose installation was interrupted, one a line. Steps call this name, which does not mention dpkg.
 unfinished_updates() {
   dpkg_unfinished
 }
@@ -100,12 +102,14 @@ pending_updates() {
 finish_interrupted_updates() {
   dpkg_interrupted || return 0
   dpkg_finish
+  # The arguments are the command with which the half-unpacked packages are installed again.
   dpkg_reinstall_half_unpacked apt_retry apt_of_host install
 }
 
 # install_updates: removes old kernels, and installs all updates, except for packages on hold, such as the kubelet.
 install_updates() {
-  # Each new kernel is another package, so a small /boot would be full one day. apt keeps the running kernel and the newest.
+  # Each new kernel is another package, so a small /boot would be full one day. The pattern selects the linux-* packages that apt considers
+  # no longer needed (`?garbage`). apt keeps the running kernel and the newest.
   attempt apt_of_host purge '?and(?garbage,?name(^linux-))'
   run_or_die "the operating system's updates cannot be installed" "try \`apt-get upgrade\` on this host, then $RUN_AGAIN" \
     apt_retry apt_of_host upgrade
@@ -122,11 +126,12 @@ reboot_needed() {
 # apt_of_host ARGUMENT...: runs apt-get with the host's own package sources, the source of containerd.io, and the host's HTTP proxy.
 apt_of_host() {
   (
-    # debian.sh suspends needrestart for our installations. The host's own services should be restarted after their updates.
+    # debian.sh suspends needrestart while kubeadm-ha installs its own packages. Here needrestart should restart the updated services.
     unset NEEDRESTART_SUSPEND
     PROXY_EXCEPTIONS=localhost use_proxy
     list=sources.list
-    # The source of containerd.io is only added if the host lacks it, because apt refuses two entries of one repository with different keys.
+    # CONTAINERD_SOURCE has the line `deb OPTIONS URL …` from which we have installed containerd.io. It goes into a temporary copy of
+    # sources.list, unless the host has that URL already: apt refuses two entries of one repository with different keys.
     if read -r _ _ url _ 2>/dev/null <"$CONTAINERD_SOURCE" && ! apt_host_has_source "$url"; then
       list=/run/kubeadm-ha/sources.list
       write_if_changed $list 0644 "$(containerd_source | cat - /etc/apt/sources.list 2>/dev/null || true)"

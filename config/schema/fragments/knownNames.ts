@@ -1,4 +1,5 @@
 // Checks the names of command-line arguments and feature gates against names.json, a generated table of what each version knows.
+// A name's value there has its first and last minor version: "30 32" means 1.30 to 1.32, and "" means all supported versions.
 import { minor as minorOf } from "semver";
 
 import { nearestKey } from "../../common/nearestKey";
@@ -6,21 +7,22 @@ import type { Problem } from "../../common/problem";
 import { supportedMinors } from "../../constants/versions";
 import names from "./names.json";
 
-/** A program with arguments, or the feature gates that Kubernetes' components share. */
+/** A list in names.json: the arguments of one program, such as "apiServer", or the "featureGates" that Kubernetes' components share. */
 export type NameList = Exclude<keyof typeof names, "$comment">;
 
-/** The first and the last minor version of Kubernetes that have a key or a name. */
+/** The first and the last minor version of Kubernetes that have an argument, a feature gate or a configuration key. 34 means 1.34. */
 export type Minors = readonly [first: number, last: number];
 
-/** Parses the first and the last minor version in a row of the generated tables. A missing number means that there is no such limit. */
+/** Parses the version numbers of a row in names.json or keys.json, such as ["30", "32"]. A missing number means that there is no limit. */
 export function minorsOf(words: readonly string[]): Minors {
   const [first = 0, last = Infinity] = words.filter(Boolean).map(Number);
   return [first, last];
 }
 
 /**
- * Says which versions have a key or a name, as the end of a sentence that begins with "Kubernetes has this"; `undefined` if this version
- * has it. An unsupported version counts as the nearest supported version.
+ * Returns `undefined` if `version` lies within these minor versions. Otherwise it returns the end of a message that callers begin with
+ * "Kubernetes has this", such as "only from 1.33 on, and not in 1.32.4; remove it".
+ * An unsupported version counts as the nearest supported version.
  */
 export function versionProblem([first, last]: Minors, version: string): string | undefined {
   const { lowest, highest } = supportedMinors;
@@ -31,9 +33,9 @@ export function versionProblem([first, last]: Minors, version: string): string |
 }
 
 /**
- * Why a program would not start with an argument or a feature gate; `undefined` if it knows the name.
+ * Says why a program would not start with an argument or a feature gate; `undefined` if the program knows the name in `version`.
  *
- * @param path the name's path in the stack file. If `kubernetes.allowUnknownKeys` lists that path, the name is not checked.
+ * @param path the name's path in the stack file. The name is not checked if `allowed`, the user's `allowUnknownKeys`, has that path.
  */
 export function nameProblem(
   list: NameList,
@@ -45,7 +47,7 @@ export function nameProblem(
   const known: Readonly<Record<string, string>> = names[list];
   const versionProblemOf = (candidate: string): string | undefined =>
     versionProblem(minorsOf(known[candidate]?.split(" ") ?? []), version);
-  // Kubernetes' components read an underscore in an argument's name as a dash.
+  // Kubernetes' components read an underscore in an argument's name as a dash. That does not apply to etcd, or to feature gates.
   const normalized = list === "etcd" || list === "featureGates" ? name : name.replaceAll("_", "-");
   if (Object.hasOwn(known, normalized)) {
     const problem = versionProblemOf(normalized);

@@ -1,5 +1,6 @@
 // Walks a "fragment" (the user's part of another program's configuration, such as `kubernetes.kubelet`) along that program's key table.
 // It reports unknown keys and wrong types, and converts each value to the type that the program expects.
+// The key table (keyTable.ts) is a tree of `Key` nodes, each with a type, its children, and the Kubernetes versions that have it.
 import { nearestKey } from "../../common/nearestKey";
 import { isTree, type Tree } from "../../common/tree";
 import { kubeadmApi } from "../../constants/versions";
@@ -13,12 +14,12 @@ import { commaAdvice, readScalar, readText, wrongType, type Reading } from "./sc
 export interface FragmentContext {
   /** The version of Kubernetes. */
   readonly version: string;
-  /** The paths in `allowUnknownKeys`, which are passed on unchecked, without the indexes of lists. */
+  /** The paths in the user's `allowUnknownKeys`, whose values are passed on unchecked. They have no list indexes: `a.b` covers `a[0].b`. */
   readonly allowed: readonly string[];
   readonly report: Report;
 }
 
-/** What config.toml has outside the CRI plugin's section. */
+/** The top-level keys of containerd's config.toml. `containerd.settings` is only the CRI section, so these keys get a message of their own. */
 const containerdTopLevel = [
   "version",
   "root",
@@ -42,8 +43,8 @@ const onlyCriSection =
   "has no effect here: containerd.settings is only the CRI plugin's section of config.toml; put other settings into a file in /etc/containerd/conf.d/ on the nodes";
 
 /**
- * Checks a part of another program's configuration against that program's keys, and returns it as the program reads it. What was
- * already in that form stays as it is, with the order of its keys: a change of the text would restart the program.
+ * Checks a fragment against its program's keys, and returns it with each value in the type that the program expects. Values that have the
+ * right type stay as they are, and so does the order of keys, because any change of the rendered text would restart the program.
  */
 export function readFragment(fragment: Fragment, input: Tree, context: FragmentContext): Tree {
   const table = keyTable(fragment);
@@ -51,11 +52,14 @@ export function readFragment(fragment: Fragment, input: Tree, context: FragmentC
 }
 
 /**
- * Reads one value; `undefined` after a reported problem. `key` is the table's entry for it, whose `key.path` has `*` for the items of lists
- * and maps. `path` is the value's real path, for messages.
+ * Reads one value; `undefined` after a reported problem.
+ *
+ * @param key the value's node in the key table. Its `key.path` has `*` for the items of lists and maps.
+ * @param path the value's real path, with indexes and names, for messages.
  */
 function readValue(input: unknown, key: Key, path: string, context: FragmentContext): unknown {
   const unwrap = (reading: Reading): unknown => valueOrReport(reading, path, context);
+  // This type is a component's command-line arguments, whose form depends on the version of kubeadm's API.
   if (key.type === "arguments") {
     return readArguments(input, path, kubeadmApi(context.version), context.report);
   }
@@ -84,7 +88,7 @@ function readObject(input: Tree, key: Key, path: string, context: FragmentContex
     const child = key.children.get(name);
     const childPath = `${path}.${name}`;
     if (child !== undefined && existsInVersion(child, context)) {
-      // Without a value, a key is removed from the generated settings.
+      // A `null` is kept. When the fragment is merged over the generated settings, it removes the generated key.
       if (value === null) return [[name, value]];
       // The table cannot describe a containerd runtime's `options`, which depend on the runtime. Those of runc are known, and checked.
       const isRunc = name === "options" && isRuncRuntime(input, key, path);
@@ -112,7 +116,7 @@ function reportUnusableKey(
   const path = `${parentPath}.${name}`;
   const inOtherVersions = parent.children.get(name);
   if (inOtherVersions !== undefined) {
-    // An empty key asks for nothing, and is dropped without a message.
+    // A key without content would have no effect, so it is dropped without a message.
     const isEmpty = value === null || (isTree(value) && Object.keys(value).length === 0);
     const versions = versionProblem(inOtherVersions.minors, context.version);
     if (!isEmpty) context.report(path, `Kubernetes has this ${versions}`);
@@ -132,6 +136,7 @@ function readList(
   path: string,
   context: FragmentContext,
 ): unknown[] {
+  // `requiredKeys` has the keys that each item needs, by the list's own name, such as `extraVolumes`.
   const required = requiredKeys[key.path.slice(key.path.lastIndexOf(".") + 1)] ?? [];
   return input.map((item, i) => {
     const childPath = `${path}[${i}]`;
@@ -155,11 +160,12 @@ function readMap(input: Tree, key: Key, path: string, context: FragmentContext):
       context.report(childPath, message, "unknown-key");
       return undefined;
     }
-    // As in `readObject`, an entry without a value stays, and removes the generated entry.
+    // As in `readObject`, a `null` is kept, so that it removes the generated entry.
     if (value === null && ["object", "any"].includes(itemKey.type)) return value;
     if (itemKey.type !== "text") return readValue(value, itemKey, childPath, context);
     const text = valueOrReport(readText(value), childPath, context);
     if (typeof text !== "string" || limitedMap?.values === undefined) return text;
+    // `values` has a description of the valid values for the message, and a test for them.
     const [description, isValid] = limitedMap.values;
     if (isValid(text)) return text;
     return valueOrReport({ problem: `must be ${description}` }, childPath, context);
@@ -179,7 +185,7 @@ function unknownKeyMessage(
   const [place, ...otherPlaces] = parentPathsOfKey(name);
   const nearest = nearestKey(name, known);
   const differsOnlyInCase = nearest?.toLowerCase() === name.toLowerCase();
-  // A key that exists in exactly one place is probably misplaced.
+  // A key that the tables have under exactly one parent is probably misplaced, unless a key here differs from it only in case.
   if (place && otherPlaces.length === 0 && !differsOnlyInCase) {
     return `unknown key; it belongs in ${place}`;
   }
@@ -202,6 +208,7 @@ const leaf = (type: string): Key => ({
   children: new Map(),
 });
 
+/** The table entry for the `options` of a runc runtime. */
 const runcOptionsKey: Key = {
   ...leaf("object"),
   children: new Map(Object.entries(runcOptions).map(([name, type]) => [name, leaf(type)])),
@@ -214,6 +221,7 @@ function isRuncRuntime(runtime: Tree, key: Key, path: string): boolean {
   return key.path.endsWith(".runtimes.*") && type === runc;
 }
 
+/** The table entry for the items of a list or a map. If the table has none, any value is accepted. */
 function itemKeyOf(key: Key): Key {
   return key.children.get("*") ?? leaf("any");
 }

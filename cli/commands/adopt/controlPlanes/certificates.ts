@@ -22,7 +22,7 @@ export interface CertifiedNode {
   readonly certificates: ReadonlyMap<string, X509Certificate>;
 }
 
-/** Reads a control plane's certificates, without their keys. */
+/** Reads the certificates of a control plane node, without their keys. A file without a readable certificate is left out. */
 export async function certificatesOf(host: FoundHost): Promise<CertifiedNode["certificates"]> {
   return new Map(
     [...sectionsIn(await host.inspect("read-certificates", {}))].flatMap(([file, text]) => {
@@ -50,19 +50,21 @@ function endpointHostOf({ endpoint }: KubeadmCluster): string {
   return endpoint.replace(/:\d+$/, "");
 }
 
-/** The text of the obstacle that the API server's certificate is not valid for the endpoint's host. */
+/** The report's text for an API server whose certificate is not valid for the endpoint. `convert` finds that obstacle by this text. */
 export function uncertifiedEndpoint(host: string): string {
   return `the API server's certificate lacks the endpoint ${host}, which only the ConfigMap kubeadm-config has`;
 }
 
+/** Whether a wildcard among the names covers the host, as `*.example.com` covers `api.example.com`. */
 function hasWildcardFor(names: readonly string[], host: string): boolean {
   return names.includes(host.replace(/^[^.]+/, "*"));
 }
 
 /**
- * Returns the part of kubeadm's ClusterConfiguration that lists the names which the certificates have, and which new ones would lack.
+ * Returns the settings `certSANs`, `serverCertSANs` and `peerCertSANs`, in the shape of kubeadm's ClusterConfiguration. They list the
+ * names that the present certificates have, and that new certificates would not get by default.
  *
- * @param kubeadmConfig the ClusterConfiguration in the ConfigMap kubeadm-config. Its names are not copied, only compared with the certificates.
+ * @param kubeadmConfig the ClusterConfiguration in the ConfigMap kubeadm-config. Its names are only compared with the certificates.
  */
 export function certificateNameSettings(
   nodes: readonly CertifiedNode[],
@@ -70,7 +72,8 @@ export function certificateNameSettings(
   kubeadmConfig: Tree,
   report: Report,
 ): Tree {
-  // Returns the names that the certificate `file` has on any node, except the `defaultNames`, which a new certificate gets anyway.
+  // Returns the names that the certificate `file` has on any node, except those that a new certificate gets anyway: the node's name and
+  // address, 127.0.0.1, and `defaultNames`. It also reports names that the ConfigMap lists at `settingPath` and no certificate has.
   const extraNames = (
     file: string,
     settingPath: string,
@@ -104,7 +107,7 @@ export function certificateNameSettings(
     addressIn(kubeadmCluster.serviceSubnet, 1),
     endpointHostOf(kubeadmCluster),
   ]);
-  // kubeadm only issues certificates for a stacked etcd.
+  // kubeadm only issues certificates for a stacked etcd. Any other etcd has `etcdEndpoints`.
   const isStacked = kubeadmCluster.etcdEndpoints === undefined;
   const extraEtcdNames = (kind: string): readonly string[] =>
     isStacked
@@ -118,7 +121,8 @@ export function certificateNameSettings(
 }
 
 /**
- * Reports the certificates that the first update of a node replaces (components/scripts/control-plane/kubeadm-certificates.sh).
+ * Reports the certificates that the takeover replaces on a node, because they lack a name or expire too early. It predicts what
+ * components/scripts/control-plane/kubeadm-certificates.sh will do. A "note" only informs the user, and an "obstacle" prevents the takeover.
  *
  * @param certSANs the extra names of the API server in the stack file.
  * @returns the components that restart because of a renewal.
@@ -152,7 +156,8 @@ export function reportRenewals(
       `the API server gets a new certificate of the same CA, ${validity}, which also has ${missingNames.join(", ")}`,
     );
   }
-  // The first run renews each certificate that would expire before the stack's next regular renewal.
+  // The stack renews certificates `earlyRenewalHours` before they expire. The takeover renews each certificate that would not last until
+  // the first such renewal.
   const nextRenewal = Date.now() + (validityHours - earlyRenewalHours) * 3_600_000;
   const isReplacedAnyway = (file: string): boolean =>
     file === "apiserver.crt" && missingNames.length > 0;
@@ -169,7 +174,8 @@ export function reportRenewals(
     );
   }
   const restarting: Component[] = [];
-  // Before Kubernetes 1.36, we restart an API server whose certificate is renewed, so that it also gets a new loopback certificate.
+  // An API server creates the certificate for its calls to itself (loopback) only at its start. From 1.36 on, it restarts by itself when
+  // that certificate expires. An older API server is restarted at each renewal instead.
   if (due.includes("apiserver.crt") && minor(kubeadmCluster.kubernetesVersion) < 36)
     restarting.push("kube-apiserver");
   if (due.includes("controller-manager.conf")) restarting.push("kube-controller-manager");

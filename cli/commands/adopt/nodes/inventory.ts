@@ -3,7 +3,7 @@
 import { sectionsIn } from "../../../shared/hosts/sections";
 import type { FoundNode } from "../foundCluster";
 
-/** The kinds of facts that components/scripts/inspection/steps/read-node.sh prints. */
+/** The first words of the lines in the section `facts` of components/scripts/inspection/steps/read-node.sh, which explains each kind. */
 type Fact =
   | ("package" | "program" | "unit" | "kill-mode" | "swap" | "cgroup")
   | ("logins" | "resolver" | "proxy" | "driver" | "edited" | "timer");
@@ -11,28 +11,33 @@ type Fact =
 /** What a node has said about itself. */
 export interface Inventory {
   readonly host: FoundNode;
+  /** The texts of the node's configuration files, by path. */
   readonly files: ReadonlyMap<string, string>;
   /** The values of the facts of one kind. For the line "package kubelet", `facts("package")` has "kubelet". */
   facts(kind: Fact): readonly string[];
-  /** Another section of the script's output; empty if the command for that section has failed. */
+  /** A section of the script's output by its name, such as "kubelet-command"; empty if the command for that section has failed. */
   part(name: string): string;
 }
 
-/** The files in which an earlier stack has stored its settings `kernelModules` and `sysctls` (components/scripts/host/node-needs.sh). */
+/**
+ * The files that hold the settings `kernelModules` and `sysctls`, if a stack has managed the node before.
+ * components/scripts/host/node-needs.sh writes them.
+ */
 export const filesOfNeeds = {
   kernelModules: "/etc/modules-load.d/kubeadm-ha-nodes.conf",
   sysctls: "/etc/sysctl.d/99-zzz-kubeadm-ha.conf",
 } as const;
 
-/** The sources from which kubeadm-ha has last installed packages on a node, as `kubeadm-ha convert` does. apt itself does not read them. */
+/** kubeadm-ha's private list of apt sources, which a node has after `kubeadm-ha convert`, for example. A plain `apt-get` ignores it. */
 export const ownSourcesFile = "/var/lib/kubeadm-ha/sources.list.d/kubeadm-ha.list";
 
 /** The files with the host's name servers. The second has those of systemd-resolved. */
 export const resolverFiles = ["/etc/resolv.conf", "/run/systemd/resolve/resolv.conf"] as const;
 
-/** The present value of the sysctl net.ipv4.ip_local_reserved_ports. */
+/** The file with the present value of the sysctl net.ipv4.ip_local_reserved_ports. */
 export const reservedPortsFile = "/proc/sys/net/ipv4/ip_local_reserved_ports";
 
+/** The paths and glob patterns of the files that are read from each node. */
 const filesToRead = [
   ...Object.values(filesOfNeeds),
   ownSourcesFile,
@@ -43,14 +48,14 @@ const filesToRead = [
   "/etc/default/kubelet",
   "/etc/containerd/config.toml",
   "/etc/containerd/conf.d/*.toml",
-  // These directories may also have a client's private key, which we do not need, and so do not read.
+  // Only these names are read, because the directories may also hold a client's private key, which we do not need.
   ...["containerd", "docker"].flatMap((program) =>
     ["hosts.toml", "*.crt", "*.cert"].map((name) => `/etc/${program}/certs.d/*/${name}`),
   ),
   ...["", ".d/*.list", ".d/*.sources"].map((end) => `/etc/apt/sources.list${end}`),
 ];
 
-/** Reads a node. */
+/** Runs read-node.sh on a node, and fetches the node's configuration files. */
 export async function inventoryOf(host: FoundNode): Promise<Inventory> {
   const parts = sectionsIn(await host.inspect("read-node", {}));
   const part = (name: string): string => parts.get(name) ?? "";

@@ -1,5 +1,6 @@
 // Runs the settings that `kubeadm-ha adopt` has found on a node through the validation of stack files. A setting that the validation
-// refuses is dropped and reported as a loss. A "leaf" is one setting: its keys and its value.
+// refuses is dropped. The report lists it as a "loss": something that the takeover would end.
+// A "leaf" is one setting with its path and its value, such as `evictionHard.nodefs.available` and "5%".
 import { argumentNameProblems } from "../../../../config/checks/rules/argumentNames";
 import { decidedSettingProblems } from "../../../../config/checks/rules/decidedSettings";
 import {
@@ -20,13 +21,18 @@ const programs = {
   "containerd.settings": "containerd's setting",
 };
 
-/** Settings that a stack file can have. */
+/** The settings of one program that a stack file can have. The inherited `remarks` are the lines for the report of `adopt`. */
 export interface Accepted extends ProgramSettings {
-  /** The paths that `allowUnknownKeys` needs for them. */
+  /** The paths that the stack file must list in `allowUnknownKeys`, because kubeadm-ha's tables of known names lack them. */
   readonly unknown: readonly string[];
 }
 
-/** Returns the leaves that `setting` accepts, and a loss for each of the others. */
+/**
+ * Returns the leaves that a stack file accepts, and adds a loss to the remarks for each problem with the others.
+ *
+ * @param setting the place in the stack file where the leaves are to go, such as "kubernetes.kubelet".
+ * @param version the cluster's version of Kubernetes.
+ */
 export function dropRefusedSettings(
   setting: keyof typeof programs,
   { leaves, remarks }: ProgramSettings,
@@ -34,11 +40,11 @@ export function dropRefusedSettings(
 ): Accepted {
   const problemsWith = (allowed: readonly string[]): Problem[] =>
     validationProblems(setting, leaves, version, allowed);
-  // The validation runs twice. The first run finds the keys that `allowUnknownKeys` can allow, and the second what is still refused.
+  // The validation runs twice. The first pass finds the keys for `allowUnknownKeys`. The second allows them, and finds what is still refused.
   const unknown = problemsWith([])
     .filter(isKnownToProgram)
     .map(({ path }) => withoutIndexes(path));
-  // A path such as "kubernetes.kubelet.clusterDNS[0]" becomes "clusterDNS", and a message loses the fix after its semicolon.
+  // A path such as "kubernetes.kubelet.clusterDNS[0]" becomes "clusterDNS". A message has the form "REASON; FIX", and keeps only REASON.
   const problems = problemsWith(unknown).map(({ path, message }) => ({
     path: path.slice(setting.length + 1).replace(/\[.*/, ""),
     reason: message.replace(/;.*/s, ""),
@@ -60,16 +66,19 @@ export function dropRefusedSettings(
 }
 
 /**
- * Whether a problem only says that our lists lack a name which the program knows. That holds for an argument or a feature gate
- * ("unknown-name"), because a program of Kubernetes would not be running with an unknown one. It also holds for containerd's keys, which
- * containerd has listed itself. It does not hold for a key in a file of Kubernetes: the program ignores an unknown one, and kubeadm
- * refuses it.
+ * Whether a problem only means that our tables lack a name which the program itself knows.
+ *
+ * - An unknown argument or feature gate ("unknown-name") is real, because a program of Kubernetes would not start with a wrong one.
+ * - An unknown key of containerd is real, because it comes from containerd's own dump of its settings.
+ * - An unknown key in a configuration file of Kubernetes may be a mistake. The program ignores such a key, but kubeadm refuses it.
  */
 function isKnownToProgram({ path, code }: Problem): boolean {
+  // A path with unusual characters, such as a space, is never offered for `allowUnknownKeys`.
   if (!/^[\w.[\]/-]+$/.test(path)) return false;
   return code === (path.startsWith("containerd.") ? "unknown-key" : "unknown-name");
 }
 
+/** Builds a small stack file section that has only these leaves at `setting`, and returns what the validation says about it. */
 function validationProblems(
   setting: string,
   leaves: readonly Leaf[],

@@ -1,6 +1,9 @@
 // Translates the mirrors, CAs and logins of containerd into the settings `registries` and `mirror.images`, for `kubeadm-ha adopt`. A node
 // may have them in files below certs.d, or in the older sections `registry.mirrors`, `configs` and `auths` of config.toml.
-// For example, a mirror of docker.io that every node has becomes an entry of `registries`. If one node lacks it, it is only reported.
+// The settings apply to all nodes. So a mirror of docker.io only becomes an entry of `registries` if every node has that mirror.
+//
+// Everything else goes into the report as a finding. A `note` only informs the user, a `loss` is something that the takeover would end,
+// and an `obstacle` prevents the takeover. `findingIfAny` makes one finding for a list of names, and none for an empty list.
 import { X509Certificate } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
 
@@ -17,7 +20,7 @@ import { anyRegistry, mirrorsAt, mirrorsInFile } from "./hostsFile";
 import { filesIn, type Inventory } from "./inventory";
 import { leavesOf, leafPathOf, treeOf } from "./leaves";
 
-/** How a node reaches a registry, as far as `registries` can say it. */
+/** How a node reaches a registry. Only what an entry of the setting `registries` can express is included. */
 interface RegistryAccess {
   readonly mirrors?: readonly string[];
   readonly ca?: string;
@@ -27,23 +30,26 @@ interface RegistryAccess {
 
 /** A file in containerd's directory of registries, or a section of its configuration. */
 interface RegistrySource {
-  /** The registry's host, or `anyRegistry` for the source that applies to all registries without one of their own. */
+  /** The registry's host. `anyRegistry` marks the fallback, which applies to all registries that have no source of their own. */
   readonly registry: string;
   /** The file's path or the section's name, for messages. */
   readonly place: string;
-  /** A user's file stays. The first `pulumi up` ends a section, and may remove a file that an earlier stack has written. */
+  /**
+   * Decides what the takeover does with the source. It keeps a "user-file", and drops a "section" from config.toml. It may remove a
+   * "stack-file", which an earlier stack has written.
+   */
   readonly kind: "user-file" | "stack-file" | "section";
   /** What the source says; `undefined` if the setting `registries` cannot express it. */
   readonly access: RegistryAccess | undefined;
 }
 
-/** Describes the registries that all nodes reach in the same way, because the settings hold for all nodes. The others are reported. */
+/** Returns the settings for the registries that all nodes reach in the same way, and findings about the other registries. */
 export async function describeRegistries(
   nodes: readonly (readonly [Inventory, Containerd])[],
 ): Promise<Description> {
   const sourcesPerNode = await Promise.all(
     nodes.map(async ([inventory, containerd]) => [
-      // Files in our directory only count if containerd reads that directory now.
+      // The files in /etc/containerd/certs.d only count if containerd is configured to read that directory.
       ...(containerd.readsOurRegistryDirectory ? sourcesInFiles(inventory) : []),
       ...(await sourcesInSections(inventory, containerd)),
     ]),
@@ -62,7 +68,7 @@ export async function describeRegistries(
   const rewritten = findingIfAny(moved, (list) =>
     note(`the settings registries and mirror.images write containerd's files for ${list}`),
   );
-  // The facts "logins" are the paths of the user's own files with logins for the kubelet, such as /var/lib/kubelet/config.json.
+  // `facts("logins")` lists the files in which the user has given the kubelet logins, such as /var/lib/kubelet/config.json.
   const hasUserLoginFile = nodes.some(([inventory]) => inventory.facts("logins").length > 0);
   const loginLosses = findingIfAny(endangeredLogins(sharedRegistries, hasUserLoginFile), (list) =>
     loss(
@@ -79,8 +85,8 @@ export async function describeRegistries(
 /**
  * Reports what the settings do not take over from one node.
  *
- * @param unshared the node's sources for the registries that get no entry.
- * @param hasLogin whether the settings have a login, so that `pulumi up` writes the kubelet's file of logins.
+ * @param unshared the node's sources for the registries that get no entry in the stack file.
+ * @param hasLogin whether the new settings have any login. If so, the takeover overwrites the file `kubeletLogins` on the node.
  */
 function nodeFindings(
   inventory: Inventory,
@@ -118,8 +124,11 @@ function nodeFindings(
 }
 
 /**
- * The registries whose logins may stop working if they only take tokens, as Docker Hub does. A login is at risk if its registry has a
- * mirror or is a mirror. All logins are at risk if the user has an own file of logins, because the kubelet then ignores our file.
+ * Returns the registries whose logins may stop working after the takeover. The risk concerns registries such as Docker Hub, which accept
+ * only a token and not the password itself. Their logins reach containerd through the kubelet, which fails in two cases:
+ *
+ * - The registry has a mirror, or is a mirror. A mirror for `anyRegistry` gives every registry a mirror.
+ * - The user has a file of logins for the kubelet, which then ignores our file.
  */
 function endangeredLogins(
   sharedRegistries: ReadonlyMap<string, RegistryAccess>,
@@ -154,7 +163,8 @@ function commonAccess(
     .flatMap(({ mirrors = [] }) => mirrors)
     .filter((url) => url.startsWith("http:"));
   for (const [name, { mirrors, username }] of sharedRegistries) {
-    // The user's file for all registries stays, and a file of ours for this registry would hide it.
+    // If the fallback for all registries has not become a setting, it stays in the user's file. An entry without mirrors would give this
+    // registry a file of its own, and containerd would no longer use the fallback's mirrors for it.
     const hidesUsersFile =
       mirrors === undefined && names.has(anyRegistry) && !sharedRegistries.has(anyRegistry);
     const sendsPasswordOverHttp =
@@ -176,6 +186,7 @@ function accessTo(
   return parts.reduce((all, part) => ({ ...all, ...part }));
 }
 
+/** Whether the stack file has a valid way to say how this registry is reached. */
 function fitsStackFile(host: string, { mirrors, username, ca }: RegistryAccess): boolean {
   if (host !== anyRegistry) return schema.safeParse([{ host, mirrors, username }]).success;
   // The entry for all registries becomes `mirror.images`, which is a single URL without a login or a CA.
@@ -185,6 +196,7 @@ function fitsStackFile(host: string, { mirrors, username, ca }: RegistryAccess):
   return username === undefined && ca === undefined && furtherMirrors.length === 0 && hasUsualPath;
 }
 
+/** Turns the registries into settings. Each CA becomes a file in the project, and the passwords become the secret `registryPasswords`. */
 function settingsOf(
   sharedRegistries: ReadonlyMap<string, RegistryAccess>,
 ): Omit<Description, "findings"> {
@@ -209,7 +221,10 @@ function settingsOf(
   };
 }
 
-/** Reads the files certs.d/REGISTRY/NAME. Only a hosts.toml can become a setting, so a registry with any other file gets no entry. */
+/**
+ * Returns a source for each file certs.d/REGISTRY/NAME. Only a hosts.toml can become a setting. Any other file, such as a ca.crt, gets no
+ * `access`, which keeps its whole registry out of the settings.
+ */
 function sourcesInFiles(inventory: Inventory): RegistrySource[] {
   return filesIn(inventory, registryConfigPath).map((place) => {
     const [directory = "", name] = place.split("/").slice(-2);
@@ -237,7 +252,7 @@ async function sourcesInSections(
     key: string,
     access: RegistryAccess | undefined,
   ): RegistrySource => {
-    // A table's key may be a URL, Docker Hub's real host, or "*". It becomes the name that images have.
+    // The key becomes the registry's name as it appears in image names: "https://registry-1.docker.io/" becomes "docker.io".
     const name = key
       .replace(/^https:\/\/|\/$/g, "")
       .replace(/^registry-1\.docker\.io$/, "docker.io");
@@ -245,7 +260,7 @@ async function sourcesInSections(
     return { registry: name === "*" ? anyRegistry : name, place, kind: "section", access };
   };
   const caFiles = tables("configs").map(([, table]) => textAt(table, "tls.ca_file"));
-  // `readFiles` would take a path with `*` for a pattern.
+  // Only absolute paths without `*` are read, because `readFiles` would expand a `*` as a glob pattern.
   const paths = caFiles.filter((path) => /^\/[^*\n]+$/.test(path));
   const files =
     paths.length > 0 ? await inventory.host.readFiles(paths) : new Map<string, string>();

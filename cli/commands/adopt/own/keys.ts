@@ -15,27 +15,31 @@ import {
 import type { Finding } from "../description";
 import type { HostIdentity } from "./hostIdentity";
 
+/** Texts by file name, such as `ca.key`. The secret `pki` has this form, and each of its files is called an entry here. */
 type Files = Readonly<Record<string, string>>;
 
-/** The cluster's keys. */
+/** What was found out about the cluster's keys. */
 export interface Keys {
   /** The entries that the secret `pki` lacks. */
   readonly added: Files;
   /** Whether the key of an external etcd's CA is lost. No host has that key: it was only in the state. */
   readonly lacksEtcdCa: boolean;
+  /** The obstacles for the report of `adopt`. The user must remove them before the state can be rebuilt. */
   readonly findings: readonly Finding[];
 }
 
 /**
- * Finds the keys that the control planes use.
+ * Finds the keys that the control plane nodes use, and compares them with the secret `pki`.
  *
- * @param stackEntries the entries that the secret `pki` has already. They must be the same keys.
+ * @param stackEntries the entries that the secret `pki` has already. An entry that differs from the nodes' key is reported.
+ * @param hosts all hosts. Their `sections` have the texts of the files that were read there, under names such as `pki/ca.key`.
  */
 export function keysOf(spec: Spec, stackEntries: Files, hosts: readonly HostIdentity[]): Keys {
   // A new or reinstalled control plane node has no keys.
   const nodesWithKeys = hosts.filter(({ sections }) => sections.has("pki/ca.key"));
   const nodeNames = nodesWithKeys.map(({ host }) => host.name);
   const isStacked = spec.etcd.topology === "stacked";
+  // `ownKeyNames` are "ca", "front-proxy-ca", "etcd/ca" and "sa". The nodes only have the key of etcd's CA if etcd is stacked.
   const keyNames = ownKeyNames.filter((name) => isStacked || name !== "etcd/ca");
   const added: Record<string, string> = {};
   const findings: Finding[] = [];
@@ -56,6 +60,7 @@ export function keysOf(spec: Spec, stackEntries: Files, hosts: readonly HostIden
       `remove it, a CA with its certificate: pulumi config rm --path '${pkiPathOf(file)}'`,
     );
 
+  // This collects the files of each key from the nodes: for the key "ca", these are ca.crt and ca.key.
   const filesOnHosts: Record<string, string> = {};
   for (const file of keyNames.flatMap(pkiFileNamesOf)) {
     const path = `/etc/kubernetes/pki/${file}`;
@@ -64,7 +69,8 @@ export function keysOf(spec: Spec, stackEntries: Files, hosts: readonly HostIden
     if (text !== undefined) filesOnHosts[file] = text;
     else reportObstacle(`no control plane has ${path}`, "put a copy of the file there");
   }
-  // A key that the stack lacks is added. A key that it has must be the hosts' key, so their public parts are compared.
+  // A key that the stack lacks is added. A key that the stack has is compared with the nodes' key by its certificate or public key.
+  // `parseOwnKeys` takes the JSON text of a secret `pki`, and returns the keys by name.
   const onHosts = parseOwnKeys(JSON.stringify(filesOnHosts));
   const inStack = parseOwnKeys(JSON.stringify(stackEntries));
   for (const name of keyNames) {
@@ -75,7 +81,7 @@ export function keysOf(spec: Spec, stackEntries: Files, hosts: readonly HostIden
       reportWrongEntry(`${name}.key`);
     }
   }
-  // The nodes have only the certificate of an external etcd's CA, so the check is whether they trust the stack's CA.
+  // With an etcd that is not stacked, the nodes have only the certificate of etcd's CA. Their ca.crt must include the stack's certificate.
   const etcdCa = isStacked ? undefined : inStack.get("etcd/ca")?.publicPart.trim();
   if (etcdCa !== undefined) {
     const trustedBundles = nodesWithKeys.flatMap(

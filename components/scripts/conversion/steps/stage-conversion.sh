@@ -1,5 +1,9 @@
-# Prepares a node for convert-node, in `kubeadm-ha convert`, and leaves its services as they are. It installs the tools that later steps
-# need. Then it fills STAGED: packages/ gets the downloads, new/ the files to install, and former/ copies of the files that will go.
+# The step of `kubeadm-ha convert` that prepares a node without touching its services. The conversion replaces programs that another
+# installer has copied there ("loose" programs) with packages, and copies the cluster's keys from KEYS_FOLDER to /etc/kubernetes/pki.
+# This step installs missing tools, and fills the directory STAGED, from which the step convert-node later works:
+#   packages/  the downloaded packages
+#   new/       the files to install, under their full paths
+#   former/    copies of the files that will be replaced or removed, for a rollback
 # Uses conversion/conversion.sh (with_usual_keys).
 # Uses conversion/layout.sh (arguments_of, containerd_too_old, files_with_keys_folder, kubelet_argument, loose_programs, loose_units).
 # Uses conversion/layout.sh (missing_programs, parts_to_convert, running_containerd_version).
@@ -10,7 +14,7 @@
 
 main() {
   local parts
-  # Once convert-node has begun to change the node, former/ has the only copies of its previous files.
+  # The file BEGUN exists once convert-node has begun to change the node. former/ must then stay: it has the only copies of the old files.
   [[ ! -f $BEGUN ]] || return 0
   install -d -m 0700 "$STATE"
   use_proxy
@@ -26,7 +30,8 @@ main() {
 
 # install_missing_programs: installs the tools that the node lacks, such as jq. They stay after a rollback, which needs them too.
 install_missing_programs() {
-  # add_repositories appends to OUR_APT_ENTRIES, the extra sources for apt. They are only needed here if the host has no mirror of its own.
+  # add_repositories adds the official repositories to OUR_APT_ENTRIES, the extra sources for apt. `local` keeps them to this function.
+  # They are not needed if is_mirrored finds the package in the host's own sources.
   local missing OUR_APT_ENTRIES=''
   mapfile -t missing < <(missing_programs)
   ((${#missing[@]} > 0)) || return 0
@@ -34,6 +39,7 @@ install_missing_programs() {
     is_mirrored kubectl || add_repositories
     unhold_packages kubectl
   fi
+  # kubectl is installed in the cluster's version, and the other tools in any version.
   install_packages "${missing[@]/#kubectl/kubectl=$KUBERNETES_VERSION}"
   [[ -z $(missing_programs) ]] ||
     die "these programs are not in root's PATH, although their packages are installed: $(missing_programs | xargs)" \
@@ -49,7 +55,8 @@ stage_removal() {
   done
 }
 
-# stage_file FILE TEXT: saves the present file in former/, and writes the text, with the keys' new paths, to new/.
+# stage_file FILE TEXT: saves the present file in former/, and writes the text to new/. Paths below KEYS_FOLDER in the text are changed to
+# /etc/kubernetes/pki. The new file keeps the mode of the present one.
 stage_file() {
   local text=$2
   stage_removal "$1"
@@ -57,8 +64,8 @@ stage_file() {
   write_if_changed "$STAGED/new$1" "$(stat -Lc %a "$1" 2>/dev/null || echo 600)" "$text"
 }
 
-# stage_service SERVICE [PROGRAM...]: stages the removal of the service's programs and units that no package owns. The package's unit brings
-# the command. The old unit's other settings, such as an HTTP proxy or limits, go into a drop-in.
+# stage_service SERVICE [PROGRAM...]: stages the removal of the service's programs and systemd units that no package owns. The package's
+# unit will provide ExecStart. The old unit's other settings, such as an HTTP proxy or limits, go into a drop-in.
 stage_service() {
   local programs units settings
   mapfile -t programs < <(loose_programs "$@")
@@ -84,41 +91,46 @@ stage_containerd() {
   present=$(running_containerd_version)
   # Only one of the two prints a version, because an installed package is not downloaded.
   offered=$(installed_version "$CONTAINERD_PACKAGE")$(downloaded_version "$STAGED/packages" "$CONTAINERD_PACKAGE")
+  # `${present%.*}` drops the patch number, so only a package of an older minor version is refused.
   if older "$offered" "${present%.*}"; then
     die "$(containerd_too_old "$CONTAINERD_PACKAGE" "$offered" "$present")" \
       "use a newer package, such as Docker's with --containerd-package containerd.io; no node was drained"
   fi
   stage_service containerd containerd-shim{,-runc-v1,-runc-v2} ctr runc
-  # Without this file, the package would bring its own, which turns CRI off or looks for the CNI plugins elsewhere. sed empties a
-  # BinaryName with a path of runc, so that containerd finds the package's runc.
+  # A config.toml is always staged, because the package's default file turns CRI off or looks for the CNI plugins elsewhere.
+  # If BinaryName has a path to runc, sed empties that setting, so that containerd finds the package's runc.
   [[ ! -f $CONTAINERD_TOML ]] || settings=$(sed -E "s#^(\s*BinaryName\s*=\s*)[\"']/[^\"']*/runc[\"']#\1\"\"#" "$CONTAINERD_TOML")
   stage_file "$CONTAINERD_TOML" "$settings"
 }
 
 stage_kubernetes() {
   local argument arguments=() of_default_file settings
+  # OUR_APT_ENTRIES is set if stage_containerd has added the repositories already.
   [[ -n $OUR_APT_ENTRIES ]] || is_mirrored kubelet || add_repositories
   download_packages "$STAGED/packages" "${KUBERNETES_PACKAGES[@]/%/=$KUBERNETES_VERSION}" "$CNI_PACKAGE"
   stage_service kubelet kubeadm kubectl
+  # This file tells convert-node to disable kubespray's timer that renews certificates, and a rollback to enable it again.
   if has_renewal_timer; then touch "$HAD_RENEWAL_TIMER"; fi
   # kubespray keeps the kubelet's arguments in this file.
   stage_removal /etc/kubernetes/kubelet.env
-  # The package's unit passes --config, the kubeconfigs, and the arguments in /etc/default/kubelet itself. All other arguments of the
-  # running kubelet go into kubeadm's file.
+  # The running kubelet's arguments go into kubeadm-flags.env, except those that the package's unit passes anyway: --config, the
+  # kubeconfigs, and the arguments in /etc/default/kubelet (KUBELET_ARGUMENTS_FILE). of_default_file gets the latter, one a line.
   of_default_file=$(grep -sv '^\s*#' "$KUBELET_ARGUMENTS_FILE" | sed -E "s/^\w+=//; s/[\"' ]/\n/g") || true
   while read -r argument; do
     if [[ $argument =~ ^--(config|(bootstrap-)?kubeconfig)= ]] || grep -qxF -- "$argument" <<<"$of_default_file"; then continue; fi
     arguments+=("$argument")
   done < <(arguments_of kubelet)
   stage_file /var/lib/kubelet/kubeadm-flags.env "KUBELET_KUBEADM_ARGS=\"${arguments[*]}\""
+  # The file that the running kubelet's --config names is copied to kubeadm's usual path.
   settings=$(<"$(kubelet_argument config)")
   stage_file /var/lib/kubelet/config.yaml "$settings"
-  # The packages stay if the node is rolled back, and their drop-in would then replace the old unit's command. So former/ gets an empty
-  # drop-in of the same name, which hides the package's.
+  # A rollback restores former/, but leaves the packages installed. Their drop-in 10-kubeadm.conf would then override the old unit's
+  # ExecStart. So former/ gets an empty drop-in of the same name, which hides the package's. A node that has such a drop-in needs none.
   [[ $(property kubelet DropInPaths) == */10-kubeadm.conf* ]] ||
     write_if_changed "$STAGED/former/etc/systemd/system/kubelet.service.d/10-kubeadm.conf" 0644 "# Hides the drop-in of the package kubeadm."
 }
 
+# stage_keys: leaves a link that tells convert-node where the keys are, and stages the new text of each file that mentions KEYS_FOLDER.
 stage_keys() {
   local file
   ln -s "$KEYS_FOLDER" "$STAGED/keys"

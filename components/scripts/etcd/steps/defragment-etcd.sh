@@ -1,7 +1,9 @@
 # shellcheck disable=SC2034 # shared scripts use what seems unused here
 # Frees the unused space in etcd's databases, for `kubeadm-ha etcd defragment`, and prints a line for each result. A member does not answer
-# meanwhile, so the members take turns, and only while all are healthy. cli/commands/etcd/defragment.ts calls these actions:
-#   begin   compacts the history during the alarm NOSPACE, and prints `member ID ADDRESS NAME` for each member, in the order of their turns
+# while it is defragmented. So only one member is defragmented at a time, and only while all are healthy.
+# etcd raises the alarm NOSPACE when a database reaches its quota, and then refuses writes until the alarm is disarmed.
+# cli/commands/etcd/defragment.ts runs this step several times, each time with one ACTION:
+#   begin   compacts the history if NOSPACE is raised, and prints `member ID ADDRESS NAME` for each member, in the order of their turns
 #   member  defragments the member with MEMBER_ID
 #   end     disarms the alarm NOSPACE
 # MEMBERS has a line for each host with an etcd member: name address. STACKED is set if the members run on control plane nodes.
@@ -11,6 +13,7 @@
 : "${HOST_NAME:?}" "${MEMBERS:?}" "${ACTION:?}" "${MEMBER_ID:=}" "${STACKED:=}"
 
 RUN_AGAIN="run \`kubeadm-ha etcd defragment\` again"
+# find_healthy_member looks among ETCD_HOSTS, and sets HEALTHY_MEMBER to the address of a member that answers reads.
 ETCD_HOSTS=$MEMBERS
 SEE_MEMBERS="\`kubeadm-ha etcd members\` shows their state; repair etcd, then $RUN_AGAIN"
 
@@ -38,24 +41,27 @@ list_turns() {
   done <<<"$members"
 }
 
-# defragment_in_turn: defragments MEMBER_ID, and waits until all members serve. A stacked member's API server has no other member, so the
-# load balancer may drop it meanwhile. It gets time to return before the next member's turn. During NOSPACE it may not be ready at all.
+# defragment_in_turn: defragments MEMBER_ID, and waits until all members answer reads again.
+# With stacked etcd, the API server on the member's node uses only this member, so the load balancer may drop that API server meanwhile.
+# The function therefore waits for it too, but only if it was ready before. During NOSPACE it may not be ready at all.
 defragment_in_turn() {
   local member name peer client api_server=''
-  # This selects the name, the peer URL and the client URL of the member MEMBER_ID.
+  # etcd_members prints a line for each member. `pick etcd` selects columns of those lines: here the name, the peer URL and the client URL.
   member=$(etcd_members | pick etcd 'name peer client' id="$MEMBER_ID")
   [[ -n $member ]] || die "etcd no longer has the member $MEMBER_ID" "$RUN_AGAIN"
   read -r name peer client <<<"$member"
   if [[ -n $STACKED ]] && api_answers "$(host_of "$peer"):6443" /readyz; then api_server=$(host_of "$peer"):6443; fi
   defragment_member "$MEMBER_ID" "$name" "$(host_of "$client")"
+  # After a timeout, require_all_healthy ends the step with the names of the unhealthy members.
   wait_until 120 "etcd's members" every_member_serves || require_all_healthy
   [[ -z $api_server ]] || wait_until 120 "the API server of $name" api_answers "$api_server" /readyz ||
     warn "the API server of $name is not ready again after 120 s" "see \`kubeadm-ha status\`"
 }
 
-# every_member_serves: sets UNHEALTHY to the names of the members that do not serve. A learner never does.
+# every_member_serves: succeeds if all members answer a read, which a learner never does. Sets UNHEALTHY to the names of those that do not.
 every_member_serves() {
   local members name peer
+  # This value stays if even the list of members cannot be read.
   UNHEALTHY="the member at $HEALTHY_MEMBER"
   members=$(etcd_members 2>>"$LOG") || return 1
   UNHEALTHY=''
@@ -79,7 +85,7 @@ current_alarms() {
   printf '%s' "$alarms"
 }
 
-# own_status ADDRESS FIELD: prints a field of that member's `endpoint status`.
+# own_status ADDRESS FIELD: prints a field of `etcdctl endpoint status`, as the member at this address reports it about itself.
 own_status() {
   etcdctl_at "$1" endpoint status -w fields 2>>"$LOG" | status_field "$2"
 }
@@ -94,11 +100,12 @@ leader_last() {
   pick etcd 'id peer name' id="$leader" <<<"$members"
 }
 
-# compact_history: drops the former values of all keys. The API servers do that every five minutes, but not while they cannot write.
+# compact_history: drops the old revisions of all keys. The API servers do that every five minutes, but not while etcd refuses writes.
 compact_history() {
   local revision said
   revision=$(own_status "$HEALTHY_MEMBER" Revision)
-  # The process gets 20 s more than etcdctl's own ten minutes, so that etcdctl can report its timeout.
+  # ETCDCTL_SECONDS limits the process. It is 20 s more than etcdctl's own ten minutes, so that etcdctl can report its timeout.
+  # The error "has been compacted" means that nothing was left to do.
   said=$(ETCDCTL_SECONDS=620 etcdctl_at "$HEALTHY_MEMBER" --command-timeout=10m compact --physical "$revision" 2>&1) ||
     [[ $said == *"has been compacted"* ]] || die "etcd does not compact its history: ${said##*$'\n'}" "$SEE_MEMBERS"
   printf 'compacted the history up to revision %s\n' "$revision"

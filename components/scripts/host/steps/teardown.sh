@@ -9,25 +9,27 @@
 # Uses os/debian-updates.sh (allow_automatic_updates), os/debian.sh (is_installed, remove_packages), os/packages.sh (installed_by_us).
 : "${HOST_NAME:?}" "${ROLE:?}" "${CLUSTER_ID:?}" "${LOGIN_USER:?}"
 
-# A step that still runs here would undo the teardown. With TAKE_OVER, the teardown ends the step that holds the host's lock.
+# A step that still runs here would undo the teardown. TAKE_OVER makes the teardown end that step, instead of waiting for the host's lock.
 export TAKE_OVER=yes
 
 main() {
   tear_down
-  # run_step would flush without a time limit.
+  # run_step, which calls main, would flush the disks afterwards without a time limit. That is turned off in favor of a flush with a limit.
   # shellcheck disable=SC2034
   FLUSH_AT_END=no
   within 60 '' flush_to_disk
 }
 
-# tear_down: does the work. `within SECONDS WHAT COMMAND...` gives up a part that hangs, and adds WHAT to LEFTOVERS (teardown-limits.sh).
+# tear_down: erases the host. `within SECONDS WHAT COMMAND...` (teardown-limits.sh) gives the command up if it hangs, and then adds the
+# description WHAT to the array LEFTOVERS. STATE is /var/lib/kubeadm-ha, which has the file MARKER.
 tear_down() {
   if [[ ! -f $MARKER ]]; then
     note "nothing of ours here"
-    # An interrupted preparation or teardown may have left the scripts and a half-written marker.
+    # An interrupted preparation or teardown may have left the scripts and a half-written marker. They go if STATE has no other files.
     [[ -n $(find "$STATE" -type f ! -name 'marker.*' 2>>"$LOG" || true) ]] || remove_our_folders
     return
   fi
+  # `owner` prints the cluster id, the host's name and the role from the marker.
   if [[ $(owner) != "$CLUSTER_ID $HOST_NAME $ROLE" ]]; then
     note "this machine now belongs to $(owner): left as it is"
     return
@@ -42,8 +44,8 @@ tear_down() {
   within 60 "the settings for the network and for updates" remove_host_settings
   # An interrupted preparation of an earlier release may have left etcd's image mounted.
   within 15 "the mounts below $STATE" unmount_below "$STATE/"
-  # If something had to stay, so do the packages: a package's script would wait for a service that does not stop, and the next teardown
-  # needs the programs.
+  # If something could not be removed, the packages stay too. A package's removal script would wait for a service that does not stop, and
+  # the next teardown needs the programs. Leftovers that an earlier teardown has reported since the last boot no longer count.
   if [[ -n $(unreported_leftovers) ]]; then
     LEFTOVERS+=("the packages")
   else
@@ -51,7 +53,7 @@ tear_down() {
     within 60 "the user of Prometheus" clean_prometheus
   fi
   within 60 "empty directories" remove_folders
-  # This ends the step if there are leftovers that no earlier teardown has reported.
+  # This fails the step if there are leftovers that no earlier teardown has reported. A repeated teardown thus gets past this point.
   report_leftovers
   remove_repository_keys
   if ((${#LEFTOVERS[@]} == 0)); then note "clean"; else note "ended, and has left: $(printf '%s; ' "${LEFTOVERS[@]}")"; fi
@@ -82,10 +84,13 @@ remove_host_settings() {
   [[ ! -e /etc/hosts ]] || write_hosts_entries ""
 }
 
+# remove_our_folders: removes kubeadm-ha's own directories: its state with the marker, its scripts (in LIBRARY), its logs, and the files
+# that `kubeadm-ha repair` has moved aside in /usr.
 remove_our_folders() {
   if has_mounts_below "$STATE/"; then empty "$STATE"; else rm -rf "$STATE"; fi
+  # The log's directory is deleted below.
   LOG=/dev/null
-  # `run` goes first, so that begin-teardown.sh never uses scripts of which some are already deleted.
+  # The script `run`, which starts the installed steps, goes first. So begin-teardown.sh never uses a half-deleted set of scripts.
   rm -f "$SCRIPTS/run"
   rm -rf "$LIBRARY" /run/kubeadm-ha "$LOG_DIRECTORY" /usr/kubeadm-ha-aside
 }
@@ -95,6 +100,7 @@ clean_prometheus() {
   installed_by_us prometheus-node-exporter || return 0
   # An interrupted installation leaves the service masked.
   attempt systemctl unmask --runtime prometheus-node-exporter
+  # If any package of Prometheus is still installed, it needs the user.
   if is_installed 'prometheus*'; then return; fi
   attempt userdel prometheus
   # remove_folders later removes the directories in FOLDERS that are empty.
