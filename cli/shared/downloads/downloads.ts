@@ -102,7 +102,7 @@ export function releaseDownloads(
   const { etcd, mirror } = spec;
   const { version, cluster } = spec.kubernetes;
   const intermediateEtcdReleases = intermediate === undefined ? [] : [intermediate];
-  // An external etcd comes as an archive, and so needs no image. kubeadm's list keeps the image for a stacked and an existing etcd.
+  // An external etcd comes as an archive, and so needs no image.
   const needsEtcdImage = etcd.topology !== "external";
   const images = new Set([
     ...expectedImages(version, cluster, needsEtcdImage),

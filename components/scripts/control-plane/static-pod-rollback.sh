@@ -80,7 +80,8 @@ failing_static_pod() {
 last_error() {
   local logs line
   # find selects the three newest log files that were written after the manifest. cut removes the three columns that containerd puts in
-  # front of each line. grep matches the errors of klog (E0104 …, F0104 …) and of etcd's JSON, and lines that begin with `error` or `panic`.
+  # front of each line. grep matches the errors of klog (E0104 …, F0104 …) and of etcd's JSON, and lines that begin with
+  # `error` or `panic`.
   mapfile -t logs < <(find /var/log/pods -path "*/kube-system_$1-$HOST_NAME""_*/$1/*.log" -newer "$MANIFESTS/$1.yaml" -printf '%T@ %p\n' \
     2>>"$LOG" | sort -n | cut -d ' ' -f 2- | tail -n 3)
   line=$({ ((${#logs[@]} == 0)) || cat "${logs[@]}"; } | cut -d ' ' -f 4- | grep -E '^(Error|error|panic|[EF][0-9]{4} )|"level":"(error|fatal|panic)"' |

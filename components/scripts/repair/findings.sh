@@ -60,7 +60,7 @@ pod_log() {
   [[ -z $newest ]] || tail -n 5000 "${newest#* }" | sed -E 's/^[^ ]+ std(out|err) [FP] //'
 }
 
-# This pattern matches the lines in which programs say why they exit. It is searched in the whole log, because a long stack trace may follow.
+# This pattern matches the lines in which programs say why they exit. The whole log is searched, because a long stack trace may follow.
 LAST_WORDS='^panic: |^fatal error: |^unexpected fault address|"level":"(panic|fatal)"|level=fatal|^F[0-9]{4} |command failed|^(Error|containerd): '
 LAST_WORDS+='|^exec .*: |\[ALERT\] .*(parsing|annot|failed)|\[emerg\] |Failed to start (ContainerManager|cAdvisor)|failed to load plugin.*cri'
 # Ordinary errors only count in the last 40 lines, because a healthy service logs some too.

@@ -19,7 +19,7 @@ export interface FragmentContext {
   readonly report: Report;
 }
 
-/** The top-level keys of containerd's config.toml. `containerd.settings` is only the CRI section, so these keys get a message of their own. */
+/** The top-level keys of containerd's config.toml. `containerd.settings` is only the CRI section, so these keys get a special message. */
 const containerdTopLevel = [
   "version",
   "root",

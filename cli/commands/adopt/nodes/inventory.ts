@@ -3,7 +3,10 @@
 import { sectionsIn } from "../../../shared/hosts/sections";
 import type { FoundNode } from "../foundCluster";
 
-/** The first words of the lines in the section `facts` of components/scripts/inspection/steps/read-node.sh, which explains each kind. */
+/**
+ * The kinds of lines in the section `facts` of components/scripts/inspection/steps/read-node.sh. Each line is `KIND VALUE`, such as
+ * "package kubeadm", "cgroup v1" or "driver systemd".
+ */
 type Fact =
   | ("package" | "program" | "unit" | "kill-mode" | "swap" | "cgroup")
   | ("logins" | "resolver" | "proxy" | "driver" | "edited" | "timer");

@@ -40,7 +40,7 @@ export function dropRefusedSettings(
 ): Accepted {
   const problemsWith = (allowed: readonly string[]): Problem[] =>
     validationProblems(setting, leaves, version, allowed);
-  // The validation runs twice. The first pass finds the keys for `allowUnknownKeys`. The second allows them, and finds what is still refused.
+  // The validation runs twice. The first pass finds the keys for `allowUnknownKeys`. The second finds what is refused even then.
   const unknown = problemsWith([])
     .filter(isKnownToProgram)
     .map(({ path }) => withoutIndexes(path));

@@ -64,7 +64,7 @@ export function keysOf(spec: Spec, stackEntries: Files, hosts: readonly HostIden
   const filesOnHosts: Record<string, string> = {};
   for (const file of keyNames.flatMap(pkiFileNamesOf)) {
     const path = `/etc/kubernetes/pki/${file}`;
-    const copies = nodesWithKeys.map(({ sections: copies }) => copies.get(`pki/${file}`));
+    const copies = nodesWithKeys.map(({ sections }) => sections.get(`pki/${file}`));
     const text = commonText(path, copies);
     if (text !== undefined) filesOnHosts[file] = text;
     else reportObstacle(`no control plane has ${path}`, "put a copy of the file there");
