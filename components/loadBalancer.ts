@@ -54,24 +54,26 @@ export class LoadBalancer extends pulumi.ComponentResource {
   }
 
   /**
-   * Verifies that every load balancer reaches every API server, and that the virtual IP leads to them. The steps follow the joins, and run
-   * again when a control plane node has joined again.
+   * Registers the steps that verify that every load balancer reaches every API server, and that the virtual IP leads to the API servers.
+   * The steps come after the joins of the control plane nodes.
    *
-   * @param verified the cluster's smoke test. Load balancers on control plane nodes wait for it, because it may take long, and a host runs
-   *   one step at a time.
+   * @param clusterSmokeTest the step with the cluster's smoke test. A host runs one step at a time, and the smoke test may take long, so
+   *   load balancers on control plane nodes wait for it.
    */
-  verify(controlPlanes: readonly JoinedNode[], verified: remote.Command): remote.Command[] {
+  verify(controlPlanes: readonly JoinedNode[], clusterSmokeTest: remote.Command): remote.Command[] {
     const { balancer } = this;
     if (balancer === undefined) return [];
-    const smokeTest = loadBalancerOnControlPlanes(this.args.spec) ? [verified] : [];
+    const smokeTest = loadBalancerOnControlPlanes(this.args.spec) ? [clusterSmokeTest] : [];
     return this.hosts.map((host) =>
       runStep(host, "verify-load-balancer", {
         parameters: loadBalancerVerification(balancer, this.args.spec),
         parent: this,
+        // A node that joins again gets a new Node object with a new UID, which makes this step run again.
         runsAgainFor: {
           JOINED: pulumi.all(controlPlanes.map(({ uid }) => uid)).apply((uids) => uids.join(" ")),
         },
         dependsOn: [...this.configured, ...controlPlanes.map(({ joined }) => joined), ...smokeTest],
+        // The step prints no secret, so its warnings can be shown.
         publicOutput: true,
       }),
     );
@@ -79,13 +81,14 @@ export class LoadBalancer extends pulumi.ComponentResource {
 
   private configure(balancer: ManagedLoadBalancerSpec): remote.Command[] {
     const { spec, state, pki } = this.args;
-    // New hosts come last, so that the others, including the host with the virtual IP, already know them when they start.
-    // The state knows the step `configure-load-balancer` as `<host>-configure`.
+    // New hosts come last. When a new host starts, the existing hosts, including the host with the virtual IP, then know it already.
+    // In the state, the step `configure-load-balancer` has the name `<host>-configure`.
     const existingHosts = this.hosts.filter((host) => state.has(`${host.name}-configure`));
     const newHosts = this.hosts.filter((host) => !existingHosts.includes(host));
     const configured: remote.Command[] = [];
     for (const host of [...existingHosts, ...newHosts]) {
       const parameters = balancerParameters(balancer, spec, host, pki);
+      // Each step waits for the step of the previous host.
       const options = { parent: this, dependsOn: [host.prepared, configured.at(-1)] };
       configured.push(runStep(host, "configure-load-balancer", { parameters, ...options }));
     }

@@ -15,7 +15,9 @@ import { replacementHook, type KeepReason } from "./replacementHook";
 
 /** The hooks of one cluster in one run. A hook is registered when a resource first needs it. */
 export class ClusterHooks {
+  /** The hooks around a step's SSH connection, such as the wait for the host's SSH server. */
   readonly connection: ConnectionHooks;
+  /** The list of the steps that the program has asked for in this run. */
   readonly ledger: Ledger;
 
   private readonly replacementHooks = new Map<KeepReason, pulumi.ResourceHook>();
@@ -33,7 +35,7 @@ export class ClusterHooks {
     this.ledger = new Ledger(cluster, existing);
   }
 
-  /** The hooks of a resource that must not be replaced. */
+  /** Returns the hooks that refuse to replace a resource. @param reason why it must stay, such as `identity` for the cluster's keys. */
   keep(reason: KeepReason): pulumi.ResourceHookBinding {
     const hook =
       this.replacementHooks.get(reason) ?? replacementHook(this.cluster, reason, this.existing);
@@ -41,7 +43,7 @@ export class ClusterHooks {
     return { beforeCreate: [hook] };
   }
 
-  /** The hooks of a Command whose warnings are shown. */
+  /** Returns the hooks that show the warnings in a Command's output. A Command is the resource that runs a step. */
   warn(): pulumi.ResourceHookBinding {
     this.warning ??= warningHook(this.cluster);
     return { afterCreate: [this.warning], afterUpdate: [this.warning] };
@@ -55,7 +57,7 @@ export function provideHooks(cluster: pulumi.Resource, hooks: ClusterHooks): voi
   hooksByResource.set(cluster, hooks);
 }
 
-/** Lets a function run before each step of a cluster. If it throws, the step fails before its host is contacted. */
+/** Makes `guard` run before each step of a cluster. If `guard` throws, the step fails before its host is contacted. */
 export function beforeEachStep(cluster: pulumi.Resource, guard: ConnectionHooks["guard"]): void {
   const hooks = hooksByResource.get(cluster);
   if (hooks) hooks.connection.guard = guard;
@@ -71,7 +73,12 @@ export const inheritHooks: pulumi.ResourceTransformation = (args) => {
   return undefined;
 };
 
-/** Returns the resource option `hooks` for a child of this parent. The option is empty on mocks, which cannot register hooks. */
+/**
+ * Returns the resource option `hooks` for a child of this parent. The option is empty in tests with Pulumi's mocks, which cannot register
+ * hooks.
+ *
+ * @param choose picks the child's hooks, as in `(hooks) => hooks.warn()`.
+ */
 export function hooksOption(
   parent: pulumi.Resource | undefined,
   choose: (hooks: ClusterHooks) => pulumi.ResourceHookBinding,
@@ -99,7 +106,8 @@ function hooksOf(parent: pulumi.Resource | undefined): ClusterHooks {
 function warningHook(cluster: string): pulumi.ResourceHook {
   return new pulumi.ResourceHook(
     `kubeadm-ha-warnings-${cluster}`,
-    // When kubeadm-ha runs as a plugin, `pulumi.log` only finds the engine in the async context that has created the cluster.
+    // When kubeadm-ha runs as a plugin, `pulumi.log` only finds Pulumi's engine in the async context that has created the cluster.
+    // `AsyncResource.bind` keeps that context for the hook.
     AsyncResource.bind(async ({ newOutputs }: pulumi.ResourceHookArgs) => {
       for (const text of warningsIn(String(newOutputs?.["stdout"] ?? ""))) {
         await pulumi.log.warn(text);

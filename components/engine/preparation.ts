@@ -1,5 +1,5 @@
-// Registers a host's step `prepare`, which installs packages, images and the scripts of all later steps. Its program, the one bash file
-// with all that, is large. So it is uploaded by SFTP if the host allows that, and otherwise sent on standard input.
+// Registers a host's step `prepare`, which installs packages, images and the scripts of all later steps. The step's "program" is one large
+// bash file that contains those scripts. The program is uploaded by SFTP if the host allows that, and otherwise sent on standard input.
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -28,11 +28,14 @@ export interface Preparation<S extends PrepareStep> {
   readonly step: S;
   readonly parameters: StepInputs<S> & { readonly HOST_NAME: string };
   readonly program: Program;
-  /** Whether the host takes files by SFTP. Otherwise the program goes on standard input, of which Pulumi's state has two copies. */
+  /** Whether the host takes files by SFTP. An upload is preferred, because Pulumi's state keeps two copies of a step's standard input. */
   readonly acceptsUpload: pulumi.Input<boolean>;
   /** Whether the state has an upload for the host. */
   readonly wasUploaded: boolean;
-  /** The host's claim, which follows its teardown. The upload waits for it, so nothing is on a host that the stack could not erase. */
+  /**
+   * The step that writes the host's claim. It comes after the host's teardown is registered. The upload waits for this step, so the stack
+   * never puts anything on a host that it could not erase again.
+   */
   readonly claim: remote.Command;
 }
 
@@ -47,26 +50,26 @@ export function runPreparation<S extends PrepareStep>(
   { step, parameters, program, acceptsUpload, wasUploaded, claim }: Preparation<S>,
   { parent, dependsOn }: Pick<StepOptions, "parent"> & { dependsOn: readonly pulumi.Resource[] },
 ): remote.Command {
-  const name = `${host}-upload`;
-  // A host in maintenance is not contacted, so it keeps what the state has.
+  const uploadName = `${host}-upload`;
+  // A host in maintenance (`isOutOfReach`) is not contacted, so it has an upload only if the state has one already.
   const shouldUpload = target.isOutOfReach ? wasUploaded : acceptsUpload;
-  // The list has the one upload, or is empty.
+  // This returns a list with the upload, or an empty list if the program goes on standard input.
   const registerUploads = async (): Promise<remote.CopyToRemote[]> => {
-    // A preview may not know yet whether the host takes SFTP, and then assumes an upload. `apply` would skip its function for an unknown
-    // value, and the preview could not show the changed parameters. `settle` also resolves for such a value.
+    // A preview may not know yet whether the host takes SFTP. `apply` would skip its function then, and the preview could not show the
+    // changed parameters. `settle` resolves anyway, with `known` undefined, and an upload is assumed.
     const { known } = await settle(pulumi.output(shouldUpload));
     if (known?.value === false) return [];
-    return [upload(name, target, program, { parent, dependsOn: [claim] })];
+    return [upload(uploadName, target, program, { parent, dependsOn: [claim] })];
   };
   const uploads = pulumi.output(registerUploads());
-  // After an upload, standard input only has a short script that checks the file's digest and runs the file.
+  // After an upload, standard input only has three variables and `uploadRunner`, a short script that checks the file's digest and runs it.
   const programText = uploads.apply((registered) =>
     registered.length === 0
       ? withoutComments(program.text)
       : assignments({
           PROGRAM_FILE: remoteFileName(target),
           PROGRAM_DIGEST: program.digest,
-          PROGRAM_UPLOAD: name,
+          PROGRAM_UPLOAD: uploadName,
         }) + uploadRunner(),
   );
   return command(
@@ -76,6 +79,7 @@ export function runPreparation<S extends PrepareStep>(
     { parent, dependsOn: [claim, ...dependsOn], options: { dependsOn: uploads } },
     {
       create: standardInputStep(step, target.host.login.user),
+      // The program's text comes after the parameters.
       stdin: standardInput(step, target, parameters, { after: programText }),
     },
   );
@@ -105,8 +109,9 @@ function upload(
 }
 
 /**
- * Returns the upload's name in the login user's home. The plugin copies again only for another content or another name, so the name changes
- * with everything that may mean another machine or another home. `begin-teardown.sh` relies on the form of this name.
+ * Returns the upload's name in the login user's home. `CopyToRemote` only copies again if the content or the name changes. So the name
+ * depends on everything that may mean another machine or another home, such as `generation`, which the user raises after a reinstallation.
+ * `begin-teardown.sh` relies on the form of this name.
  */
 function remoteFileName({ host: { login }, generation, machineId }: StepTarget): string {
   const machine = [login.host, login.port, login.user, login.hostKey, generation];

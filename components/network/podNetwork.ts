@@ -1,4 +1,5 @@
-// Describes each value of `network.cni.plugin` in one form, so that the preflight, the firewall and the smoke test need not know plugins.
+// Describes each pod network (each value of `network.cni.plugin`) by the same fields. The preflight, the firewall and the smoke test read
+// these fields, and need no special case for a plugin.
 import { ciliumKernel, ciliumPorts } from "../../config/constants/cilium";
 import { endpointOf } from "../../config/facts/topology";
 import type { CniSpec, Spec } from "../../config/schema/spec";
@@ -21,15 +22,18 @@ export interface PodNetwork {
   readonly images: readonly string[];
   /** TCP ports that must be free on a node. */
   readonly ports: readonly number[];
-  /** What a node's kernel must have: the oldest version, `btf`, or the name of a module. */
+  /** What a node's kernel must have: a minimum version such as `5.10`, `btf` for BPF's type information, or a module's name. */
   readonly kernelNeeds: readonly string[];
-  /** The TCP ports at which other nodes must reach a node. */
+  /** The TCP ports of a node that the other nodes must be able to reach. */
   readonly innerPorts: readonly number[];
   /** The UDP ports of the network's tunnels. */
   readonly overlayPorts: readonly number[];
-  /** The interfaces by which the packets of all pods reach a node, as nftables' patterns. Empty if they may come by a network card. */
+  /**
+   * The interfaces through which the packets of all pods reach a node, as nftables' patterns. The firewall admits these interfaces. The
+   * list is empty if such packets may arrive on a network card, and the firewall then admits the pod subnets instead.
+   */
   readonly podInterfaces: readonly string[];
-  /** Whether the preflight refuses a node whose address is on the loopback interface. */
+  /** Whether a node's address must be on a network card, not on the loopback interface. The preflight checks that. */
   readonly needsNetworkCard: boolean;
   /** Whether `kubeadm-ha status` and the alerts expect kube-proxy even where they find none of its pods. */
   readonly needsKubeProxy: boolean;
@@ -40,9 +44,10 @@ export interface PodNetwork {
 }
 
 type Plugin = CniSpec["plugin"];
+/** Maps each plugin's name to the type of its settings: `SettingsByPlugin["flannel"]` is `network.cni` with `plugin: flannel`. */
 type SettingsByPlugin = { readonly [Cni in CniSpec as Cni["plugin"]]: Cni };
 
-/** All about one value of `network.cni.plugin`. */
+/** Builds the description of one plugin's network from `network.cni` and the other settings. */
 interface PluginRecord<P extends Plugin> {
   readonly network: (cni: SettingsByPlugin[P], spec: Spec) => PodNetwork;
 }
@@ -50,6 +55,7 @@ interface PluginRecord<P extends Plugin> {
 const vxlanPort = 8472;
 const wireguardPort = 51871;
 
+// These two texts say what each mode of the network needs between the hosts. They are the end of `help`.
 const flannelNeeds =
   "vxlan by UDP 8472; host-gw in one layer-2 network that forwards pods' addresses; on VMware: ethtool -K INTERFACE tx-checksum-ip-generic off";
 

@@ -1,7 +1,7 @@
 // Puts lists of hosts and differences between settings into words, for the lines of a plan.
 import { isTree } from "../../config/common/tree";
 
-/** Joins words: "w1", "w1 and w2", or "w1, w2, w3, w4, w5 and 95 more". */
+/** Joins words: "w1", "w1 and w2", or "w1, w2, w3, w4, w5 and 95 more". @param most how many words of a long list are shown. */
 export function formatList(words: readonly string[], most = 5): string {
   // "and 1 more" would be no shorter than the word itself.
   const shown =
@@ -14,7 +14,7 @@ export function ofHosts(noun: string, hosts: readonly string[]): string {
   return `the ${noun}${hosts.length > 1 ? "s" : ""} of ${inTurn(hosts)}`;
 }
 
-/** Names the hosts, and how many of them change at a time. */
+/** Names the hosts, and how many of them change at a time: "w1, w2 and w3, 2 at a time". */
 export function inTurn(hosts: readonly string[], atOnce = 1): string {
   if (hosts.length < 2) return formatList(hosts);
   if (atOnce === 1) return `${formatList(hosts)}, one at a time`;
@@ -35,22 +35,23 @@ export function flattened(value: unknown, path = ""): FlatSettings {
   );
 }
 
-/** Returns a phrase for each setting that differs, such as `event-ttl 1h → 2h`. */
+/** Returns a phrase for each setting that differs, such as `event-ttl 1h → 2h`. If a value may not be printed, only the key is. */
 export function differences(before: FlatSettings, after: FlatSettings): string[] {
   return [...new Set([...Object.keys(after), ...Object.keys(before)])].flatMap((key) => {
-    const was = before[key];
-    const is = after[key];
-    if (was === is) return [];
-    if (![was, is].every((value) => isShown(key, value))) return [key];
-    return [`${key} ${was ?? "default"} → ${is ?? "default"}`];
+    const oldValue = before[key];
+    const newValue = after[key];
+    if (oldValue === newValue) return [];
+    if (![oldValue, newValue].every((value) => isShown(key, value))) return [key];
+    return [`${key} ${oldValue ?? "default"} → ${newValue ?? "default"}`];
   });
 }
 
 /** Whether a value may be printed. A plan gets into pull requests and chats, and people put passwords into arguments and URLs. */
 function isShown(key: string, value = "default"): boolean {
   const mayBeSecret = /secret|password|token|auth\b|credential|header|key\b/i.test(key);
-  // A URL with a login or a query has an `@` or a `?`.
+  // `@` and `?` are ruled out, because they mark a URL with a login or a query.
   const isShortPlainWord = /^[^\s@?]{1,40}$/.test(value);
+  // Of a setting whose name suggests a secret, only these harmless values are printed.
   const isSwitch = ["default", "true", "false"].includes(value);
   return mayBeSecret ? isSwitch : isShortPlainWord;
 }

@@ -1,3 +1,4 @@
+// Runs Helm on the user's machine, for the Helm charts that a stack file names. A `ChartFault` is an error about such a chart.
 import { spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -31,6 +32,7 @@ export class Helm {
       throw new ChartFault(`a chart needs Helm on this machine, but ${error}; ${installAdvice}`);
     }
     this.version = stdout.trim();
+    // The first number is the major version, as in v4.0.1.
     if (Number(/\d+/.exec(stdout)?.[0]) >= 4) return;
     throw new ChartFault(
       `this machine has Helm ${this.version}, which is too old; ${installAdvice}`,
@@ -49,12 +51,14 @@ export class Helm {
   }
 
   /**
-   * Runs Helm. Other users can read the arguments, so a secret must be in `input` or in a file of {@link write}.
+   * Runs Helm. Other users of this machine can read the arguments, so a secret must be in `input` or in a file of {@link write}.
    *
-   * @param zone the time zone in which a chart sees the present time.
+   * @param input Helm's standard input.
+   * @param zone Helm's time zone. Rendering a chart in two zones reveals whether it prints the present time (nondeterminism.ts).
    */
   run(args: readonly string[], input = "", zone = "UTC"): HelmResult {
-    // Pulumi's variables contain the stack's secrets. The variables for a proxy and for the system's CAs stay.
+    // Helm does not inherit the user's settings for Helm and Kubernetes, nor Pulumi's variables, which contain the stack's secrets. All
+    // other variables stay, such as those for a proxy and for the system's CAs.
     const inherited = Object.entries(process.env).filter(
       ([name]) => !/^(HELM_|KUBE|PULUMI_)/i.test(name),
     );

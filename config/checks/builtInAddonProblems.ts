@@ -8,17 +8,17 @@ import type { Settings } from "./rules/rule";
 type AddonSettings = Settings<"addons" | "ingress" | "localStorage">;
 
 /**
- * Checks that none of the user's add-ons competes with the built-in add-ons `ingress` (Traefik) and `localStorage`, by installing the same
- * controller again or by adding a second default class.
+ * Checks that none of the user's add-ons competes with the built-in add-ons `ingress` (Traefik) and `localStorage`
+ * (local-path-provisioner). An add-on competes if it installs the same controller again, or adds a second default class.
  *
- * @param contents the contents of each add-on. Without them, charts count as having no objects.
+ * @param contents the objects of each of the user's add-ons. Without this argument, only manifests are read, and charts count as empty.
  */
 export function builtInAddonProblems(
   settings: AddonSettings,
   contents?: readonly AddonContents[],
 ): Problem[] {
   if (!settings.ingress?.enabled && !settings.localStorage?.enabled) return [];
-  // `shown.manifest` has an add-on's objects as a preview shows them: complete, but for the values of Secrets and large schemas.
+  // `shown.manifest` lists an add-on's objects as a preview shows them. Only the values of Secrets and large schemas are left out there.
   return (contents ?? addonsOf(settings).map(cachedContents)).flatMap(({ shown }, index) =>
     (shown["manifest"] ?? [])
       .flatMap((object) => conflictOf(object, settings) ?? [])
@@ -26,6 +26,7 @@ export function builtInAddonProblems(
   );
 }
 
+/** Says how an object of an add-on conflicts with a built-in add-on, and what to do; `undefined` if there is no conflict. */
 function conflictOf(object: unknown, { ingress, localStorage }: AddonSettings): string | undefined {
   const kind = valueAt(object, "kind");
   const name = String(valueAt(object, "metadata.name"));
@@ -39,6 +40,7 @@ function conflictOf(object: unknown, { ingress, localStorage }: AddonSettings): 
       return `its IngressClass ${name} would be a second default, whose Ingresses Traefik would take; set \`ingress.defaultClass: false\`, or remove its annotation ingressclass.kubernetes.io/is-default-class`;
   }
   if (kind !== "StorageClass" || !localStorage?.enabled) return undefined;
+  // `local-path` is the name of the built-in StorageClass.
   if (name === "local-path" || valueAt(object, "provisioner") === localPathProvisioner)
     return `its StorageClass ${name} belongs to a second local-path-provisioner; remove the add-on, or remove \`localStorage\``;
   return isDefault

@@ -11,7 +11,10 @@ import type { BundleSettings } from "./source";
 /** What a bundle must have, without the packages' dependencies. */
 export interface BundleNeeds {
   readonly images: readonly string[];
-  /** The packages whose version does not matter. Those of kubeadm-ha cover all settings, so that a later edit needs no new bundle. */
+  /**
+   * The packages whose version does not matter: the user's and kubeadm-ha's. The list has kubeadm-ha's packages for every role and every
+   * setting, so that a later edit of the stack file needs no new bundle.
+   */
   readonly packages: readonly string[];
   /** The older versions at which worker pools keep their kubelets, with the setting `kubeletVersion`. */
   readonly kubelets: readonly string[];
@@ -22,14 +25,14 @@ export interface BundleNeeds {
 }
 
 /**
- * Lists the needs of these settings.
+ * Lists what a bundle for these settings must have.
  *
  * @param versions the settings' version of Kubernetes, and then the versions of an upgrade.
- * @param withCharts whether to render the charts for their images.
+ * @param withCharts whether to render the Helm charts, which is how their images are found.
  * @throws Failure if a chart cannot be rendered.
  */
 export function bundleNeedsOf(
-  { spec, name, passwords, planned }: BundleSettings,
+  { spec, name: stackFileName, passwords, planned }: BundleSettings,
   versions: readonly string[],
   architectures: readonly Architecture[],
   withCharts = true,
@@ -39,23 +42,24 @@ export function bundleNeedsOf(
     const previous = specs[i - 1];
     const etcdBefore = previous && wantedEtcdRelease(previous);
     const etcdAfter = wantedEtcdRelease(current);
-    // Some upgrades of etcd must pass through a late patch release of the old minor version, which the bundle then needs too.
+    // Some upgrades of etcd must pass through a late patch release of the old minor version. The bundle needs that release too.
     const intermediate = etcdBefore && etcdAfter && intermediateBetween(etcdBefore, etcdAfter);
-    const charts = withCharts ? shownCharts(current, name, passwords) : undefined;
+    const charts = withCharts ? shownCharts(current, stackFileName, passwords) : undefined;
     return downloadsOf(current, intermediate, charts);
   });
-  // For a cluster without a stack file, `kubeadm-ha init` may still choose either pod network, so the bundle also covers the other one.
+  // `planned` is only set for a future cluster, which has no stack file yet. `kubeadm-ha init` may still choose either pod network for it,
+  // so the bundle also covers `alternative`, the settings with the other network.
   if (planned !== undefined) downloadsByVersion.push(downloadsOf(planned.alternative));
   const distinct = (pick: (list: Downloads) => readonly string[]): string[] => [
     ...new Set(downloadsByVersion.flatMap(pick)),
   ];
-  // Only Kubernetes' packages have a version.
-  const debianVersions = distinct(({ packages }) =>
+  // Only Kubernetes' packages have a version. A version that is not one of `versions` is that of a pool's older kubelet.
+  const packageVersions = distinct(({ packages }) =>
     packages.flatMap(({ version }) => version ?? []),
   );
   return {
     images: distinct(({ images }) => images.map(({ source }) => source)),
-    // Nodes that change to Docker's package also download the distribution's containerd, in case they must be rolled back.
+    // "containerd" is always included: a node that changes to Docker's package also downloads the distribution's, for a rollback.
     packages: [
       ...new Set([
         ...allRolePackages,
@@ -64,7 +68,7 @@ export function bundleNeedsOf(
         ...userPackagesOf(spec),
       ]),
     ],
-    kubelets: debianVersions.filter((version) => !versions.includes(version)),
+    kubelets: packageVersions.filter((version) => !versions.includes(version)),
     archives: distinct(({ archives }) => archives.map(({ source }) => source)).filter((url) =>
       architectures.some((architecture) => url.endsWith(`-${architecture}.tar.gz`)),
     ),

@@ -10,7 +10,7 @@ import type { PlannedFault } from "./faults";
 
 /** Time limits of a drill, in seconds. */
 export const limits = {
-  /** How long the cluster may take to look healthy before the fault. One slow answer is no reason to refuse. */
+  /** How long to wait for a healthy cluster before the fault, so that one slow answer does not make the command refuse the drill. */
   health: 15,
   /** For how long writes may fail before the drill counts as failed. */
   downtime: 10,
@@ -21,14 +21,16 @@ export const limits = {
 /** What a drill needs. */
 export interface DrillContext {
   readonly hosts: Pick<StackHosts, "run">;
-  /** The clients that are already writing to the API. */
-  // A client's `problem` says why it has not written yet, and `downtimeSince` gives its longest time without a write, in seconds.
+  /**
+   * The clients on this machine that keep writing to the API. A client's `problem` says why it has not written yet. `downtimeSince` gives
+   * its longest time without a write, in seconds.
+   */
   readonly clients: readonly Pick<Client, "problem" | "downtimeSince">[];
-  /** Waits until the cluster is healthy, or until a time in milliseconds since 1970. */
+  /** Waits until the cluster is healthy, at most until `deadline` (milliseconds since 1970). It returns the last status either way. */
   readonly waitForHealth: (deadline: number) => Promise<Status>;
   /** Runs the smoke test. @throws Failure if the cluster does not work. */
   readonly requireSmokeTest: () => Promise<void>;
-  /** Is called when the fault has begun, and reports what applications notice of it. */
+  /** This optional function is called when the fault has begun. It reports what applications notice of the fault. */
   readonly watch?: (() => Promise<void>) | undefined;
   readonly print: (line: string) => void;
 }
@@ -44,7 +46,7 @@ export async function runDrill(
 ): Promise<void> {
   await requireWrites(clients);
   const begin = Date.now();
-  const secondsAfter = (): string => ((Date.now() - begin) / 1000).toFixed(0);
+  const secondsSinceBegin = (): string => ((Date.now() - begin) / 1000).toFixed(0);
   // The step returns at once, and the host itself ends the fault after `DURATION` seconds.
   await hosts.run(host, "begin-drill", { ...parameters, DURATION: String(seconds) });
   print(`${host}: the fault has begun`);
@@ -61,12 +63,12 @@ export async function runDrill(
   print(`downtime: ${downtime.toFixed(1)} s`);
   if (status.state !== "healthy") {
     throw new Failure(
-      `${secondsAfter()} s after the fault began, the cluster still has problems:\n${problemLines(status.problems)}`,
+      `${secondsSinceBegin()} s after the fault began, the cluster still has problems:\n${problemLines(status.problems)}`,
     );
   }
-  const recovery = secondsAfter();
+  const recoverySeconds = secondsSinceBegin();
   await requireSmokeTest();
-  print(`healthy after ${recovery} s`);
+  print(`healthy after ${recoverySeconds} s`);
   if (downtime > limits.downtime)
     throw new Failure(`the API accepted no writes for more than ${limits.downtime} s`);
 }

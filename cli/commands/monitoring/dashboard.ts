@@ -7,6 +7,7 @@ import { backupAgeOf, jobs, seriesOf } from "./jobs";
 /** A panel of the dashboard: one query over time. */
 interface Panel {
   readonly title: string;
+  /** The query, in PromQL. */
   readonly expr: string;
   /** The name of each line, made of the query's labels. */
   readonly legend: string;
@@ -14,17 +15,21 @@ interface Panel {
   readonly unit: string;
 }
 
-const host = "{{host}}";
+/** The legend that names each line after its label `host`. */
+const hostLegend = "{{host}}";
+
 /** PromQL for the 99th percentile of a histogram over five minutes, with one line for each value of the label `by`. */
 const percentile99 = (buckets: string, by: string): string =>
   `histogram_quantile(0.99, sum by (le, ${by}) (rate(${buckets}[5m])))`;
 
 /** Returns what the dashboard shows, in the order in which requests flow. */
 function panelsOf(spec: NamedSpec): readonly Panel[] {
+  // `series("up", 'job="x"')` gives the selector `up{cluster="prod",job="x"}`, which only matches this cluster.
   const series = seriesOf(spec);
   const balancer = managedLoadBalancerOf(spec);
-  const hasMembers = spec.etcd.topology !== "existing";
-  const inProxy = `proxy="${haproxyBackend}"`;
+  const managesEtcd = spec.etcd.topology !== "existing";
+  // HAProxy's metrics have the name of the backend, here that of the API servers, in the label `proxy`.
+  const apiBackendMatcher = `proxy="${haproxyBackend}"`;
   const panels: Panel[] = [
     {
       title: "Alerts",
@@ -37,7 +42,7 @@ function panelsOf(spec: NamedSpec): readonly Panel[] {
     panels.push({
       title: "Who has the virtual IP",
       expr: series("node_network_address_info", `address="${balancer.virtualIp}"`),
-      legend: host,
+      legend: hostLegend,
       unit: "none",
     });
   }
@@ -45,14 +50,14 @@ function panelsOf(spec: NamedSpec): readonly Panel[] {
     panels.push(
       {
         title: "API servers that each load balancer reaches",
-        expr: series("haproxy_backend_active_servers", inProxy),
-        legend: host,
+        expr: series("haproxy_backend_active_servers", apiBackendMatcher),
+        legend: hostLegend,
         unit: "none",
       },
       {
         title: "Connections through load balancers",
-        expr: series("haproxy_backend_current_sessions", inProxy),
-        legend: host,
+        expr: series("haproxy_backend_current_sessions", apiBackendMatcher),
+        legend: hostLegend,
         unit: "none",
       },
     );
@@ -74,24 +79,24 @@ function panelsOf(spec: NamedSpec): readonly Panel[] {
       unit: "s",
     },
   );
-  if (hasMembers) {
+  if (managesEtcd) {
     panels.push(
       {
         title: "etcd: size of the database",
         expr: series("etcd_mvcc_db_total_size_in_bytes"),
-        legend: host,
+        legend: hostLegend,
         unit: "bytes",
       },
       {
         title: "etcd: slowest 1 % of the writes to disk",
         expr: percentile99(series("etcd_disk_wal_fsync_duration_seconds_bucket"), "host"),
-        legend: host,
+        legend: hostLegend,
         unit: "s",
       },
       {
         title: "etcd: who is the leader",
         expr: series("etcd_server_is_leader"),
-        legend: host,
+        legend: hostLegend,
         unit: "none",
       },
     );
@@ -118,17 +123,17 @@ function panelsOf(spec: NamedSpec): readonly Panel[] {
     {
       title: "Space left on the fullest file system",
       expr: `min by (host) (${series("node_filesystem_avail_bytes", 'fstype!="tmpfs"', `job="${jobs.host}"`)} / ${series("node_filesystem_size_bytes")})`,
-      legend: host,
+      legend: hostLegend,
       unit: "percentunit",
     },
     {
       title: "Time until the first certificate expires",
       expr: `${series("kubeadm_ha_certificate_expiry_timestamp_seconds")} - time()`,
-      legend: host,
+      legend: hostLegend,
       unit: "s",
     },
   );
-  if (hasMembers) {
+  if (managesEtcd) {
     panels.push({
       title: "Age of etcd's newest backup",
       expr: backupAgeOf(spec),
@@ -144,6 +149,7 @@ const panelSize = { w: 12, h: 8 };
 
 /** Returns a dashboard that Grafana can import. The user chooses the data source there. */
 export function dashboard(spec: NamedSpec): unknown {
+  // Grafana replaces `${datasource}` with the user's choice for the variable that `templating` declares below.
   const datasource = { type: "prometheus", uid: "${datasource}" };
   return {
     title: `Kubernetes cluster ${spec.name}`,

@@ -9,8 +9,10 @@ import { dashboard } from "./dashboard";
 import { accessFiles, hostJobs, scrapeJobs } from "./jobs";
 
 /**
- * Renders the files that `kubeadm-ha monitoring` writes for Prometheus and Grafana, by file name.
+ * Renders the files that `kubeadm-ha monitoring` writes, by file name. scrape.yml and rules.yml are for a plain Prometheus, values.yaml is
+ * for the Helm chart kube-prometheus-stack, and dashboard.json is for Grafana.
  *
+ * @param access the certificates and the key with which Prometheus logs in to Kubernetes' components.
  * @param runbooks the address of the page with the runbooks, for the alerts' links.
  */
 export function monitoringFiles(
@@ -34,13 +36,13 @@ export function monitoringFiles(
  * Returns values for the Helm chart kube-prometheus-stack. The chart finds Kubernetes' components and a stacked etcd itself, and has alerts
  * for them, so the values only add what the chart cannot know.
  *
- * @param alerts the alerts about hosts.
+ * @param alerts the alerts that the chart lacks, which `alertsOf` returns for `source: "hosts"`.
  */
 function chartValues(spec: NamedSpec, alerts: readonly Alert[]): unknown {
-  const etcd = etcdHostsOf(spec).map(({ address }) => address);
+  const etcdAddresses = etcdHostsOf(spec).map(({ address }) => address);
   return {
     // The chart cannot find an external etcd, so it gets the addresses. An etcd that the user manages is not scraped.
-    ...(etcd.length > 0 && { kubeEtcd: { endpoints: etcd } }),
+    ...(etcdAddresses.length > 0 && { kubeEtcd: { endpoints: etcdAddresses } }),
     ...(spec.etcd.topology === "existing" && { kubeEtcd: { enabled: false } }),
     ...(!isKubeadmAddonEnabled(spec, "proxy") && { kubeProxy: { enabled: false } }),
     prometheus: { prometheusSpec: { additionalScrapeConfigs: hostJobs(spec) } },

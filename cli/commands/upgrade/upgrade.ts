@@ -42,31 +42,41 @@ import { VersionInFile } from "./versionInFile";
 
 /** The options of `kubeadm-ha upgrade`. */
 export interface UpgradeOptions extends StackOptions {
+  /** The releases that the user has chosen for the minor versions on the way. */
   readonly via?: readonly string[];
   readonly dryRun?: true;
   readonly json?: true;
   readonly yes?: true;
 }
 
-/** Shows the route to a version, and takes it. @throws Failure if something stands against it, or a run fails. */
+/**
+ * Shows the route to a version, and upgrades the cluster along it.
+ *
+ * @param wanted an exact release, such as 1.37.4, or a minor version, such as 1.37, for which a release is chosen.
+ * @throws Failure if something prevents the upgrade, or a run fails.
+ */
 export async function upgrade(wanted: string, options: UpgradeOptions): Promise<void> {
   const stack = await readStack(options);
   const { spec } = stack.settings;
   const stackFlags = options.stack === undefined ? [] : ["--stack", options.stack];
   const { stackFile } = await readConfiguration(stack.name, stackFlags, options.configFile);
+  // A stack file without hosts means that the settings are in the user's program.
   if (!("controlPlanes" in stackFile.values)) {
     throw new Failure(
       "your program passes the cluster's settings as arguments, which this command cannot change",
       "raise kubernetes.version in the program by one minor version, run `pulumi up`, and repeat that",
     );
   }
+  // This object rewrites `kubernetes.version` in the stack file's text, before each run.
   const file = new VersionInFile(stackFile.fileName, stackFile.text?.project ?? "");
+  // `cluster` has the cluster's resources in Pulumi's state, and `state` tells from them which parameters each step has last applied.
   const cluster = await stack.state();
   const state = appliedIn(cluster);
+  // The position has the version that a run has last `verified`, and the version of an unfinished upgrade, if one has `begun`.
   const position = positionOf(state, spec);
   const hosts = new StackHosts(stack);
+  // The survey asks the hosts which releases they are offered, and what they cannot download.
   const survey = new UpgradeSurvey(spec, hosts, (host) => passwordsFor(stack, host), state);
-  // `wanted` is an exact release, such as 1.37.4, or a minor version, such as 1.37, for which a release must be chosen.
   const target = valid(wanted) ?? (await chooseRelease(minorOfTarget(wanted), position, survey));
   const doneText = arrivalText(spec, target);
   if (needsNoRun(target, spec, position, cluster)) {
@@ -80,6 +90,7 @@ export async function upgrade(wanted: string, options: UpgradeOptions): Promise<
   let report = routeReport;
   let plans: Plan[] = [];
   try {
+    // A route is clear if no download is missing, and no client uses an API that the route removes.
     if (isClear(routeReport)) {
       const firstStackText = file.textWith(versions[0] ?? target);
       const preview = await withProgress(
@@ -154,12 +165,13 @@ interface UpgradeRequest {
   readonly state: StackState;
 }
 
-/** Chooses the route, and asks the hosts what they cannot download for it. */
+/** Chooses the route, and asks the hosts what they cannot download for it. A hop is one run of the route, with its settings. */
 async function reportOf(request: UpgradeRequest, survey: UpgradeSurvey): Promise<UpgradeReport> {
   const { target, via, position } = request;
   const from = position.verified;
-  const ends = [position.begun ?? target, target].map((version) => minor(version));
-  const offer = await survey.offer([...minorsBetween(position, target), ...ends]);
+  // The hosts are also asked about the minor versions of the target and of an unfinished upgrade, not only about those in between.
+  const endMinors = [position.begun ?? target, target].map((version) => minor(version));
+  const offer = await survey.offer([...minorsBetween(position, target), ...endMinors]);
   const versions = versionsOnRoute(position, target, { via, offered: offer.releases });
   const hops = hopsOf(request.stackFile, request.state, versions);
   const missing = await survey.missing(from, hops, offer);
@@ -172,10 +184,11 @@ async function reportOf(request: UpgradeRequest, survey: UpgradeSurvey): Promise
       intermediateEtcd: intermediate,
     })),
     missing,
-    // An upgrade that has begun has passed this check already, and the API may be unavailable until that upgrade has ended.
+    // The check for removed APIs is skipped if the upgrade has begun. It has passed then, and the API may be down until the upgrade ends.
     removedApis: position.begun === undefined ? await survey.removedApis(from, target) : [],
     warnings: [
       ...remarksOn(from, hops),
+      // `complaints` are apt's messages about sources that it could not read, which may explain the missing packages.
       ...(missing.packages.length > 0 ? offer.complaints : []),
       ...survey.warnings,
     ],
@@ -187,14 +200,18 @@ function emptyReportAt(from: string): UpgradeReport {
   return { version: 1, from, runs: [], missing, removedApis: [], warnings: [] };
 }
 
-/** A run that changes hosts stores a record when it begins, and the same record again when it ends. */
+/** A run that changes hosts stores a record in one resource when it begins, and the same record in another resource when it ends. */
 function hasLastRunEnded({ component, resources }: ClusterState): boolean {
   const recordOf = (point: string): unknown =>
     resources.find(({ name }) => name === `${component}-run-${point}`)?.outputs["record"];
   return recordOf("begun") === recordOf("ended");
 }
 
-/** Previews the first run on a copy of the stack file with this text. The plans also show the user's other edits. */
+/**
+ * Previews the first run on a copy of the stack file with this text. The plans also show the user's other edits.
+ *
+ * @returns a plan for each cluster of the program, and as `downloads` what the hosts cannot download for that run.
+ */
 async function previewFirstRun(
   text: string,
   file: StackFile,

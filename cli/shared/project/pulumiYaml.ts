@@ -13,8 +13,10 @@ import { invisibleIn, retype } from "../../../config/sources/invisibleCharacters
 import { readLocalFile, whyUnreadable } from "../../../config/sources/readLocalFile";
 import { unknownTags } from "../../../config/sources/yamlSchemas";
 
-// These scalar types give the values that a program gets from Pulumi, which reads them in Go and passes them on as JSON.
-
+/**
+ * Defines a YAML type for js-yaml: a text that matches the pattern gets the value that `construct` returns. The types of `schema` below
+ * give the values that a program gets from Pulumi, which reads them in Go and passes them on as JSON.
+ */
 const scalar = (name: string, pattern: RegExp, construct: (text: string) => unknown): Type =>
   new Type(`tag:yaml.org,2002:${name}`, {
     kind: "scalar",
@@ -26,7 +28,7 @@ const scalar = (name: string, pattern: RegExp, construct: (text: string) => unkn
 const integerPattern =
   /^(?:[-+]_*)?(?:0_*x_*[\da-f][\da-f_]*|0_*o_*[0-7][0-7_]*|0_*b_*[01][01_]*|\d[\d_]*)$/i;
 const floatPattern = /^[-+]?(?:\.\d[\d_]*|\d[\d_]*(?:\.[\d_]*)?)(?:e[-+]?\d+)?$/i;
-/** A date such as `2027-3-1`, perhaps with a time: after a space without a time zone, or after a `T` with one. */
+/** A date such as `2027-3-1`, perhaps with a time. A time after a space has no time zone, and a time after a `T` must have one. */
 const timePattern =
   /^(\d{4})-(0?[1-9]|1[0-2])-(0?[1-9]|[12]\d|3[01])(?:(?: (?=[\d:.]+$)|[Tt](?=.*(?:Z|[-+]\d\d:\d\d)$))(\d\d:\d\d:\d\d(?:\.\d+)?)(Z|[-+]\d\d:\d\d)?)?$/;
 
@@ -45,6 +47,7 @@ function timeOf(text: string): string {
   return `${date} ${clock} ${zone === "Z" ? "+0000 UTC" : `${offset} ${offset}`}`;
 }
 
+/** The `implicit` types apply to values without a tag, and the `explicit` types to values with a tag such as `!!binary`. */
 const schema = FAILSAFE_SCHEMA.extend({
   implicit: [
     scalar("null", /^(?:|~|null|Null|NULL)$/, () => null),
@@ -89,7 +92,7 @@ export function readPulumiYaml(
     if (error instanceof ExcessiveAliases) {
       throw new Failure(`${shown} cannot be read: ${error.reason}`, "use fewer aliases");
     }
-    // The error's own message quotes the lines around it, which may have a secret.
+    // The error's own message quotes the lines around it, which may have a secret. So only its position and `publicReason` are shown.
     const { line = 0, column = 0 } = (error.mark as Partial<typeof error.mark> | undefined) ?? {};
     const fix =
       invisibleFix(text, line) ??
@@ -103,7 +106,8 @@ export function readPulumiYaml(
 }
 
 /**
- * Names the last invisible character up to the line of an error, because YAML may only notice such a character some lines later.
+ * Returns advice that names the last invisible character, such as a no-break space, up to the line of an error. Earlier lines count too,
+ * because the parser may only notice such a character some lines later. Comments are skipped.
  *
  * @param lastLine the line of the error, counted from 0.
  */
@@ -116,7 +120,7 @@ function invisibleFix(text: string, lastLine: number): string | undefined {
     : `line ${index + 1} has ${invisibleByLine[index] ?? ""}; ${retype}`;
 }
 
-/** Finds bytes that are not UTF-8. Reading the file has turned them into the replacement character, U+FFFD. */
+/** Finds bytes that are not UTF-8. In `text` they have become U+FFFD, but a valid file may have that character too, so the bytes decide. */
 function encodingFault(file: string, text: string): SyntaxFault | undefined {
   const offset = text.indexOf("\uFFFD");
   if (offset === -1 || isUtf8(readFileSync(file))) return undefined;
@@ -143,8 +147,8 @@ function goSyntaxFault(text: string): SyntaxFault | undefined {
   let isUnquotedValue = false;
   let followsCommentLine = false;
   for (const token of new Lexer().lex(text)) {
-    // The lexer announces a value without quotes by a token of the type `scalar`. The text that follows has no type, whatever it looks
-    // like.
+    // The lexer announces a value without quotes by a token of the type `scalar`. The next token is the value's text, which gets no type
+    // here, because `tokenType` could mistake it for syntax.
     const type: ReturnType<typeof CST.tokenType> = isUnquotedValue ? null : CST.tokenType(token);
     if (isUnquotedValue && bracketDepth > 0 && /^:|\?/.test(token)) {
       const what = "a value inside [ ] or { } that has a `?`, or begins with `:`";
@@ -159,6 +163,7 @@ function goSyntaxFault(text: string): SyntaxFault | undefined {
     // Go skips tabs between lines that are only comments.
     if (type !== "space" && type !== "newline")
       followsCommentLine = type === "comment" && isFirstInLine(text, offset);
+    // The lexer inserts these tokens as signals. They are not in the text, so they do not move the offset.
     const isOnlyLexerMark = type === "scalar" || type === "doc-mode" || type === "flow-error-end";
     if (!isOnlyLexerMark) offset += token.length;
     isUnquotedValue = type === "scalar";

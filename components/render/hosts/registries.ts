@@ -38,12 +38,14 @@ export interface RegistryFile {
 const ownershipMark = "Written by kubeadm-ha for the setting registries.";
 
 /**
- * The kubelet's file with logins. It also reads /var/lib/kubelet/config.json, but `kubeadm reset` deletes that before a node joins again.
+ * The kubelet's file with logins. The kubelet would also read /var/lib/kubelet/config.json, but `kubeadm reset` deletes that file before a
+ * node joins again.
  */
 export const kubeletLogins = "/.docker/config.json";
 
 /**
- * Whether `mirror.images` has a CA or a login. If so, {@link registryFiles} has its `hosts.toml`, and the preparation does not write it.
+ * Whether `registries` has a CA or a login for `mirror.images`, the default mirror of all registries. If so, {@link registryFiles} includes
+ * that mirror's `hosts.toml`. Otherwise the step `prepare` writes that file.
  */
 export function coversDefaultMirror({ registries, mirror }: ImageSources): boolean {
   const entry = registryEntryFor(mirror.images ?? "", registries);
@@ -77,8 +79,8 @@ function hostsFile(host: string, content: object): RegistryFile {
 }
 
 /**
- * Builds the kubelet's file with logins, if it gets any. The kubelet needs them too, because containerd before 2.1 does not send the header
- * of a `hosts.toml` to a registry's token service.
+ * Builds the kubelet's file with logins; the list is empty if the kubelet gets no login. A login in `hosts.toml` is not enough, because
+ * containerd before 2.1 does not send that header to a registry's token service.
  */
 function kubeletLoginFiles(settings: Registries): RegistryFile[] {
   const auths = settings.registries
@@ -89,17 +91,17 @@ function kubeletLoginFiles(settings: Registries): RegistryFile[] {
   return [{ path: kubeletLogins, mode: "0600", text: `${json}\n` }];
 }
 
-/** Builds the parameter `FILES` of `configure-registries`. */
+/** Builds the parameter `FILES` of the step `configure-registries`. */
 export function fileLines(files: readonly RegistryFile[]): string {
   return files.map(({ path, mode, text }) => `${path} ${mode} ${base64(text)}`).join("\n");
 }
 
-/** Builds the parameter `SERVERS` of `check-registries`, which tests each mirror with TLS, and each registry with a CA or a login. */
+/** Builds the parameter `SERVERS` of the step `check-registries`. It lists each HTTPS mirror, and each registry with a CA or a login. */
 export function serverLines(settings: Registries): string {
   const { registries, mirror } = settings;
   const mirrorApis = [
     ...registries.flatMap(({ mirrors = [] }) => mirrors.map(registryApiOf)),
-    // A mirror with a path has two possible API roots, and it is not known here which one it serves. Only the last one is tested.
+    // `mirror.images: https://host/a` can mean the API https://host/a/v2 or https://host/v2/a. Only the last of the two is tested.
     ...(coversDefaultMirror(settings) ? defaultMirrorApis(mirror.images).slice(-1) : []),
   ].filter((api) => api.startsWith("https:"));
   const isMirror = (entry: RegistrySpec): boolean =>
@@ -113,7 +115,10 @@ export function serverLines(settings: Registries): string {
   return [...new Set(lines)].join("\n");
 }
 
-/** Builds the line "HOST API_ROOT alone|mirrors LOGIN CA". The login and the CA are in base64, or "-". */
+/**
+ * Builds the line "HOST API_ROOT alone|mirrors LOGIN CA". `alone` marks a registry that is the only source of its images, and `mirrors`
+ * any other server. The login and the CA are in base64, or "-".
+ */
 function serverLine(api: string, isMirror: boolean, settings: Registries): string {
   const entry = registryEntryFor(api, settings.registries);
   const host = entry?.host ?? comparableHostOf(api);
@@ -136,13 +141,14 @@ function isOnlySourceOfItsImages(entry: RegistrySpec, settings: Registries): boo
   );
 }
 
+/** Builds the content of a registry's `hosts.toml`. containerd tries the `host` tables in their order, and then `server`. */
 function hostsToml(host: string, settings: Registries): object {
   const server = originOf(host);
   const mirrors = mirrorApisOf(host, settings);
   return {
     server,
     ...caAndLoginOf(server, settings),
-    // containerd 1.6 ignores a file without this table.
+    // containerd 1.6 ignores a file without a `host` table, so a registry without mirrors lists itself.
     host: hostTables(mirrors.length > 0 ? mirrors : [`${server}/v2`], settings),
   };
 }
@@ -156,8 +162,8 @@ function hostTables(apis: readonly string[], settings: Registries): object {
 }
 
 /**
- * Returns a host's CA and login. The login is an HTTP header, which containerd sends only to this host. containerd's own settings for
- * logins would need a restart for each change, and `ctr` ignores them.
+ * Returns the keys of `hosts.toml` for a URL's CA and login. The login is an HTTP header, which containerd sends only to this host. The
+ * settings for logins in config.toml are not used, because each change would need a restart of containerd, and `ctr` ignores them.
  */
 function caAndLoginOf(url: string, settings: Registries): object {
   const entry = registryEntryFor(url, settings.registries);

@@ -32,19 +32,20 @@ export function clusterAddressesOf({ spec }: ClusterConfig): ClusterAddresses {
 /** Returns the cluster's name, versions and endpoint, and each host's role, address and login. */
 export function inventoryOf({ spec, logins, bastion }: ClusterConfig): Inventory {
   const virtualIp = managedLoadBalancerOf(spec)?.virtualIp;
-  const ssh = ({ host, port, user }: SshLogin): string => `${user}@${host}:${port}`;
+  const sshAddressOf = ({ host, port, user }: SshLogin): string => `${user}@${host}:${port}`;
   return {
     name: spec.name,
     kubernetesVersion: spec.kubernetes.version,
     ...(spec.etcd.topology === "external" && { etcdVersion: etcdVersionOf(spec, spec.etcd) }),
     endpoint: endpointText(spec),
     ...(virtualIp !== undefined && { virtualIp }),
-    ...(bastion !== undefined && { bastion: ssh(bastion) }),
+    // The bastion is the jump host through which SSH reaches the hosts.
+    ...(bastion !== undefined && { bastion: sshAddressOf(bastion) }),
     hosts: hostEntriesOf(spec).map(({ role, host: { name, address, maintenance } }) => ({
       name,
       role,
       address,
-      ssh: ssh(loginOf({ logins }, name)),
+      ssh: sshAddressOf(loginOf({ logins }, name)),
       ...(maintenance && { maintenance }),
     })),
   };

@@ -1,3 +1,4 @@
+// The types of what a cluster's Kubernetes resources, such as the nodes and the pod network, get from the parts that are created first.
 import type { remote } from "@pulumi/command";
 import type * as pulumi from "@pulumi/pulumi";
 
@@ -17,13 +18,13 @@ export interface ExternalEtcd {
   readonly membersChecked: remote.Command;
   /** A text that changes when members were removed, so that the API servers' updates run again. */
   readonly membersRemoved: pulumi.Output<string>;
-  /** The members' joins, after which all members are healthy. */
+  /** The steps that join the members. All members are healthy after these steps. */
   readonly joined: readonly remote.Command[];
-  /** The client certificate with which the API servers log in to etcd. */
+  /** The client certificate and key with which the API servers log in to etcd. */
   readonly apiServerClient: Leaf;
-  /** The last step of the replacement of a lost CA of etcd, if there is one. No host may get its certificates before that step. */
+  /** The last step that gives etcd a new CA, if the previous CA's key was lost. No host may get its certificates before that step. */
   readonly caReplaced: remote.Command | undefined;
-  /** With the setting `adopt`, the step after which the running etcd has accepted a certificate of the stack, and has a snapshot. */
+  /** Only with the setting `adopt`: the step after which the running etcd has accepted a certificate of the stack, and has a snapshot. */
   readonly takenOver: remote.Command | undefined;
 }
 
@@ -33,14 +34,16 @@ export interface ClusterContext {
   readonly name: string;
   /** The cluster's component. */
   readonly parent: pulumi.Resource;
+  /** The user's settings, with the secrets and the files that they name. */
   readonly config: ClusterConfig;
   /** What earlier runs have done. */
   readonly state: StackState;
+  /** The cluster's CAs and keys. */
   readonly pki: ClusterPki;
   readonly hosts: Hosts;
   /** The resources after which the API's endpoint accepts connections. */
   readonly endpointReady: readonly pulumi.Resource[];
-  /** The last move to another endpoint; `undefined` for a cluster whose endpoint has never moved. */
+  /** The latest change of the API's endpoint to another address; `undefined` if the endpoint has never changed. */
   readonly move: EndpointMove | undefined;
   /** The external etcd; `undefined` with a stacked or an existing etcd, which have no component. */
   readonly etcd: ExternalEtcd | undefined;
@@ -52,8 +55,8 @@ export interface ClusterContext {
   readonly settings: ClusterSettings;
   /** The id of the last restore of etcd; empty if there has been no restore. */
   readonly restoreId: string;
-  /** The parent of the steps that come before the joins, and of the step that installs the pod network. */
+  /** The Pulumi parent of the steps that come before the nodes join, and of the step that installs the pod network. */
   readonly beforeJoins: pulumi.Resource;
-  /** The parent of the steps that come after the joins. */
+  /** The Pulumi parent of the steps that come after the nodes have joined. */
   readonly afterJoins: pulumi.Resource;
 }

@@ -8,11 +8,10 @@ pod_in() {
   { parse_manifest "$(<"$1")"; } 2>/dev/null
 }
 
-# user_pod_parts container|file: prints the containers or the paths of the pods that the setting staticPods has put on this host, or is
-# about to.
+# user_pod_parts container|file: prints the containers, or the paths of the files, of the user's static pods (the setting staticPods).
 user_pod_parts() {
   local list
-  # PRESENT_PODS lists what may be on this host, and WANTED_PODS what the stack file wants (user-pods.sh).
+  # Both variables name files: PRESENT_PODS lists the pods that may be on this host, and WANTED_PODS those of the stack file (user-pods.sh).
   for list in "$PRESENT_PODS" "$WANTED_PODS"; do parts_in "$list" "$1" "$(pods_in "$list")"; done
 }
 
@@ -20,12 +19,15 @@ user_pod_parts() {
 our_pod_names() {
   local pod
   printf 'kube-system/%s\n' kube-apiserver kube-controller-manager kube-scheduler
+  # The file existing-etcd says that the user runs etcd, so an etcd pod here is not ours. STOPPED_MANIFESTS has the pods that a step has
+  # stopped.
   if [[ ! -f $STATE/existing-etcd && (-f $MANIFESTS/etcd.yaml || -f $STOPPED_MANIFESTS/etcd.yaml) ]]; then echo kube-system/etcd; fi
   # A container is listed as NAMESPACE/POD-HOST/CONTAINER, because the kubelet appends the host's name to a static pod's name.
   for pod in $(user_pod_parts container); do echo "${pod%"-$HOST_NAME"/*}"; done
 }
 
-# second_manifests: prints a line for each further file that defines one of those pods: the pod, a tab, and the path, quoted for the shell.
+# second_manifests: finds the files that are not ours, but define a pod of our_pod_names. It prints a line for each: the pod, a tab, and the
+# path, quoted for the shell.
 second_manifests() {
   local file pod ours
   ours=$(printf '%s\n' "$MANIFESTS"/{etcd,kube-{apiserver,controller-manager,scheduler}}.yaml && user_pod_parts file)
@@ -38,7 +40,7 @@ second_manifests() {
   done
 }
 
-# refuse_second_manifests: ends the step if there is such a file, with which the pod can neither be changed nor stopped.
+# refuse_second_manifests: ends the step if one of our pods has a second manifest, because the step could neither change nor stop that pod.
 refuse_second_manifests() {
   local pod file found='' files=()
   while IFS=$'\t' read -r pod file; do
@@ -50,6 +52,7 @@ refuse_second_manifests() {
 
 # require_running_as_written: ends the step if a static pod of kubeadm runs with another image or other arguments than in its manifest.
 require_running_as_written() {
+  # runs_as_written sets `difference`.
   local name difference
   for name in $(static_pods); do
     # The kubelet may be replacing the pod, and gives an API server a minute to end.
@@ -72,9 +75,10 @@ runs_as_written() {
   done
 }
 
-# compare_container NAME POD-JSON CONTAINER-JSON: fails if the image or the arguments differ, and sets the caller's `difference`. That text
-# leaves out the arguments' values, which may be secret. The kubelet expands variables. So if a value has a `$`, only the argument's name is
-# compared, and if a name has a `$`, no argument is compared.
+# compare_container NAME POD-JSON CONTAINER-JSON: fails if the manifest and the running container differ in their image or arguments, and
+# sets the caller's `difference`. That text leaves out the arguments' values, which may be secret.
+# The kubelet expands variables such as $(NAME), so a text with a `$` may differ in the running container. If an argument's value has a `$`,
+# only its name is compared. If a name has a `$`, no argument is compared.
 compare_container() {
   local found wanted_image image arguments
   # jq prints both images, and the names of the arguments that only one side has. $expanded has the names of the arguments with a `$`.
@@ -98,8 +102,8 @@ compare_container() {
   return 1
 }
 
-# is_same_image WANTED RUNNING: succeeds unless the two names are known to mean different images. containerd may record any of an image's
-# names, so different tags are compared by their digests. A name with a digest tells no version, and always passes.
+# is_same_image WANTED RUNNING: succeeds unless the two names are known to mean different images. Equal tags pass, and so does a name with a
+# digest, which tells no version. Different tags are compared by their digests, because containerd may record any of an image's names.
 is_same_image() {
   local wanted=$1 running=$2 digests
   if [[ ${wanted##*:} == "${running##*:}" || $wanted$running == *sha256:* ]]; then return 0; fi

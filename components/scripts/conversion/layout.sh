@@ -1,5 +1,6 @@
-# Finds out, for `kubeadm-ha convert`, where a node differs from a node with packages and kubeadm's paths. Nothing here changes the node.
-# A program or a unit is called loose if no package has installed it. KEYS_FOLDER is where the other installer keeps the cluster's keys.
+# `kubeadm-ha convert` gives a node of another installer, such as kubespray, apt packages and kubeadm's usual paths. These functions find
+# out what has to be converted, and change nothing. A program or a systemd unit is called loose if no package has installed it.
+# KEYS_FOLDER is the directory in which the other installer keeps the cluster's keys.
 # Uses conversion/conversion.sh (with_usual_keys), host/containerd-version.sh (containerd_version).
 # Uses inspection/services.sh (command_of, property), os/debian.sh (package_of).
 
@@ -24,9 +25,11 @@ missing_programs() {
   done
 }
 
-# programs_named SERVICE [NAME...]: prints the programs with the service's name or these names, in PATH or beside the service's program.
+# programs_named SERVICE [NAME...]: prints the path of each program that is called SERVICE or NAME. It searches PATH, and the directory of
+# the program that the service runs.
 programs_named() {
   local own
+  # command_of prints the running service's program, and then its arguments, one a line.
   own=$(command_of "$1" | sed -n 1p)
   # /bin and /sbin are links into /usr, so sed gives each program one spelling.
   PATH=${own%/*}:$PATH type -aP "$@" | sed -E 's|^/s?bin/|/usr&|' | sort -u || true
@@ -45,7 +48,8 @@ without_packaged() {
   done
 }
 
-# loose_units SERVICE: prints the unit and the drop-ins that would take precedence over the command of the package's unit.
+# loose_units SERVICE: prints the service's loose unit and drop-ins that would override the package's command: those with an ExecStart, and
+# a 10-kubeadm.conf, which has the name of the drop-in of kubeadm's package.
 loose_units() {
   local file
   for file in $(property "$1" FragmentPath) $(property "$1" DropInPaths); do
@@ -68,7 +72,7 @@ running_containerd_version() {
   PATH=$(dirname "$(command_of containerd | sed -n 1p)"):$PATH containerd_version
 }
 
-# containerd_too_old PACKAGE ITS-VERSION RUNNING-VERSION: prints why that package cannot be used.
+# containerd_too_old PACKAGE ITS-VERSION RUNNING-VERSION: prints the message for a package that is older than the running containerd.
 containerd_too_old() {
   printf 'the package %s has version %s, which may not read the settings and the data of containerd %s' "$@"
 }
@@ -77,6 +81,7 @@ containerd_too_old() {
 files_with_keys_folder() {
   local file
   for file in "$MANIFESTS"/{etcd,kube-{apiserver,controller-manager,scheduler}}.yaml "$(kubelet_argument config)"; do
+    # with_usual_keys replaces KEYS_FOLDER with /etc/kubernetes/pki, so it only changes a text that names that directory.
     [[ ! -f $file || $(with_usual_keys <"$file") == "$(<"$file")" ]] || echo "$file"
   done
 }

@@ -1,5 +1,5 @@
-# Keeps config.toml in the format version (2, 3 or 4) that the installed containerd needs. containerd's service loads this file alone before
-# each start, because a system update may have installed another containerd. A failure here does not keep containerd from starting.
+# Keeps config.toml in the format version (2, 3 or 4) that the installed containerd needs. A system update may install another containerd,
+# so containerd's service runs follow_containerd_version before each start, without our other scripts. containerd starts even if that fails.
 # We switch between prepared copies, because `containerd config migrate` would write out every default, and merge the drop-ins.
 
 CONTAINERD_TOML=/etc/containerd/config.toml
@@ -12,9 +12,9 @@ containerd_version() {
   containerd --version 2>/dev/null </dev/null | sed -nE 's/^\S+ \S+ v?([0-9]+\.[0-9]+\.[0-9]+).*/\1/p' || true
 }
 
-# config_version: prints the version that config.toml must have. containerd 2 reads older versions too, but a drop-in of a later version
-# than config.toml makes 2.0 to 2.2 lose the CRI settings of config.toml, and keeps 2.3 from starting. NVIDIA's GPU Operator, for example,
-# writes its drop-in in the newest version.
+# config_version: prints the format version that config.toml must have. containerd 2 reads older formats too, but not if a drop-in has a
+# later format than config.toml: 2.0 to 2.2 then lose the CRI settings of config.toml, and 2.3 does not start. Such drop-ins do occur,
+# because NVIDIA's GPU Operator, for example, writes the newest format.
 config_version() {
   case $(containerd_version) in
     '' | 1.*) echo 2 ;;
@@ -23,8 +23,8 @@ config_version() {
   esac
 }
 
-# config_in_version VERSION: prints the wanted configuration in that version. The step's parameters have it in version 2
-# (CONTAINERD_CONFIG) and in version 3 (CONTAINERD_2_CONFIG, for containerd 2). Version 4 only moves settings that we do not write.
+# config_in_version VERSION: prints the wanted configuration in that format. The parameter CONTAINERD_CONFIG has format 2, and
+# CONTAINERD_2_CONFIG, named after containerd 2, has format 3. Format 4 only needs another number: it moves no setting that we write.
 config_in_version() {
   if [[ $1 == 2 ]]; then printf '%s\n' "$CONTAINERD_CONFIG"; else printf '%s\n' "${CONTAINERD_2_CONFIG/version = 3/version = $1}"; fi
 }
@@ -35,8 +35,8 @@ has_only_old_drop_ins() {
   grep -qsF io.containerd.grpc.v1.cri "$DROP_INS"/*.toml && ! grep -qsE '^\s*version\s*=\s*[3-9]' "$DROP_INS"/*.toml
 }
 
-# follow_containerd_version: converts config.toml, and the copy with which `kubeadm-ha drift` compares it. A file with settings that
-# somebody has added or changed stays as it is.
+# follow_containerd_version: replaces config.toml with its prepared copy in the needed format. It does the same to the baseline's copy, with
+# which `kubeadm-ha drift` compares config.toml. A file that somebody has edited matches no prepared copy, and stays as it is.
 follow_containerd_version() {
   local file folder version copy_for_drift=${CONFIG_VERSIONS%/*}/baselines/prepare/texts$CONTAINERD_TOML
   version=$(config_version)
@@ -48,7 +48,7 @@ follow_containerd_version() {
   done
 }
 
-# versions_of FILE: prints the directory that has the file's configuration in all versions, and fails if there is none.
+# versions_of FILE: prints the directory in CONFIG_VERSIONS in which one copy has the same settings as the file, and fails if there is none.
 versions_of() {
   local settings known
   [[ -f $1 ]] || return 1
@@ -62,12 +62,16 @@ versions_of() {
 }
 
 # toml_settings < TOML: prints the settings in a form that stays the same when another program writes the file again in its own style.
+# sed unifies the quotes, and removes the spaces around brackets and commas.
 toml_settings() {
   toml_lines | sed -E "s/'/\"/g; s/\s*([][,])\s*/\1/g" | LC_ALL=C sort
 }
 
-# toml_lines < TOML: prints `table.key=value` for each setting. `imports` is left out if it names only the drop-ins. awk's four lines split
-# a line into a key without quotes (\047 is the single quote) and a value, remember a [table], skip that `imports`, and print a setting.
+# toml_lines < TOML: prints `table.key=value` for each setting. The four lines of the awk program do this:
+# 1. Split the line into a key, without spaces and quotes (\047 is the single quote), and a value.
+# 2. Remember the name of a [table].
+# 3. Skip `imports` if it is empty, or names only the drop-ins.
+# 4. Print any other setting.
 toml_lines() {
   awk '{ key = $0; sub(/[=#].*/, "", key); gsub(/[ \t\r"\047]/, "", key); value = $0; sub(/^[^=]*= */, "", value) }
     key ~ /^\[/ { gsub(/[][]/, "", key); table = key "."; next }

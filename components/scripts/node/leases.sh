@@ -1,5 +1,5 @@
 # Finds out whether a node's kubelet runs. The Node's status is not enough, because it stays Ready for a while after the kubelet has died.
-# So these functions watch the kubelet renew its Lease. An argument LEASE is what lease_of has printed earlier.
+# So these functions watch the kubelet renew its Lease. An argument LEASE is an earlier output of lease_of: `RENEWAL-TIME SECONDS`.
 # Uses lib/commands.sh (cannot_check), lib/lib.sh (as_number, die), lib/wait.sh (wait_until), node/api-requests.sh (quick_request).
 # Uses node/node.sh (kube).
 
@@ -16,12 +16,11 @@ lease_was_renewed() {
   [[ -n $now && $now != "$2" ]]
 }
 
-# renews_lease NODE LEASE: waits for a renewal, and succeeds if one comes. A kubelet renews its lease four times within the lease's
-# duration, so half of that is long enough to wait. A shorter lease than the default also needs the seven seconds that a kubelet may pause
-# after a failure.
+# renews_lease NODE LEASE: waits until lease_was_renewed succeeds, and fails if no renewal comes. A kubelet renews its lease four times
+# within the lease's duration, so half of the duration is long enough to wait. A kubelet may pause for seven seconds after a failure. The
+# wait is that much longer if the duration is below the default of 40 s.
 renews_lease() {
   local seconds
-  # LEASE is `RENEWAL-TIME SECONDS`. The default duration is 40 s.
   [[ -n $2 ]] && seconds=$(as_number "${2#* }") || return 1
   wait_until $((seconds / 2 + (seconds < 40 ? 7 : 0))) "$1 to renew its lease" lease_was_renewed "$1" "$2"
 }
@@ -33,7 +32,8 @@ renew_own_lease() {
     -H 'Content-Type: application/merge-patch+json' --data-raw "{\"spec\":{\"renewTime\":\"$(date -u +%FT%T).000000Z\"}}" >/dev/null || true
 }
 
-# kubelet_runs NODE LEASE: works like renews_lease, but ends the step if the API does not answer, which would look like a dead kubelet.
+# kubelet_runs NODE LEASE: works like renews_lease, but tells a dead kubelet from an API that does not answer. If no renewal comes, it reads
+# the lease once more, and ends the step if that request fails.
 kubelet_runs() {
   local now
   [[ -n $2 ]] || return 1
@@ -47,14 +47,14 @@ own_lease() {
   lease_of "$HOST_NAME" 2>>"$LOG" || printf unknown
 }
 
-# wait_for_own_lease SECONDS LEASE: waits until this node's kubelet has renewed the lease that own_lease has printed.
+# wait_for_own_lease SECONDS LEASE: waits until this node's kubelet has renewed its lease. LEASE is an earlier output of own_lease.
 wait_for_own_lease() {
   local before=$2
   wait_until "$1" "the kubelet" own_lease_was_renewed
 }
 
-# own_lease_was_renewed: succeeds if this node's lease differs from the caller's `before`. If that is unknown, the lease is read first,
-# because any old lease would differ from the word `unknown`.
+# own_lease_was_renewed: succeeds if this node's lease differs from `before`, the variable of wait_for_own_lease. If `before` is `unknown`,
+# it is first set to the present lease. Otherwise even the lease of a dead kubelet would differ from that word.
 own_lease_was_renewed() {
   [[ $before != unknown ]] || before=$(own_lease)
   [[ $before != unknown ]] && lease_was_renewed "$HOST_NAME" "$before"
@@ -70,8 +70,8 @@ readiness_of() {
   kube get node "$1" --ignore-not-found -o 'jsonpath={.status.conditions[?(@.type=="Ready")].status}'
 }
 
-# can_end_pods NODE: succeeds if the node's kubelet works, as a drain needs. A node counts as Ready for up to a minute after its kubelet has
-# ended, and is not Ready for a moment after its kubelet has started.
+# can_end_pods NODE: succeeds if the node's kubelet works, as a drain needs. The Node's status alone can mislead in both ways: it stays
+# Ready for up to a minute after the kubelet has ended, and is not Ready for a moment after the kubelet has started.
 can_end_pods() {
   local ready lease
   { ready=$(readiness_of "$1") && lease=$(lease_of "$1"); } ||

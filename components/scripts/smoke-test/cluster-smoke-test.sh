@@ -3,8 +3,8 @@
 # - API servers reach the kubelets (kubelet-smoke-test.sh).
 # - Pods reach each other, DNS and a new Service (network-smoke-test.sh), with dual stack also by IPv6 (ipv6-smoke-test.sh).
 # - A NetworkPolicy is enforced, where the pod network does that (policy-smoke-test.sh).
-# A check that fails sets FAULT to the reason, and FIX to what the user should do. A check that one of the user's policies prevents is
-# skipped (user-policies.sh). An argument NAMES has the names of nodes, a line each.
+# A check that fails sets FAULT to the reason, and FIX to what the user should do. A check is skipped if one of the user's policies prevents
+# it: a NetworkPolicy, or admission control that refuses the test's objects (user-policies.sh). An argument NAMES lists nodes, one a line.
 # Uses cluster/cluster.sh (nodes_down), lib/lib.sh (as_number, die, note), lib/records.sh (except), lib/wait.sh (wait_until).
 # Uses node/node-smoke-test.sh (fault), node/node.sh (api_answers, kube), smoke-test/ipv6-smoke-test.sh (check_dual_stack).
 # Uses smoke-test/kubelet-smoke-test.sh (check_kubelets_answer).
@@ -13,8 +13,8 @@
 # Uses smoke-test/test-pods.sh (check_pods_are_placed, check_pods_start, remove_probes).
 # Uses smoke-test/user-policies.sh (admission_fault, check_or_skip_if_blocked, let_probes_through, skip_check).
 
-# How many seconds each wait of a check may take. A new leader needs up to 20 s, and a component that has crashed waits before it starts
-# again.
+# How many seconds each wait of a check may take. The limit allows for the election of a new leader, which takes up to 20 s, and for the
+# pause before a crashed component starts again.
 CHECK_SECONDS=120
 # How long a restarted pod must stay up before it counts as working.
 HOLD_SECONDS=10
@@ -29,7 +29,7 @@ ANSWER=/run/kubeadm-ha/answer
 require_cluster_works() {
   if [[ $POD_NETWORK == none ]]; then
     note "no pod network is configured: pods are placed, and not started"
-    # Without a pod network, only the controller manager, the scheduler and the kubelets are checked.
+    # Without a pod network, only the controller manager, the scheduler and the kubelets are checked. '' gives the pods no address to reach.
     check_pods_are_placed '' || skip_pod_checks_if_refused || die_of_failed_check
     check_kubelets_answer "$1" || die_of_failed_check
   else
@@ -57,14 +57,14 @@ through_api_server() {
   "${@:2}"
 }
 
-# kube_at_tested_server ARGUMENTS...: runs `kube` against TESTED_SERVER, if that is set. Reading the nodes' states and cleaning up may use
-# any API server.
+# kube_at_tested_server ARGUMENTS...: runs kubectl against TESTED_SERVER, if that is set. Requests that are no part of a check, such as
+# reading the nodes' states and cleaning up, use plain `kube` instead.
 kube_at_tested_server() {
   kube ${TESTED_SERVER:+"--server=https://$TESTED_SERVER:6443"} "$@"
 }
 
-# await_hold_seconds BEGIN: returns when HOLD_SECONDS have passed since this value of SECONDS. The caller then checks that its pods still
-# run.
+# await_hold_seconds BEGIN: waits until HOLD_SECONDS have passed since BEGIN, an earlier value of bash's SECONDS. The caller then checks
+# that its restarted pods still run.
 await_hold_seconds() {
   while ((SECONDS - $(as_number "$1") < HOLD_SECONDS)); do sleep 1; done
 }
@@ -77,23 +77,25 @@ fail_check() {
 
 # smoke_test_cluster NAMES [NODE]: runs all checks but that of NetworkPolicy. With NODE, only that node gets a test pod.
 smoke_test_cluster() {
-  # SKIPPED_CHECKS collects the checks that are left out because of a user's policy.
+  # SKIPPED_CHECKS has an entry for each check that a user's policy has prevented, under a key such as `pods` or `dns`.
   SKIPPED_CHECKS=()
   remove_probes
   create_probe_service || return 1
-  # Each kubelet connects to the new Service, which shows that Services work from every node.
+  # The test pods get the address of the new Service. Their kubelets connect to it, which shows that Services work from every node.
   if ! { check_pods_are_placed "$PROBE_SERVICE_ADDRESS" "${2:-}" && check_pods_start "$1"; }; then skip_pod_checks_if_refused || return 1; fi
   check_kubelets_answer "$1" || return 1
   # Without test pods, none of the remaining checks can run.
   [[ -z ${SKIPPED_CHECKS[pods]:-} ]] || return 0
+  # If the user's NetworkPolicies select the test pods, this adds a policy that allows those pods everything. It also sets BLOCKING.
   let_probes_through || return 1
+  # The checks below run their commands in the network of this node's test pod, if the node has one.
   find_own_probe || return 1
-  # The third argument chooses the user's NetworkPolicies that may explain a failure: BLOCKING those that can block the test pods, and `dns`
-  # those that select CoreDNS.
+  # A failed check counts as skipped if one of the user's NetworkPolicies may explain the failure. The third argument says which policies
+  # may: $BLOCKING stands for those that can still block the test pods, and `dns` for those that select CoreDNS.
   check_or_skip_if_blocked podNetwork "whether pods reach each other" "$BLOCKING" check_pods_answer_pings "$1" || return 1
   check_or_skip_if_blocked dns "the cluster's DNS" "$BLOCKING|dns" check_cluster_dns || return 1
   [[ -z ${DUAL_STACK:-} ]] || check_dual_stack "$1" || return 1
-  # PROBE_TARGET is empty if admission has only accepted test pods whose kubelets do not connect to the Service.
+  # PROBE_TARGET is empty if admission has refused the test pods that connect to the Service, and has only accepted pods that do not.
   if [[ -n $PROBE_TARGET ]]; then
     check_or_skip_if_blocked services "whether every node reaches a Service" dns check_service_from_nodes "$1"
   else
@@ -102,7 +104,8 @@ smoke_test_cluster() {
   fi
 }
 
-# skip_pod_checks_if_refused: follows a failed check of the test pods. It only succeeds if admission has refused the pods.
+# skip_pod_checks_if_refused: is called after a failed check of the test pods. If admission has refused the pods, which sets REFUSAL, it
+# records that all checks with pods are skipped. Otherwise it fails.
 skip_pod_checks_if_refused() {
   [[ -n $REFUSAL ]] || return 1
   skip_check pods "the scheduler, new pods, the pod network, DNS and Services, because $FAULT" "$REFUSAL_FIX"
@@ -117,16 +120,16 @@ fail_with_write_error() {
   fail_check "the API does not accept a write: $(tail -n 1 "$ANSWER" | cut -c 1-400)" "$advice"
 }
 
-# drop_down_nodes: removes the nodes that are down from STILL_FAILING, the lines that a check still waits for. Kubernetes needs most of a
-# minute to notice such a node, so the API is asked at most every five seconds.
+# drop_down_nodes: removes the lines of the nodes that are down from STILL_FAILING (see all_pass). The API is asked at most every five
+# seconds, because Kubernetes needs most of a minute to notice such a node anyway. DOWN_NODES keeps the answer until the time DOWN_UNTIL.
 drop_down_nodes() {
   [[ -n $STILL_FAILING ]] || return 0
   if ((SECONDS >= ${DOWN_UNTIL:-0})); then DOWN_NODES=$(nodes_down || true) DOWN_UNTIL=$((SECONDS + 5)); fi
   STILL_FAILING=$(except host name "$DOWN_NODES" <<<"$STILL_FAILING")
 }
 
-# all_pass WHAT CHECK LINES: waits until the check has succeeded for each line, whose words are its arguments. A line begins with a node's
-# name. Sets STILL_FAILING to the lines for which it still fails.
+# all_pass WHAT CHECK LINES: waits until the function CHECK has succeeded for each line. A line has the arguments for CHECK, and begins with
+# a node's name. WHAT names the wait in messages. Afterwards, STILL_FAILING has the lines for which CHECK still fails.
 all_pass() {
   STILL_FAILING=$3
   wait_until $((CHECK_SECONDS / 2)) "$1" all_pass_now "$2"

@@ -1,4 +1,4 @@
-// Validation rules for the user's settings of Traefik, in the section `ingress`.
+// Validation rules for the user's settings of Traefik, the built-in ingress controller, in the section `ingress`.
 import { coerce, lt } from "semver";
 
 import { coresOrMibOf, traefikResources } from "../../addons/traefik";
@@ -7,13 +7,16 @@ import type { Problem } from "../../common/problem";
 import type { Settings } from "./rule";
 
 /**
- * With `ingress.nginxClass`, Traefik also serves the Ingresses of ingress-nginx. These options of that provider only change the defaults of
- * annotations, so they are allowed although {@link refusedArguments} refuses most options below `providers`.
+ * With `ingress.nginxClass`, Traefik also serves the Ingresses that were written for ingress-nginx. {@link refusedArguments} refuses most
+ * options below `providers`. The options in this pattern are allowed, because they only change the defaults of nginx's annotations.
  */
-const nginxDefaults =
+const allowedNginxOptions =
   /^providers\.kubernetesingressnginx\.(proxy|clientbody|global|customhttperrors|ipallowliststrategy|upstreamkeepalive)/;
 
-/** The arguments that would undo what the load balancers, the admission policies or the monitoring rely on. The first match counts. */
+/**
+ * Traefik's arguments that would undo what the load balancers, the monitoring or kubeadm-ha's admission policies for Ingresses rely on.
+ * Each pattern is tested on the argument's name in lowercase, and the first match gives the reason for the message.
+ */
 const refusedArguments: readonly (readonly [name: RegExp, why: string])[] = [
   [/^entrypoints\.(?!(web|websecure)\.)/, "only the entry points web and websecure can be changed"],
   [
@@ -43,14 +46,14 @@ export function traefikArgumentProblems({ ingress }: Settings<"ingress">): Probl
   return Object.keys(ingress.extraArgs ?? {}).flatMap((argument) => {
     // Traefik ignores the case of an argument's name.
     const name = argument.toLowerCase();
-    if (ingress.nginxClass !== undefined && nginxDefaults.test(name)) return [];
+    if (ingress.nginxClass !== undefined && allowedNginxOptions.test(name)) return [];
     const [, why] = refusedArguments.find(([pattern]) => pattern.test(name)) ?? [];
     if (why === undefined) return [];
     return [{ path: "ingress.extraArgs", message: `${argument} cannot be set: ${why}` }];
   });
 }
 
-/** Checks that no request is above its limit. Either of the two may be a default. */
+/** Checks that Traefik's requests for CPU and memory are not above its limits. A value that the user has not set is a default. */
 export function traefikResourceProblems({ ingress }: Settings<"ingress">): Problem[] {
   if (ingress?.enabled !== true) return [];
   const { requests, limits } = traefikResources(ingress);
@@ -72,7 +75,7 @@ export function trustedProxyProblems({ ingress }: Settings<"ingress">): Problem[
   return [{ path: "ingress.trustedProxies", message }];
 }
 
-/** Checks that the user's image is a release of Traefik that is safe for the class `nginx`. */
+/** With `ingress.nginxClass`, refuses an image of Traefik that is older than `firstSafeRelease`. The message below says why. */
 export function traefikImageProblems({ ingress }: Settings<"ingress">): Problem[] {
   if (ingress?.enabled !== true) return [];
   const { image, nginxClass } = ingress;

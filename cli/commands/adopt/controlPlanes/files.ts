@@ -22,7 +22,7 @@ const standardFiles = new RegExp(
 /** The size limit for one file. All settings and secrets of a stack together may have 128 KiB. */
 const largestBytes = 48 * 1024;
 
-/** Collects the files of all control plane nodes that the stack will hold. */
+/** Collects the files of all control plane nodes for the stack. Runs put these files into `controlPlaneFilesPath` on each such node. */
 export class StackFiles {
   /** The files' texts, by their names in the stack. */
   private readonly texts = new Map<string, string>();
@@ -38,7 +38,8 @@ export class StackFiles {
         .replace(/[^\w.-]/g, "-")
         .replace(/^[_.-]+/, "")
         .slice(-90) || "file";
-    // After `kubeadm-ha release`, a cluster still has our generated key under this name, which stack files must not use.
+    // `encryptionFile` is the name of the key file that kubeadm-ha generates, so a stack file must not use that name. A cluster can still
+    // have such a file if an earlier stack has given the cluster up with `kubeadm-ha release`.
     const wanted = baseName === encryptionFile ? "encryption.yaml" : baseName;
     const isTaken = (name: string): boolean =>
       this.texts.has(name) && this.texts.get(name) !== text;
@@ -57,9 +58,9 @@ export class StackFiles {
   }
 
   /**
-   * Reports the files that a host loses when its directory of the stack's files gets exactly the collected files.
+   * Reports the files that a host loses in the takeover, which leaves only the collected files in `controlPlaneFilesPath`.
    *
-   * @param directory the texts that the host has there now, by path.
+   * @param directory the texts that the host has in that directory now, by path.
    * @returns whether the directory changes.
    */
   reportReplacing(directory: ReadonlyMap<string, string>, report: Report): boolean {
@@ -93,6 +94,7 @@ export class StackFiles {
 
 /** A component whose flags name the stack's files. */
 export interface ComponentWithCopiedFiles {
+  /** The component's static pod as it should be after the adoption. */
   readonly intent: Intent;
   /** The files that were copied, by their paths on the host. */
   readonly sources: readonly string[];
@@ -100,7 +102,11 @@ export interface ComponentWithCopiedFiles {
   readonly inUse: readonly string[];
 }
 
-/** Copies the files of one component into the stack, and points its flags at the copies. A file that cannot be copied is reported. */
+/**
+ * Copies the files of one component into the stack, and points its flags at the copies. A file that cannot be copied is reported.
+ *
+ * @param intent the component's static pod as it should be after the adoption, still with the original paths.
+ */
 export async function copyFilesIntoStack(
   host: FoundHost,
   intent: Intent,
@@ -112,7 +118,8 @@ export async function copyFilesIntoStack(
   const inUse: string[] = [];
 
   // Returns the path that the component is to use: the path of the stack's copy, or the same path if the file is not copied.
-  // A file may name further files, as a kubeconfig names its CA, so this is recursive. `parents` stops a cycle.
+  // A file may name further files, as a kubeconfig names its CA, so this is recursive. `parents` are the files that have led to this file,
+  // and stop a cycle.
   const copy = async (path: string, parents: readonly string[]): Promise<string> => {
     // `path` is what the container sees, and `source` is the same file on the host. A file of the image has no source.
     const source = hostLocationOf(intent, path)?.path;
@@ -123,11 +130,11 @@ export async function copyFilesIntoStack(
       report("obstacle", what, "put the file back, or remove the setting that names it");
       return path;
     }
-    const hindrance = whyNotCopyable(intent, text);
-    if (hindrance !== undefined) {
+    const reasonNotToCopy = whyNotCopyable(intent, text);
+    if (reasonNotToCopy !== undefined) {
       report(
         "note",
-        `you still manage ${source} of ${component}, because ${hindrance}: copy it to each new control plane before that joins`,
+        `you still manage ${source} of ${component}, because ${reasonNotToCopy}: copy it to each new control plane before that joins`,
       );
       return path;
     }
@@ -176,7 +183,7 @@ async function withReplacedPaths(
   let offset = 0;
   for (const { path, start, end } of mentions) {
     const replacement = await replace(path);
-    // A replacement for a file's text comes in JSON's quotes, so this is how an unchanged path looks there.
+    // In a file's text, `replace` returns paths in JSON's quotes. Such a path is unchanged if it equals the quoted original.
     if (replacement === JSON.stringify(path)) continue;
     result += text.slice(offset, start) + replacement;
     offset = end;

@@ -21,8 +21,10 @@ import { nameInMirror } from "./names";
 import { Skopeo, type Remote } from "./skopeo";
 
 /**
- * Pushes the images that their mirrors lack.
+ * Pushes the images that their mirrors lack, with the program skopeo.
  *
+ * @param directory the bundle's directory.
+ * @param sources the settings `registries` and `mirror`, which name the mirrors.
  * @throws Failure that names all images that failed, after the others are pushed.
  */
 export function pushImages(
@@ -32,6 +34,7 @@ export function pushImages(
   passwords: RegistryPasswords,
 ): Promise<{ pushed: number; present: number }> {
   return Skopeo.with({ registries: sources.registries, passwords }, "mirror", async (skopeo) => {
+    // A result says whether the image had to be pushed. "pushed" is the word for the error message: "2 of 9 images cannot be pushed".
     const results = await forEachImage(images, "pushed", (image) =>
       pushImage(skopeo, path.join(directory, image.folder), image, targetOf(image, sources)),
     );
@@ -49,19 +52,20 @@ function targetOf(image: BundledImage, sources: ImageSources): Remote {
     });
   }
   // The mirror https://harbor.example.com/v2/k8s has the API path /v2/k8s, so library/nginx:1 is pushed as k8s/library/nginx:1.
-  const [, api] = splitUrl(registryApiOf(url));
-  if (!`${api}/`.startsWith("/v2/")) {
+  const [, apiPath] = splitUrl(registryApiOf(url));
+  if (!`${apiPath}/`.startsWith("/v2/")) {
     throw new Failure(`skopeo cannot push to ${url}, because the path does not begin with /v2`, {
       fix: "for the push, name the registry's own host or port in the stack file",
     });
   }
   const isPlainHttp = url.startsWith("http:");
   const host = comparableHostOf(url);
-  // Without a port, skopeo would try 443 before 80, and take a name without a dot for a user of Docker Hub.
+  // The port is written out in two cases. For plain HTTP, skopeo would otherwise try 443 before 80. And it would take a host name with
+  // neither a dot nor a port for a user of Docker Hub.
   const needsPort = !host.includes(":") && (isPlainHttp || !host.includes("."));
   return {
     host: needsPort ? `${host}:${isPlainHttp ? 80 : 443}` : host,
-    name: `${api}/${nameInMirror(image)}`.slice("/v2/".length),
+    name: `${apiPath}/${nameInMirror(image)}`.slice("/v2/".length),
     isPlainHttp,
   };
 }
@@ -69,12 +73,12 @@ function targetOf(image: BundledImage, sources: ImageSources): Remote {
 /** Pushes one image, unless the mirror has it. @returns whether it was pushed. */
 async function pushImage(
   skopeo: Skopeo,
-  from: string,
+  imageDirectory: string,
   { source, digest }: BundledImage,
   target: Remote,
 ): Promise<boolean> {
-  const copy = readCopy(from, digest);
-  if (copy === undefined) {
+  const bundledCopy = readCopy(imageDirectory, digest);
+  if (bundledCopy === undefined) {
     throw new Failure("the bundle's copy is damaged", "run `kubeadm-ha bundle check`");
   }
   const mirrorManifest = await skopeo.inspect(target).catch((error: unknown) => {
@@ -85,14 +89,14 @@ async function pushImage(
   });
   if (mirrorManifest !== undefined) {
     if (containsImage(mirrorManifest, digest)) return false;
-    await requireNoLostPlatform(skopeo, target, mirrorManifest, copy);
+    await requireNoLostPlatform(skopeo, target, mirrorManifest, bundledCopy);
   }
   const upload = async (): Promise<void> => {
-    // An old skopeo compresses layers, which changes the digest, unless it pushes to a digest or the registry has the layers already.
-    // So an old skopeo pushes twice: first to the digest, and then to the tag.
+    // An old skopeo compresses the layers, which changes the image's digest. It does not compress them if the target is a digest, or if the
+    // registry has the layers already. So an old skopeo pushes twice: first to the digest, and then to the tag.
     const byDigest = { ...target, name: target.name.replace(/:[^:]*$/, `@${digest}`) };
-    if (!(await skopeo.preservesDigests())) await skopeo.copy(byDigest, from);
-    await skopeo.copy(target, from);
+    if (!(await skopeo.preservesDigests())) await skopeo.copy(byDigest, imageDirectory);
+    await skopeo.copy(target, imageDirectory);
   };
   await withProgress(`pushing ${source}`, upload());
   if (ociDigestOf(await skopeo.inspect(target)) !== digest) {
@@ -118,7 +122,7 @@ async function requireNoLostPlatform(
   skopeo: Skopeo,
   target: Remote,
   mirrorManifest: string,
-  copy: Copy,
+  bundledCopy: Copy,
 ): Promise<void> {
   const manifest = parseManifest(mirrorManifest);
   // An index lists its platforms, and a single image has its platform in its configuration.
@@ -126,7 +130,9 @@ async function requireNoLostPlatform(
     "manifests" in manifest
       ? manifest.manifests.map((entry) => entry.platform)
       : [JSON.parse(await skopeo.inspect(target, "--config"))];
-  const lost = platformsOf(platformFields).filter((platform) => !copy.platforms.includes(platform));
+  const lost = platformsOf(platformFields).filter(
+    (platform) => !bundledCopy.platforms.includes(platform),
+  );
   if (lost.length === 0) return;
   throw new Failure(
     `${target.host} has another image under this tag, which stays because the bundle's lacks ${lost.join(", ")}`,

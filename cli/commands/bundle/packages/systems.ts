@@ -30,7 +30,7 @@ export interface WantedPackages {
   readonly kubernetes: readonly string[];
   /** The versions at which worker pools hold their kubelets. Those workers still have the cluster's kubeadm and kubectl. */
   readonly kubelets: readonly string[];
-  /** The file with the keys of the distribution's archive. By default it is the file of the distribution's keyring package. */
+  /** The file with the keys that sign the distribution's archive (its apt repository). By default, the keyring package has the file. */
   readonly keyring?: string;
   /** The URL of a copy of the distribution's archive. Debian's security updates are expected at this URL with `-security` after it. */
   readonly archive?: string;
@@ -43,10 +43,10 @@ export function sourcesOf(wanted: WantedPackages, architecture: Architecture): A
   if (codename === undefined) {
     throw new Failure(`${system} is no supported system`, `use one of ${systems.join(", ")}`);
   }
-  const id = system.startsWith("debian") ? "debian" : "ubuntu";
-  const key = keyringOf(id, wanted.keyring);
-  const { main, security } = archiveUrlsOf(id, architecture, wanted.archive);
-  const components = id === "debian" ? "main" : "main universe";
+  const distribution = system.startsWith("debian") ? "debian" : "ubuntu";
+  const key = keyringOf(distribution, wanted.keyring);
+  const { main, security } = archiveUrlsOf(distribution, architecture, wanted.archive);
+  const components = distribution === "debian" ? "main" : "main universe";
   const sources = [
     { key, entry: `${main} ${codename} ${components}` },
     { key, entry: `${main} ${codename}-updates ${components}` },
@@ -54,7 +54,7 @@ export function sourcesOf(wanted: WantedPackages, architecture: Architecture): A
     ...kubernetesSources([...kubernetes, ...kubelets].map((version) => minor(version))),
   ];
   if (names.includes("containerd.io")) {
-    const docker = `https://download.docker.com/linux/${id}`;
+    const docker = `https://download.docker.com/linux/${distribution}`;
     sources.push({ key: `${docker}/gpg`, entry: `${docker} ${codename} stable` });
   }
   return sources;
@@ -62,42 +62,43 @@ export function sourcesOf(wanted: WantedPackages, architecture: Architecture): A
 
 /** The URLs of the distribution's archive and of its security updates. @param archive the user's copy of the archive, if any. */
 function archiveUrlsOf(
-  id: "debian" | "ubuntu",
+  distribution: "debian" | "ubuntu",
   architecture: Architecture,
   archive: string | undefined,
 ): { main: string; security: string } {
-  const copy = archive?.replace(/\/+$/, "");
+  const copyUrl = archive?.replace(/\/+$/, "");
   // The URL must have no login, because the bundle's manifest records the URL of each package.
-  if (copy !== undefined && !/^https?:\/\/[^\s@#]+$/.test(copy)) {
+  if (copyUrl !== undefined && !/^https?:\/\/[^\s@#]+$/.test(copyUrl)) {
     throw new Failure("the archive's URL cannot be used", {
       fix: "give an http or https URL without a login",
     });
   }
-  if (id === "debian") {
-    const security = `${copy ?? "http://security.debian.org/debian"}-security`;
-    return { main: copy ?? "http://deb.debian.org/debian", security };
+  if (distribution === "debian") {
+    const security = `${copyUrl ?? "http://security.debian.org/debian"}-security`;
+    return { main: copyUrl ?? "http://deb.debian.org/debian", security };
   }
   const ubuntu =
     architecture === "amd64" ? "archive.ubuntu.com/ubuntu" : "ports.ubuntu.com/ubuntu-ports";
-  const main = copy ?? `http://${ubuntu}`;
+  const main = copyUrl ?? `http://${ubuntu}`;
   return { main, security: main };
 }
 
-/** The Kubernetes project's repositories for some minor versions (34 means 1.34). */
+/** The Kubernetes project's repositories for some minor versions (34 means 1.34). Each minor version has a repository of its own. */
 export function kubernetesSources(minors: readonly number[]): AptRepository[] {
   const urls = [...new Set(minors)]
     .sort((a, b) => a - b)
     .map((number) => kubernetesRepository(`1.${number}.0`));
-  // The keyring of the oldest repository also has the keys of all later ones.
+  // `ofKubernetes` names the repository from which the keys are downloaded. The oldest one also has the keys of all later repositories.
   const key = { ofKubernetes: urls[0] ?? "" };
   return urls.map((url) => ({ key, entry: `${url} /` }));
 }
 
-function keyringOf(id: "debian" | "ubuntu", given: string | undefined): string {
-  const file = given ?? `/usr/share/keyrings/${id}-archive-keyring.gpg`;
+/** Returns the path of the keyring on this machine. @param given the value of `--keyring`. @throws Failure if the file does not exist. */
+function keyringOf(distribution: "debian" | "ubuntu", given: string | undefined): string {
+  const file = given ?? `/usr/share/keyrings/${distribution}-archive-keyring.gpg`;
   if (existsSync(file)) return file;
   const install =
-    id === "debian"
+    distribution === "debian"
       ? "`sudo apt-get install debian-archive-keyring`"
       : "`sudo apt-get install ubuntu-keyring` (Debian 12 has it only in its backports)";
   const fix =

@@ -1,5 +1,5 @@
 // The entry point of `kubeadm-ha init --from FILE`. It recognizes the file's format, reads its hosts, and corrects roles with which a
-// cluster could not work. Each correction adds a line to the list of what was not imported as it stood.
+// cluster could not work. Each correction adds a line to `notImported`, the list that tells the user what was left out or changed.
 import { Failure } from "../../../../config/common/failure";
 import { isTree, type Tree } from "../../../../config/common/tree";
 import { parseYamlDocuments, readUsersFile } from "../../../shared/setup/usersFile";
@@ -13,7 +13,7 @@ import { yamlInventory } from "./yamlInventory";
 /**
  * Reads the hosts from a kubespray inventory, a k0sctl.yaml or a KubeOne manifest. The content says which it is.
  *
- * @throws Failure
+ * @throws Failure if the file cannot be read, has none of these formats, or has no control plane node.
  */
 export function importHosts(file: string): HostList {
   const list = parseHostList(readUsersFile(file), file);
@@ -21,13 +21,14 @@ export function importHosts(file: string): HostList {
 }
 
 function withUsableRoles({ hosts, notImported }: HostList, file: string): HostList {
-  const count = hosts.filter(({ role }) => role === "control-plane").length;
-  if (count === 0) throw new Failure(`${file} has no control plane`);
+  const controlPlaneCount = hosts.filter(({ role }) => role === "control-plane").length;
+  if (controlPlaneCount === 0) throw new Failure(`${file} has no control plane`);
   // With dedicated etcd hosts, the number of control plane nodes need not be odd.
-  if (count % 2 === 0 && !hosts.some(({ role }) => role === "etcd")) {
-    return withOddControlPlanes({ hosts, notImported }, count);
+  if (controlPlaneCount % 2 === 0 && !hosts.some(({ role }) => role === "etcd")) {
+    // The result always has a node for pods, because the changed host becomes a worker, or was one and stays schedulable.
+    return withOddControlPlanes({ hosts, notImported }, controlPlaneCount);
   }
-  // Without a worker, pods would have no node.
+  // Pods need a worker, or a control plane node that is `schedulable`. If there is neither, all control plane nodes become schedulable.
   const hasNodeForPods = hosts.some(
     ({ role, schedulable }) => role === "worker" || schedulable === true,
   );
@@ -45,17 +46,20 @@ function withUsableRoles({ hosts, notImported }: HostList, file: string): HostLi
  * Makes the number of control plane nodes odd, because each has an etcd member. With two, as is common in kubespray's inventories, a
  * worker is promoted if there is one. Otherwise the last control plane node becomes a worker.
  */
-function withOddControlPlanes({ hosts, notImported }: HostList, count: number): HostList {
+function withOddControlPlanes(
+  { hosts, notImported }: HostList,
+  controlPlaneCount: number,
+): HostList {
   const firstWorker = hosts.find(({ role }) => role === "worker");
   const lastControlPlane = hosts.findLast(({ role }) => role === "control-plane");
-  const isPromoted = count === 2 && firstWorker !== undefined;
-  const changed = isPromoted ? firstWorker : lastControlPlane;
+  const isPromoted = controlPlaneCount === 2 && firstWorker !== undefined;
+  const changedHost = isPromoted ? firstWorker : lastControlPlane;
   const role = isPromoted ? "control-plane" : "worker";
-  const name = changed?.name ?? changed?.target.host ?? "";
+  const name = changedHost?.name ?? changedHost?.target.host ?? "";
   return {
     hosts: hosts.map((host) =>
       // A promoted worker keeps running the users' pods.
-      host === changed ? { ...host, role, schedulable: isPromoted } : host,
+      host === changedHost ? { ...host, role, schedulable: isPromoted } : host,
     ),
     notImported: [
       ...notImported,
@@ -68,10 +72,11 @@ function parseHostList(text: string, file: string): HostList {
   if (text.startsWith("$ANSIBLE_VAULT")) {
     throw new Failure(`${file} is encrypted`, "use what `ansible-vault view` prints");
   }
-  // Without a telling extension, the first line that is no comment decides: YAML begins with `---`, `%YAML`, `{` or `KEY:`.
-  const first = /^[ \t]*([^\s#;].*)/m.exec(text)?.[1] ?? "";
+  // The file is YAML if its extension says so, or if the first line that is no comment begins with `---`, `%YAML`, `{` or `KEY:`. Any other
+  // file is taken for an Ansible inventory in the INI format.
+  const firstLine = /^[ \t]*([^\s#;].*)/m.exec(text)?.[1] ?? "";
   const isYaml =
-    /\.(ya?ml|json)$/i.test(file) || /^(---|%YAML|\{|["']?[\w-]+["']?\s*:(\s|$))/.test(first);
+    /\.(ya?ml|json)$/i.test(file) || /^(---|%YAML|\{|["']?[\w-]+["']?\s*:(\s|$))/.test(firstLine);
   if (!isYaml) return kubesprayHosts(iniInventory(text, file), file);
   const documents = parseYamlDocuments(text, file).filter(isTree);
   const list = hostsInDocuments(documents, file);

@@ -1,12 +1,14 @@
-# Checks before a rollback what the previous minor version of Kubernetes cannot carry, and changes nothing. The step ends the run if
-# something would be lost that the stack file has not accepted. With ONLY_LIST it prints the findings instead, each as JSON with a `name`,
-# an `effect` and a `why` (`RollbackFinding` of cli/commands/plan/rollback.ts).
+# Checks what a rollback to the previous minor version of Kubernetes, KUBERNETES_VERSION, would lose or break. The step changes nothing.
+# Each finding is JSON with a `name`, a `why` and an `effect` (`RollbackFinding` of cli/commands/plan/rollback.ts). The effect `blocks` ends
+# the run, `restarts` and `unchecked` give warnings, and `accepted` is a blocking finding that the stack file accepts.
+# With ONLY_LIST, the step only prints the findings. SERVED_KINDS lists the kinds that the previous version serves, each as KIND.GROUP.
 # Uses lib/commands.sh (cannot_check), lib/lib.sh (die, not_checked, warn), lib/versions.sh (later_minor), lib/wait.sh (wait_until).
 # Uses lib/words.sh (first_lines, in_one_line), node/node.sh (api_answers, kube, node_versions).
 : "${HOST_NAME:?}" "${KUBERNETES_VERSION:?}" "${API_SERVERS:?}" "${SERVED_KINDS:?}" "${OWN_NODES:?}" "${ACCEPTED:=}" "${ONLY_LIST:=}"
 
 # The step changes nothing, so it need not wait for the host's lock.
 export WITHOUT_LOCK=yes
+# `kube`, our wrapper of kubectl, logs in with this kubeconfig.
 # shellcheck disable=SC2034 # kube reads it.
 ADMIN_CONF=$STATE/admin.conf
 # Kubernetes creates these objects for itself, and the previous version does without them.
@@ -15,7 +17,7 @@ BUILT_IN_OBJECTS='^(IPAddress/|ServiceCIDR/kubernetes$|ClusterTrustBundle/kubern
 main() {
   local findings
   require_control_plane
-  # ACCEPTED has the words of kubernetes.rollback.accept. A finding no longer blocks if they name it (Kind/namespace/name) or its kind.
+  # ACCEPTED has the items of the setting kubernetes.rollback.accept. An item accepts one object (Kind/namespace/name) or a whole kind.
   findings=$({ unserved_objects && newer_kubelets && restarted_workloads; } | jq -cs --arg accepted "$ACCEPTED" '
     map(if .effect == "blocks" and any(.name, (.name | split("/")[0]); IN($accepted | splits(" "))) then .effect = "accepted" else . end)') ||
     cannot_check "what the rollback would lose; nothing was changed" "see that the API answers (\`kubeadm-ha status\`)"
@@ -23,7 +25,7 @@ main() {
 }
 
 # require_control_plane: ends the step unless the control plane works, because drains and smoke tests need the API and new pods. This node's
-# kubelet must work too, because kube-proxy goes back first, and is tried on this node.
+# kubelet must work too: the rollback begins with kube-proxy, and tries the older kube-proxy on this node.
 require_control_plane() {
   local name image way="repair it, or follow kubeadm-ha/docs/operate/rollback.md#when-the-control-plane-is-broken"
   wait_until 30 "the API" kube get --raw /version || die "the Kubernetes API does not answer, and this rollback needs it; nothing was changed" "$way"
@@ -31,13 +33,14 @@ require_control_plane() {
     wait_until 60 "$name" is_renewed kube-system "$name" || die "no $name works, and this rollback needs one; nothing was changed" "$way"
   done
   image=$(kube -n kube-system get daemonset kube-proxy --ignore-not-found -o 'jsonpath={.spec.template.spec.containers[0].image}')
-  # The kubelet only matters if the cluster has a kube-proxy that has yet to go back.
+  # The kubelet is not checked if the cluster has no kube-proxy, or if kube-proxy has the older version already.
   [[ -z $image || $image == *":v$KUBERNETES_VERSION" ]] || wait_until 60 "the kubelet" is_renewed kube-node-lease "$HOST_NAME" ||
     die "the rollback begins on this node, whose kubelet or API server does not work; nothing was changed" \
       "move the entry of a control plane node that works to the top of controlPlanes; or $way"
 }
 
-# is_renewed NAMESPACE LEASE: succeeds if the lease was renewed in the last minute, or does not exist, as without leader election.
+# is_renewed NAMESPACE LEASE: succeeds if the lease was renewed in the last minute. A missing lease passes too, because a component without
+# leader election has none.
 is_renewed() {
   local renewed
   renewed=$(kube -n "$1" get lease "$2" --ignore-not-found -o 'jsonpath={.spec.renewTime}') || return 1
@@ -69,7 +72,8 @@ as_findings() {
   jq -cR --arg effect "$1" --arg why "$2" 'select(. != "") | {name: ., $effect, $why}'
 }
 
-# unserved_objects: prints a finding for each object of a kind that the previous version does not serve. Only a newer API server shows them.
+# unserved_objects: prints a finding for each object of a kind that the previous version does not serve. Only an API server that still has
+# the newer version can list those objects.
 unserved_objects() {
   local server resources resource
   if ! server=$(newer_api_server); then
@@ -98,22 +102,22 @@ newer_api_server() {
   return 1
 }
 
-# unserved_resources SERVER: prints GROUP/VERSION/RESOURCE for each of Kubernetes' own kinds that is not in SERVED_KINDS. Custom resources
-# and extensions, such as metrics-server, do not depend on the version, and need not answer.
+# unserved_resources SERVER: prints GROUP/VERSION/RESOURCE for each of Kubernetes' built-in kinds that is not in SERVED_KINDS. SERVER is
+# kubectl's option --server. Custom resources and extensions, such as metrics-server, are not asked: they do not depend on the version.
 unserved_resources() {
   local apis api
-  # The API server labels the APIServices of its built-in APIs with `onstart`. `apis` has all group versions but those of the others.
+  # The API server labels the APIServices of its built-in APIs with `onstart`. jq subtracts all other APIs ($others) from the list in /apis.
   apis=$({ kube "$1" get --raw /apis/apiregistration.k8s.io/v1/apiservices && kube "$1" get --raw /apis; } | jq -rs '
     [.[0].items[] | select(.metadata.labels["kube-aggregator.kubernetes.io/automanaged"] != "onstart").spec | "\(.group)/\(.version)"] as $others
     | [.[1].groups[].versions[].groupVersion] - $others | .[]') || return 1
-  # Of the resources that can be listed, this keeps one version for each KIND.GROUP.
+  # jq takes the resources that can be listed, keeps one version of each KIND.GROUP, and drops the kinds in SERVED_KINDS.
   for api in $apis; do kube "$1" get --raw "/apis/$api" || return 1; done | jq -rs --arg served "$SERVED_KINDS" '
     [.[] | .groupVersion as $api | .resources[] | select(.verbs | index("list")) | {kind: "\(.kind).\($api | split("/")[0])", path: "\($api)/\(.name)"}]
     | unique_by(.kind)[] | select(.kind | IN($served | splits(" ")) | not).path'
 }
 
-# newer_kubelets: prints a finding for each Node whose kubelet is too new, and that the run does not reach. OWN_NODES names the nodes that
-# it does reach: those of the stack that are not in maintenance.
+# newer_kubelets: prints a finding for each Node that would keep a kubelet of the newer version. The run only rolls back OWN_NODES, the
+# stack's nodes that are not in maintenance, so every other Node is checked.
 newer_kubelets() {
   local name version
   node_versions | while read -r name version; do

@@ -1,6 +1,7 @@
 # Brings a control plane node to the Kubernetes version and the settings of the stack file, one node after the other. kubeadm renders the
 # manifests of the static pods. The manifests that differ are replaced together, during one stop of the kubelet (docs/develop/design.md).
-# With the parameter ROLLBACK, the step runs a part of a rollback instead (version-rollback.sh).
+# With the parameter ROLLBACK, the step runs a part of a rollback instead (version-rollback.sh): `in-turns` takes only the kubelet back, and
+# `in-place` also the static pods, before a restore of etcd.
 # Uses backup/upgrade-snapshots.sh (snapshot_before_version), cluster/check-upgrade.sh (etcd_release_changes, kubeadm_configmap_version).
 # Uses cluster/cluster.sh (find_stacked_etcd, login_user_kubeconfig, other_control_planes, require_api_server).
 # Uses control-plane/control-plane-baseline.sh (control_plane_to_baseline, refresh_baseline_manifests).
@@ -40,28 +41,32 @@ main() {
 update_control_plane() {
   local running_kubelet renew_before
   # At its end, a run repeats this step with VERIFY_KUBELETS=now, to make the API server verify the kubelets' certificates. If the server
-  # does that already, nothing is left to do, unless SETTINGS_FILE shows that an update was interrupted.
+  # does that already, nothing is left to do. The exception is an interrupted update, which has left its SETTINGS_FILE behind.
   if [[ $VERIFY_KUBELETS == now && ! -f $SETTINGS_FILE ]] && verifies_kubelets "$MANIFESTS"; then
     note "the API server verifies kubelets already"
     save_no_baseline
     return
   fi
+  # This makes sure that the kubelet, the API and the etcd member work, and sets HOST_HAS_JOINED. A new host is left to the step `join`.
   repair_before_change
   [[ $HOST_HAS_JOINED == yes ]] || return 0
+  # kubeadm's configuration goes into SETTINGS_FILE, and the wanted manifests go into the directory RENDERED.
   render_manifests
   update_kubeadm_rbac
-  # KEYS_STAGE is only given once the cluster's keys have been rotated.
+  # KEYS_STAGE is empty unless the cluster's keys are being rotated, or have been. follow_keys installs the keys of the current phase.
   if [[ -n $KEYS_STAGE ]]; then
     follow_keys
   elif [[ -d $BASELINES/update ]]; then
-    # This undoes manual changes of keys. An adopted host without a baseline is skipped: it may just have the same key in another format.
+    # This undoes manual changes of keys. An adopted host has no baseline before its first update, and is skipped, because its files may
+    # just have the same keys in another format.
     install_keys
   fi
   add_certificate_names "$SETTINGS_FILE"
   remove_former_kubeconfig
+  # KUBECONFIG_USER is the user who gets a ~/.kube/config, if any.
   [[ -z $KUBECONFIG_USER ]] || login_user_kubeconfig
-  # An upgrade renews all certificates, as kubeadm's own does: 1e12 seconds is later than any expiry. kubeadm gets the settings as a file,
-  # because its ConfigMap does not have a changed validity yet.
+  # Certificates that expire before CERTIFICATES_UNTIL are renewed. An upgrade renews them all, as `kubeadm upgrade` does: 1e12 seconds is
+  # later than any expiry. kubeadm gets the settings as a file, because its ConfigMap does not have a changed validity yet.
   running_kubelet=$(kubelet_version)
   if [[ $running_kubelet == "$KUBERNETES_VERSION" ]]; then renew_before=$(date -d "$CERTIFICATES_UNTIL" +%s); else renew_before=1e12; fi
   renew_certificates "$renew_before" --config "$SETTINGS_FILE"
@@ -71,8 +76,8 @@ update_control_plane() {
   # Nodes that join later read the settings from kubeadm's ConfigMap.
   upload_configmap kubeadm
   if [[ $running_kubelet != "$KUBERNETES_VERSION" ]]; then
-    # The new kubelet must not reach an older API server, so it gets this node's own. With `failover: fast`, it gets the server that was
-    # chosen for this update instead.
+    # The new kubelet must not reach an older API server, so it is pointed at this node's API server. With `failover: fast`, the second call
+    # replaces that with the server that was chosen for this update (failover-server.sh).
     use_own_api_server
     return_to_chosen_server kubelet
   fi
@@ -100,9 +105,11 @@ update_static_pods() {
   for name in $(static_pods); do
     if has_changed "$name" || { [[ $name == kube-apiserver ]] && api_server_must_restart; }; then changed+=("$name"); fi
   done
+  # The static pods may read files of the stack, such as an audit policy (WANTED_FILES). Those files are replaced with the manifests.
   add_wanted_files_to_rendered
   if ((${#changed[@]} > 0)); then
-    # `server` is empty without `failover: fast`. If the controller manager is to use another server, it must restart too.
+    # `server` is the address at which the kubelet and the controller manager are to reach the API. It is empty without `failover: fast`.
+    # The controller manager must restart to use another address.
     server=$(server_for_update)
     if [[ -n $server && " ${changed[*]} " != *" kube-controller-manager "* ]] && ! uses_server controller-manager "$server"; then
       changed+=(kube-controller-manager)
@@ -114,12 +121,13 @@ update_static_pods() {
     keep_former_manifests "${changed[@]}"
     without_kubelet replace_pods_and_set_server "$server" "${changed[@]}"
     RESTARTED=("${changed[@]}")
-    # This deletes the markers that have asked for the restart, because etcd's CA or the cluster's keys had changed.
+    # The restart is done, so this deletes the two markers that ask for one: after a change of etcd's CA, and of the cluster's keys.
     end_work "$NEW_ETCD_CA" "$NEW_KEYS"
   else
     install_files "$WANTED_FILES"
   fi
-  # FORMER_MANIFESTS exists while replaced pods have not passed the smoke test, which may also be so after an interrupted run.
+  # The directory FORMER_MANIFESTS keeps the previous manifests until the new pods pass the smoke test. An interrupted run may have left it.
+  # A failed smoke test sets FAILED to the component, and FAULT to the reason.
   [[ -d $FORMER_MANIFESTS ]] || return 0
   smoke_test_control_plane || roll_back_manifests_and_die "${FAILED:?}" "$FAULT"
   refresh_baseline_manifests
@@ -128,17 +136,20 @@ update_static_pods() {
   [[ -f $PKI/signer.crt ]] || rm -f "$SIGNER_CERTIFICATE"
 }
 
-# has_changed NAME: succeeds if the static pod's manifest has changed, or the files or keys that it reads.
+# has_changed NAME: succeeds if the static pod's manifest has changed, or the files or keys that it reads. The marker NEW_ETCD_CA says that
+# etcd's CA has changed, and the marker NEW_KEYS lists the pods that have not read the new keys yet.
 has_changed() {
   ! cmp -s "$RENDERED/$1.yaml" "$MANIFESTS/$1.yaml" || [[ $1 == kube-apiserver && -f $NEW_ETCD_CA ]] || grep -qsxF "$1" "$NEW_KEYS" ||
     reads_changed_files "$RENDERED/$1.yaml"
 }
 
-# prepare_restart NAME...: makes sure that the API and etcd stay available while these static pods restart.
+# prepare_restart NAME...: makes sure that the API and etcd stay available while these static pods restart. Before a change of version, it
+# also takes a snapshot of a stacked etcd.
 prepare_restart() {
   local others recorded
-  # Only the first control plane node finds the old version in kubeadm's ConfigMap.
+  # The first node to be updated writes the new version into kubeadm's ConfigMap, so only that node sees a change here.
   recorded=$(kubeadm_configmap_version)
+  # In a rollback, this waits until kube-proxy has gone back, because kube-proxy must not be newer than an API server.
   await_former_kube_proxy "$recorded"
   if [[ $ETCD_TOPOLOGY == stacked ]] && { [[ $recorded != "$KUBERNETES_VERSION" ]] || etcd_release_changes; }; then
     find_stacked_etcd

@@ -1,7 +1,10 @@
 # shellcheck disable=SC2034 # etcdctl.sh and static-pods.sh use what seems unused here
-# The first and the last of three rounds that replace an external etcd's CA (components/resources/etcd/caReplacement.ts). It runs on one
-# etcd host or control plane node after the other. With FORMER=keep the host trusts the new CA beside its previous CAs, and with FORMER=drop
-# only the new CA. GONE has the addresses of the hosts that are lost for good.
+# Sets the CAs that a host trusts while an external etcd gets a new CA (components/resources/etcd/caReplacement.ts). That takes three rounds
+# over the etcd hosts and the control plane nodes, one host at a time:
+# 1. This step, with FORMER=keep, makes the host trust the new CA, ETCD_CA_CERTIFICATE, beside its previous CAs.
+# 2. Another step gives the host certificates of the new CA.
+# 3. This step, with FORMER=drop, makes the host trust only the new CA.
+# GONE has the addresses of the hosts that are lost for good.
 # Uses cluster/cluster.sh (other_control_planes, require_api_server).
 # Uses control-plane/static-pod-rollback.sh (failing_static_pod, wait_for_static_pods).
 # Uses control-plane/static-pods.sh (end_containers, without_kubelet, works), etcd/etcd-member.sh (install_file, last_errors).
@@ -13,6 +16,7 @@
 RESTART_NEEDED=$STATE/etcd-ca-restart
 
 main() {
+  # `file` has the CAs that the API server or etcd reads, and `used` is its present text.
   local file=/etc/kubernetes/pki/etcd/ca.crt new=${ETCD_CA_CERTIFICATE%$'\n'} used
   if [[ $ROLE == etcd ]]; then
     file=$ETCD_PKI/ca.crt
@@ -28,7 +32,7 @@ main() {
   if [[ $FORMER == drop ]]; then
     [[ $used == "$new" ]] || trust "$file" "$new"
   elif [[ $used != *"$new"* ]]; then
-    # The previous CAs are recorded, so that a later run with the old Pulumi state, which still has them, is refused.
+    # The previous CAs are recorded. The old Pulumi state still has them, and a later run with that state must be refused.
     printf '%s\n' "$used" >>"$REPLACED_ETCD_CAS"
     trust "$file" "$new"$'\n'"$used"
   fi
@@ -37,16 +41,18 @@ main() {
   end_work "$RESTART_NEEDED"
 }
 
-# trust FILE CERTIFICATES: installs these CAs, and records that a restart is needed. FILE is written last, because it says what is done.
-# Dropping a CA is not worth a restart of an API server: it only checks servers with the CAs, and no member uses the dropped CA any more.
+# trust FILE CERTIFICATES: writes these CAs into kubeadm-ha's own copy in PKI, and then into FILE. FILE comes last, because a repeated step
+# reads there what is done. This also asks for a restart, except when an API server drops a CA: the API server only uses the CAs to check
+# etcd's members, and no member has a certificate of the dropped CA any more.
 trust() {
   if [[ $ROLE == etcd || $FORMER != drop ]]; then write_if_changed "$RESTART_NEEDED" 0600 "$FORMER"; fi
   write_if_changed "$PKI/etcd/ca.crt" 0600 "$2"
+  # install_file copies ca.crt from PKI to FILE, with the owner etcd.
   if [[ $ROLE == etcd ]]; then install_file ca.crt etcd; else write_if_changed "$1" 0600 "$2"; fi
 }
 
-# restart_member: restarts etcd, and waits until it serves. Nothing waits for a member that did not serve before: it is no part of a quorum,
-# and may need the others' new certificates to serve again. The next member checks the quorum anyway.
+# restart_member: restarts etcd, and waits until it serves. A member that did not serve before is restarted without a wait, because it may
+# need the others' new certificates to serve again. That is safe: it is no part of a quorum, and the next host's step checks the quorum.
 restart_member() {
   local former
   has_data || return 0
@@ -55,8 +61,9 @@ restart_member() {
     run_logged systemctl restart --no-block etcd
     return
   fi
+  # The functions of etcdctl.sh ask the member at this address.
   HEALTHY_MEMBER=$ADDRESS
-  # This waits until the function's condition holds, and lets another member lead.
+  # This waits until may_restart_despite_gone succeeds, and then lets another member lead.
   release_member may_restart_despite_gone
   note "restarting etcd, to $FORMER its previous CA"
   former=$(systemctl show -p InvocationID --value etcd)
@@ -65,8 +72,9 @@ restart_member() {
 $(last_errors)" "journalctl -u etcd, then $RUN_AGAIN; the next members were not changed"
 }
 
-# may_restart_despite_gone ID: succeeds if the member can restart, or if only GONE members are missing for that. A GONE member can only be
-# replaced with the new CA, so this is worth a short outage. can_restart sets VOTERS, and LEFT, the number of other voters that serve.
+# may_restart_despite_gone ID: succeeds if etcd can do without this member, or if all other voters serve except those in GONE. The second
+# case accepts a short outage, because a lost member can only be replaced once etcd has the new CA. can_restart sets VOTERS to the number
+# of voters, and LEFT to the number of other voters that serve.
 may_restart_despite_gone() {
   local lost
   if can_restart "$1"; then return; fi
@@ -80,8 +88,10 @@ serves_anew() {
   [[ $(systemctl show -p InvocationID --value etcd) != "$1" ]] && systemctl is-active -q etcd && serves "$ADDRESS"
 }
 
+# restart_api_server: restarts this node's API server by ending its container, which the kubelet starts again. A server that works is only
+# ended while another one is ready, unless no other control plane node is left.
 restart_api_server() {
-  # With this topology, wait_for_static_pods does not wait for an etcd on this host.
+  # ETCD_TOPOLOGY=external keeps wait_for_static_pods from waiting for an etcd pod on this host.
   local others ETCD_TOPOLOGY=external
   if ! wait_until 20 "this API server" works kube-apiserver; then
     note "restarting the API server, which is not ready"
@@ -90,7 +100,7 @@ restart_api_server() {
   fi
   others=$(other_control_planes) || die "the Kubernetes API does not answer through the load balancer; nothing was restarted" \
     "check the load balancer's journal, then $RUN_AGAIN"
-  # `others` has one address a line, which `except` takes for the column `name`.
+  # This removes the GONE addresses from `others`, which has one address a line. `host name` tells `except` to compare the first column.
   others=$(except host name "$GONE" <<<"$others")
   [[ -z $others ]] || require_api_server "$others"
   note "restarting the API server, which now trusts etcd's new CA"

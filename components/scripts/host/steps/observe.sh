@@ -1,14 +1,14 @@
 # Prints what this host sees of the cluster, for `kubeadm-ha status`, as lines of JSON (HostFacts in cli/commands/status/facts.ts).
-# All readings are taken at the same time, with `cat <(...) <(...)`, and each has READ_SECONDS, so that this host answers in any case.
-# A reading that fails has no line. A component that runs, but has not answered in time, is named as slow.
+# A "reading" is a function that prints such lines, or none if it fails. All readings run at the same time, with `cat <(...) <(...)`, and
+# each may take READ_SECONDS, so that this host answers in any case. A component that runs, but has not answered in time, is named as slow.
 # PARTS says what to read, separated by spaces:
 # - `load-balancer`, `forwarded-ports`, `control-plane`, `etcd` and `key-replacement` read what their names say.
-# - `existing-etcd` is for any etcd that is not stacked. ETCD_ENDPOINTS are only given if the user runs that etcd.
-# - `waiting` says what waits for `kubeadm-ha maintenance`, and what is wrong with containerd's drop-ins. Beside other parts it does not
-#   wait for apt. As the only part it also suits a worker, and only adds the host's time, disks and certificates.
-# - `kubelet`, as the only part, says how often the kubelet has crashed. `volumes`, as the only part, lists the node's largest claims.
-# BACKEND is the section of HAProxy's statistics, or empty. NODE_NAMES are the nodes whose kubelets are asked. NETWORK_PODS has further
-# lists for read_system_pods, one a line.
+# - `existing-etcd` reads, on a control plane node, an etcd that is not stacked. ETCD_ENDPOINTS are only given if the user runs that etcd.
+# - `waiting` says what waits for `kubeadm-ha maintenance`, and what is wrong with containerd's drop-ins. Beside other parts, it uses apt's
+#   last answer. As the only part, which also suits a worker, it gives apt three seconds, and adds the host's time, disks and certificates.
+# - `kubelet`, as the only part, says how often the kubelet has crashed. `volumes`, as the only part, lists the largest local volumes.
+# BACKEND names the API servers' backend in HAProxy's statistics, and is empty without HAProxy. NODE_NAMES are the nodes whose kubelets are
+# asked. NETWORK_PODS selects the pods of the user's own pod network, with one query for read_system_pods on each line.
 # Uses addons/ingress.sh (read_ingress_certificates, read_unsafe_ingresses), backup/snapshots.sh (backup_records, newest_record).
 # Uses cluster/readings.sh (read_key_replacement, read_kubelet_starts, read_kubelets, read_leases, read_nodes, read_system_pods).
 # Uses cluster/readings.sh (read_together, read_unapproved, read_unavailable_apis, read_volume_moves, read_waiting_pods).
@@ -56,6 +56,7 @@ main() {
     <([[ -z $INGRESS_RULES ]] || for_part control-plane ingresses)
 }
 
+# own_readings: reports on the host itself, whatever its role: its time, firewall, disks and certificates.
 own_readings() {
   read_time
   if firewall_is_missing; then printf '{"firewallMissing":true}\n'; fi
@@ -67,6 +68,7 @@ volume_disk() {
   if [[ -n $VOLUMES_DIRECTORY ]] && declare -F read_volume_disk >/dev/null; then read_volume_disk "$VOLUMES_DIRECTORY"; fi
 }
 
+# kubernetes: reports what the API lists, whether the kubelets answer, and whether this host reaches the pods of the other nodes.
 kubernetes() {
   cat <(read_together cluster_lists) <(read_kubelets "$NODE_NAMES") <(read_pod_paths)
 }
@@ -75,6 +77,7 @@ ingresses() {
   cat <(read_unsafe_ingresses) <(read_ingress_certificates "$DEFAULT_CERTIFICATE")
 }
 
+# cluster_lists: names the lists of the API to read (cluster/readings.sh). read_together calls this, and fetches them at the same time.
 cluster_lists() {
   local lists
   mapfile -t lists < <(grep . <<<"$NETWORK_PODS" || true)
@@ -100,6 +103,7 @@ changes() {
 }
 
 # waiting APT-SECONDS: reports the updates, restarts and reboot that wait for a maintenance. It prints nothing unless all three are known.
+# exempted_updates lists the updates of the packages that automatic updates must leave alone. With 0 seconds, it uses apt's last answer.
 waiting() {
   local updates restarts reboot=false
   updates=$(exempted_updates "$1") && restarts=$(outdated_services) || return 0
@@ -114,6 +118,8 @@ kubelet_crashes() {
   [[ $count != +([0-9]) ]] || printf '{"kubeletCrashes":%s}\n' "$count"
 }
 
+# wrong_drop_ins: reports a problem with containerd's drop-ins, on nodes only: `owner` ends with the host's role. jq keeps the first 1000
+# characters, and only printable ASCII.
 wrong_drop_ins() {
   local problem
   [[ $(owner) == *" "@(control-plane|worker) && -f $CONTAINERD_TOML ]] || return 0
@@ -121,12 +127,14 @@ wrong_drop_ins() {
   [[ -z $problem ]] || jq -nc --arg text "$problem" '{dropInProblem: ($text | gsub("[^ -~]"; " ")[:1000])}'
 }
 
+# duplicate_manifests: reports the files that define one of our static pods a second time, such as etcd.yaml.bak.
 duplicate_manifests() {
   local found
   found=$(second_manifests)
   [[ -z $found ]] || jq -Rnc '{secondManifests: [inputs | split("\t") | {pod: .[0], file: .[1]}]}' <<<"$found"
 }
 
+# stale_certificates: reports the controller manager and the scheduler if they have not restarted since their certificates were renewed.
 stale_certificates() {
   local found
   found=$(stale_components)
@@ -165,19 +173,21 @@ api_server() {
   if ((status == 28)); then slow apiServerReady; else printf '{"apiServerReady":%s}\n' "$ready"; fi
 }
 
-# apart_from_etcd: reports if this host's API server is ready when its checks of etcd are left out.
+# apart_from_etcd: reports if this host's API server is ready when its checks of etcd are left out. That tells a fault of etcd from a fault
+# of the API server.
 apart_from_etcd() {
   if api_answers "$ADDRESS:6443" '/readyz?exclude=etcd&exclude=etcd-readiness'; then printf '{"readyApartFromEtcd":true}\n'; fi
 }
 
-# existing_members: asks all endpoints at the same time, and lists those that accept a connection.
+# existing_members: asks all ETCD_ENDPOINTS at the same time, and lists those that accept a connection.
 existing_members() {
   local url
   [[ -n $ETCD_ENDPOINTS ]] || return 0
   for url in $ETCD_ENDPOINTS; do existing_member "$url" & done | jq -sc '{existingMembers: sort_by(.url)}'
 }
 
-# existing_member URL: reports whether the member serves a read, which needs quorum. If etcd has users, "permission denied" counts too.
+# existing_member URL: reports whether the member serves a read, which needs quorum. An etcd with users may answer "permission denied",
+# which counts as serving.
 existing_member() {
   local said serves=false
   tcp_open "$(host_of "$1")" "${1##*:}" || return 0
@@ -199,8 +209,8 @@ guard_readings() {
   [[ -z $stopped ]] || printf '{"stoppedGuards":%s}\n' "$(json_list "$stopped")"
 }
 
-# etcd_member: reports the status of this host's member, which answers without quorum too. etcdctl also retries until its time limit if the
-# connection or a certificate is refused, so its exit code does not tell a slow member from a member that is down.
+# etcd_member: reports the status of this host's member, which answers without quorum too. A silent member is either slow or down.
+# etcdctl's exit code does not say which, because etcdctl retries until its time limit even if the connection or a certificate is refused.
 etcd_member() {
   local said
   # The redirections put only the errors into `said`. A member is slow if neither TLS nor the connection has been refused.
@@ -208,7 +218,7 @@ etcd_member() {
   if [[ $said != *@(x509:|tls:)* ]] && ! connection_fails "$ADDRESS" 2379; then slow etcd; fi
 }
 
-# connection_fails HOST PORT: succeeds if a connection fails before the time limit, after which tcp_open exits with 124.
+# connection_fails HOST PORT: succeeds if the connection fails at once, as when it is refused. A timeout (exit code 124) does not count.
 connection_fails() {
   tcp_open "$1" "$2" && return 1
   (($? != 124))
@@ -226,8 +236,8 @@ member_status() {
     errors: (.errors // [])}}'
 }
 
-# etcd_disk: reports a disk on which five small writes in a row, like those of etcd's log, each take more than 25 ms to flush. etcd wants
-# 10 ms, and a busy disk has single outliers. The test file is deleted as soon as it is open, so nothing is left of it.
+# etcd_disk: reports a slow disk, on which five small writes in a row, like those of etcd's log, each take more than 25 ms to flush. etcd
+# wants 10 ms, but a busy disk has single outliers, so one fast write ends the test. The test file is deleted as soon as it is open.
 etcd_disk() {
   local file=$ETCD_DATA/.kubeadm-ha-probe-$BASHPID descriptor said took_ms fastest_ms=$((READ_SECONDS * 1000)) _
   [[ -d $ETCD_DATA/member ]] || return 0

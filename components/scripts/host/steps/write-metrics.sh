@@ -10,10 +10,12 @@
 # Uses os/debian-updates.sh (exempted_updates, reboot_needed).
 : "${HOST_NAME:?}" "${ADDRESS:?}"
 
-# The step does not take the host's lock, so that metrics are also written while another step runs. The other two are time limits.
+# The step does not take the host's lock, so that metrics are also written while another step runs. ETCDCTL_SECONDS and READ_SECONDS are the
+# time limits for requests to etcd and to the API.
 export WITHOUT_LOCK=yes ETCDCTL_SECONDS=5 READ_SECONDS=5
 
 main() {
+  # The host's exporter serves the files in the directory OWN_METRICS.
   write_if_changed "$OWN_METRICS/kubeadm-ha.prom" 0644 "$(metrics)"
   # The file's age shows whether this step still runs regularly.
   touch "$OWN_METRICS/kubeadm-ha.prom"
@@ -23,24 +25,28 @@ metrics() {
   local expiry newest
   waiting_metrics
   if [[ -f $FIREWALL_RULES ]]; then firewall_metrics; fi
+  # Only a load balancer has this program, and forwarded ports.
   if [[ -x $LIBRARY/check-load-balancer ]]; then port_metrics; fi
   # Only control plane nodes and load balancers have guards.sh.
   if declare -F taken_out >/dev/null; then guard_metrics; fi
+  # `owner` prints the host's marker, whose last word is the role. The rest is for control plane nodes and etcd hosts.
   if [[ $(owner) == *" "@(worker|load-balancer) ]]; then return 0; fi
   expiry=$(first_expiry)
   [[ -z $expiry ]] || gauge certificate_expiry "When the first certificate on this host expires." "$expiry"
-  # Only hosts with an etcd member know the newest backup. Its time is 0 if there is none.
+  # The file existing-etcd says that the user runs etcd, so there are no backups of ours. newest_record prints `TIME NAME`. Without any
+  # backup, the metric is 0.
   if [[ ! -f $STATE/existing-etcd ]] && newest=$(backup_records "$ADDRESS" 2>>"$LOG" | newest_record); then
     newest=${newest%% *}
     gauge newest_backup "When the newest backup of etcd was created." "${newest:-0}"
   fi
-  # The role is not a parameter, because the timer may still have the parameters that an earlier release has stored.
+  # The role comes from the marker, not from a parameter, because the timer may still run with the parameters of an earlier release.
   if [[ $(owner) == *" control-plane" ]]; then
     cat <(read_system_pods | pod_metrics) <(cat <(read_nodes) <(read_waiting_pods) <(read_pod_paths) | node_metrics)
   fi
 }
 
-# waiting_metrics: prints how many updates, restarts and reboots are waiting. A number that cannot be read is left out.
+# waiting_metrics: prints how many updates, restarts and reboots wait for a maintenance. A number that cannot be read is left out.
+# exempted_updates lists the updates of the packages that automatic updates must leave alone, and gives apt 60 seconds.
 waiting_metrics() {
   local name=kubeadm_ha_waiting_for_maintenance found reboot=0
   printf '# HELP %s How many updates, restarts of services and reboots wait for kubeadm-ha maintenance.\n# TYPE %s gauge\n' $name $name
@@ -75,9 +81,12 @@ pod_metrics() {
     (.[] | "kubeadm_ha_pod_restarts_total\(.labels) \(.restarts)")'
 }
 
-# node_metrics < READINGS: turns the JSON about nodes and pods into metrics of pressure, reachability and unscheduled pods. A node that is
-# not Ready is left out, because it has an alert of its own. `podsReached` says for each node whether this host reaches its pods.
-# `unplacedPods` are the pods that the scheduler cannot place. They only count if every Ready node has `closedBy`: a cordon or a taint.
+# node_metrics < READINGS: turns the JSON about nodes and pods into three metrics. A node that is not Ready is left out, because it has an
+# alert of its own.
+# - node_pressure has each node's conditions, such as DiskPressure.
+# - pods_reachable comes from `podsReached`, which says for each node whether this host reaches its pods.
+# - pods_without_node counts `unplacedPods`, which the scheduler cannot place. It is 0 unless a cordon or a taint (`closedBy`) closes every
+#   Ready node.
 node_metrics() {
   jq -rs 'def gauge(name; help): "# HELP kubeadm_ha_\(name) \(help)\n# TYPE kubeadm_ha_\(name) gauge";
     add | select(.nodes) | .podsReached as $reached | (.nodes | map(select(.ready))) as $ready |
