@@ -24,7 +24,7 @@ export interface PushOptions extends SourceOptions {
 export async function pushBundle(directory: string, options: PushOptions): Promise<void> {
   const manifest = readManifest(directory);
   const { spec, passwords = {} } = (await readBundleSettings(options)) ?? {};
-  const images = options.registry ?? spec?.mirror.images;
+  const mirrorRegistry = options.registry ?? spec?.mirror.images;
   // The packages are served at WEB/apt, so the stack file's `mirror.apt.url` gives WEB.
   const web = options.web ?? /^(.*)\/apt$/.exec(spec?.mirror.apt?.url ?? "")?.[1];
   if (web === undefined) {
@@ -34,7 +34,10 @@ export async function pushBundle(directory: string, options: PushOptions): Promi
   }
   requirePrograms(["skopeo"]);
   await requireUndamaged(directory, manifest);
-  const sources = { registries: spec?.registries ?? [], mirror: images ? { images } : {} };
+  const sources = {
+    registries: spec?.registries ?? [],
+    mirror: mirrorRegistry ? { images: mirrorRegistry } : {},
+  };
   const { pushed, present } = await pushImages(directory, manifest.images, sources, passwords);
 
   const { suite } = manifest.apt;

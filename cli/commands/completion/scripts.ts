@@ -32,7 +32,7 @@ const takesHosts = ({ registeredArguments: [first], options }: Command): boolean
 function bash(program: Command): string {
   const commands = commandsIn(program);
   const optionsWithValue = commands.flatMap(optionsWithValueOf);
-  const offers = [
+  const offerBranches = [
     ...optionsWithValue.flatMap(valueBranchesOf),
     ...commands.filter(takesHosts).map(hostBranchOf),
     ...commands.flatMap(wordBranchesOf),
@@ -70,7 +70,7 @@ _kubeadm_ha() {
   [[ -z $option && $word == -* ]] && option=-
   case "$at $option" in
     "kubeadm-ha -s" | "kubeadm-ha --stack") words=$(_kubeadm_ha_stacks) ;;
-${offers.join("\n")}
+${offerBranches.join("\n")}
   esac
   COMPREPLY=($(compgen -W "$words" -- "$word"))
 }
@@ -141,9 +141,12 @@ function fishLinesOf(command: Command): string[] {
   const completeLine = (offer: string, ...moreConditions: string[]): string =>
     `complete -c kubeadm-ha -n ${fishQuote([...conditions, ...moreConditions].join("; and "))} ${offer}`;
   const names = command.commands.map((subcommand) => subcommand.name());
-  const noneYet = `not __fish_seen_subcommand_from ${names.join(" ")}`;
+  const noSubcommandYet = `not __fish_seen_subcommand_from ${names.join(" ")}`;
   const lines = command.commands.map((subcommand) =>
-    completeLine(`-f -a ${subcommand.name()} -d ${fishQuote(subcommand.summary())}`, noneYet),
+    completeLine(
+      `-f -a ${subcommand.name()} -d ${fishQuote(subcommand.summary())}`,
+      noSubcommandYet,
+    ),
   );
   const choices = choicesOf(command);
   if (choices.length > 0) lines.push(completeLine(`-f -a ${fishQuote(choices.join(" "))}`));

@@ -11,23 +11,25 @@ export const nothingToConvert = `There is nothing to convert: all nodes have pac
 export function planLines(plan: ConversionPlan): string[] {
   // The keys' directory and the endpoint are "" if they do not change.
   const { nodesToDrain, keysDirectory, endpoint, movesCalico } = plan;
-  const changes = nodesToDrain.length > 0 ? turnLines(plan) : [];
-  changes.push(...timerLines(plan));
+  const changeLines = nodesToDrain.length > 0 ? turnLines(plan) : [];
+  changeLines.push(...timerLines(plan));
   if (keysDirectory) {
-    changes.push(`kubeadm's ConfigMaps get ${usualKeysDirectory} in place of ${keysDirectory}.`);
+    changeLines.push(
+      `kubeadm's ConfigMaps get ${usualKeysDirectory} in place of ${keysDirectory}.`,
+    );
   }
   if (endpoint) {
-    changes.push(
+    changeLines.push(
       `The API servers' certificates, the nodes and kube-proxy get the endpoint ${endpoint}. Each component whose kubeconfig changes restarts. No node is drained for that, but a kubelet's restart may evict pods, for example if all replicas of an application are on its node.`,
     );
   }
   if (movesCalico) {
-    changes.push(
+    changeLines.push(
       "Calico's ConfigMap kubernetes-services-endpoint gets that endpoint, and the pods that read it restart.",
     );
   }
   // Missing programs alone are no reason for a conversion, so the plan is then empty.
-  return changes.length > 0 ? [...programLines(plan), ...changes] : [];
+  return changeLines.length > 0 ? [...programLines(plan), ...changeLines] : [];
 }
 
 function programLines({ nodes }: ConversionPlan): string[] {
@@ -71,12 +73,12 @@ export function adoptionLines({ findings, isChecked }: Examination): string[] {
 
 function turnLines({ nodesToDrain, controlPlanes, containerdPackage }: ConversionPlan): string[] {
   const rows = nodesToDrain.map(({ name, parts, version }) => {
-    const gets: Readonly<Record<string, string>> = {
+    const textOfPart: Readonly<Record<string, string>> = {
       containerd: `the package ${containerdPackage}`,
       kubernetes: `the packages of Kubernetes ${version}`,
       keys: `its keys in ${usualKeysDirectory}`,
     };
-    return `  ${name} gets ${parts.map((part) => gets[part]).join(", ") || "the rest of an interrupted conversion"}`;
+    return `  ${name} gets ${parts.map((part) => textOfPart[part]).join(", ") || "the rest of an interrupted conversion"}`;
   });
   const hasOutage =
     controlPlanes.length < 3 && nodesToDrain.some(({ role }) => role === "control-plane");

@@ -56,17 +56,17 @@ function aboutObjects(
     const ownerText = owner === "pod-network" ? "the pod network" : owner;
     return `${name} of ${addon === undefined ? ownerText : `the add-on ${addon}`}`;
   };
-  const paths = (fields: readonly string[]): string[] => fields.map((field) => `  ${field}`);
+  const fieldLines = (fields: readonly string[]): string[] => fields.map((field) => `  ${field}`);
   const lines = [
     ...(reason === undefined ? [] : [`${paint("yellow", label)}: ${reason}`]),
     ...differences.flatMap(({ found, fields, note, ...object }) => [
       `${title(object)} ${found === "missing" ? "is missing" : "differs"}`,
-      ...paths(fields),
+      ...fieldLines(fields),
       ...(note === undefined ? [] : [`  ${paint("yellow", "note")}: ${note}`]),
     ]),
     ...ignored.flatMap(({ fields, managers, ...object }) => [
       `not counted as drift: ${title(object)} has fields that ${managers.join(", ")} has set`,
-      ...paths(fields),
+      ...fieldLines(fields),
     ]),
   ];
   return lines.length === 0 ? [] : [`objects in the cluster\n${indented(lines.join("\n"))}`];

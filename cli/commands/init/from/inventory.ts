@@ -8,7 +8,7 @@ interface Group {
 }
 
 /** More hosts than this are a mistake in a range. */
-const mostHosts = 10_000;
+const maxHostsPerPattern = 10_000;
 
 /** An Ansible inventory: hosts, groups and their variables. The INI and YAML parsers fill it for `kubeadm-ha init --from`. */
 export class Inventory {
@@ -78,9 +78,9 @@ export class Inventory {
       }))
       .sort((group, other) => group.depth - other.depth || (group.name < other.name ? -1 : 1));
     return new Map(
-      [...this.hostVariables].map(([host, ofHost]) => {
+      [...this.hostVariables].map(([host, ownVariables]) => {
         const groups = ordered.filter(({ name, members }) => name === "all" || members.has(host));
-        const layers = [...groups.map(({ variables }) => variables), ofHost];
+        const layers = [...groups.map(({ variables }) => variables), ownVariables];
         return [host, layers.reduce((merged, layer) => ({ ...merged, ...layer }))];
       }),
     );
@@ -138,7 +138,7 @@ function expand(pattern: string, place: string): string[] {
   const endings = expand(after, place);
   const length = Math.floor((to - from) / Number(step)) + 1;
   const isRange = numberRange !== null || letterRange !== null;
-  if (!isRange || length < 1 || length * endings.length > mostHosts) {
+  if (!isRange || length < 1 || length * endings.length > maxHostsPerPattern) {
     throw new Failure(`${place}: [${range}] is not a range of hosts`, "write it like node[1:3]");
   }
   return Array.from({ length }, (_, i) => from + i * Number(step))
