@@ -9,18 +9,21 @@ import { isStacked } from "./record";
 
 const pkiDirectory = "/etc/kubernetes/pki";
 
-/** A file of that directory on one control plane node. `text` is `undefined` if the node lacks the file. */
+/** A file of `pkiDirectory` on one control plane node. `text` is `undefined` if the node lacks the file. */
 interface Copy {
   readonly host: string;
   readonly text: string | undefined;
 }
 
-/** Puts the CAs and the service account key into the secret `pki`. The CA of an external etcd is left to etcd/authority.ts. */
+/**
+ * Returns the CAs and the service account key as the new stack's secret `pki`, together with findings for the user. A finding is a `note`,
+ * or an `obstacle` that prevents the takeover. The CA of an etcd that is not stacked is left to etcd/authority.ts.
+ */
 export const describeKeys: Describer = async ({ configuration, controlPlanes }) => {
   const authorities = authorityNames.filter(
     (name) => name !== "etcd/ca" || isStacked(configuration),
   );
-  // A CA has two files, such as ca.crt and ca.key. sa.pub is only checked, and does not go into the secret.
+  // A CA has two files, such as ca.crt and ca.key. `sa` is the service account key: sa.key goes into the secret, and sa.pub is only checked.
   const files = [...authorities.flatMap(pkiFileNamesOf), ...pkiFileNamesOf("sa")];
   const paths = [...files, "sa.pub"].map((file) => `${pkiDirectory}/${file}`);
   const filesPerHost = await Promise.all(controlPlanes.map((host) => host.readFiles(paths)));
@@ -47,6 +50,7 @@ export const describeKeys: Describer = async ({ configuration, controlPlanes }) 
   return { settings: {}, secrets: { pki }, findings };
 };
 
+/** Reports a file that nodes lack. That is only an obstacle if all nodes lack the file, because the takeover can copy it otherwise. */
 function missingFileFindings(file: string, copies: readonly Copy[]): Finding[] {
   const hosts = copies.filter(({ text }) => text === undefined).map(({ host }) => host);
   if (hosts.length === 0) return [];
@@ -70,6 +74,7 @@ function missingFileFindings(file: string, copies: readonly Copy[]): Finding[] {
   ];
 }
 
+/** Refuses each copy of a file that differs from the first copy. */
 function differenceFindings(file: string, copies: readonly Copy[]): Finding[] {
   const [first, ...others] = copies.flatMap(({ host, text }) =>
     text === undefined ? [] : [{ host, content: contentOf(file, text) }],
@@ -85,7 +90,7 @@ function differenceFindings(file: string, copies: readonly Copy[]): Finding[] {
     );
 }
 
-/** A certificate or key in a normal form, so that differences of formatting do not count. */
+/** A certificate or key in a normal form, so that differences of formatting do not count. A text that cannot be parsed stays as it is. */
 function contentOf(file: string, text: string): string {
   if (file.endsWith(".crt")) {
     const certificates = certificatesIn(text);

@@ -40,7 +40,7 @@ export function createCommand(): Command {
     .action(run);
 }
 
-/** Runs a step (one of our scripts) on a host, and shows its warnings. @returns the rest of the output. */
+/** Runs a step on a host, and shows the warnings that its script has printed. @returns the rest of the script's output. */
 async function runStep<S extends Step>(
   hosts: StackHosts,
   host: string,
@@ -75,6 +75,7 @@ async function run(
   print(await withProgress("listing the backups", list(hosts, members, json)));
 }
 
+/** Creates a snapshot on the first member where that succeeds, and then keeps a copy of Pulumi's state and of the stack file. */
 async function create(
   stack: Stack,
   hosts: StackHosts,
@@ -109,6 +110,7 @@ async function create(
   print(`saved Pulumi's state and the stack file in ${directory}: copy them to another machine`);
 }
 
+/** Returns the backups that the members know of, as a table or as JSON. A member that fails is reported, and does not stop the others. */
 async function list(
   hosts: StackHosts,
   members: readonly HostSpec[],
@@ -121,7 +123,7 @@ async function list(
         const failure = asFailure(error);
         failed.push(name);
         note(failure.message);
-        // If only the repository has failed, the output still lists the host's own snapshots.
+        // `printed` is the step's output up to its failure. If only the repository has failed, it still lists the host's own snapshots.
         return withoutWarnings(failure.printed);
       }),
     ),
@@ -146,13 +148,13 @@ async function rehearse(hosts: StackHosts, members: readonly HostSpec[]): Promis
   return `the newest backup can be restored (tried on ${host.name}, ${revision}); objects in it:\n${counts.join("\n")}`;
 }
 
-/** The part of `pulumi stack export` that says who has the key of its secrets. */
+/** The part of `pulumi stack export` that says how the state's secrets are encrypted, for example with a passphrase. */
 interface ExportedState {
   readonly deployment?: { readonly secrets_providers?: { readonly type?: string } };
 }
 
 /**
- * Warns if a copy of Pulumi's state may be useless on the day when it is needed.
+ * Warns if Pulumi Cloud holds the key of the state's secrets. A copy of the state is then useless once the stack is deleted there.
  *
  * @param state what `pulumi stack export` prints.
  * @returns the warning with its fix; `undefined` if the key of the state's secrets outlives the stack.

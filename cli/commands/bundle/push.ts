@@ -1,5 +1,6 @@
-// `kubeadm-ha bundle push`: at a site without internet access, pushes the images of a bundle into the site's registry, and says what the
-// site's web server and the stack file need.
+// `kubeadm-ha bundle push` runs at a site without internet access. A bundle is a directory with the images, packages and files that the
+// hosts would otherwise download. The command pushes the images into the site's registry, and says what the site's web server and the
+// stack file need.
 import { readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 
@@ -14,18 +15,22 @@ import { keyFileOf, layout, readManifest } from "./manifest";
 import { requirePrograms } from "./programs";
 import { readBundleSettings, type SourceOptions } from "./source";
 
-/** The options of `kubeadm-ha bundle push`. Its help describes them. */
+/** The options of `kubeadm-ha bundle push`. `SourceOptions` say where the cluster's settings come from. */
 export interface PushOptions extends SourceOptions {
+  /** The site's registry. Default: the setting `mirror.images`. */
   readonly registry?: string;
+  /** The URL at which the hosts will find the bundle's packages and files. */
   readonly web?: string;
 }
 
-/** Pushes the images, writes the repository's key into the project, and prints the setting `mirror`. @throws Failure */
+/** Pushes the images, copies the key that has signed the packages into the project, and prints the setting `mirror`. @throws Failure */
 export async function pushBundle(directory: string, options: PushOptions): Promise<void> {
+  // The manifest is the bundle's table of contents. `spec` has the cluster's settings, if there are any yet, and `passwords` are for
+  // the registries.
   const manifest = readManifest(directory);
   const { spec, passwords = {} } = (await readBundleSettings(options)) ?? {};
   const mirrorRegistry = options.registry ?? spec?.mirror.images;
-  // The packages are served at WEB/apt, so the stack file's `mirror.apt.url` gives WEB.
+  // Without --web, the URL is the setting `mirror.apt.url` without its ending `/apt`.
   const web = options.web ?? /^(.*)\/apt$/.exec(spec?.mirror.apt?.url ?? "")?.[1];
   if (web === undefined) {
     throw new Failure("the address of the web server is not known", {
@@ -34,6 +39,7 @@ export async function pushBundle(directory: string, options: PushOptions): Promi
   }
   requirePrograms(["skopeo"]);
   await requireUndamaged(directory, manifest);
+  // These two settings tell `pushImages` where each image goes, and how to reach that registry.
   const sources = {
     registries: spec?.registries ?? [],
     mirror: mirrorRegistry ? { images: mirrorRegistry } : {},

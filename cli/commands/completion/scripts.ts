@@ -4,7 +4,7 @@ import type { Command, Option } from "commander";
 import { shellQuote } from "../../../components/text/assignments";
 import { commandsIn, fullCommandName } from "../../shared/terminal/commandLine";
 
-/** The generator for each shell. A script contains all words except the hosts' names, so that only those wait for Node.js to start. */
+/** The generator for each shell. A script contains all words to offer, so it only has to start the slow CLI to get the hosts' names. */
 export const completionScripts = {
   bash,
   zsh: (program: Command): string =>
@@ -16,18 +16,24 @@ const optionsOf = (command: Command): Option[] => command.createHelp().visibleOp
 
 const flagsOf = ({ short, long }: Option): string[] => [short ?? [], long ?? []].flat();
 
-/** The values of a command's arguments, where they come from a list. */
+/** The allowed values of a command's arguments, such as `create`, `list` and `rehearse` for `backup`. */
 const choicesOf = (command: Command): string[] =>
   command.registeredArguments.flatMap(({ argChoices = [] }) => argChoices);
 
-/** Whether a command's first argument names hosts of the stack. `init`, `adopt` and `convert` take addresses, and have no --cluster. */
+/**
+ * Whether a command's first argument names hosts of the stack. `init`, `adopt` and `convert` have such an argument too, but it is an
+ * address. They are told apart by the option --cluster, which they lack.
+ */
 const takesHosts = ({ registeredArguments: [first], options }: Command): boolean =>
   /^hosts?$/.test(first?.name() ?? "") && options.some(({ long }) => long === "--cluster");
 
 /**
- * Generates the script for bash, which also runs in the bash 3.2 of macOS and in zsh's imitation of bash. The script finds the command
- * typed so far (`at`) and the option that waits for a value, and looks both up in a `case`: `kubeadm-ha status -` gives the options of
- * `status`. Where the script offers nothing, the shell offers files.
+ * Generates the script for bash. It must also run in the bash 3.2 of macOS, and in zsh's imitation of bash.
+ *
+ * 1. The script's loop reads the words before the cursor. It sets `at` to the command so far, such as `kubeadm-ha status`, and `option`
+ *    to an option that still needs its value. It also remembers the `stack`, and the last `argument`.
+ * 2. If the user is typing an option's name, `option` becomes `-`.
+ * 3. The last `case` looks up `at` and `option`, and sets the `words` to offer. If there are none, the shell offers files.
  */
 function bash(program: Command): string {
   const commands = commandsIn(program);
@@ -37,7 +43,7 @@ function bash(program: Command): string {
     ...commands.filter(takesHosts).map(hostBranchOf),
     ...commands.flatMap(wordBranchesOf),
   ];
-  // The first command is `kubeadm-ha` itself.
+  // The first of `commands` is `kubeadm-ha` itself, which needs no pattern, because `at` begins with it.
   const commandPatterns = commands.slice(1).map((command) => shellQuote(fullCommandName(command)));
   // Below, `${"${x}"}` writes the shell's `${x}`, which TypeScript would otherwise expand.
   return String.raw`_kubeadm_ha_stacks() {
@@ -95,7 +101,11 @@ function optionsWithValueOf(command: Command): OptionWithValue[] {
     });
 }
 
-/** @param typing what is being typed: `--stack` for the value of that option, `-` for an option, or nothing for an argument. */
+/**
+ * Returns a pattern for the script's last `case`, such as `'kubeadm-ha status -'`.
+ *
+ * @param typing what is being typed: `--stack` for the value of that option, `-` for an option's name, or "" for an argument.
+ */
 function casePatternOf(command: Command, typing: string): string {
   return shellQuote(`${fullCommandName(command)} ${typing}`);
 }
@@ -105,11 +115,13 @@ function branchOffering(pattern: string, words: readonly string[]): string[] {
   return words.length === 0 ? [] : [`    ${pattern}) words=${shellQuote(words.join(" "))} ;;`];
 }
 
+/** Returns the branch that offers an option's values: the project's stacks for --stack, and otherwise the option's choices. */
 function valueBranchesOf({ option, pattern }: OptionWithValue): string[] {
   if (option.long === "--stack") return [`    ${pattern}) words=$(_kubeadm_ha_stacks) ;;`];
   return branchOffering(pattern, option.argChoices ?? []);
 }
 
+/** Returns the branch that offers the stack's hosts, for which the script calls `kubeadm-ha completion --hosts`. */
 function hostBranchOf(command: Command): string {
   // A command that takes only one host is offered no further host once it has an argument.
   const onlyFirst = command.registeredArguments[0]?.variadic ? "" : "[[ -n $argument ]] || ";
@@ -134,6 +146,7 @@ const fishQuote = (text: string): string => `'${text.replace(/['\\]/g, "\\$&")}'
  */
 function fishLinesOf(command: Command): string[] {
   const [, topCommand, ...nestedCommands] = fullCommandName(command).split(" ");
+  // The conditions say that this command has been typed. `fish` below defines `__kubeadm_ha_runs`, and the `__fish_*` functions are fish's.
   const conditions = [
     topCommand === undefined ? "__fish_use_subcommand" : `__kubeadm_ha_runs ${topCommand}`,
     ...nestedCommands.map((name) => `__fish_seen_subcommand_from ${name}`),

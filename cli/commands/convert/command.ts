@@ -1,3 +1,4 @@
+// `kubeadm-ha convert` changes a running cluster, typically one built by kubespray, so that `kubeadm-ha adopt` can take it over.
 import { Option, type Command } from "commander";
 
 import { containerd } from "../../../config/schema/kubernetes";
@@ -37,7 +38,7 @@ export function createCommand(): Command {
       new Option(
         "--containerd-package <name>",
         "the package for containerd (default: the one that a node has, or else containerd, or containerd.io where containerd would be a downgrade)",
-        // The choices are the values that the stack file's schema has for `containerd.package`.
+        // The choices are those of the setting `containerd.package`. Each `unwrap` looks inside a zod wrapper, such as a default.
       ).choices(containerd.unwrap().shape.package.unwrap().options),
     )
     .option(
@@ -47,6 +48,7 @@ export function createCommand(): Command {
       usualDrainSeconds,
     )
     .addOption(sshOption());
+  // The two functions add shared options: how to log in to the hosts, and when a node may be taken out of service.
   return withLoginOptions(withTurnOptions(command))
     .option(
       "--dry-run",
@@ -57,6 +59,7 @@ export function createCommand(): Command {
       const cluster = `the cluster of ${host}`;
       const ask = (question: string): Promise<void> =>
         confirm({ cluster, question, yes: options.yes, withoutTerminal: "refuse" });
+      // `openCluster` logs in to the control plane node. `convert` prints with `say`, and asks before it changes anything.
       await convert(await openCluster(host, options), options, { say, confirm: ask });
     });
 }

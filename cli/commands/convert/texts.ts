@@ -1,4 +1,6 @@
-// The texts that `kubeadm-ha convert` prints: its plan, what `kubeadm-ha adopt` will say afterwards, and what is left for the user.
+// `kubeadm-ha convert` changes a cluster, typically one built by kubespray, so that `kubeadm-ha adopt` can take it over. It installs
+// packages in place of binaries from archives, copies the keys to kubeadm's usual directory, and can move the nodes from their proxies on
+// localhost to a load balancer. This file has its texts: the plan, what `adopt` will say afterwards, and what is left for the user.
 import type { Examination } from "../adopt/examine";
 import { usualKeysDirectory } from "../adopt/record";
 import { linesOf } from "../adopt/report";
@@ -7,9 +9,9 @@ import type { ConversionPlan } from "./plan";
 /** The answer for a cluster that needs no conversion. */
 export const nothingToConvert = `There is nothing to convert: all nodes have packages, and their keys in ${usualKeysDirectory}. To leave a proxy on localhost, add --endpoint.`;
 
-/** What a conversion will do, as lines. */
+/** What a conversion will do, as lines; none if there is nothing to convert. */
 export function planLines(plan: ConversionPlan): string[] {
-  // The keys' directory and the endpoint are "" if they do not change.
+  // `keysDirectory` is where the keys are now, and `endpoint` is the new endpoint. Each is "" if that part needs no conversion.
   const { nodesToDrain, keysDirectory, endpoint, movesCalico } = plan;
   const changeLines = nodesToDrain.length > 0 ? turnLines(plan) : [];
   changeLines.push(...timerLines(plan));
@@ -32,6 +34,7 @@ export function planLines(plan: ConversionPlan): string[] {
   return changeLines.length > 0 ? [...programLines(plan), ...changeLines] : [];
 }
 
+/** Names the programs that the conversion itself needs, and the nodes that lack them. */
 function programLines({ nodes }: ConversionPlan): string[] {
   const programs = new Set(nodes.flatMap(({ missingPrograms }) => missingPrograms));
   return [...programs].map((program) => {
@@ -40,6 +43,7 @@ function programLines({ nodes }: ConversionPlan): string[] {
   });
 }
 
+/** Announces that kubespray's systemd timer, which renews the certificates, is disabled. */
 function timerLines({ nodesToDrain }: ConversionPlan): string[] {
   const withTimer = nodesToDrain.filter(({ timer }) => timer !== undefined);
   const timer = withTimer[0]?.timer;
@@ -53,7 +57,10 @@ function namesOf(nodes: ConversionPlan["nodes"]): string {
   return nodes.map(({ name }) => name).join(", ");
 }
 
-/** What will still stop `kubeadm-ha adopt` after the conversion, as lines. */
+/**
+ * What will still stop `kubeadm-ha adopt` after the conversion, as lines. An `obstacle` prevents the takeover, and a `loss` needs the
+ * user's consent. `isChecked` says whether all checks of `adopt` could run.
+ */
 export function adoptionLines({ findings, isChecked }: Examination): string[] {
   const list = (kind: "obstacle" | "loss", heading: string): string[] => {
     const lines = findings.filter((finding) => finding.kind === kind).flatMap(linesOf);
@@ -71,6 +78,7 @@ export function adoptionLines({ findings, isChecked }: Examination): string[] {
     : ["After the conversion, nothing stands in the way of `kubeadm-ha adopt`."];
 }
 
+/** Lists the nodes that are drained, and what each gets. A node without `parts` to convert only finishes an interrupted conversion. */
 function turnLines({ nodesToDrain, controlPlanes, containerdPackage }: ConversionPlan): string[] {
   const rows = nodesToDrain.map(({ name, parts, version }) => {
     const textOfPart: Readonly<Record<string, string>> = {

@@ -1,4 +1,5 @@
-// The text that `kubeadm-ha drift` prints in a terminal.
+// The text that `kubeadm-ha drift` prints in a terminal. Drift is whatever differs from what the stack has put on a host, or from the
+// Kubernetes objects that it has applied. A host is `skipped` if it is in maintenance, and `incomplete` if not everything could be checked.
 import { withPrintableTexts } from "../../../components/text/printable";
 import type { Drift, HostDrift } from "./findDrift";
 import type { Difference } from "./hostAnswer";
@@ -25,6 +26,7 @@ export function driftReport(drift: Drift, paint: Paint): string {
     .filter(({ state }) => state !== "clean")
     .map((host) => aboutHost(host, paint));
   const summaryLines = [summary.join(", ")];
+  // `objects` is null if the user has only asked about some hosts.
   if (objects !== null) {
     paragraphs.push(...aboutObjects(objects, paint));
     summaryLines.push(...objectSummary(objects));
@@ -35,6 +37,7 @@ export function driftReport(drift: Drift, paint: Paint): string {
   return `${paragraphs.join("\n\n")}\n`;
 }
 
+/** Returns the paragraph about one host. Only a skipped or incomplete host has a `reason`. */
 function aboutHost({ name, state, reason, differences }: HostDrift, paint: Paint): string {
   const label = state === "skipped" ? "skipped" : "not checked";
   const lines = reason === undefined ? [] : [`${paint("yellow", label)}: ${reason}`];
@@ -52,6 +55,7 @@ function aboutObjects(
   paint: Paint,
 ): string[] {
   const label = state === "skipped" ? "skipped" : "not checked";
+  // A title names the object and the manifest that has it, such as "Deployment/shop/web of the add-on shop".
   const title = ({ name, owner, addon }: NamedObject): string => {
     const ownerText = owner === "pod-network" ? "the pod network" : owner;
     return `${name} of ${addon === undefined ? ownerText : `the add-on ${addon}`}`;
@@ -64,6 +68,7 @@ function aboutObjects(
       ...fieldLines(fields),
       ...(note === undefined ? [] : [`  ${paint("yellow", "note")}: ${note}`]),
     ]),
+    // Fields that other programs have taken over are no drift. `managers` are those programs' field managers.
     ...ignored.flatMap(({ fields, managers, ...object }) => [
       `not counted as drift: ${title(object)} has fields that ${managers.join(", ")} has set`,
       ...fieldLines(fields),
@@ -103,9 +108,10 @@ export function differenceText({ kind, name, expected, found }: Difference): str
       return `kernel module ${name} is not loaded`;
     case "nftables":
       return `nftables has no table ${name}`;
-    // For a drop-in, the host has already described the problem in a whole sentence.
+    // For a drop-in (a file that adds to a service's configuration), `found` is a whole sentence about the problem.
     case "drop-in":
       return found;
+    // For a static pod's manifest, `found` is, for example, "a second manifest of etcd".
     case "manifest":
       return `${name} is ${found}`;
     case "swap":

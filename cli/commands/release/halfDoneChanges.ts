@@ -1,6 +1,5 @@
-// A check of `kubeadm-ha release`, which hands a cluster over to plain kubeadm. A change of keys and a move of the endpoint go from host to
-// host. When a run stops between two hosts, no host knows that the change is unfinished. So this check reads Pulumi's state, which has
-// the parameters with which each step has last run.
+// A check of `kubeadm-ha release`, which hands a cluster over to plain kubeadm. `pulumi up` changes keys, and moves the API's endpoint, on
+// one host after the other. If it stops between two hosts, no host knows that the change is unfinished. So this check reads Pulumi's state.
 import type { CommandName } from "../../../components/steps/steps";
 import { Failure } from "../../../config/common/failure";
 import { appliedIn, type ClusterState } from "../../shared/project/state";
@@ -11,8 +10,9 @@ import { appliedIn, type ClusterState } from "../../shared/project/state";
  * @throws Failure with the way to finish the change.
  */
 export function refuseHalfDoneChange(cluster: ClusterState): void {
+  // `state.applied(step)` returns the parameters with which a step has last succeeded; `undefined` if it never has.
   const state = appliedIn(cluster);
-  // A resource's name is the component's name, a dash, and the step.
+  // A resource's name begins with that of the cluster's component: `cluster-w1-use-endpoint` is the step `w1-use-endpoint`.
   const steps = cluster.resources.map(
     ({ name }) => name.slice(cluster.component.length + 1) as CommandName,
   );
@@ -21,8 +21,8 @@ export function refuseHalfDoneChange(cluster: ClusterState): void {
   const highest = (name: Counter): number =>
     steps.reduce((most, step) => Math.max(most, counterOf(step, name)), 0);
 
-  // Each change of keys has a higher number, which its steps get as KEYS_STAGE. `keys-changed` is the step that ends a change, so a
-  // higher number in any other step means that a change has begun and not ended.
+  // The changes of keys are numbered, and their steps get the number as the parameter KEYS_STAGE. `keys-changed` is the last step of a
+  // change. If another step has a higher number, a change has begun and not ended.
   if (highest("KEYS_STAGE") > counterOf("keys-changed", "KEYS_STAGE")) {
     refuse("a change of keys has not reached all hosts", "finish it with `pulumi up`");
   }
@@ -34,8 +34,8 @@ export function refuseHalfDoneChange(cluster: ClusterState): void {
       "go on to the phase drop, or call the rotation off (kubeadm-ha/docs/operate/replacing-keys.md)",
     );
   }
-  // Moves are numbered in MOVE, and `leave-endpoint` is the step that ends one. Each node's step is checked too, because a worker that
-  // was in maintenance moves in a later run than the others.
+  // The moves are numbered in the parameter MOVE. Each node moves in its step `use-endpoint`, and `leave-endpoint` ends the move. The
+  // nodes' steps are checked too, because a worker that was in maintenance moves in a later run than the others.
   const nodeSteps = steps.filter((step) => step.endsWith("-use-endpoint"));
   const latestMove = highest("MOVE");
   const lagsBehind = (step: CommandName): boolean => counterOf(step, "MOVE") < latestMove;

@@ -11,12 +11,12 @@ import type { NamedSpec } from "../../../config/schema/spec";
 export const unfinished =
   "The release is not finished, and the cluster keeps running. Run `kubeadm-ha release` again before any command of Pulumi.";
 
-/** A heading with a list. An item that is `false` does not apply to this cluster, and is left out. */
+/** Formats a heading with a list. Callers write `condition && "text"` for an item, so an item that is `false` is left out. */
 function list(heading: string, items: readonly (string | false)[]): string {
   return `${heading}\n${items.flatMap((item) => (item === false ? [] : [`  - ${item}\n`])).join("")}`;
 }
 
-/** What a release of this cluster removes, what it keeps, and what the user has to do from then on. */
+/** What a release removes, what it keeps, and what the user has to do from then on. @param spec the stack file's settings. */
 export function releasePlan(spec: NamedSpec): string {
   const isExternal = spec.etcd.topology === "external";
   const isHardened = spec.profile === "hardened";
@@ -63,7 +63,7 @@ export function releasePlan(spec: NamedSpec): string {
       spec.monitoring !== undefined && "alerts for certificates and backups, whose metrics end",
       hasUnrecordedSettings(spec) &&
         "the patches, and the nodes' own kubelet and cluster: `kubeadm upgrade` drops them, unless you give it --patches",
-      // `failover: fast` points these kubeconfigs at the load balancer, and adds this DaemonSet. kubeadm knows of neither.
+      // The setting `failover: fast` points two kubeconfigs at the load balancer, and adds a DaemonSet. kubeadm knows of neither change.
       hasFastFailover(spec) &&
         "before `kubeadm upgrade`: pointing kubelet.conf and controller-manager.conf at the node's own API server; afterwards: the image of the DaemonSet coredns-on-node",
       isHardened && "the mode 0600 of the files in /etc/cni/net.d",
@@ -71,7 +71,10 @@ export function releasePlan(spec: NamedSpec): string {
   ].join("\n");
 }
 
-/** Whether the stack has patches or own settings of nodes. kubeadm's ConfigMaps lack those, so `kubeadm upgrade` would drop them. */
+/**
+ * Whether the stack has patches, or a node whose entry overrides `kubelet` or `cluster` (kubeadm's ClusterConfiguration). Such settings are
+ * not recorded in kubeadm's ConfigMaps, so `kubeadm upgrade` would drop them.
+ */
 function hasUnrecordedSettings({ kubernetes, controlPlanes, workers }: NamedSpec): boolean {
   return [
     kubernetes.patches,
@@ -80,7 +83,7 @@ function hasUnrecordedSettings({ kubernetes, controlPlanes, workers }: NamedSpec
   ].some(hasEntries);
 }
 
-/** What to do with the stack of a released cluster. @param component the name of the cluster's component. */
+/** What to do with the stack of a released cluster. @param component the Pulumi component's name, with which its resources' names begin. */
 export function stackAdvice(spec: NamedSpec, stack: string, component: string): string {
   return list(`The cluster is released. To give up the stack ${stack}:`, [
     spec.etcd.topology === "external" &&

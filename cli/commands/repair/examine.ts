@@ -1,5 +1,5 @@
-// The read-only part of `kubeadm-ha repair`: it asks the damaged host (the "patient") what fails there and what differs from the stack,
-// and shows the answers.
+// The read-only part of `kubeadm-ha repair`. It asks the damaged host (the `patient`) two questions: what does not work (the diagnosis,
+// a list of findings), and what differs from the stack. The answers are printed with `say`, and collected in the command's `report`.
 import { setTimeout as pause } from "node:timers/promises";
 
 import { asFailure, Failure } from "../../../config/common/failure";
@@ -23,7 +23,10 @@ const limitsInSeconds = {
   member: 20,
 };
 
-/** Makes the first diagnosis. If a step is still changing the host, as after a repair whose caller was killed, this waits for its end. */
+/**
+ * Makes the first diagnosis, and shows it. The finding `busy` means that a step is still changing the host, for example the step of an
+ * earlier repair whose command was killed. The diagnosis is then repeated until that step has ended, or the time is up.
+ */
 export async function examine(context: RepairContext): Promise<Diagnosis> {
   const deadline = Date.now() + limitsInSeconds.busy * 1000;
   const diagnoseWhenIdle = async (): Promise<Diagnosis> => {
@@ -39,15 +42,19 @@ export async function examine(context: RepairContext): Promise<Diagnosis> {
   );
 }
 
-/** Makes a diagnosis after some actions, and gives the host's services time to start. */
+/** Makes and shows a diagnosis after the repair has changed something. The host's services get time to start. */
 export async function examineAgain(context: RepairContext): Promise<Diagnosis> {
   const diagnosing = diagnoseHost(context, String(limitsInSeconds.start));
   const diagnosis = await withProgress(`waiting for ${context.patient.name}`, diagnosing);
-  // The host's marker of an unfinished repair now belongs to this repair, so it is not reported.
+  // The host reports that a repair is `unfinished`. That is now this repair and not an earlier one, so the user is not told.
   return showDiagnosis(context, { ...diagnosis, unfinished: undefined });
 }
 
-/** Compares the host with its baselines, the records of what the steps have set up. @returns `undefined` if its scripts do not work. */
+/**
+ * Compares the host with its baselines, the records of what the steps have set up, and shows the differences.
+ *
+ * @returns `undefined` if kubeadm-ha's scripts on the host do not work.
+ */
 export async function findDifferences(context: RepairContext): Promise<HostAnswer | undefined> {
   const { hosts, patient, report, say } = context;
   const printed = await hosts
@@ -58,7 +65,9 @@ export async function findDifferences(context: RepairContext): Promise<HostAnswe
     say(`${patient.name}: kubeadm-ha's scripts do not work: ${printed.problem.split("\n")[0]}`);
     return undefined;
   }
+  // The empty list is for secrets to remove from the files' diffs, which are not shown here.
   const answer = hostAnswerIn(printed, []);
+  // `baselines` has the differences from each step's baseline.
   for (const { kind, name, expected, found } of [...answer.baselines.values()].flat()) {
     const difference = { kind, name, expected, found };
     report.differences.push(difference);
@@ -67,18 +76,19 @@ export async function findDifferences(context: RepairContext): Promise<HostAnswe
   return answer;
 }
 
-/** @param waitSeconds how long the host may wait for its parts to start; empty for no wait. */
+/** Runs the step `diagnose` on the host. @param waitSeconds how long the step may wait for the host's services to start; "" for no wait. */
 async function diagnoseHost(context: RepairContext, waitSeconds: string): Promise<Diagnosis> {
   const { hosts, patient } = context;
   const lostVoters = await askForLostVoters(context);
-  // A lost voter (an etcd member that other members no longer count) does not recover by waiting.
+  // If this host's etcd member is a lost voter, it does not recover by waiting.
   const WAIT_SECONDS = lostVoters.some(({ host }) => host === patient.name) ? "" : waitSeconds;
   const values = { ...patient.values, CLUSTER_ID: patient.clusterId, WAIT_SECONDS };
   const diagnosis = await diagnose(hosts, patient.name, values);
+  // The finding about a lost voter replaces its symptoms, such as "etcd is down".
   return { ...diagnosis, findings: withLostVoters(patient.name, diagnosis.findings, lostVoters) };
 }
 
-/** Asks all members of etcd which voters they lack, if the damaged host has a member. */
+/** Finds the lost voters: etcd members that other members no longer count as voters. Nobody is asked if the damaged host has no member. */
 async function askForLostVoters({
   spec,
   hosts,

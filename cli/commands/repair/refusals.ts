@@ -1,5 +1,7 @@
-// The errors with which `kubeadm-ha repair` refuses to begin or gives up, each with what the user can do then. The `patient` is the host
-// under repair, as Pulumi's state describes it. A `Finding` names a `part` of that host that does not work, and the cause as a `code`.
+// The errors with which `kubeadm-ha repair` refuses to begin or gives up, each with what the user can do then.
+// - The `patient` is the host under repair, as Pulumi's state describes it.
+// - A `Finding` names a `part` of that host that does not work, such as the kubelet, and the cause as a `code`.
+// - An action is one thing that the repair does to the host, such as a restart. The `report` lists the actions so far.
 import { Failure } from "../../../config/common/failure";
 import { commandFor } from "../../shared/terminal/commandFor";
 import { withProgress } from "../../shared/terminal/progress";
@@ -9,7 +11,7 @@ import type { RepairContext } from "./context";
 import { partsWithData, type RepairPlan } from "./plan";
 import { inspectMembers, othersSeeQuorum, quorumFailure } from "./withoutQuorum";
 
-/** With such a cause, every action would fail or do harm. */
+/** The causes with which a repair does not begin, because every action would fail or do harm. */
 const obstacles: readonly Finding["code"][] = [
   // The machine at the host's address is not the one that the stack has prepared.
   "other-machine",
@@ -43,7 +45,7 @@ export async function unfixableFailure(
     if (await othersSeeQuorum(context))
       return new Failure(cutOffFromEtcd.text, { host, fix: cutOffFromEtcd.fix });
     const inspecting = inspectMembers(context, new Date());
-    // The command's report keeps the result: what data the members have, and which of them a restore could use.
+    // The command's report keeps what data the members have, and which member's data a restore could use.
     report.withoutQuorum = await withProgress("checking the members' data", inspecting);
     return quorumFailure(report.withoutQuorum, patient.members.length);
   }
@@ -56,7 +58,9 @@ export async function unfixableFailure(
       fix: manualFixes[code] + again,
     });
   }
+  // A repair can fix this cause, but its actions have not helped. `commandFor` builds a command line of kubeadm-ha for the same stack.
   let fix = `read the error above, and \`${commandFor(options, "logs", host)}\``;
+  // With --put-aside, the repair moves the data of etcd, containerd or the kubelet away, so that the part starts without them.
   if (code === "down" && partsWithData.some((name) => name === part)) {
     const forced = commandFor(options, "repair", host, "--put-aside", part);
     fix += `; if the data of ${part} may be the cause, run \`${forced}\``;
@@ -80,21 +84,22 @@ export function refuseDuringRestore({ patient }: RepairContext, { actions }: Rep
   });
 }
 
-/** Returns the failure for steps that the host needs, and that only `pulumi up` may repeat now. */
+/** Returns the failure for `plan.leftToPulumi`: the steps that the host needs again, but that the repair must not repeat itself. */
 export function leftToPulumiFailure(
   { patient, options }: RepairContext,
   plan: RepairPlan,
 ): Failure {
   const { name: host, unfinished, applied } = patient;
-  // Steps are held back for two reasons: an unfinished run, or else a version of kubeadm that somebody has installed by hand.
+  // There are two reasons for that. Either the last run has left a "change" or a "restore" `unfinished`, or somebody has installed another
+  // version of kubeadm by hand.
   if (unfinished === undefined) {
     return new Failure("has another version of kubeadm than the stack, so no step was repeated", {
       host,
       fix: `after a manual upgrade, set kubernetes.version, and run \`pulumi up\`; otherwise run the command that \`${commandFor(options, "drift", host)}\` prints`,
     });
   }
-  // `configFile` is optional in the options and a required key of the target, so it is named again for the compiler. `applied` is Pulumi's
-  // state, and `cluster` is the name of the cluster's component, with which the names of its resources begin.
+  // `repairCommand` builds the `pulumi up` that repeats the steps. It needs the name of the cluster's component, which Pulumi's state
+  // (`applied`) has. `configFile` is only named again because the type requires that key, even if it is `undefined`.
   const target = { ...options, configFile: options.configFile, component: applied.cluster };
   const resources = plan.leftToPulumi.map((step) => `${host}-${step}`);
   return new Failure(

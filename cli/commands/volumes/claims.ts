@@ -1,5 +1,6 @@
-// The Kubernetes side of `kubeadm-ha volumes`: PersistentVolumeClaims, their volumes and their pods. The step `volume-claims` reads and
-// changes them on a control plane node. directories.ts has the nodes' side.
+// `kubeadm-ha volumes` lists the volumes on the nodes' own disks, and moves them from one node (the source) to another (the target). This
+// file is its Kubernetes side: PersistentVolumeClaims, their volumes and their pods. The step `volume-claims` reads and changes them on a
+// control plane node. directories.ts handles the data on the nodes.
 import { warningsIn, withoutWarnings } from "../../../components/programs/warnings";
 import { rulesParameter, type TurnRules } from "../../../components/render/turns/rules";
 import type { Values } from "../../../components/steps/steps";
@@ -15,7 +16,10 @@ export interface MovingVolume extends LocalVolume {
   readonly targetPath: string;
 }
 
-/** The move of volumes that must stay together. The cluster stores this as JSON until the move ends, so its fields keep their meaning. */
+/**
+ * The move of volumes that must stay together, `from` one node `to` another. The cluster stores this as JSON until the move ends, and a
+ * later call reads it, so the fields must not be renamed.
+ */
 export interface Move {
   readonly from: string;
   readonly to: string;
@@ -40,7 +44,7 @@ export interface PodWithClaims {
 
 /** What the cluster says about its local volumes. */
 export interface Inventory {
-  /** Ephemeral volumes, which only live as long as their pod, are left out, and so are volumes whose claim is deleted. */
+  /** The local volumes. Left out are ephemeral volumes, which only live as long as their pod, and volumes whose claim is deleted. */
   readonly volumes: readonly LocalVolume[];
   readonly pods: readonly PodWithClaims[];
   /** The moves that have begun, and not ended. */
@@ -52,7 +56,7 @@ export interface Inventory {
 /** What stopping the pods of some claims would do, and which nodes could run them. */
 export interface PodCheck {
   readonly applications: readonly AffectedApplication[];
-  /** By node: why it could not run these pods, or `null`. */
+  /** For each node's name, why the node could not run these pods; `null` if it could. */
   readonly obstacles: Readonly<Record<string, string | null>>;
 }
 
@@ -69,7 +73,11 @@ export function claimsOf(volumes: readonly LocalVolume[]): string[] {
   return volumes.map(({ claim }) => claim);
 }
 
-/** Reads and changes the claims, their volumes and their pods. Each method throws a Failure if the step fails. */
+/**
+ * Reads and changes the claims, their volumes and their pods. Each method runs one action of the step, and throws a Failure if that fails.
+ * A move calls them in this order: checkPods, record, stop, bind, restart, awaitPods, forget. `rules` are the user's rules for when an
+ * application may be interrupted.
+ */
 export class ClusterClaims {
   constructor(
     private readonly spec: Spec,
@@ -86,6 +94,7 @@ export class ClusterClaims {
     );
     const volumes = entries
       .flatMap(({ volume }) => (volume && localVolumeOf(volume)) ?? [])
+      // `object` is the PersistentVolume as the API has it.
       .filter(({ object }) => lastingClaimUids.has(object.spec.claimRef?.uid ?? ""));
     return {
       volumes: volumes.toSorted((a, b) => a.claim.localeCompare(b.claim, "en")),
@@ -115,17 +124,17 @@ export class ClusterClaims {
     await this.run("stop", { claims: claimsOf(volumes) });
   }
 
-  /** Binds the claims to the directories on the target, or again to the directories on the source. */
+  /** Binds the claims to the directories on the target ("to"), or back to the directories on the source ("from"). */
   async bind(move: Move, side: "from" | "to"): Promise<void> {
     await this.run("bind", { node: move[side], volumes: objectsOn(move, side) });
   }
 
-  /** Replaces the pods that have waited for the volumes. */
+  /** Evicts the volumes' pods that are still Pending or are on the wrong node, so that their successors start on this side's node. */
   async restart(move: Move, side: "from" | "to"): Promise<void> {
     await this.run("restart", { node: move[side], claims: claimsOf(move.volumes) });
   }
 
-  /** Waits until `running` pods run on the target, and until `ready` pods are Ready. */
+  /** Waits until the given number of the volumes' pods is `running` on the target, and the given number is `ready`. */
   async awaitPods({ to, volumes }: Move, running: number, ready: number): Promise<void> {
     await this.run("await", { node: to, claims: claimsOf(volumes), running, ready });
   }
@@ -148,6 +157,7 @@ export class ClusterClaims {
   }
 }
 
+/** The name under which the cluster stores a move. It is derived from the name of the first PersistentVolume. */
 function recordName({ volumes }: Move): string {
   return `kubeadm-ha-move-${volumes[0]?.object.metadata.name}`;
 }

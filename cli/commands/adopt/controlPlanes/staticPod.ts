@@ -13,11 +13,14 @@ export type Component = keyof typeof staticPods;
 /** The values of a program's flags, by their names without dashes. */
 export type Flags = ReadonlyMap<string, readonly string[]>;
 
-/** A manifest, in a form in which two that mean the same are equal. */
+/** A parsed manifest. Two manifests that mean the same give equal values, however they are formatted. */
 export interface StaticPod {
   readonly component: Component;
   readonly flags: Flags;
-  /** The Pod without the component's command line, and with its lists as objects (see `keyed`). */
+  /**
+   * The Pod without the component's command line. `keyed` has turned lists such as `containers` and `volumes` into objects, so that their
+   * order does not count, and a path such as `spec.containers.etcd` finds an item.
+   */
   readonly pod: Tree;
 }
 
@@ -29,11 +32,14 @@ export interface HostMount {
   readonly mountPath: string;
   readonly readOnly: boolean;
   readonly pathType: string;
-  /** Whether `extraVolumes` can express the mount: it has no further options, and the container mounts the volume only once. */
+  /** Whether kubeadm's `extraVolumes` can express the mount: it has no option such as `subPath`, and its volume is mounted only once. */
   readonly fitsExtraVolumes: boolean;
 }
 
-/** Flags whose repetition continues a list. Joined into one flag, they also fit v1beta3, and kubeadm cannot change their order. */
+/**
+ * Flags whose repetition continues a list: `--x=a --x=b` means `--x=a,b`. They are joined into one flag, because kubeadm's configuration
+ * v1beta3 has only one value for each flag, and so that kubeadm cannot change the order of the values.
+ */
 const listFlags = [
   "enable-admission-plugins",
   "disable-admission-plugins",
@@ -84,6 +90,7 @@ function flagsIn(words: readonly string[], component: Component): Flags | undefi
   for (let i = 0; i < words.length; i++) {
     const [, written, inline] = /^--?([A-Za-z][\w.-]*)(?:=(.*))?$/s.exec(words[i] ?? "") ?? [];
     if (written === undefined) return undefined;
+    // Without `=`, a flag takes the next word as its value. If the next word is a flag or is missing, this is a switch, and means "true".
     const isSwitch = words[i + 1]?.startsWith("-") ?? true;
     let value = inline;
     if (value === undefined && !isSwitch) {

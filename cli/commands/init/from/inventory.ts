@@ -7,7 +7,7 @@ interface Group {
   variables: Tree;
 }
 
-/** More hosts than this are a mistake in a range. */
+/** A pattern that expands to more hosts than this is refused as a typing error. */
 const maxHostsPerPattern = 10_000;
 
 /** An Ansible inventory: hosts, groups and their variables. The INI and YAML parsers fill it for `kubeadm-ha init --from`. */
@@ -66,7 +66,10 @@ export class Inventory {
     return new Set([...groupNames].flatMap((name) => [...(this.groups.get(name)?.hosts ?? [])]));
   }
 
-  /** The variables of each host. As in Ansible, a host overrides its groups, a child its parent, and a group `b` its sibling `a`. */
+  /**
+   * The variables of each host, including those of its groups. As in Ansible, a host overrides its groups, and a child group its parent.
+   * Among groups of the same depth, the last in the alphabet wins. Every host belongs to the group `all`.
+   */
   variables(): ReadonlyMap<string, Tree> {
     // The groups are sorted so that each overrides those before it.
     const ordered = [...this.groups]
@@ -87,14 +90,15 @@ export class Inventory {
   }
 
   /**
-   * Finds likely mistakes: a group that is listed as a host of another group, or a host that is listed as a child group. A host with the
-   * name of its own group, such as kubespray's `bastion`, is no mistake.
+   * Finds likely mistakes: a group that is listed as a host of another group, or a host that is listed as a child group. In the result,
+   * `group` lists `name`, and `is` says what that name really is.
    */
   misplacedNames(): {
     readonly group: string;
     readonly name: string;
     readonly is: "group" | "host";
   }[] {
+    // A host with the name of its own group, such as kubespray's `bastion`, is no mistake.
     const isMeantAsGroup = (name: string): boolean =>
       this.membersOf(name).size > 0 && !this.membersOf(name).has(name);
     const isMeantAsHost = (name: string): boolean =>
@@ -129,6 +133,7 @@ function expand(pattern: string, place: string): string[] {
   // This splits the name at its first range. The ranges in `after` are expanded by recursion.
   const [, before, range = "", after = ""] = /^([^[]*)\[([^\]]*)\](.*)$/.exec(pattern) ?? [];
   if (before === undefined) return [pattern];
+  // Both forms are FIRST:LAST, with an optional :STEP. A range of numbers without FIRST begins at 0.
   const numberRange = /^(\d*):(\d+)(?::([1-9]\d*))?$/.exec(range);
   const letterRange = /^([a-z]):([a-z])(?::([1-9]\d*))?$/i.exec(range);
   const [, first = "", last = "", step = "1"] = numberRange ?? letterRange ?? [];
