@@ -101,11 +101,13 @@ function beginRotation(
   }
   const stage = state.stage + 1;
   // The generation becomes a part of the new key's resource names. The first keys have generation 1 in stage 0, and no stage comes twice.
-  const version = (key: GivenKey | undefined): KeyVersion => ({
+  const newVersionOf = (key: GivenKey | undefined): KeyVersion => ({
     generation: stage + 1,
     ...(key && { given: key }),
   });
-  const next = Object.fromEntries(providableNames.map((name) => [name, version(given.get(name))]));
+  const next = Object.fromEntries(
+    providableNames.map((name) => [name, newVersionOf(given.get(name))]),
+  );
   const { added, writer } = state.secretKeys;
   return {
     ...state,

@@ -34,7 +34,7 @@ export function applyManifests(
   dependsOn: Dependencies,
 ): remote.Command | undefined {
   const { name, spec, state, config } = cluster;
-  const first = cluster.first.host;
+  const firstControlPlane = cluster.first.host;
   const wantsManifests = spec.metricsServer || config.addons.length > 0;
   const hadManifests = state.has("manifests");
   if (!wantsManifests && !hadManifests) return undefined;
@@ -53,7 +53,7 @@ export function applyManifests(
     });
   };
   // `forCluster` names the Command after the cluster, so that another control plane node can take the step over.
-  const applied = runStep(first.forCluster, "apply-manifests", {
+  const applied = runStep(firstControlPlane.forCluster, "apply-manifests", {
     parameters: manifestParameters(spec, wanted, (nodes) =>
       createMetricsServerManifest(cluster, nodes, parent),
     ),
@@ -62,7 +62,7 @@ export function applyManifests(
     secret: true,
     publicOutput: true,
     options: hooksOption(parent, () =>
-      sendingHooks(name, config, first.target.host.name, buildDelivery),
+      sendingHooks(name, config, firstControlPlane.target.host.name, buildDelivery),
     ),
     runsAgainFor: { RESTORED: cluster.restoreId, KUBERNETES_VERSION: spec.kubernetes.version },
   });

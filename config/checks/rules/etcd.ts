@@ -113,15 +113,17 @@ export function restoreHostProblems({
   hosts,
 }: Settings<"restore" | "etcd" | "controlPlanes" | "hosts">): Problem[] {
   if (restore?.host === undefined || etcd.topology === "existing") return [];
-  const members = hosts.filter(({ role }) => hasEtcd(role, { etcd })).map((entry) => entry.host);
-  const host = members.find(({ name }) => name === restore.host);
+  const validMembers = hosts
+    .filter(({ role }) => hasEtcd(role, { etcd }))
+    .map((entry) => entry.host);
+  const host = validMembers.find(({ name }) => name === restore.host);
   if (host !== undefined && !host.gone && !host.maintenance) return [];
   // `hosts` lacks the invalid entries, and one of those may be the named host.
   const listedMembers = etcdMembersOf({ etcd, controlPlanes });
-  if (host === undefined && members.length < listedMembers.length) return [];
+  if (host === undefined && validMembers.length < listedMembers.length) return [];
   const message =
     host === undefined
-      ? `no etcd member is called ${restore.host}; there are ${members.map(({ name }) => name).join(", ")}`
+      ? `no etcd member is called ${restore.host}; there are ${validMembers.map(({ name }) => name).join(", ")}`
       : `${restore.host} cannot be contacted (${host.gone ? "gone" : "maintenance"}: true); choose another etcd member`;
   return [{ path: "restore.host", message }];
 }

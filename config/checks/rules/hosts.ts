@@ -50,12 +50,12 @@ function duplicatesOf(
   hosts: Settings<"hosts">["hosts"],
   valueOf: (host: HostSpec) => string | undefined,
 ): Duplicate[] {
-  const seen = new Map<string, string>();
+  const firstPathByValue = new Map<string, string>();
   return hosts.flatMap(({ path, host }) => {
     const value = valueOf(host);
     if (value === undefined) return [];
-    const first = seen.get(value);
-    if (first === undefined) seen.set(value, path);
+    const first = firstPathByValue.get(value);
+    if (first === undefined) firstPathByValue.set(value, path);
     return first === undefined ? [] : [{ path, first, value }];
   });
 }
