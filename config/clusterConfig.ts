@@ -25,14 +25,14 @@ import type { StackFile } from "./sources/stackFile";
 export interface GivenKey {
   /** The private key, as a secret. */
   readonly privateKey: pulumi.Output<string>;
-  /** A CA's certificate, or the public key of the service accounts. It is an Output only while its value is unknown. */
+  /** A CA's certificate, or the public key of the service accounts. It is an Output only in a preview that does not know it yet. */
   readonly publicPart: string | pulumi.Output<string>;
 }
 
 /** The keys of the secret `pki`. */
 export type GivenKeys = ReadonlyMap<OwnKeyName, GivenKey>;
 
-/** The key for Secrets in the secret `pki`. */
+/** The key with which the API servers encrypt Kubernetes' Secrets, if the user supplies it in the stack's secret `pki`. */
 export interface GivenEncryptionKey {
   /** The key in base64, as a secret. After rotations it is a list of keys, separated by spaces. */
   readonly key: pulumi.Output<string>;
@@ -47,7 +47,10 @@ export interface GivenEncryptionKey {
 export interface ClusterConfig extends StackSettings {
   /** The SSH private key as a secret; `undefined` if an SSH agent is used. */
   readonly sshPrivateKey: pulumi.Output<string> | undefined;
-  /** Whether the steps get the SSH key in its shortest format. A cluster whose steps have the long format keeps it. Default: false. */
+  /**
+   * Whether the steps get the SSH key in its most compact format, which saves space, because Pulumi's state has a copy for each step. It is
+   * false for a cluster whose state has the key in OpenSSH's longer format. Default: false.
+   */
   readonly shortensKey?: boolean;
   /** The public key of the mirror's apt repository, ASCII-armored. */
   readonly aptKey: string | undefined;
@@ -71,17 +74,20 @@ export interface ClusterConfig extends StackSettings {
   readonly pki?: GivenKeys;
   /** The user's key for encrypting Secrets. Default: the stack generates a key if it needs one. */
   readonly encryptionKey?: GivenEncryptionKey;
-  /** The files for an existing etcd, as a secret; none with another topology. */
+  /** The CA's certificate and the client credentials for an existing etcd, as a secret; `undefined` with another topology. */
   readonly etcdAccess?: pulumi.Output<EtcdAccess>;
-  /** Whether the stack file has the key `workers`, even with an empty list. */
+  /** Whether the stack file has a list `workers`, even an empty one. A run refuses to erase all workers if the list is only missing. */
   readonly listsWorkers: boolean;
-  /** For each host or other part that an unfinished run has touched, a number whose change makes that part's steps run once more. */
+  /**
+   * Counters by the name of a host, or for "the cluster" or "the add-ons". If an unfinished run may have left one of those half changed, its
+   * counter changes, and that makes Pulumi run its steps again.
+   */
   readonly repeats?: Readonly<Record<string, number>>;
-  /** Whether the stack has the steps that move its endpoint: see `endpointMoveOf`. */
+  /** Whether the cluster moves, or has ever moved, to another endpoint. The stack keeps the steps of a move afterwards. */
   readonly movesEndpoint?: boolean;
-  /** The settings as a program has passed them, if they are in no stack file. */
+  /** The settings as a user's program has passed them to the component; `undefined` if the settings come from a stack file. */
   readonly args?: Readonly<Record<string, unknown>>;
-  /** The resources from which a program has taken each host's settings, by the host's name. */
+  /** If a user's program creates the machines: their Pulumi resources, by the host's name. A host's steps depend on them. */
   readonly createdBy?: ReadonlyMap<string, pulumi.Input<pulumi.Resource[]>>;
 }
 
@@ -100,7 +106,7 @@ export function resolveConfig(file: StackFile): ClusterConfig {
   const { cni } = spec.network;
   const etcdAccess = parseEtcdAccess(file.pki);
   const passwords = parseRegistryPasswords(file.registryPasswords);
-  // The renderer gets `undefined` for secrets whose values are not known, and an empty object if there are no secrets.
+  // `chartSecrets` has secret values for Helm charts. `renderCharts` gets `undefined` if they are not known, and `{}` if there are none.
   const areSecretsUnknown = file.unreadSecrets?.includes("chartSecrets") === true;
   const secrets = areSecretsUnknown ? undefined : parseChartSecrets(file.chartSecrets);
   const charts = orRunError(() =>
@@ -110,6 +116,7 @@ export function resolveConfig(file: StackFile): ClusterConfig {
     ...settings,
     sshPrivateKey: sshPrivateKey(spec, file.sshPrivateKey),
     aptKey: apt && readLocalFile(apt.keyFile)?.trim(),
+    // Each chart has two renderings. The `applied` one has the real secrets, and the other one has dummy values for previews.
     cniManifest:
       cni.plugin === "manifest" ? readLocalFile(cni.file) : charts.network?.applied.manifest,
     addons: allAddonsOf(spec, charts, "applied"),
@@ -153,8 +160,8 @@ function orRunError<T>(read: () => T): T {
 }
 
 /**
- * Warns of an empty passphrase, which protects nothing. The warning is conditional, because a program cannot find out whether its stack
- * uses a passphrase at all. Like Pulumi, this prefers the variable to the file.
+ * Warns of an empty passphrase, which protects nothing. The message says "if", because a program cannot find out whether its stack uses a
+ * passphrase at all. Like Pulumi, this function only reads the passphrase's file if the passphrase's own variable is not set.
  */
 function warnOfEmptyPassphrase(): void {
   const variable = "PULUMI_CONFIG_PASSPHRASE";

@@ -22,8 +22,10 @@ import { refuseLossOfEtcd } from "./quorum";
 /**
  * A highly available Kubernetes cluster on Linux hosts that are reachable by SSH, which the same program may create.
  *
- * `dependsOn: [cluster]` and {@link kubeconfig} wait until the cluster works. The component's name is a part of the names of all its
- * resources, so it cannot change. A run refuses a new name for the same machines, because Pulumi would erase them.
+ * `dependsOn: [cluster]` and {@link kubeconfig} wait until the cluster works.
+ *
+ * The component's name cannot change, because it is a part of the names of all its resources. Pulumi would delete the resources with the
+ * old names, and so erase the hosts. A run therefore refuses a new name for the same machines.
  */
 export class HighlyAvailableCluster extends pulumi.ComponentResource {
   /** Where the Kubernetes API is reached: `https://host:port`. */
@@ -41,6 +43,7 @@ export class HighlyAvailableCluster extends pulumi.ComponentResource {
   /** How Prometheus logs in to Kubernetes' components (secret); `undefined` without the argument `monitoring`. */
   readonly monitoring: pulumi.Output<ClientAccess | undefined>;
 
+  /** Resolves when all resources of the cluster have been registered with Pulumi. */
   private readonly registered: Promise<unknown>;
 
   constructor(
@@ -50,11 +53,12 @@ export class HighlyAvailableCluster extends pulumi.ComponentResource {
   ) {
     // `super` gets no inputs, because Pulumi would store the arguments in the state, including the secrets.
     super(clusterType, name, {}, clusterOptions(opts));
-    // A constructor cannot await, so the resources are registered in the background. `throwPlainly` lets Pulumi show a refusal unchanged.
+    // A constructor cannot await, so the resources are registered in the background. `throwPlainly` rethrows an error in a form that
+    // Pulumi prints without a stack trace, and without words of its own.
     const registered = register(name, args, this).catch(throwPlainly);
     this.registered = registered;
-    // Each output waits for that registration. In a preview, a value may contain a placeholder for an address that is not known yet, and
-    // `withoutPlaceholders` then makes the whole output unknown.
+    // Each output waits for that registration. A preview may not know a machine's address yet, and the cluster is then built with a
+    // placeholder in its place. `withoutPlaceholders` makes an output unknown if its value contains such a placeholder.
     const output = <T>(
       pick: (cluster: Awaited<typeof registered>) => pulumi.Input<T>,
     ): pulumi.Output<T> =>
@@ -71,7 +75,7 @@ export class HighlyAvailableCluster extends pulumi.ComponentResource {
     this.registerOutputs({ endpoint: this.endpoint, health: this.health });
   }
 
-  /** `dependsOn` waits for this method before it looks for the component's resources. */
+  /** Pulumi awaits this method before it looks for the component's resources. That makes `dependsOn: [cluster]` find all of them. */
   protected override async initialize(): Promise<void> {
     // `super` calls this method before the constructor has set `registered`. The first `await` lets the constructor finish.
     await Promise.resolve();
@@ -79,12 +83,14 @@ export class HighlyAvailableCluster extends pulumi.ComponentResource {
   }
 }
 
+/** Validates the arguments, reads what earlier runs have left in Pulumi's state, and registers the cluster's resources. */
 async function register(
   name: string,
   args: HighlyAvailableClusterArgs,
   parent: pulumi.Resource,
 ): Promise<CreatedCluster & ClusterAddresses & { readonly inventory: Inventory }> {
   const [config, state] = await Promise.all([configOfArgs(name, args), readState(name, parent)]);
+  // This refuses a run in which the program replaces so many machines that etcd would be lost.
   refuseLossOfEtcd(name, state, config);
   const created = await createCluster(name, config, state, parent);
   return { ...created, ...clusterAddressesOf(config), inventory: inventoryOf(config) };

@@ -6,7 +6,7 @@ import type { SshLogin } from "../../config/sources/logins";
 
 /** How long a host may take to answer. */
 export interface SshWaitLimits {
-  /** How often the server is asked. */
+  /** The highest number of attempts to connect. */
   readonly attempts: number;
   /** The pause between two attempts, in milliseconds. */
   readonly pause: number;
@@ -14,7 +14,7 @@ export interface SshWaitLimits {
   readonly answer: number;
 }
 
-/** A machine may still boot. A machine that refuses connections gets half a minute, and a silent machine more than two minutes. */
+/** A machine may still be booting. These limits give it half a minute if it refuses connections, and over two minutes if it is silent. */
 const defaultLimits: SshWaitLimits = { attempts: 11, pause: 3_000, answer: 10_000 };
 
 /** For how long the result of a check is reused, in milliseconds. */
@@ -27,10 +27,10 @@ export type RecentContacts = Map<string, Promise<void>>;
  * Waits until the SSH server at an address answers. The command plugin would wait without a limit for a server that accepts a connection
  * and then sends nothing, as on a machine that is out of memory.
  *
- * A server is checked at most once a minute, because it logs each connection that ends before a login, and OpenSSH 9.8 rejects a client
- * after fifteen such connections in a row (PerSourcePenalties). A jump host is checked once for all hosts behind it.
+ * A server is checked at most once a minute. It logs each connection that ends before a login, and OpenSSH 9.8 rejects a client after
+ * fifteen such connections in a row (PerSourcePenalties). For the same reason, all hosts behind a jump host share the jump host's check.
  *
- * @throws Error with a text that `connectionFailure` can explain.
+ * @throws Error that connectionFailure.ts turns into a message for the user.
  */
 export function firstContact(
   server: Pick<SshLogin, "host" | "port">,
@@ -42,6 +42,7 @@ export function firstContact(
   if (known !== undefined) return known;
   const contact = untilItAnswers(server, defaultLimits);
   contacts.set(key, contact);
+  // The result is dropped a minute after the check has ended. `unref` keeps that timer from delaying the end of the program.
   const forget = () => setTimeout(() => contacts.delete(key), resultLifetime).unref();
   contact.then(forget, forget);
   return contact;
@@ -56,14 +57,17 @@ export async function untilItAnswers(
     const reply = await readGreeting(host, port, answer).catch((error: unknown) => error);
     if (typeof reply === "string" && reply.startsWith("SSH-")) return;
     if (attempt === attempts) {
-      // The text imitates the plugin's own error, so that `connectionFailure` recognizes it.
+      // The text imitates the error of Pulumi's command plugin, because connectionFailure.ts recognizes a failed connection by "dial tcp".
       throw new Error(`dial tcp ${host}:${port}: ${failureCause(reply)}`);
     }
     await pause(pauseMilliseconds);
   }
 }
 
-/** The code comes first, because Node.js gives an error no message if it has tried several addresses of one name. */
+/**
+ * Says why an attempt has failed. `reply` is an error, or a text that is no SSH greeting. An error's code is preferred to its message,
+ * because Node.js leaves the message empty if it has tried several addresses of one name.
+ */
 function failureCause(reply: unknown): string {
   if (!(reply instanceof Error)) return `handshake failed: ${String(reply)}`;
   return (reply as NodeJS.ErrnoException).code ?? reply.message;

@@ -1,11 +1,14 @@
-// Defines the steps with which the CLI operates a running cluster. A step is a script that runs on a host, and `parameters` are the
-// script's variables. A step with `roles` is installed on such hosts, and a step with `program` is sent along with each call.
-// definition.ts explains the other fields.
+// Defines the steps with which the CLI operates a running cluster. A step is a script that runs on a host. Its fields (definition.ts) are:
+// - `parameters`: the script's variables. A `required()` one is always passed, but may be empty.
+// - `roles`: the script is installed on the hosts with these roles.
+// - `program`: the script is sent with each call. With "role", the shared scripts of the host's role come along, and those in `needs`.
+// - `isLong`: the step may take an hour instead of 15 minutes.
+// - `disturbs`: the step disturbs the host, so the CLI first confirms that it still holds the cluster's lock.
 import type { Role } from "../../config/facts/topology";
 import { adoptee, controlPlanes, everyHost, existingEtcd, servedPorts } from "./common";
 import { defineSteps, optional, required } from "./definition";
 
-/** What a host is responsible for in the cluster. */
+/** The parameters that tell the steps of `kubeadm-ha maintenance` what the host does in the cluster. */
 const duties = {
   ADDRESS: required(),
   ROLE: required<Role>(),
@@ -15,7 +18,7 @@ const duties = {
   VIRTUAL_IP: required(),
 };
 
-/** Which updates of the operating system the maintenance covers: all, none, or with `held` those that automatic updates hold back. */
+/** Which updates of the operating system to install: all (`yes`), none (`no`), or only those that automatic updates hold back (`held`). */
 const packages = { PACKAGES: required<"yes" | "held" | "no">() };
 
 /** The steps for the status, drift, drills (faults that are caused on purpose), maintenance, and the release of a cluster. */
@@ -27,26 +30,26 @@ export const operationSteps = defineSteps({
       ADDRESS: required(),
       /**
        * What to observe, separated by spaces: `load-balancer`, `forwarded-ports`, `control-plane`, `etcd`, `existing-etcd`,
-       * `key-replacement` and `waiting`. `kubelet` and `volumes` each stand alone.
+       * `key-replacement`, and `waiting` (what waits for `kubeadm-ha maintenance`). `kubelet` or `volumes` must be the only part.
        */
       PARTS: required(),
-      /** The section of HAProxy's statistics; empty without HAProxy. */
+      /** The HAProxy backend whose statistics are read; empty without HAProxy. */
       BACKEND: required(),
       /** Empty without a virtual IP. */
       VIRTUAL_IP: required(),
-      /** The nodes whose kubelets the API server on this host asks, a line each. */
+      /** The nodes whose kubelets this host's API server is to reach as a test, a line each. */
       NODE_NAMES: required(),
       /** The pods of the user's own pod network: `NAMESPACE/pods?labelSelector=SELECTOR`, a line for each DaemonSet. */
       NETWORK_PODS: required(),
-      /** The time limit of each reading. Default: 2. */
+      /** The time limit for each single thing that the script reads. Default: 2. */
       READ_SECONDS: optional(),
-      /** `IngressRules` in JSON. Only given with the setting `ingress`. */
+      /** `IngressRules` in JSON, with which the script finds unsafe Ingresses. Only given with the setting `ingress`. */
       INGRESS_RULES: optional(),
       /** The name of the Secret in `ingress.defaultCertificate`. */
       DEFAULT_CERTIFICATE: optional(),
       /** The URLs of an existing etcd, separated by spaces. */
       ETCD_ENDPOINTS: optional(),
-      /** Only given with the setting `localStorage`. */
+      /** The directory of the local volumes. Only given with the setting `localStorage`. */
       VOLUMES_DIRECTORY: optional(),
     },
   },
@@ -57,8 +60,9 @@ export const operationSteps = defineSteps({
     roles: everyHost,
     disturbs: true,
     parameters: {
+      /** `isolate` cuts the host off from `PEERS`. `remove` also cuts off its pods, so that the host seems to have lost power. */
       ACTION: required<"kill" | "stop" | "isolate" | "remove">(),
-      /** The service or static pod to kill or stop; with `isolate` and `remove` keepalived, or empty. */
+      /** The service or static pod to kill or stop. With `isolate` and `remove`, it is `keepalived` if the host may have the virtual IP. */
       TARGET: required(),
       /** Seconds until the fault ends. */
       DURATION: required(),
@@ -75,7 +79,7 @@ export const operationSteps = defineSteps({
       /** The node that the drill takes down. This parameter and the following ones are only given if the action needs them. */
       NODE: optional(),
       LIMIT_SECONDS: optional(),
-      /** The next two parameters are as in `verify`. */
+      /** The address and the domain of the cluster's DNS. */
       DNS_ADDRESS: optional(),
       DNS_DOMAIN: optional(),
       /** `host:port`, and the number of connections to open there. Only given with the setting `ingress`. */
@@ -97,9 +101,9 @@ export const operationSteps = defineSteps({
     roles: everyHost,
     parameters: {
       ...packages,
-      /** When to reboot the host. After `ask`, the host remembers until its next boot that a reboot was requested. */
+      /** When to reboot the host. `ask` makes the host remember, until its next boot, that `--reboot always` has yet to reboot it. */
       REBOOT: required<"needed" | "always" | "ask">(),
-      /** A digest of the names of the hosts that the command covers. A remembered `ask` only counts in a call with the same digest. */
+      /** A digest of the names of all hosts in this maintenance. The host only reports a remembered `ask` to a call with the same digest. */
       ROUND: optional(),
     },
   },
@@ -116,6 +120,7 @@ export const operationSteps = defineSteps({
       DRAIN_SECONDS: required(),
       /** The load balancer's port. */
       PORT: required(),
+      // These add how to reach an etcd that the user runs, and the ports that the load balancers forward to this node.
       ...existingEtcd,
       ...servedPorts,
     },
@@ -124,15 +129,18 @@ export const operationSteps = defineSteps({
   "verify-host": { roles: everyHost, isLong: true, parameters: duties },
   /** Ends the maintenance of a host, and uncordons its node unless the user had cordoned it. */
   "end-maintenance": { roles: everyHost, parameters: { ROLE: required<Role>() } },
-  /** Checks what a host can download. For this step, a host of any role gets the shared scripts of a control plane node. */
+  /**
+   * Checks whether a host can download the packages and images that a run needs, for `kubeadm-ha plan --live` and `kubeadm-ha upgrade`.
+   * For this step, a host of any role gets the shared scripts of a control plane node.
+   */
   "read-route": {
     program: "role",
     needs: ["debian-trial"],
     parameters: {
       QUESTION: required<"host" | "packages" | "http" | "images" | "apis">(),
-      /** The items to check, one per line. They may contain the logins of registries. */
+      /** The things that the question is about, such as packages, URLs or images, one per line. They may contain logins of registries. */
       ITEMS: required(),
-      /** The next four parameters are as in `prepare-node`. */
+      /** The addresses that bypass the HTTP proxy. This and the next three parameters have the values that the step `prepare-node` gets. */
       PROXY_EXCEPTIONS: required(),
       APT_SOURCE: optional(),
       APT_KEY: optional(),
@@ -153,7 +161,7 @@ export const operationSteps = defineSteps({
       ACTION: required<
         "check" | "check-cluster" | "hold" | "mark" | "clean-cluster" | "clean-etcd" | "clean-host"
       >(),
-      /** The next two parameters are as in `prepare-node`. */
+      /** The apt sources, with the values that the step `prepare-node` gets. */
       APT_SOURCE: required(),
       KUBERNETES_REPOSITORY: required(),
     },

@@ -32,6 +32,7 @@ const definitions = {
   ...conversionSteps,
   ...inspectionSteps,
 };
+/** The exact type of each definition, from which the types below are derived. The type of `steps` has lost these details. */
 type Definitions = typeof definitions;
 
 /** The name of a step, which is also the name of its script. */
@@ -43,30 +44,34 @@ export const steps: Readonly<Record<Step, StepDefinition>> = definitions;
 /** The names of all steps. */
 export const stepNames = Object.keys(steps) as readonly Step[];
 
-/** The steps whose definitions have these properties, such as `{ program: "inspection" }`. */
+/**
+ * The names of the steps whose definitions have these properties, such as `{ program: "inspection" }`. The mapped type has each step's name
+ * or `never`, and `[Step]` unites these values.
+ */
 export type StepWith<Properties> = {
   [S in Step]: Definitions[S] extends Properties ? S : never;
 }[Step];
 
-/** Steps that prepare a host for its role. */
+/** Steps that prepare a host for its role. `resources` has the endings of a step's Command names, such as `prepare` in `w1-prepare`. */
 export type PrepareStep = StepWith<{ resources: readonly ["prepare"] }>;
 
 /** Steps that install keys and certificates. */
 export type CertificatesStep = StepWith<{ resources: readonly ["certificates"] }>;
 
-/** Steps that only read. */
+/** Steps that only read. Their script is sent with each call, together with a few helpers (`program`, see definition.ts). */
 export type InspectionStep = StepWith<{ program: "inspection" }>;
 
 /** Steps of `kubeadm-ha convert`. */
 export type ConversionStep = StepWith<{ program: "conversion" }>;
 
-/** The suffixes of the Commands that can restart a member's kubelet, such as `update` in `cp1-update`. */
+/** The endings of the Commands that can restart a kubelet, such as `update` in `cp1-update`. A definition lists them in `turns`. */
 export type DisturbingStep = Definitions[StepWith<{ turns: unknown }>]["turns"][number];
 
 /**
  * Turns a table of parameters into the type of their values: `{ A: required(), B: optional<"yes">() }` gives `{ A: string; B?: "yes" }`.
  */
 export type ValuesOf<Table extends ParameterTable> = {
+  // The first half has the required parameters, and the second half the optional ones. A key that is mapped to `never` is left out.
   -readonly [K in keyof Table as Table[K]["isOptional"] extends true ? never : K]: NonNullable<
     Table[K]["value"]
   >;
@@ -83,21 +88,23 @@ export type Values<S extends Step> = Omit<ValuesOf<Definitions[S]["parameters"]>
 export type StepParameters = { [S in Step]: Values<S> & { HOST_NAME: string } };
 
 /**
- * The values of a step, for a function that builds them both for the run and for the plan. The values named in `Late` have the type `T`:
- * the run only has them as Pulumi Outputs, while the plan has strings.
+ * The values of a step, for a function that builds them both for the run and for the plan. `Late` names the parameters that a run only
+ * knows later, such as a certificate. They have the type `T`, which is a Pulumi Output in a run, and a string in the plan.
  */
 export type BuiltParameters<S extends Step, T = string, Late extends string = never> = {
   readonly [K in keyof Values<S>]: K extends Late ? T : Values<S>[K];
 };
 
-/** The names of the values that only make a step run again. */
+/** The names in a step's `runsAgainFor`. No script reads these values, but the step runs again when one of them changes. */
 export type TriggerName<S extends Step> = Definitions[S] extends { runsAgainFor: infer Table }
   ? keyof Table
   : never;
 
 /**
- * The names of all values that a step's Command can have. The last four are added outside of the definitions: `GENERATION` and `MACHINE`
- * identify the host's machine, and repeats.ts explains the other two. `S extends Step` makes the type apply to each step of a union.
+ * The names of all values that a step's Command can have. No definition lists the last four. `GENERATION` and `MACHINE` identify the host's
+ * machine, `BASELINE` makes the step record a baseline, and `REPEATED` makes it run again after an unfinished run (repeats.ts).
+ *
+ * `S extends Step` is always true. It makes TypeScript apply the type to each step of a union separately.
  */
 export type ParameterName<S extends Step> = S extends Step
   ? keyof StepParameters[S] | TriggerName<S> | "GENERATION" | "MACHINE" | "BASELINE" | "REPEATED"
@@ -108,7 +115,10 @@ type SuffixOf<S extends Step> = Definitions[S] extends { resources: readonly str
   ? Definitions[S]["resources"][number]
   : S;
 
-/** The names that a step's Commands can have: `check-members` or `cp1-update`, and for the two steps of a turn `begin-update-cp1`. */
+/**
+ * The names that a step's Commands can have, such as `check-members` for the cluster, or `cp1-update` for a host. The steps `begin-turn`
+ * and `end-turn` are an exception: their Commands have names such as `begin-update-cp1`.
+ */
 export type CommandName<S extends Step = Step> =
   S extends `${infer Point extends "begin" | "end"}-turn`
     ? `${Point}-${string}`
@@ -117,7 +127,7 @@ export type CommandName<S extends Step = Step> =
 /** The steps that a Command with this name can run. */
 export type StepNamed<Name> = { [S in Step]: Name extends CommandName<S> ? S : never }[Step];
 
-/** Returns a step's parameters and the values that make it run again, in the order of its standard input. */
+/** Returns a step's `parameters` and `runsAgainFor` as one table, in the order in which the script gets them on its standard input. */
 export function parameterTableOf(step: Step): ParameterTable {
   const { parameters, runsAgainFor } = steps[step];
   // `HOST_NAME` comes first, unless the step's own table gives it another place.
@@ -126,7 +136,7 @@ export function parameterTableOf(step: Step): ParameterTable {
   return { ...hostName, ...parameters, ...runsAgainFor };
 }
 
-/** Returns the values as a step gets them: in the order of its definition, and without missing values and empty optional ones. */
+/** Returns the values as a step gets them, in the order of its definition. Undefined values, and empty `optional()` ones, are left out. */
 export function writtenValues(step: Step, values: object): Record<string, string> {
   const given = values as Readonly<Record<string, string | undefined>>;
   const written: Record<string, string> = {};

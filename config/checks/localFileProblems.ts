@@ -17,8 +17,7 @@ import { secondMetricsProblems } from "./rules/addons";
 import { rule, type Rule, type Settings } from "./rules/rule";
 
 /**
- * Checks what a stack file needs on the machine that runs Pulumi: SSH keys, and the files that it names. Each check runs only if the
- * settings that it reads are valid (see rules/rule.ts).
+ * Checks what a stack file needs on the machine that runs Pulumi: SSH keys, and the files that it names.
  *
  * @param secretKey the secret `sshPrivateKey`, if the stack has one; `null` if its value is not known.
  */
@@ -26,6 +25,7 @@ export function localFileProblems(
   settings: Partial<Settings>,
   secretKey: string | null | undefined,
 ): Problem[] {
+  // `rule(names, check)` makes a check that is skipped unless the named settings are valid. `settings` lacks the invalid ones.
   const checks: readonly Rule[] = [
     rule(["ssh"], ({ ssh }) => sshKeyProblems(ssh, secretKey)),
     rule(["ssh", "hosts"], hostKeyProblems),
@@ -37,6 +37,7 @@ export function localFileProblems(
     ),
     rule(["etcd", "kubernetes"], checksumProblems),
     rule(["addons"], addonProblems),
+    // These three check the objects in the add-ons' files: no clash with a built-in add-on, the charts' files, no second metrics-server.
     rule(["addons", "ingress", "localStorage"], builtInAddonProblems),
     chartFileProblems,
     rule(["metricsServer", "addons"], (valid) => secondMetricsProblems(valid, "file")),
@@ -45,7 +46,12 @@ export function localFileProblems(
   return checks.flatMap((check) => check(settings));
 }
 
-/** The SHA-256 of an external etcd's release archives, by architecture. @param release by default, the stack file's release. */
+/**
+ * Reads the SHA-256 of an external etcd's release archives from `etcd.checksumsFile`, by architecture. A missing file gives no checksums,
+ * and `checksumProblems` reports it.
+ *
+ * @param release etcd's version. Default: the version that the stack file asks for.
+ */
 export function etcdChecksumsOf(
   spec: Spec,
   release?: string,
@@ -58,6 +64,7 @@ export function etcdChecksumsOf(
   );
 }
 
+/** Checks the SSH key that will be used: that of the agent, or else the secret `sshPrivateKey`, or else `ssh.privateKeyFile`. */
 function sshKeyProblems(
   { agent, privateKeyFile }: Spec["ssh"],
   secretKey: string | null | undefined,
@@ -120,8 +127,8 @@ function checksumProblems({ etcd, kubernetes }: Settings<"etcd" | "kubernetes">)
   const text = readLocalFile(file);
   if (text === undefined) return unreadableProblems(path, file);
   if (Object.keys(parseChecksums(text, version)).length > 0) return [];
-  // A user who rolls Kubernetes back and forgets `rollback` gets this problem first, because the default etcd release goes back too. A
-  // file with checksums of etcd's next minor version is a sign of that.
+  // The default etcd version follows the Kubernetes version. So a user who lowers the Kubernetes version, and forgets the setting
+  // `kubernetes.rollback`, gets this problem first. The sign of that case is a file with checksums of etcd's next minor version.
   const looksLikeRollback =
     etcd.version === undefined && text.includes(`etcd-v3.${minor(version) + 1}.`);
   const rollbackHint = looksLikeRollback
@@ -140,6 +147,7 @@ function caProblems({ registries }: Settings<"registries">): Problem[] {
   });
 }
 
+/** Reports a file that cannot be read. @param path the setting that names the file, such as `mirror.apt.keyFile`. */
 function unreadableProblems(path: string, file: string | undefined): Problem[] {
   const message = file === undefined ? undefined : whyUnreadable(file);
   return message === undefined ? [] : [{ path, message }];

@@ -1,4 +1,4 @@
-// The schema of the stack file's section `etcd`.
+// The schema of the stack file's section `etcd`. The texts in `describe` and the examples in `meta` are documentation for users.
 import { z } from "zod";
 
 import { host } from "./hosts";
@@ -49,7 +49,7 @@ export const externalEtcd = z.strictObject({
       "The exact etcd version. Default: the newest one known to work with the Kubernetes version. kubeadm refuses versions that are too old: kubeadm 1.37 requires 3.5.24 or later.",
     )
     .meta({ examples: ["3.6.16"] }),
-  // This key is required. config/checks/localFileProblems.ts checks that, with a message that has the command to download the file.
+  // This key is in fact required. config/checks/localFileProblems.ts checks that, because its message can say how to download the file.
   checksumsFile: localPath
     .optional()
     .describe(
@@ -86,7 +86,7 @@ export const externalEtcd = z.strictObject({
       z
         .string()
         .max(500)
-        // systemd joins a line that ends with a backslash with the next line.
+        // The value must have no control character. It must not end with a backslash, because systemd would then append the next line.
         .regex(
           /^([^\x00-\x1f\x7f]*[^\x00-\x1f\x7f\\])?$/,
           "must be one line, without a backslash at its end",
@@ -113,6 +113,7 @@ export const externalEtcd = z.strictObject({
         )
         .meta({ examples: [["etcd.example.com"]] }),
     })
+    // Unlike `default`, `prefault` parses its value, so that a missing section gets the defaults of the keys above.
     .prefault({})
     .describe(
       "Certificates of the members and of etcd's clients. A generated CA is valid for ten years.",
@@ -134,6 +135,7 @@ const existingEtcd = z.strictObject({
 /** Where etcd runs, selected by `topology`. */
 export const etcd = z
   .discriminatedUnion("topology", [stackedEtcd, externalEtcd, existingEtcd], {
+    // zod reports an unknown `topology` as `invalid_union`. With `undefined`, any other error keeps its own message.
     error: ({ code }) =>
       code === "invalid_union" ? "must be stacked, external or existing" : undefined,
   })

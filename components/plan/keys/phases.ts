@@ -4,8 +4,10 @@
 //   none ⇄ trust ⇄ switch → drop
 //
 // The user names the phase in `keys.replace.phase`. The functions here return the next state of the keys, or the reasons for a refusal.
-// In that state, `replacement` is the last rotation, and `stage` counts the changes that hosts must follow. `former.hasEnded` says whether
-// the last change has reached all hosts.
+// Their parameters are these:
+// - `state` has the cluster's keys. Its `replacement` is the current or last rotation, and `stage` counts the changes that hosts must follow.
+// - `former` describes the keys before this run. `former.hasEnded` says whether the last change has reached all hosts.
+// - `asked` is what the stack file wants. `asked.given` has the keys that the user provides in the secret `pki`.
 import type { GivenKey } from "../../../config/clusterConfig";
 import type { Objection } from "../../../config/common/failure";
 import {
@@ -38,7 +40,7 @@ export function withPhase(state: KeyState, former: FormerKeys, asked: AskedKeys)
   const { replacement } = state;
   const wanted = asked.spec.keys?.replace;
   const managed = replaceableKeys.filter((key) => isManaged(key, asked));
-  // Filtering the fixed list gives the keys a fixed order, so that two lists can be compared as texts below.
+  // These are the keys to rotate: those in `only`, or else all. Filtering the constant gives a fixed order, so `join()` can compare lists.
   const keys = replaceableKeys.filter((key) => (wanted?.only ?? managed).includes(key));
   const unmanaged = keys.filter((key) => !managed.includes(key));
   if (unmanaged.length > 0) {
@@ -51,6 +53,7 @@ export function withPhase(state: KeyState, former: FormerKeys, asked: AskedKeys)
   if (!isRotationUnderWay(replacement)) {
     if (wanted === undefined) return state;
     const hasSameKeys = keys.join() === replacement?.keys.join();
+    // The user may leave `phase: drop` in the stack file after the rotation has finished.
     const namesFinishedRotation =
       wanted.phase === "drop" && replacement?.phase === "drop" && hasSameKeys;
     if (namesFinishedRotation) return state;
@@ -59,8 +62,8 @@ export function withPhase(state: KeyState, former: FormerKeys, asked: AskedKeys)
     return beginRotation(state, keys, former, asked);
   }
 
-  // A rotation is under way, and keeps its keys. Only an explicit list is compared, because the default list may have grown since the phase
-  // `trust`, for example when the encryption of Secrets was turned on.
+  // A rotation is under way, and its list of keys cannot change. Only an explicit list is compared, because the default list may have grown
+  // since the phase `trust`, for example when the encryption of Secrets was turned on.
   if (wanted?.only !== undefined && keys.join() !== replacement.keys.join()) {
     const problem = `keys.replace.only: the rotation of ${keysInWords(replacement.keys)} is under way, and its list cannot change`;
     return [{ problem, fix: `set keys.replace.only to [${replacement.keys.join(", ")}]` }];
@@ -83,7 +86,7 @@ function beginRotation(
   former: FormerKeys,
   { given }: AskedKeys,
 ): KeyOutcome {
-  // These are the CAs and the key of the service accounts, which the user may provide in the secret `pki` (`given`).
+  // The user may provide the CAs and the key of the service accounts (`ownKeyNames`). `state.dropped` has the digests of earlier keys.
   const providableNames = ownKeyNames.filter((name) => keys.includes(name));
   const usedDigests = [
     ...state.dropped,
@@ -100,7 +103,8 @@ function beginRotation(
     }));
   }
   const stage = state.stage + 1;
-  // The generation becomes a part of the new key's resource names. The first keys have generation 1 in stage 0, and no stage comes twice.
+  // A new key needs an unused generation, which goes into its resources' names. The first keys have generation 1 in stage 0, so
+  // `stage + 1` continues that series. No stage comes twice, so no generation does.
   const newVersionOf = (key: GivenKey | undefined): KeyVersion => ({
     generation: stage + 1,
     ...(key && { given: key }),
@@ -113,7 +117,7 @@ function beginRotation(
     ...state,
     stage,
     replacement: { keys, phase: "trust", from: "none", next },
-    // The keys for Secrets are only counted. A new key is added now, and begins to encrypt (`writer`) in the phase `switch`.
+    // The keys that encrypt Secrets are only numbered: `added` is the newest, and `writer` encrypts. The new key only writes from `switch` on.
     secretKeys: { added: keys.includes("encryption") ? added + 1 : added, writer },
   };
 }
@@ -127,8 +131,8 @@ function enterPhase(
 ): KeyState {
   const { keys, next } = replacement;
   const { added } = state.secretKeys;
-  // The keys that encrypt Secrets are numbered: `added` is the newest, and `writer` encrypts. Before `switch`, the previous key writes.
-  // Every API server can decrypt with that key, even if the rotation that added it was called off.
+  // The newest key for Secrets (`added`) encrypts from the phase `switch` on. Until then, the key before it is the `writer`. Every API
+  // server can decrypt with that previous key, even if it comes from a rotation that was called off.
   const writer = phase === "switch" || phase === "drop" ? added : added - 1;
   const inPhase = {
     ...state,
@@ -138,6 +142,7 @@ function enterPhase(
   };
   if (isRotationUnderWay(inPhase.replacement)) return inPhase;
 
+  // The rotation is over, so `next`, which had the new keys, is emptied. If the rotation was called off, those keys are never used.
   const ended = { ...inPhase, replacement: { keys, phase, from: replacement.phase, next: {} } };
   if (phase === "none") return ended;
 

@@ -3,7 +3,7 @@ import { zoneLabel } from "../../../config/facts/pools";
 import type { NodeSpec, Spec } from "../../../config/schema/spec";
 import { nodeMetadataLines, schedulingLines } from "../../text/records";
 
-/** Returns the labels that a node's entry gives its Node. */
+/** Returns the labels that a node's entry gives its Node: `labels`, and the well-known zone label for `zone`. */
 export function nodeLabels({
   zone,
   labels,
@@ -21,7 +21,11 @@ function taintsOf({ taints }: Pick<NodeSpec, "taints">): string {
   return sortedList(taints.map(({ key, value, effect }) => `${key}=${value}:${effect}`));
 }
 
-/** Builds the parameter `NODES`. `uids` has the UID of each Node, in the order of `nodes`. */
+/**
+ * Builds the parameter `NODES`, a line for each node with its name, UID, labels and taints. `-` stands for an empty column.
+ *
+ * @param uids the UID of each Node object, in the order of `nodes`.
+ */
 export function metadataParameter(nodes: readonly NodeSpec[], uids: readonly string[]): string {
   return nodeMetadataLines(
     nodes.map((node, i) => ({
@@ -33,7 +37,7 @@ export function metadataParameter(nodes: readonly NodeSpec[], uids: readonly str
   );
 }
 
-/** Builds the parameter `CONTROL_PLANES`, which says which control plane nodes run the users' pods. */
+/** Builds the parameter `CONTROL_PLANES`, a line for each control plane node. Only a `schedulable` node runs the users' pods. */
 export function schedulingParameter({ controlPlanes }: Spec): string {
   return schedulingLines(
     controlPlanes.map(({ name, schedulable }) => ({
@@ -43,7 +47,7 @@ export function schedulingParameter({ controlPlanes }: Spec): string {
   );
 }
 
-/** The entries are sorted, so that their order in the stack file does not matter. */
+/** Joins labels or taints. They are sorted, so that their order in the stack file does not change the parameter. */
 function sortedList(entries: readonly string[]): string {
   return entries.length === 0 ? "-" : [...entries].sort().join(",");
 }

@@ -1,5 +1,6 @@
 // A node's own settings are the overrides in its entry of the stack file. kubeadm has only one configuration for the whole cluster, so
-// this file turns them into kubeadm's patches, and into a configuration that only that node sees.
+// this file turns the entry's `kubelet` and `patches` into kubeadm's patch files, and its `cluster` into a configuration that only that
+// node sees. In the functions below, `spec` is the stack file's settings, and `shared` is what all nodes get.
 import type { Tree } from "../../../config/common/tree";
 import { hasEntries, specWithOverrides, type Entry } from "../../../config/facts/ownSettings";
 import { nodesOf } from "../../../config/facts/topology";
@@ -18,21 +19,22 @@ export type Patches = Readonly<Record<string, unknown>>;
  * Returns the kubeadm settings from which one control plane node renders its manifests. They must never be uploaded to kubeadm's ConfigMap,
  * from which other nodes would get them.
  *
- * @param spec the settings without the profile's values, so that the node's own arguments can override the profile too.
+ * @param spec the settings before the presets (`profile`, `failover`) are applied, so that the node's overrides win over the presets too.
  */
 function ownKubeadmCluster(shared: KubeadmCluster, spec: Spec, node: Entry): KubeadmCluster {
   const { cluster } = effectiveSettings(specWithOverrides(spec, node)).kubernetes;
+  // `fragments` are the user's settings that are merged over the generated configuration. `cluster` is the one for ClusterConfiguration.
   return { ...shared, fragments: { ...shared.fragments, cluster } };
 }
 
-/** Builds the patch of a node's kubelet. A merge patch merges maps and replaces lists, as the shared settings do. */
+/** Builds the patch of a node's kubelet. The type `merge` merges maps and replaces lists, which is how the shared settings are merged too. */
 export function kubeletPatch({ kubelet }: Entry): Patches {
   return hasEntries(kubelet) ? { "kubeletconfiguration+merge.json": kubelet } : {};
 }
 
 /**
- * Builds the patches of a control plane node's static pods. A shared patch is called, for example, `etcd0+strategic.json`. The node's own
- * patch is `etcd1+strategic.json`, and so is applied later.
+ * Builds the patches of a control plane node's static pods. `shared` and `own` each have a patch by the pod's name. The digit in the file's
+ * name makes kubeadm apply the shared patch (`etcd0+strategic.json`) before the node's own (`etcd1+strategic.json`).
  */
 export function podPatches(shared: Tree = {}, own: Tree = {}): Patches {
   const patchFiles = (patches: Tree, order: number): [string, unknown][] =>
@@ -41,8 +43,9 @@ export function podPatches(shared: Tree = {}, own: Tree = {}): Patches {
 }
 
 /**
- * Builds the patches with which a node joins. The kubelet gets the node's own settings at once, because some only count when it registers.
- * The static pods only get the shared patches. Their own patches follow in the step `update`, which can roll them back if they fail.
+ * Builds the patches with which a node joins. The kubelet gets the node's own settings at once, because some of them only take effect when
+ * it registers the Node. The static pods only get the shared patches. The node's own patches follow in the step `update`, which can roll
+ * them back if they fail.
  */
 export function firstPatches(spec: Spec, { name }: HostAddress): Patches {
   const isNamed = (node: Entry): boolean => node.name === name;
@@ -54,8 +57,8 @@ export function firstPatches(spec: Spec, { name }: HostAddress): Patches {
 }
 
 /**
- * Builds the parameters with which a control plane node's update renders its manifests and its kubelet's configuration. `OWN_CONFIG` is
- * kubeadm's configuration for this node alone, and is left out if the shared configuration will do.
+ * Builds the parameters with which a control plane node's step `update` renders its manifests and its kubelet's configuration. `OWN_CONFIG`
+ * is kubeadm's configuration for this node alone. It is only needed if the node overrides `cluster`, or must name the patches' directory.
  */
 export function ownParameters(
   shared: KubeadmCluster,

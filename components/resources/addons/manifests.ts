@@ -24,8 +24,8 @@ import { sendingHooks } from "./send";
 /**
  * Applies metrics-server and the user's add-ons, and deletes the objects of removed add-ons.
  *
- * A stack that has never had metrics-server or an add-on gets no resource. Any other stack keeps the step, because objects may be left to
- * delete, for example after a failed first run or a restore.
+ * The step is left out (`undefined`) only if the stack has never had metrics-server or an add-on. After the last one is removed, the step
+ * stays, because objects may be left to delete, for example after a failed first run or a restore.
  *
  * @param dependsOn all other steps at the end of a run.
  */
@@ -38,10 +38,13 @@ export function applyManifests(
   const wantsManifests = spec.metricsServer || config.addons.length > 0;
   const hadManifests = state.has("manifests");
   if (!wantsManifests && !hadManifests) return undefined;
+  // A Part is a Pulumi component that does nothing itself. This one groups the resources below in Pulumi's display.
   const parent = new Part("Manifests", `${name}-manifests`, {}, { parent: cluster.parent });
   const wanted = summariesOf(config);
-  // The delivery is the text with the manifests, which a hook of send.ts copies to the host right before the step. A new or replaced step
-  // gets all add-ons. An update only gets the changed ones, unless `allBecause` has a reason for all, such as a restore.
+  // The manifests can be large and secret, so the step's parameters only have a summary of each add-on (`wanted`). The manifests travel in
+  // a separate text, the delivery, which a Pulumi hook (send.ts) copies to the host right before the step.
+  // The delivery marks which add-ons are `due`, that is, must be applied. If Pulumi creates or replaces the step (`isNew`), all are due.
+  // Otherwise only the changed ones are, unless `allBecause` names a reason to apply all, such as a restore.
   const buildDelivery = (isNew: boolean): string => {
     const { addons, allBecause } = dueAddons(state, spec, wanted);
     return deliveryOf(config.addons, {
@@ -52,23 +55,25 @@ export function applyManifests(
       formerMetrics: state.applied("apply-manifests")?.METRICS_SERVER ?? "",
     });
   };
-  // `forCluster` names the Command after the cluster, so that another control plane node can take the step over.
+  // With `forCluster`, the step's resource is named after the cluster and not the host, so another control plane node can take it over.
   const applied = runStep(firstControlPlane.forCluster, "apply-manifests", {
     parameters: manifestParameters(spec, wanted, (nodes) =>
       createMetricsServerManifest(cluster, nodes, parent),
     ),
     parent,
     dependsOn,
+    // Pulumi's state encrypts the step's input, but not its output.
     secret: true,
     publicOutput: true,
     options: hooksOption(parent, () =>
       sendingHooks(name, config, firstControlPlane.target.host.name, buildDelivery),
     ),
+    // The script does not read these values. They make the step run again after a restore of etcd, and after an upgrade.
     runsAgainFor: { RESTORED: cluster.restoreId, KUBERNETES_VERSION: spec.kubernetes.version },
   });
 
-  // The step's input is secret, so a preview cannot show its changes. Instead, an empty component for each add-on has the add-on's objects
-  // as its inputs. These components depend on the step, so after a failure of the step the next preview still shows the changes.
+  // The step's input is secret, so a preview cannot show its changes. Instead, each add-on gets a Part whose inputs are the add-on's
+  // objects. The Parts depend on the step. If the step fails, Pulumi does not update them, and the next preview still shows the changes.
   const showInPreview = (type: string, suffix: string, shown: pulumi.Inputs): void => {
     new Part(type, `${name}-${suffix}`, shown, { parent, dependsOn: [applied], protect: false });
   };
@@ -92,8 +97,10 @@ export function applyManifests(
 
 /**
  * Returns the manifest of metrics-server, with its certificate. metrics-server has a CA of its own, because Kubernetes would accept a
- * certificate of the cluster's CA as a user. The front proxy's CA secures the same connection, so whenever the front proxy's CA is rotated
- * or extended, metrics-server gets a new CA too.
+ * certificate of the cluster's CA as a user's login.
+ *
+ * The API server's connection to metrics-server is secured by this CA, and by the front proxy's CA. So whenever the front proxy's CA is
+ * rotated or extended, metrics-server gets a new CA too.
  */
 function createMetricsServerManifest(
   { name: prefix, pki }: Cluster,
@@ -101,12 +108,13 @@ function createMetricsServerManifest(
   parent: pulumi.Resource,
 ): pulumi.Output<string> {
   const certificates = new Certificates({ parent, prefix, isDeletable: true });
-  // The suffix changes with the front proxy's CA, and resources with new names are new keys and certificates.
+  // The suffix changes with the front proxy's CA. Pulumi then sees resources with new names, and generates new keys and certificates.
   const suffix = certificateSuffix(keysInUse(pki.keys, "front-proxy-ca").signer);
   const ca = certificates.authority(`metrics-server-ca${suffix}`, "metrics-server-ca");
   const leaf = certificates.leaf(`metrics-server${suffix}`, ca, {
     commonName: metricsServerHost,
     dnsNames: [metricsServerHost],
+    // The certificate is valid both for a server and for a client.
     use: "both",
     validityHours: caValidityHours,
   });

@@ -1,4 +1,5 @@
-// Validation rules for the sections `etcd`, `backup` and `restore`.
+// Validation rules for the sections `etcd`, `backup` and `restore`. `Settings<…>` names the sections that a rule reads. `hosts` is no
+// section of the stack file: it lists the valid entries of all hosts, each with its role.
 import { lt } from "semver";
 
 import type { Problem } from "../../common/problem";
@@ -13,7 +14,7 @@ export function stackedEtcdCountProblems(
 ): Problem[] {
   const { length: count } = settings.controlPlanes;
   if (settings.etcd.topology !== "stacked" || count % 2 === 1) return [];
-  // A host with `gone: true` is about to leave the list, so the number is not checked while there is one.
+  // A host with `gone: true` is lost for good, and about to leave the list. The number is not checked while there is such a host.
   if (hasGoneHost(settings, "control-plane")) return [];
   const message = `${count} control planes with stacked etcd: an even number of etcd members tolerates no more failures than ${count - 1}; use 1, 3, 5 or 7`;
   return [{ path: "controlPlanes", message }];
@@ -35,7 +36,7 @@ export function externalEtcdCountProblems(settings: Settings<"etcd" | "hosts">):
   return [{ path, message }];
 }
 
-/** Checks that kubeadm accepts the version of an external etcd, and that the release has no known data loss or corruption. */
+/** Checks that kubeadm accepts the version of an external etcd, and that the release has no known bug that loses or corrupts data. */
 export function etcdVersionProblems({
   etcd,
   kubernetes,
@@ -105,7 +106,7 @@ export function existingEtcdRestoreProblems({
   return [{ path: "restore", message }];
 }
 
-/** Checks that `restore.host` has an etcd member, and can be contacted. */
+/** Checks that `restore.host` names a host with an etcd member, and that this host is neither gone nor in maintenance. */
 export function restoreHostProblems({
   restore,
   etcd,
@@ -118,7 +119,7 @@ export function restoreHostProblems({
     .map((entry) => entry.host);
   const host = validMembers.find(({ name }) => name === restore.host);
   if (host !== undefined && !host.gone && !host.maintenance) return [];
-  // `hosts` lacks the invalid entries, and one of those may be the named host.
+  // If a member's entry is invalid, `hosts` lacks it. That member may be the named host, so the name is not reported as unknown.
   const listedMembers = etcdMembersOf({ etcd, controlPlanes });
   if (host === undefined && validMembers.length < listedMembers.length) return [];
   const message =

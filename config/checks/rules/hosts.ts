@@ -1,11 +1,12 @@
-// Validation rules that keep one machine from having two entries in the stack file.
+// Validation rules that keep one machine from having two entries in the stack file. `hosts` lists the valid entries of all roles, each
+// with its `path` in the file, such as `workers[0]`. A host with `gone: true` is lost for good, and is about to be removed.
 import type { Problem } from "../../common/problem";
 import { ipv6AddressOf } from "../../facts/dualStack";
 import type { HostSpec } from "../../schema/spec";
 import { sshServerOf } from "../../sources/logins";
 import type { Settings } from "./rule";
 
-/** Checks that no two hosts have the same name or address. The address of a host with `gone: true` is free again. */
+/** Checks that no two hosts have the same name or address. A lost host keeps its name, but another host may use its address. */
 export function duplicateHostProblems({ hosts }: Settings<"hosts">): Problem[] {
   const liveHosts = withoutLostHosts(hosts);
   return [
@@ -15,7 +16,7 @@ export function duplicateHostProblems({ hosts }: Settings<"hosts">): Problem[] {
   ];
 }
 
-/** Checks that no two hosts have the same SSH address and port. {@link duplicateHostProblems} reports hosts with the same `address`. */
+/** Checks that no two hosts are reached at the same SSH address and port. */
 export function duplicateLoginProblems({ hosts, ssh }: Settings<"hosts" | "ssh">): Problem[] {
   const liveHosts = withoutLostHosts(hosts);
   const sameAddress = duplicatesOf(liveHosts, ({ address }) => address);
@@ -23,18 +24,20 @@ export function duplicateLoginProblems({ hosts, ssh }: Settings<"hosts" | "ssh">
     const { host, port } = sshServerOf(ssh, entry);
     return `${host}:${port}`;
   });
+  // duplicateHostProblems has already reported two hosts with the same `address`, so that pair gets no second problem.
   const isReported = ({ path, first }: Duplicate): boolean =>
     sameAddress.some((duplicate) => duplicate.path === path && duplicate.first === first);
   return sameLogin.filter((duplicate) => !isReported(duplicate)).map(problemAt("ssh"));
 }
 
-/** A host that has the same value as an earlier host. `path` is the host's entry, and `first` the earlier host's. */
+/** A host that has the same value as an earlier host. `path` is the path of this host's entry, and `first` that of the earlier host's. */
 interface Duplicate {
   readonly path: string;
   readonly first: string;
   readonly value: string;
 }
 
+/** Returns a function that turns a duplicate into a problem of this key of the host's entry, such as `workers[0].name`. */
 function problemAt(key: string): (duplicate: Duplicate) => Problem {
   return ({ path, first, value }) => ({
     path: `${path}.${key}`,
