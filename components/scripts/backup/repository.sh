@@ -1,5 +1,7 @@
-# Sends snapshots to the backup repository, lists them, and deletes old ones. restic keeps these encrypted copies outside of the cluster,
-# in one repository for all members. Its address, password and keys are in the environment (load_backup_settings).
+# Sends etcd's snapshots to the backup repository, lists them, and deletes old ones. restic keeps these encrypted copies outside of the
+# cluster, in one repository for all members. A copy's KIND is `etcd` for a snapshot, or `stack` for Pulumi's state and the stack file.
+# The caller has exported the settings with load_backup_settings: restic's own variables, and REPOSITORY_DAYS, the days to keep copies for.
+# `die PROBLEM FIX` ends the step, and STATE is /var/lib/kubeadm-ha.
 # Uses backup/snapshots.sh (backup_warning), lib/commands.sh (run_or_die), lib/files.sh (write_if_changed), lib/lib.sh (die, note, owner).
 # Uses lib/proxy.sh (use_proxy), lib/records.sh (pick).
 
@@ -20,15 +22,17 @@ open_repository() {
       "mount it on all etcd members, and create the directory there"
   fi
   use_sftp_key
-  # This takes no lock, because another member may hold it while it deletes old copies.
+  # Reading the repository's config tests the access. It takes no lock, because another member may hold one while it deletes old copies.
   said=$(restic_within 60 cat config --no-lock 2>&1) || code=$?
   if ((code == 0)); then return 0; fi
   if [[ $said == *'wrong password'* ]] && use_former_password; then return 0; fi
   [[ $said != *'unsupported repository version'* ]] ||
     die "this host's restic is too old for the backup repository $RESTIC_REPOSITORY, which a newer restic has created" \
       "install a current release of restic (https://restic.net) as /usr/local/bin/restic on this host; the repository's format 2 needs 0.14 or later"
-  # `timeout` exits with 124, on Ubuntu 26.04 with 125, and with 137 if it had to kill restic, as on a file system that does not answer.
-  # If restic was still retrying, the store has answered, and its error is reported at the end.
+  # These codes mean a timeout: `timeout` exits with 124, on Ubuntu 26.04 with 125, and with 137 if it had to kill restic.
+  # A timeout does not always mean silence, because restic also retries requests that the store has refused:
+  # - If the bucket does not exist, the `elif` may create the repository.
+  # - After any other retry, the last `die` reports the store's error.
   if [[ $code == @(124|125|137) && $said != *'bucket does not exist'* ]]; then
     [[ $said == *'retrying after'* ]] || die "the backup repository $RESTIC_REPOSITORY does not answer" "$REPOSITORY_HELP"
   # Any other error may mean that there is no repository yet. Trying `init` is safe, because it fails if there is one.
@@ -40,21 +44,22 @@ open_repository() {
 $(restic_errors <<<"$said" | sed 's/^/    /')" "$REPOSITORY_HELP"
 }
 
-# lacks_repository_mount: succeeds for a local repository that is on the system's disk, or cannot be read. Backups would fill etcd's disk.
+# lacks_repository_mount: succeeds if the repository is a directory on the system's own disk, where backups would take etcd's space. It also
+# succeeds if that directory cannot be read.
 lacks_repository_mount() {
   # stat prints the mount point, or an error.
   [[ $RESTIC_REPOSITORY == /* && $(timeout 10 stat -c %m "$RESTIC_REPOSITORY" 2>&1) == @(/|/var|/var/lib|stat:*) ]]
 }
 
-# restic_errors < OUTPUT: prints restic's last errors, each once and without stack traces. Newer versions repeat a request that the store
-# refuses until they are ended.
+# restic_errors < OUTPUT: prints restic's last three errors, without stack traces and without the lines about its own termination. Each error
+# is printed once, because newer versions of restic repeat a refused request, and its error, until they are stopped.
 restic_errors() {
   sed -E 's/.* retrying after \S+ //; /^Is there a repository|context canceled|received, cleaning up|^\t|^\S*$/d' |
     awk '!seen[$0]++' | tail -n 3 | cut -c 1-300
 }
 
-# use_former_password: tries the password as earlier releases misread it, because they created their repositories with that. They cut the
-# password at its first `#`, or took `\n` for a line break.
+# use_former_password: succeeds, and changes RESTIC_PASSWORD, if the repository opens with a misread form of the password. Earlier releases
+# of kubeadm-ha cut the password at its first `#`, or took `\n` for a line break, and created their repositories with the result.
 use_former_password() {
   local former
   for former in "${RESTIC_PASSWORD%%#*}" "${RESTIC_PASSWORD//\\n/$'\n'}"; do
@@ -68,8 +73,8 @@ use_former_password() {
   return 1
 }
 
-# use_sftp_key: makes the `ssh` that restic starts use the stack's key. Any host key is accepted at the first contact, because restic
-# encrypts everything that it sends.
+# use_sftp_key: makes restic log in to an SFTP store with SFTP_PRIVATE_KEY, by putting a wrapper called `ssh` first in PATH. Any host key is
+# accepted at the first contact, because restic encrypts everything that it sends.
 use_sftp_key() {
   [[ -n ${SFTP_PRIVATE_KEY:-} ]] || return 0
   # The directory is not in /run, from which many systems let no program start.
@@ -100,6 +105,7 @@ put_login_into_address() {
 for_url() {
   local i
   for ((i = 0; i < ${#1}; i++)); do
+    # For printf, an argument that begins with ' stands for the code of the next character.
     if [[ ${1:i:1} == [A-Za-z0-9] ]]; then printf %s "${1:i:1}"; else printf %%%02X "'${1:i:1}"; fi
   done
 }
@@ -117,11 +123,11 @@ run_restic() {
     restic_within 60 unlock >>"$LOG" 2>&1 || true
     sleep 5
   done
-  # Some versions succeed although the store has deleted nothing.
+  # Some versions of restic exit with 0 although the store has deleted nothing.
   if [[ $1 == forget ]] && grep 'unable to remove' "$errors" >&2; then return 1; fi
 }
 
-# send_to_repository KIND DIRECTORY NAME...: sends these files of the directory, each under the path /NAME. KIND is `etcd` or `stack`.
+# send_to_repository KIND DIRECTORY NAME...: sends these files of the directory. In the repository, each has the path /NAME.
 send_to_repository() {
   local name
   for name in "${@:3}"; do
@@ -133,17 +139,19 @@ send_to_repository() {
 # `--prune` their space is released, which may take long. A failure is only a warning, because a store may forbid deletions on purpose.
 forget_old_copies() {
   local said
+  # read_copies sets COPIES, which days_to_keep needs.
   said=$({ read_copies "$1" &&
     run_restic forget --tag "$1,cluster-$(cluster_id)" --group-by '' --keep-within "$(days_to_keep)d" --keep-last 20 "${@:2}"; } 2>&1) ||
     backup_warning "old copies cannot be deleted from the backup repository: $(restic_errors <<<"$said" | tr -s '\t\n' ' ')" \
       "if the store is append-only, delete them from another machine; otherwise $REPOSITORY_HELP"
 }
 
-# days_to_keep: prints the number of days for restic's --keep-within. The period covers the last REPOSITORY_DAYS days that have a copy.
-# A fixed number would not do: if this host's clock has jumped ahead, restic counts back from the new copy, and deletes all good copies.
+# days_to_keep: prints the number of days for restic's --keep-within. Only days that have a copy in COPIES count toward REPOSITORY_DAYS.
+# restic counts back from the newest copy. With a fixed number, one copy from a clock that has jumped ahead would delete all good copies.
 days_to_keep() {
   local dates days=0
-  # `dates` gets the days on which this cluster has copies, the newest first and without future days. A name begins with YYYYMMDD.
+  # `dates` gets the days on which this cluster has copies, the newest first and without future days. `pick` prints the column `name` of
+  # the lines whose owner is `own`. A name begins with YYYYMMDD.
   mapfile -t dates < <(pick copy name owner=own <<<"$COPIES" | grep -oE '^[0-9]{8}' |
     awk -v today="$(date -u +%Y%m%d)" '$0 <= today' | sort -ru)
   # If there are too many dates, the period ends at the newest date that must go. Otherwise it includes the oldest date.
@@ -160,7 +168,7 @@ days_since() {
   echo $(((EPOCHSECONDS - $(date -u -d "$1" +%s)) / 86400))
 }
 
-# cluster_id: prints this cluster's id. Several clusters may use one repository, so each copy has it as a tag.
+# cluster_id: prints this cluster's id, the first word of the host's marker. Clusters may share a repository, so each copy has it as a tag.
 cluster_id() {
   owner | cut -d ' ' -f 1
 }
@@ -172,11 +180,13 @@ send_file() {
   run_restic backup --stdin --stdin-filename "$3" --host "$HOST_NAME" --tag "$1,bytes-$size,cluster-$(cluster_id)" <"$2"
 }
 
-# read_copies KIND...: sets COPIES to a line `NAME BYTES RESTIC-ID OWNER` (the layout `copy`) for each file, the oldest first. OWNER is
-# `own`, or `unknown` for copies of earlier releases, which lack the cluster's id. Others may write to the repository, so a copy whose name
-# or size could not be ours is left out. No lock is taken: that needs write access, and a lost member may have left its lock.
+# read_copies KIND...: sets COPIES to a line `NAME BYTES RESTIC-ID OWNER` for each copy, the oldest first. `pick copy` reads such lines.
+# - OWNER is `own`, or `unknown` for copies from earlier releases of kubeadm-ha, which lack the cluster's id.
+# - Others may write to the repository, so a copy is left out if its name or size has a form that we do not write.
+# - No lock is taken, because locking needs write access, and a lost member may have left its lock behind.
 read_copies() {
   local list=/run/kubeadm-ha/restic-list.$$
+  # The last argument expands to `--tag=KIND` for each kind.
   run_or_die "the backup repository cannot be read" "$REPOSITORY_HELP" restic_to "$list" snapshots --no-lock --json "${@/#/--tag=}"
   # Each of restic's snapshots has one path, /NAME, and the tags KIND, bytes-SIZE and cluster-ID (send_file). Other clusters' are left out.
   COPIES=$(jq -r --arg own "cluster-$(cluster_id)" '.[] | (.tags | map(select(startswith("cluster-")))[0]) as $cluster

@@ -1,16 +1,18 @@
-# The basics of the steps on control plane nodes, in addition to node/node.sh: the cluster's record, its Nodes, the login user's kubeconfig,
-# and the keys. The cluster's record is the ConfigMap kube-system/kubeadm-ha, with the cluster's id, its fixed settings and its members.
-# Lists have a line for each item, and a layout (lib/records.sh) names their columns: `member` is `name address identity role ipv6`.
+# Shared functions of the steps on control plane nodes: for the cluster's record, its Nodes, the login user's kubeconfig, and the keys.
+# The cluster's record is the ConfigMap kube-system/kubeadm-ha. It has the cluster's id, its fixed settings, and its nodes (`members`).
+# A list has a line for each item, and a layout (lib/records.sh) names the columns: `member` is `name address identity role ipv6`.
 # `pick LAYOUT COLUMNS CONDITION...` prints columns of the lines that match. `except LAYOUT COLUMN WORDS` drops the lines with those words.
+# STATE is /var/lib/kubeadm-ha, and PKI has our copies of the keys. `die PROBLEM FIX` ends the step.
 # Uses control-plane/control-plane-files.sh (install_files), etcd/etcdctl.sh (find_healthy_member), host/adoptee.sh (is_former_id).
 # Uses keys/key-digests.sh (shares_key), lib/commands.sh (run_logged), lib/files.sh (write_if_changed), lib/lib.sh (die, note).
 # Uses lib/records.sh (except, pick), lib/wait.sh (wait_until), node/node.sh (api_answers, kube, mode_of_copy).
 
+# `kube` runs kubectl with this kubeconfig.
 ADMIN_CONF=$STATE/admin.conf
-# This file names the login user who has got a kubeconfig.
+# This file names the login user who has got a copy of the administrator's kubeconfig.
 KUBECONFIG_USER_FILE=$STATE/kubeconfig-user
 
-# Part of the fix if a control plane node does not reach the endpoint.
+# Callers add this advice to their error if a control plane node does not reach the endpoint.
 HAIRPIN_ADVICE="a control plane must also reach itself through the load balancer: AWS's Network Load Balancer needs client IP\
  preservation off for that, Azure's internal and Google Cloud's passthrough load balancers cannot do it (kubeadm-ha/docs/start/topologies.md)"
 
@@ -20,9 +22,9 @@ apply_objects() {
 }
 
 # find_stacked_etcd [EXCEPT-ADDRESS]: sets HEALTHY_MEMBER to the address of a control plane node whose etcd serves, or ends the step. It
-# tries the recorded nodes, and the wanted nodes in MEMBERS.
+# tries the nodes in the cluster's record, and those that the stack file wants (the step's parameter MEMBERS).
 find_stacked_etcd() {
-  # This selects the name and address of each control plane node, and awk drops the duplicates.
+  # find_healthy_member tries the hosts in ETCD_HOSTS, a line `NAME ADDRESS` each. awk drops the duplicates.
   ETCD_HOSTS=$(printf '%s\n' "$(cluster_record members)" "${MEMBERS:-}" |
     pick member 'name address' role=control-plane | awk '!seen[$0]++')
   find_healthy_member "${1:-}" || die "etcd has no quorum, or no member can be reached" \
@@ -39,8 +41,9 @@ recorded_id() {
   kube -n kube-system get configmap kubeadm-ha --ignore-not-found -o 'jsonpath={.data.clusterId}'
 }
 
-# create_cluster_record RBAC-VERSION [--from-literal=FIELD=TEXT]: creates the record with CLUSTER_ID and SETTINGS, and without members.
-# RBAC-VERSION is the release of kubeadm whose roles the cluster has. An update creates those roles again if its kubeadm is another release.
+# create_cluster_record RBAC-VERSION [--from-literal=FIELD=TEXT]: creates the record, still without members, from the step's parameters
+# CLUSTER_ID and SETTINGS (the settings that cannot change). RBAC-VERSION is the release of kubeadm that has created kubeadm's RBAC roles in
+# the cluster. A later update creates those roles again if it has another release of kubeadm.
 create_cluster_record() {
   kube -n kube-system create configmap kubeadm-ha --dry-run=client -o yaml \
     --from-literal=clusterId="${CLUSTER_ID:?}" --from-literal=settings="${SETTINGS:?}" --from-literal=members= \
@@ -49,19 +52,18 @@ create_cluster_record() {
   rm -f "$STATE/record.yaml"
 }
 
-# record_adopted_cluster: gives an adopted cluster the record and the roles that `init` would have created, unless it has a record. A record
-# of kubeadm-ha 0.1.0 has other columns and settings, and is replaced. The record gets the installed kubeadm's version, so that kubeadm's
-# roles stay as the user has them until the next upgrade.
+# record_adopted_cluster: gives an adopted cluster what the step `init` gives a new one: the record, and the rights of the join credential
+# (JOIN_RBAC). The record names the installed kubeadm as RBAC-VERSION, so kubeadm's roles stay as the user has them until the next upgrade.
 record_adopted_cluster() {
   local id
   id=$(recorded_id)
-  # is_former_id recognizes the id that this cluster had under 0.1.0.
+  # An existing record is kept, unless it is from kubeadm-ha 0.1.0, whose records have another format. is_former_id recognizes their ids.
   [[ -z $id ]] || is_former_id "$id" || return 0
   run_logged kube apply -f - <<<"${JOIN_RBAC:?}"
   create_cluster_record "$(kubeadm version -o short)" --from-literal=adopted=yes
 }
 
-# write_cluster_record FIELD TEXT: sends the text through a file, because the members of a large cluster are too long for an argument.
+# write_cluster_record FIELD TEXT: sets a field of the record. The text goes through a file, because it may be too long for an argument.
 write_cluster_record() {
   local patch=$STATE/record-$1.json
   printf %s "$2" | jq -Rs --arg field "$1" '{data: {($field): .}}' >"$patch"
@@ -69,8 +71,8 @@ write_cluster_record() {
   rm "$patch"
 }
 
-# node_states: prints `NAME READY` (the layout `node-state`) for each Node. READY is True, False or Unknown. A kubelet can store any text
-# there, so as_word, a jq function that JQ_COLUMNS defines, replaces the spaces and line breaks that would begin another column or line.
+# node_states: prints `NAME READY` (the layout `node-state`) for each Node. READY should be True, False or Unknown, but a kubelet can store
+# any text there. So the jq function as_word, which JQ_COLUMNS defines, replaces spaces and line breaks that would add a column or a line.
 node_states() {
   kube get nodes -o json | jq -r "$JQ_COLUMNS"'.items[]
     | "\(.metadata.name) \([.status.conditions[]? | select(.type == "Ready").status][0] // "" | as_word)"'
@@ -92,8 +94,8 @@ mark_node_dedicated() {
   run_logged kube label node "$1" --overwrite "$EXCLUDING_LABEL="
 }
 
-# unconfirmed_members: prints the names of the members that are only known from a restored snapshot. No run has seen their machines since,
-# because they are in maintenance, have left the stack file, or are workers, which a run with a restore only contacts after the restore.
+# unconfirmed_members: prints the names of the nodes that are only known from a restored snapshot, because no run has seen their machines
+# since. Such a node is in maintenance, or has left the stack file, or is a worker, which a run only contacts after the restore.
 unconfirmed_members() {
   local names
   names=$(cluster_record unconfirmed) || return 1
@@ -113,7 +115,7 @@ other_control_planes() {
   done < <(pick member 'name address' role=control-plane name!="$HOST_NAME" <<<"$recorded")
 }
 
-# require_api_server ADDRESSES: waits until one of these API servers is ready, before the one on this host stops for a while.
+# require_api_server ADDRESSES: ends the step unless one of these API servers becomes ready. Call it before this host's API server stops.
 require_api_server() {
   wait_until 120 "another API server" one_answers "$1" ||
     die "no other control plane has an API server that is ready" "bring another one back, then $RUN_AGAIN; nothing was restarted.\
@@ -136,6 +138,7 @@ login_user_kubeconfig() {
   home=$(getent passwd "$KUBECONFIG_USER" | cut -d: -f6)
   group=$(id -g "$KUBECONFIG_USER")
   file=$home/.kube/config
+  # There is nothing to do if the copy is up to date, or if the file is the user's own.
   ! cmp -s /etc/kubernetes/admin.conf "$file" || return 0
   if [[ -e $file ]] && ! is_of_this_cluster "$file"; then return; fi
   install -d -m 0700 -o "$KUBECONFIG_USER" -g "$group" "$home/.kube"
@@ -152,15 +155,15 @@ is_of_this_cluster() {
   authorities=$(kubectl --kubeconfig "$1" config view --raw \
     -o 'jsonpath={range .clusters[*]}{.cluster.certificate-authority-data};{end}' 2>>"$LOG") || true
   [[ $authorities != "$(base64 -w0 "$PKI/ca.crt");" ]] || return 0
-  # The CA may have got another certificate, or a second CA beside it.
-  # The pattern matches a kubeconfig with exactly one cluster.
+  # The CA may have been renewed, or have a second CA beside it during a rotation. So a kubeconfig with exactly one cluster, which is what
+  # the pattern matches, also counts if one of its CAs has the same key as one of ours.
   if [[ $authorities =~ ^[^\;]+\;$ ]] && shares_key "$PKI/ca.crt" < <(base64 -d <<<"${authorities%;}"); then return; fi
   note "$1 has other clusters: left as it is"
   return 1
 }
 
-# install_pki: copies the cluster's CAs and keys from our own directory to kubeadm's, and installs the files that the components' settings
-# name.
+# install_pki: copies the cluster's CAs and keys from PKI to kubeadm's directory. It also installs the files that the settings of the
+# control plane's components name, which wait in the directory WANTED_FILES.
 install_pki() {
   local original copy
   mkdir -p /etc/kubernetes/pki/etcd
@@ -168,19 +171,18 @@ install_pki() {
   while read -r original copy; do install -m "$(mode_of_copy "$copy")" "$original" "$copy"; done < <(key_copies)
 }
 
-# key_copies: prints a line for each key and certificate that install_pki copies: its path in our directory (PKI), and its path in
-# kubeadm's. With an external etcd, control plane nodes lack the key of etcd's CA. So kubeadm cannot issue the API server's certificate for
-# etcd, and gets ours.
+# key_copies: prints a line `SOURCE DESTINATION` for each key and certificate that install_pki copies.
 key_copies() {
   local file
   for file in ca.crt ca.key front-proxy-ca.crt front-proxy-ca.key sa.key sa.pub etcd/ca.crt; do
     echo "$PKI/$file /etc/kubernetes/pki/$file"
   done
-  # signer.crt only exists while the CA is rotated, and ca.crt has two certificates. It has the one with which the controller manager signs.
+  # During a rotation of the CA, ca.crt has two certificates. Only then does signer.crt exist, with the one that the controller manager uses.
   [[ ! -f $PKI/signer.crt ]] || echo "$PKI/signer.crt $SIGNER_CERTIFICATE"
   if [[ $ETCD_TOPOLOGY == stacked ]]; then
     echo "$PKI/etcd/ca.key /etc/kubernetes/pki/etcd/ca.key"
   else
+    # The node lacks the key of etcd's CA, so kubeadm cannot issue the API server's client certificate for etcd, and gets ours.
     for file in crt key; do echo "$PKI/etcd/client.$file /etc/kubernetes/pki/apiserver-etcd-client.$file"; done
   fi
 }

@@ -1,23 +1,25 @@
 # Installs and ends the user's static pods on a control plane node (the setting staticPods). Such a pod may hold a virtual IP, as kube-vip
 # does. `kubeadm reset` would kill the pod and leave the address on the interface, so every reset ends the pods and drops the address first.
-# The stack file must name that address, because whatever the endpoint resolves to could be a host's own address.
+# The stack file must name that address. It is not derived from the endpoint, which could resolve to a host's own address.
+# NAMES are pods' names, separated by spaces or line breaks. MANIFESTS is /etc/kubernetes/manifests.
+# `without_kubelet COMMAND...` stops the kubelet while the command runs, so that nothing restarts the containers.
 # Uses cluster/cluster.sh (cluster_record), control-plane/static-pods.sh (end_containers, running_containers, without_kubelet).
 # Uses lib/baseline.sh (access_of), lib/commands.sh (attempt, run_logged, run_or_die), lib/files.sh (set_access, write_if_changed).
 # Uses lib/lib.sh (note), lib/ports.sh (has_address), lib/wait.sh (wait_until).
 
 USER_PODS=$STATE/static-pods
-# This file has the pods as the stack file wants them. Each line begins with the name of a pod's entry:
+# This file lists the pods that the stack file wants. A pod has a line for each of its parts, and the second word is the part's kind:
 # - NAME address VIRTUAL-IP
 # - NAME container NAMESPACE/POD/CONTAINER
 # - NAME file PATH MODE plain|secret TEXT-IN-BASE64
 WANTED_PODS=$USER_PODS/wanted
-# This file lists whatever may be on this host, with the first three columns of WANTED_PODS. A line is written before the host gets what the
-# line names, so that nothing is forgotten after an interruption.
+# This file lists the parts that may be on this host, with the first three columns of WANTED_PODS. A line is written before the host gets
+# the part, so that nothing is forgotten after an interruption.
 PRESENT_PODS=$USER_PODS/traces
-# This directory keeps the host's own files that a pod's files have replaced, under their whole paths.
+# If a pod's file replaces one of the host's own, the original is kept here under its whole path: /etc/x becomes originals/etc/x.
 POD_ORIGINALS=$USER_PODS/originals
 
-# pods_in FILE [KIND]: prints the names of the pods in one of the two lists, or only of the pods that have a line of this kind.
+# pods_in FILE [KIND]: prints the names of the pods in WANTED_PODS or PRESENT_PODS, each once. With KIND, only the pods with such a part.
 pods_in() {
   [[ ! -f $1 ]] || awk -v kind="${2:-}" 'NF && (kind == "" || $2 == kind) && !seen[$1]++ { print $1 }' "$1"
 }
@@ -32,15 +34,15 @@ wanted_pod_files() {
   [[ ! -f $WANTED_PODS ]] || awk '$2 == "file" { print $1, $3, $4, $5, $6 }' "$WANTED_PODS"
 }
 
-# stale_pod_files: prints `NAME PATH` for each file that no pod has any more.
+# stale_pod_files: prints `NAME PATH` for each file that this host has got for a pod, and that the stack file no longer wants.
 stale_pod_files() {
   # awk first collects the wanted paths, and then prints the other paths of PRESENT_PODS.
   [[ ! -f $PRESENT_PODS ]] ||
     awk '$2 != "file" { next } FILENAME == ARGV[1] { wanted[$3]; next } !($3 in wanted) { print $1, $3 }' "$WANTED_PODS" "$PRESENT_PODS"
 }
 
-# is_in_place PATH MODE TEXT-IN-BASE64: succeeds if the file has this text and mode. A manifest's mode is ignored: only the kubelet reads a
-# manifest, so another mode is no reason for a restart.
+# is_in_place PATH MODE TEXT-IN-BASE64: succeeds if the file has this text and mode, and belongs to root. For a manifest only the text
+# counts: only the kubelet reads a manifest, so another mode is no reason to restart the pod.
 is_in_place() {
   [[ -f $1 ]] && [[ $1 == "$MANIFESTS"/* || $(access_of "$1") == "${2#0} root:root" ]] && cmp -s "$1" <(base64 -d <<<"$3")
 }
@@ -67,6 +69,7 @@ install_user_pods() {
     # Running pods must end before their files change. Pods that have no manifest yet only need their files.
     if has_manifest "$changed"; then without_kubelet replace_user_pods "$changed" write_pod_files; else write_pod_files; fi
   fi
+  # is_in_place ignores the modes of manifests, so they are corrected here, without a restart.
   for path in $(manifests_of "$(pods_in "$WANTED_PODS")"); do [[ ! -f $path ]] || set_access 0600 "$path"; done
   write_if_changed "$PRESENT_PODS" 0600 "$(cut -d ' ' -f 1-3 "$WANTED_PODS")"
 }
@@ -101,6 +104,7 @@ keep_pod_originals() {
   done < <(wanted_pod_files)
 }
 
+# is_pod_file PATH: succeeds if PRESENT_PODS lists this file.
 is_pod_file() {
   grep -qxF "$1" <<<"$(parts_in "$PRESENT_PODS" file "$(pods_in "$PRESENT_PODS")")"
 }
@@ -112,6 +116,7 @@ copy_below() {
   run_logged cp -aL "$2" "$1$2"
 }
 
+# write_pod_files: removes the files that are no longer wanted, and writes those that are missing or differ.
 write_pod_files() {
   local path mode text
   while read -r _ path; do remove_pod_file "$path"; done < <(stale_pod_files)
@@ -120,8 +125,8 @@ write_pod_files() {
   done < <(wanted_pod_files)
 }
 
-# put_pod_file PATH MODE < TEXT: replaces the file as a whole. write_file is not used, because the kubelet would run its temporary file,
-# whose name has no dot in front.
+# put_pod_file PATH MODE < TEXT: replaces the file atomically. The temporary file's name begins with a dot, because the kubelet would run
+# any other file among the manifests as a pod. That rules out our usual write_file.
 put_pod_file() {
   local new=${1%/*}/.${1##*/}.new
   # The kubelet creates a directory in place of a file that a pod mounts and the host lacks.
@@ -131,7 +136,7 @@ put_pod_file() {
   run_logged mv -f "$new" "$1"
 }
 
-# remove_pod_file PATH: puts the host's own file back, if it had one.
+# remove_pod_file PATH: puts the host's own file back if there was one, and otherwise deletes the pod's file.
 remove_pod_file() {
   if [[ -f $POD_ORIGINALS$1 ]]; then
     run_logged cp -a --remove-destination "$POD_ORIGINALS$1" "$1"
@@ -150,8 +155,8 @@ holding_pods() {
   done
 }
 
-# end_user_pods NAMES: ends their containers. The kubelet must not run. The pods that hold a virtual IP end first, even if they are not
-# named, because the others may be the proxy behind that address.
+# end_user_pods NAMES: ends these pods' containers, and drops their addresses. The kubelet must not run. Pods that hold a virtual IP end
+# first, even if they are not in NAMES, because one of the named pods may be the proxy that answers at that address.
 end_user_pods() {
   local name container address
   for name in $(holding_pods) $1; do
@@ -160,7 +165,8 @@ end_user_pods() {
   done
 }
 
-# end_all_user_pods: stops the kubelet, and lets the pods hand their addresses over, which neither `kubeadm reset` nor a reboot waits for.
+# end_all_user_pods: stops the kubelet, and ends the pods in good order, so that they hand their virtual IPs over to another host. Neither
+# `kubeadm reset` nor a reboot would wait for that.
 end_all_user_pods() {
   local names
   names=$(pods_in "$PRESENT_PODS")
@@ -178,7 +184,8 @@ drop_address() {
   done < <(ip -4 -oneline address show to "$1")
 }
 
-# give_up_virtual_ips: stops the pods that have a virtual IP, also beyond a reboot. install_user_pods starts them again.
+# give_up_virtual_ips: ends the pods that have a virtual IP, and deletes their manifests, so that not even a reboot starts them.
+# install_user_pods brings them back.
 give_up_virtual_ips() {
   local names
   names=$(pods_in "$PRESENT_PODS" address)
@@ -196,14 +203,15 @@ remove_user_pods() {
   for address in $(parts_in "$PRESENT_PODS" address "$names"); do drop_address "$address"; done
   for path in $(parts_in "$PRESENT_PODS" file "$names"); do
     remove_pod_file "$path"
-    # The teardown removes the directories in FOLDERS. Directories such as /srv or a user's home were there before.
+    # FOLDERS is the teardown's list of directories to remove. Only a directory below /etc, /opt or /srv is added, because others, such as
+    # /srv itself or a user's home, were there before.
     [[ ${path%/*} != /@(etc|opt|srv)/* ]] || FOLDERS+=("${path%/*}")
   done
   rm -f "$PRESENT_PODS"
 }
 
-# restart_pods_older_than KUBECONFIG: ends the containers that are older than this file, if their manifest names the file. kube-vip only
-# reads its certificate and its CAs when it starts. The kubelet starts the containers again.
+# restart_pods_older_than KUBECONFIG: restarts the containers that started before this file was written, if their manifest names the file.
+# kube-vip, for example, only reads its certificate and its CAs when it starts. This ends the containers, and the kubelet starts them again.
 restart_pods_older_than() {
   local name container id ended=no
   for name in $(pods_in "$PRESENT_PODS"); do
@@ -219,6 +227,6 @@ restart_pods_older_than() {
       ended=yes
     done
   done
-  # The endpoint may be moving to another host.
+  # The virtual IP may now be moving to another host. Reading the cluster's record tests whether the API answers again.
   [[ $ended == no ]] || wait_until 60 "the API" cluster_record clusterId || true
 }

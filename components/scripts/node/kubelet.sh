@@ -1,4 +1,5 @@
-# Installs the kubelet's packages and writes its arguments, for updates and joins.
+# Installs the kubelet's packages and writes its arguments, for updates and joins. KUBERNETES_VERSION is the version that this node's kubelet
+# is to have. CLUSTER_VERSION is only set for a worker whose kubelet is held at an older version than the cluster's.
 # Uses lib/commands.sh (repair_advice, run_logged), lib/files.sh (is_ours, keep_original, write_if_changed), lib/lib.sh (die).
 # Uses lib/versions.sh (minor_of, older), node/node.sh (kube).
 # Uses os/debian.sh (has_downloads, hold_packages, install_downloads, missing_packages).
@@ -7,20 +8,21 @@ KUBELET_CONFIG_FILE=/var/lib/kubelet/config.yaml
 # The kubelet's unit reads kubeadm's arguments from here, and the user's from KUBELET_ARGUMENTS_FILE.
 KUBEADM_FLAGS_FILE=/var/lib/kubelet/kubeadm-flags.env
 
-# write_kubelet_arguments: writes the kubelet's extra arguments and its environment. The host's own file stays if the stack file sets
-# neither.
+# write_kubelet_arguments: writes the kubelet's extra arguments and its environment to /etc/default/kubelet.
 write_kubelet_arguments() {
   local file=$KUBELET_ARGUMENTS_FILE
-  # KUBELET_ARGUMENTS has the user's arguments, and CLIENT_ENVIRONMENT the variables that `failover: fast` sets.
+  # KUBELET_ARGUMENTS has the user's arguments, and CLIENT_ENVIRONMENT the variables for the setting `failover: fast`. If both are empty,
+  # the host's own file stays. A file that we have written earlier is rewritten all the same, so that old values go.
   [[ -n $KUBELET_ARGUMENTS$CLIENT_ENVIRONMENT ]] || is_ours "$file" || return 0
+  # The teardown puts the host's own file back.
   keep_original "$file"
   write_if_changed "$file" 0644 "# Written by kubeadm-ha.
 KUBELET_EXTRA_ARGS=$KUBELET_ARGUMENTS
 $CLIENT_ENVIRONMENT"
 }
 
-# install_kubelet: installs the kubelet and kubectl from the packages that prepare-node has downloaded. The running kubelet keeps the old
-# version until it is restarted.
+# install_kubelet: installs the kubelet and kubectl from the directory KUBELET_PACKAGES, into which the step prepare-node has downloaded
+# them. The running kubelet keeps the old version until it is restarted.
 install_kubelet() {
   lacks_kubelet_packages || return 0
   has_downloads "$KUBELET_PACKAGES" ||
@@ -30,14 +32,13 @@ install_kubelet() {
   hold_packages kubelet kubectl
 }
 
-# has_other_packages: succeeds if somebody has installed another version of the kubelet or kubectl, and prepare-node has downloaded the
-# wanted version. The version of the running kubelet does not show such a change.
+# has_other_packages: succeeds if the installed kubelet or kubectl is not the wanted version, and the wanted packages are downloaded. This
+# notices packages that somebody has installed by hand, which the version of the running kubelet does not show.
 has_other_packages() {
   has_downloads "$KUBELET_PACKAGES" && lacks_kubelet_packages
 }
 
-# lacks_kubelet_packages: succeeds unless the wanted kubelet and kubectl are installed. A worker whose pool holds its kubelet at an older
-# version gets the kubectl of CLUSTER_VERSION.
+# lacks_kubelet_packages: succeeds unless the wanted kubelet and kubectl are installed. kubectl always gets the cluster's version.
 lacks_kubelet_packages() {
   [[ -n $(missing_packages "kubelet=$KUBERNETES_VERSION" "kubectl=${CLUSTER_VERSION:-$KUBERNETES_VERSION}") ]]
 }
@@ -56,9 +57,10 @@ remove_old_kubelet_flag() {
     run_logged sed -i -E 's/ ?--pod-infra-container-image=[^ "]*//' "$KUBEADM_FLAGS_FILE"
 }
 
-# announce_cri_socket: annotates the Node with containerd's socket, where kubeadm up to 1.33 reads it. 1.34 uses a file instead.
+# announce_cri_socket: after a rollback from Kubernetes 1.34 or later to an older version, annotates the Node with containerd's socket.
+# kubeadm up to 1.33 reads the socket from that annotation, while later versions use the file instance-config.yaml.
 announce_cri_socket() {
-  # The file shows that kubeadm 1.34 or later has set this node up, so the annotation is only missing after a rollback to an older version.
+  # The file shows that the node has had kubeadm 1.34 or later. Together with an older wanted version, that means a rollback.
   [[ -f /var/lib/kubelet/instance-config.yaml ]] && older "${CLUSTER_VERSION:-$KUBERNETES_VERSION}" 1.34.0 || return 0
   run_logged kube annotate node "$HOST_NAME" --overwrite kubeadm.alpha.kubernetes.io/cri-socket=unix:///run/containerd/containerd.sock
 }

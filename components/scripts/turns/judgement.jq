@@ -1,32 +1,47 @@
 # Decides whether nodes can be taken out of service now, and which pods to evict first. Such a drain or kubelet restart is a "turn"
 # (docs/develop/design.md#turns). The promise is that an application with several replicas always keeps a Ready pod. Begin reading at
-# `judge`, near the end, which both a run and its preview call. These functions need placement.jq, health.jq, budgets.jq, and $cluster and
-# $rules of `ask_survey` (survey.sh). A turn is an object with these fields:
-#   nodes, kind   see turn-record.sh; the kind `volumes` only evicts the pods of `evicts` (volume-move.jq)
+# `judge`, near the end, which both a run and its preview call.
+#
+# `ask_survey` (survey.sh) provides two variables, and the functions of placement.jq, health.jq and budgets.jq:
+#   $rules        the user's rules: `mayInterrupt` lists applications that may go down, and `emergency` allows that for all
+#   $cluster      `nodes` by name, `owners` by application, the pods `onNode` and `ofApplication`, and the `records` of all turns
+# An application is the pods of one owner, and has an id such as shop/Deployment.apps/web. A pod (survey.jq) has, among others, these fields:
+#   role          `static`, `daemon`, `bare` without an owner, `task` if it runs only once, or else `replica`
+#   ending        the deletionTimestamp of a terminating pod
+#   probed        a container has a readiness or startup probe
+#   tokenSince    since when the pod has run with its token for the API
+# A pod is "node-bound" if it is static or a DaemonSet's. It "serves" if it is Ready, and has stayed so for long enough to be relied on.
+#
+# A turn is an object with these fields:
+#   nodes         the names of the nodes
+#   kind          `restart` of the kubelet, `drain`, `remove` of the node, `pods` (restarts the pods whose tokens have an old key), or
+#                 `volumes` (evicts only the pods of `evicts`); a record can also say `leaving` before a removal, and `returned` after a turn
 #   kubelet       for a restart: what the new KubeletConfiguration says about room and sysctls
 #   podsBefore    for the kind `pods`: the time before which a pod has started with an old key
 #   reboots       for a drain: the host may go down afterwards
 #   dead          the kubelet does not run, so no pod can be moved
-#   unplanned     a drain that the node may find it needs, as may the other nodes that have a turn now
+#   unplanned     the node may turn out to need a drain, and so may the other nodes that have a turn now
 #   evicts        once the drain has begun: the UIDs of the pods that the drain awaits
 #   first         once the drain has begun: the applications whose budgets allowed no eviction then
 #   unguarded     once the drain has begun: the applications that the drain need not keep Ready
 
-# These functions take a turn or its record, the Node's annotation. A turn without a cordon is over after an hour, the time limit of its
-# step.
+# These functions take a turn or its record. The record is an annotation of the Node, and `since` is when the turn began.
 def is_drain: .kind == "drain" or .kind == "remove";
+# An hour is the time limit of a turn's step.
 def is_recent: (.since // 0 | age) < 3600;
 
-# A record stays until its command runs again. After a day, it no longer says what the applications should have.
+# A record's `ready` has each application's number of Ready pods before the turn. After an interruption, the record stays until its command
+# runs again, so these numbers are no longer trusted after a day.
 def is_expired: (.since // now | age) > 86400;
 def recorded_counts: if is_expired then {} else .ready // {} end;
 
-# The busy nodes are the other nodes that have a turn now.
+# Takes a node. Its turn counts for a day if the node is cordoned, and otherwise for an hour. The busy nodes are the other nodes in a turn.
 def is_in_turn: .turn and (.turn.kind | IN("returned", "leaving") | not)
   and (if .cordoned then .turn | is_expired | not else .turn | is_recent end);
 def busy_nodes($turn): [$cluster.nodes[] | select(is_in_turn and (.name | IN($turn.nodes[]) | not))];
 
-# These functions take an application's id, or a number from a record. A kubelet can write anything into its Node's record.
+# These functions take an application's id, or a number from a record. The last two validate what a record has, because a kubelet can write
+# anything into its Node's record. The short name of shop/Deployment.apps/web is shop/web.
 def short_name: split("/") | "\(.[0])/\(.[2])";
 def may_interrupt: $rules.emergency or (short_name | IN($rules.mayInterrupt[]?));
 def is_application_id: test("^[a-z0-9][a-z0-9-]*/[A-Za-z%][\\w%.~!*'()-]*/[\\w%.~!*'()-]+\\z");
@@ -36,7 +51,8 @@ def is_count: type == "number" and . >= 0 and . < 1e6;
 def is_recreated: .role == "replica" or .role == "daemon";
 def is_replaced: .ending and (.application | test("/(Deployment|ReplicaSet)[.]apps/"));
 def has_old_token($turn): $turn.kind == "pods" and .tokenSince != null and .tokenSince < $turn.podsBefore;
-# Whether the turn of a busy node takes this pod down. For an unplanned drain, every other turn counts as a drain.
+# Whether the turn of a busy node takes this pod down. $busy has those nodes by name, and `disturbs` has the UIDs that a restart disturbs.
+# For an unplanned drain, every other turn counts as a drain.
 def is_disrupted_by_other_turn($turn; $busy): .uid as $uid | $busy[.node // ""].turn
   | . != null and ($turn.unplanned or is_drain or any(.disturbs[]?; . == $uid));
 
@@ -52,7 +68,11 @@ def must_leave($turn):
 # Before 1.35, a kubelet that starts reports every pod with a probe as not Ready until the kubelet has probed the pod again.
 def loses_readiness($turn; $node): .evicted or ($turn | is_drain) or ($turn.kind == "restart" and .probed and $node.minor < 35);
 
-# The pods on the nodes of a turn, with what the turn does to each. A static pod only counts if the node would have no room for the pod.
+# The pods on the nodes of a turn. A static pod only counts if it is crowded out. Each pod gets these fields:
+#   crowded    the resource that the pod would lack, if the restarted kubelet has less room for pods
+#   rejection  why the restarted kubelet would end the pod, or null
+#   evicted    the turn evicts the pod
+#   disturbed  the pod is evicted, or is not Ready for a while
 def pods_of($turn): [$cluster.nodes[$turn.nodes[]] | values | . as $node | $cluster.onNode[.name] // []
   | (if $turn.kind == "restart" and $turn.kubelet then crowded_out($node | shrunk_room($turn.kubelet)) else {} end) as $crowded
   | .[] | select(.role != "static" or $crowded[.uid])
@@ -60,8 +80,11 @@ def pods_of($turn): [$cluster.nodes[$turn.nodes[]] | values | . as $node | $clus
   | . + {evicted: must_leave($turn)}
   | . + {disturbed: loses_readiness($turn; $node)}];
 
-# The functions from here to `effect` take an application: see `assess` for its fields.
-# An operator may create the successor of a pod only when that pod has gone, so the turns that have begun say how many there were.
+# The functions from here to `effect` take an application with the fields that `assess` gives it. Above all, `affected` has its pods that
+# the turn affects, `ready` those of them that are Ready, and `leaving` those that have yet to be evicted.
+
+# The number of replicas that the application should have. If its owner does not say, its pods are counted. An operator may create a
+# successor only when a pod has gone, so a higher count in the record of a turn wins.
 def replicas: .id as $id | $cluster.owners[$id].replicas
   // ([($cluster.ofApplication[$id] | length), ($cluster.records[] | recorded_counts[$id] | select(is_count))] | max);
 
@@ -70,7 +93,7 @@ def stays_elsewhere($turn): (.ending or (.node | IN($turn.nodes[])) or ($cluster
 def is_replicated($turn):
   if .role == "daemon" then any($cluster.ofApplication[.id][]; stays_elsewhere($turn)) else .role == "replica" and replicas > 1 end;
 
-# The promise that a pod stays Ready holds for an application with several replicas, unless the user has waived the promise.
+# An application is guarded if the promise holds for it: it has several replicas, and the user has not waived the promise.
 def is_guarded($turn): (.id | may_interrupt or IN($turn.unguarded[]?)) as $is_waived | .replicated and ($is_waived | not);
 
 # A drain leaves a DaemonSet's pod running, so the pod is only lost in a reboot, a removal or an eviction. A pod with the priority
@@ -82,18 +105,21 @@ def loses_daemon($turn): ($turn.reboots or $turn.kind == "remove" or .leaving !=
 def is_at_risk($turn; $busy): (.affected | map({(.uid): true}) | add) as $is_affected | .ready != [] and (.role != "daemon" or loses_daemon($turn))
   and all($cluster.ofApplication[.id][]; $is_affected[.uid] or (is_serving | not) or is_disrupted_by_other_turn($turn; $busy));
 
-# A pinned pod must leave, and no other node takes the pod now. A stranded pod is pinned, and no node will suit it after the turn, either.
+# A pinned pod must leave, but none of $targets, the nodes that may take pods, takes it now. A stranded pod is pinned, and no node will suit
+# it after the turn, either.
 def pinned_pods($targets): if .role == "replica" then .leaving | map(select(can_move_to($targets) | not)) else [] end;
 def stranded_pods($turn; $targets): .pinned
   | map(. as $pod | select($turn.kind == "remove" or (any($cluster.nodes[.node], $targets[]; . as $node | $pod | suits($node)) | not)));
 
-# The claims of a pod that no other node can attach while another of these pods stays.
+# Takes a pod, and yields its claims that only one node can attach (`exclusive`), and that another of $pods uses too. The pod cannot move
+# while that other pod stays.
 def shared_claims($pods): . as $pod | .claims[] | . as $claim | $cluster.exclusive["\($pod.namespace)/\($claim)"] | values
   | select((.attachment | . == null or IN($cluster.nodes[$pod.node].attached[])) and ($claim | IN($pods[] | select(.uid != $pod.uid).claims[])))
   | $claim;
 
-# The canary is the pod that moves first, while the other Ready pods on these nodes keep serving, or null. It is never the only pod that
-# serves. Pods that do not serve yet are preferred, and then pods that must leave anyway.
+# If all Ready pods of an application are on the turn's nodes, one of them moves first, while the others keep serving. That pod is the
+# canary, which is null if none is needed or none can move. It is never the only pod that serves. Pods that do not serve yet are preferred,
+# and then pods that must leave anyway.
 def needs_canary($turn): .role == "replica" and .atRisk and .guarded and (.ready | length) > 1 and ($turn.dead | not);
 def canary($turn; $targets): .ready as $ready
   | if needs_canary($turn) then ($ready | map(select(is_serving)) | length) as $serving
@@ -166,13 +192,14 @@ def assess($turn; $busy; $targets):
   | . + {excused: is_excused($turn)}
   | . + {blocker: blocker($turn; $busy)};
 
-# While the application depends on the affected pods, the drain holds them. Only the canary is evicted, and only if no other pod is on its
-# way. A new pod that keeps crashing may be the last canary's successor, and the next successor would crash too.
+# While the application depends on the affected pods, the drain holds them back. It only evicts the canary, and only if no other pod is
+# starting. A new pod that keeps crashing counts as starting: it may be the last canary's successor, and the next one would crash too.
 def holds_pods: .atRisk and .guarded and (.excused | not);
 def awaits_successor: .canary.uid as $canary
   | any($cluster.ofApplication[.id][]; .uid != $canary and (is_starting or (keeps_crashing and (.created | is_recent_change))));
 def to_evict: if holds_pods | not then .leaving elif .canary and (awaits_successor | not) then [.canary] else [] end;
 
+# The effect `pauses`. $why_single is the reason to give for an application without several replicas.
 def pause($why_single): {effect: "pauses", why: (.obstacle.why // if .replicated then "you allow that" else $why_single end)};
 # What the turn does to the application. The first case that fits counts:
 # - blocks: the turn cannot begin.
@@ -197,8 +224,9 @@ def effect($turn; $stays_schedulable):
   elif .pinned != [] then {effect: "returns"}
   else {effect: (if $stays_schedulable then "restarts" else "moves" end)} end;
 
-# Lists what becomes of each application that a turn affects. Pods with an old key restart without a cordon, unless a budget holds any of
-# them.
+# Lists what becomes of each application that a turn affects. Besides its `effect`, an application says which pods to `evict` now, which
+# pods the drain `awaits`, and whether it `holds` pods back. In a turn of the kind `pods`, the node needs no cordon ($stays_schedulable),
+# unless a PodDisruptionBudget blocks an eviction.
 def judge($turn): pods_of($turn) as $pods | (busy_nodes($turn) | INDEX(.name)) as $busy
   | ($turn.kind == "pods" and [$pods[] | select(.evicted) | blocking_budgets] == []) as $stays_schedulable
   | [$cluster.nodes[] | select($stays_schedulable or (.name | IN($turn.nodes[]) | not))] as $targets
@@ -212,7 +240,8 @@ def judge($turn): pods_of($turn) as $pods | (busy_nodes($turn) | INDEX(.name)) a
 # rely on. This function takes the result of `judge`.
 def preempting_priority: [(.[].awaits[] | select(is_replaced | not)), ($cluster.onNode[""][]? | select(.queued)) | .priority] | max;
 
-# The bound volumes that lie on these nodes, and on no other node. A volume that only lives as long as its pod is no loss.
+# The bound volumes that lie on these nodes, and on no other node. `terms` is a volume's node affinity. Ephemeral volumes ($scratch) are left
+# out, because they only live as long as their pod. A node that has no Node object any more is matched by its host name.
 def volumes_only_on($names): [$names[] | $cluster.nodes[.] // {name: ., labels: {"kubernetes.io/hostname": .}}] as $leaving
   | [$cluster.nodes[] | select(.name | IN($names[]) | not)] as $staying
   | [$cluster.onNode[$names[]][]? | "\(.namespace)/\(.name)-\(.scratch[])"] as $scratch

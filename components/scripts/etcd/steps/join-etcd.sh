@@ -1,5 +1,9 @@
 # Makes this host a member of the external etcd, or updates its member to the stack file's release, settings and certificates. It prints the
-# member's id. The hosts run this step one after the other. With INTERMEDIATE_ETCD it only installs that patch release.
+# member's id. The hosts run this step one after the other. Some minor upgrades need a certain patch release first: if INTERMEDIATE_ETCD
+# names such a release, the step only installs that.
+# ETCD_ENVIRONMENT and ETCD_UNIT are the wanted texts of the files ETCD_SETTINGS and ETCD_SERVICE, and configure_member writes them.
+# `serves ADDRESS` succeeds if that member answers a read. require_majority ends the step unless a member of this cluster is healthy.
+# `release_member can_restart` waits until the other members can do without this one, and hands the leadership over.
 # Uses backup/restore.sh (put_data_aside).
 # Uses etcd/etcd-member.sh (configure_member, delete_data, install_certificates, last_errors, member_id, refuse_another_etcd).
 # Uses etcd/etcd-member.sh (refuse_unknown_data, require_majority, start_etcd, start_once, stop_external_etcd).
@@ -21,19 +25,21 @@ DAMAGED="see journalctl -u etcd; if its data are damaged, $(repair_advice "$HOST
 
 main() {
   if [[ -n $INTERMEDIATE_ETCD ]]; then
-    # Without BASELINE the step records no baseline, so the baseline of the last whole join stays.
+    # The parameter BASELINE makes a step record its files for `kubeadm-ha drift`. This partial step must keep the last whole join's record.
     unset BASELINE
     ETCD_VERSION=$INTERMEDIATE_ETCD install_intermediate_release
     return
   fi
-  # These settings are for one start only, and may be left from an interrupted join.
+  # The file ETCD_START has settings for the first start of a new member. An interrupted join may have left it behind.
   rm -f "$ETCD_START"
   local id entry=
+  # An adopted host still runs the user's own etcd service.
   if awaits_takeover; then take_over_member; fi
+  # A host that kubeadm-ha 0.1.0 has set up still has the cluster's old id in ETCD_MEMBER, the file with the cluster's and the member's id.
   convert_etcd_member
   # `id` is empty unless this host has a member's data. `entry` is what etcd has under that id: `voter`, `learner` or nothing.
   id=$(member_id)
-  # With its data in place a member can only return to its own cluster.
+  # A stopped member is started first, because the quorum may depend on it. That is safe: with its data it can only rejoin its own cluster.
   if [[ -n $id ]]; then start_if_down; fi
   require_majority
   if [[ -n $id ]]; then entry=$(own_membership "$id"); fi
@@ -41,7 +47,7 @@ main() {
     note "already a member"
     update_member
   elif [[ $entry == learner ]] && is_running && finish_learner "$id"; then
-    # The learner of an interrupted join has caught up, and is promoted.
+    # An interrupted join had left a learner, and finish_learner has just promoted it. Nothing else is left to do.
     :
   else
     join_as_learner
@@ -56,17 +62,18 @@ $(last_errors)" "$DAMAGED"
   member_id
 }
 
-# install_intermediate_release: restarts a member with the patch release that it must run before the next minor version. It keeps its
-# settings, because the wanted ones are for that next version.
+# install_intermediate_release: restarts a member with the patch release that it must run before the next minor version. The member keeps
+# its settings, because the wanted ones are for that next version. A host without a member, or with a later release, is left alone.
 install_intermediate_release() {
   local id release
   id=$(member_id)
   [[ -n $id && -f $ETCD_SERVICE ]] || return 0
+  # The unit starts RELEASES/vVERSION/etcd, and so shows the installed release.
   release=$(sed -nE "s|^ExecStart=$RELEASES/v([0-9.]+)/etcd.*|\1|p" "$ETCD_SERVICE")
   [[ -n $release ]] || cannot_check "whether this member needs etcd $ETCD_VERSION, because its unit starts another program" \
     "set etcd.version to $ETCD_VERSION for one run"
   if older "$ETCD_VERSION" "$release"; then return 0; fi
-  # This is a background job, so that only the download uses the proxy. In a subshell before `||`, bash would ignore errors.
+  # The download runs in a subshell, so that nothing else uses the proxy. It is a job, because bash ignores `set -e` inside `(...) || exit`.
   {
     use_proxy
     install_release
@@ -75,16 +82,18 @@ install_intermediate_release() {
   start_if_down
   require_majority
   [[ $(own_membership "$id") == voter ]] || return 0
+  # From here on, the wanted settings are the present ones, and the wanted unit is the present one with the other release.
   ETCD_ENVIRONMENT=$(<"$ETCD_SETTINGS")
   ETCD_UNIT=$(sed "s|$RELEASES/v$release/|$RELEASES/v$ETCD_VERSION/|" "$ETCD_SERVICE")
-  # An interrupted run may have written the unit without a restart.
+  # The unit's release alone proves nothing, because an interrupted run may have written the unit without a restart.
   if [[ $release == "$ETCD_VERSION" ]] && serves_with_settings; then return; fi
   if serves "$ADDRESS"; then release_member can_restart; fi
   note "etcd $ETCD_VERSION comes before the next minor version"
   restart_with_new_settings
 }
 
-# take_over_member: replaces the user's service with ours, or finishes that after an interruption. The member keeps its id and its data.
+# take_over_member: replaces the user's ("former") etcd service with ours, or finishes that after an interruption. The member keeps its id
+# and its data. If our service fails, the user's comes back. read_former_etcd sets FORMER_UNIT to the name of the user's systemd unit.
 take_over_member() {
   local id said
   read_former_etcd
@@ -98,12 +107,12 @@ take_over_member() {
   fi
   if serves "$ADDRESS"; then
     require_majority
-    # This waits until the other members can do without this one, and lets one of them lead.
     release_member can_restart
   fi
+  # This saves the user's files for a rollback, unless an interrupted run has saved them, and may have replaced some since.
   is_being_replaced || keep_former_files
   note "taking the member over from $FORMER_UNIT"
-  # This is a background job, because bash would ignore errors inside `if ! (replace_former_files)`.
+  # This is a background job, because bash would ignore `set -e` inside `if ! (replace_former_files)`.
   replace_former_files &
   if ! wait $!; then
     return_former_files
@@ -118,13 +127,15 @@ $said" "see journalctl -u $FORMER_UNIT and the other members, then $RUN_AGAIN"
     die "etcd does not work as our service:
 $said" "see journalctl -u etcd, correct etcd in the stack file, then $RUN_AGAIN; this member runs as your $FORMER_UNIT again"
   fi
+  # member_ids asks the member at HEALTHY_MEMBER. The file ETCD_MEMBER then marks this host's data as those of our cluster.
   HEALTHY_MEMBER=$ADDRESS
   id=$(member_ids "$ADDRESS")
   write_if_changed "$ETCD_MEMBER" 0600 "$CLUSTER_ID $id"
   forget_former_etcd
 }
 
-# member_to_baseline: records the member's files for `kubeadm-ha drift`. They are named here, because promoting a learner writes none.
+# member_to_baseline: records the member's files for `kubeadm-ha drift`. Writing a file would record it too, but this step may write none,
+# for example if it only promotes a learner.
 member_to_baseline() {
   local file
   for file in "$ETCD_SETTINGS" "$ETCD_SERVICE" "$ETCD_PKI"/{ca.crt,{server,peer,client}.{crt,key}}; do to_baseline file "$file"; done
@@ -168,6 +179,7 @@ count_restarts() {
 # restart.
 update_member() {
   install_certificates
+  # If both files have the wanted text, a restart is only needed if etcd has not read them yet. configure_member also links etcd's programs.
   if contains "$ETCD_SETTINGS" "$ETCD_ENVIRONMENT" && contains "$ETCD_SERVICE" "$ETCD_UNIT"; then
     configure_member
     if is_running && ! started_before_settings; then return; fi
@@ -222,12 +234,13 @@ serves_with_settings() {
 join_as_learner() {
   find_healthy_member "$ADDRESS" || die "no other etcd member answers; nothing was started" \
     "bring back enough etcd members for quorum, then $RUN_AGAIN"
+  # These two end the step if the answering etcd is an earlier cluster's, or if this host has data that the stack did not write.
   refuse_another_etcd
   refuse_unknown_data
   stop_external_etcd
   # etcd may still have a member with this address: the learner of an interrupted join, or the member of a machine that was wiped.
   remove_members_at "$ADDRESS" "$HOST_NAME"
-  # A host that was in maintenance during a restore may have newer data than the restore's source.
+  # Old data are kept aside: a host that was in maintenance during a restore may have newer data than the restored snapshot.
   if has_data; then put_data_aside; fi
   delete_data
   install_certificates
@@ -253,8 +266,8 @@ finish_learner() {
   note "promoted"
 }
 
-# add_learner: adds this host as a learner, but only asks when etcd has no other learner, because etcd keeps each request that it refuses
-# (docs/develop/design.md). It does not ask again if etcd has this member, which may have been added although etcdctl failed.
+# add_learner: adds this host as a learner, unless an earlier attempt has done so although etcdctl failed. etcd accepts one learner at a time,
+# and a refused request stays in its log and costs CPU after a restart (docs/develop/design.md). So this fails while there is another learner.
 add_learner() {
   local members learner
   members=$(etcd_members) || return 1
