@@ -79,11 +79,11 @@ export interface ClusterConfig extends StackSettings {
   /** Whether the stack file has a list `workers`, even an empty one. A run refuses to erase all workers if the list is only missing. */
   readonly listsWorkers: boolean;
   /**
-   * Counters by the name of a host, or for "the cluster" or "the add-ons". If an unfinished run may have left one of those half changed, its
-   * counter changes, and that makes Pulumi run its steps again.
+   * Counters by the name of a host, or for "the cluster" or "the add-ons". If an unfinished run may have left one of those half changed,
+   * its counter changes, and that makes Pulumi run its steps again.
    */
   readonly repeats?: Readonly<Record<string, number>>;
-  /** Whether the cluster moves, or has ever moved, to another endpoint. The stack keeps the steps of a move afterwards. */
+  /** Whether the stack has the steps that move the cluster to another endpoint. The steps stay after a move (`endpointMoveOf`). */
   readonly movesEndpoint?: boolean;
   /** The settings as a user's program has passed them to the component; `undefined` if the settings come from a stack file. */
   readonly args?: Readonly<Record<string, unknown>>;

@@ -103,7 +103,7 @@ export const operationSteps = defineSteps({
       ...packages,
       /** When to reboot the host. `ask` makes the host remember, until its next boot, that `--reboot always` has yet to reboot it. */
       REBOOT: required<"needed" | "always" | "ask">(),
-      /** A digest of the names of all hosts in this maintenance. The host only reports a remembered `ask` to a call with the same digest. */
+      /** A digest of the names of all hosts in this maintenance. A remembered `ask` only counts in a call with the same digest. */
       ROUND: optional(),
     },
   },

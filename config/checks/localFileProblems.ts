@@ -37,7 +37,7 @@ export function localFileProblems(
     ),
     rule(["etcd", "kubernetes"], checksumProblems),
     rule(["addons"], addonProblems),
-    // These three check the objects in the add-ons' files: no clash with a built-in add-on, the charts' files, no second metrics-server.
+    // The next three check the add-ons' files: for a clash with a built-in add-on, a chart's `valuesFile`, and a second metrics-server.
     rule(["addons", "ingress", "localStorage"], builtInAddonProblems),
     chartFileProblems,
     rule(["metricsServer", "addons"], (valid) => secondMetricsProblems(valid, "file")),

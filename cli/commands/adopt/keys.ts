@@ -23,7 +23,7 @@ export const describeKeys: Describer = async ({ configuration, controlPlanes }) 
   const authorities = authorityNames.filter(
     (name) => name !== "etcd/ca" || isStacked(configuration),
   );
-  // A CA has two files, such as ca.crt and ca.key. `sa` is the service account key: sa.key goes into the secret, and sa.pub is only checked.
+  // A CA has two files, such as ca.crt and ca.key. Of the service account key (`sa`), only sa.key goes into the secret.
   const files = [...authorities.flatMap(pkiFileNamesOf), ...pkiFileNamesOf("sa")];
   const paths = [...files, "sa.pub"].map((file) => `${pkiDirectory}/${file}`);
   const filesPerHost = await Promise.all(controlPlanes.map((host) => host.readFiles(paths)));

@@ -5,7 +5,7 @@
 //
 // The user names the phase in `keys.replace.phase`. The functions here return the next state of the keys, or the reasons for a refusal.
 // Their parameters are these:
-// - `state` has the cluster's keys. Its `replacement` is the current or last rotation, and `stage` counts the changes that hosts must follow.
+// - `state` has the cluster's keys. Its `replacement` is the latest rotation, and `stage` counts the changes that hosts must follow.
 // - `former` describes the keys before this run. `former.hasEnded` says whether the last change has reached all hosts.
 // - `asked` is what the stack file wants. `asked.given` has the keys that the user provides in the secret `pki`.
 import type { GivenKey } from "../../../config/clusterConfig";
@@ -117,7 +117,7 @@ function beginRotation(
     ...state,
     stage,
     replacement: { keys, phase: "trust", from: "none", next },
-    // The keys that encrypt Secrets are only numbered: `added` is the newest, and `writer` encrypts. The new key only writes from `switch` on.
+    // The keys that encrypt Secrets are only numbered: `added` is the newest, and `writer` encrypts. `writer` only follows in `switch`.
     secretKeys: { added: keys.includes("encryption") ? added + 1 : added, writer },
   };
 }

@@ -27,7 +27,7 @@ function ownKubeadmCluster(shared: KubeadmCluster, spec: Spec, node: Entry): Kub
   return { ...shared, fragments: { ...shared.fragments, cluster } };
 }
 
-/** Builds the patch of a node's kubelet. The type `merge` merges maps and replaces lists, which is how the shared settings are merged too. */
+/** Builds the patch of a node's kubelet. The type `merge` merges maps and replaces lists, as happens with the shared settings. */
 export function kubeletPatch({ kubelet }: Entry): Patches {
   return hasEntries(kubelet) ? { "kubeletconfiguration+merge.json": kubelet } : {};
 }

@@ -51,7 +51,7 @@ lacks_repository_mount() {
   [[ $RESTIC_REPOSITORY == /* && $(timeout 10 stat -c %m "$RESTIC_REPOSITORY" 2>&1) == @(/|/var|/var/lib|stat:*) ]]
 }
 
-# restic_errors < OUTPUT: prints restic's last three errors, without stack traces and without the lines about its own termination. Each error
+# restic_errors < OUTPUT: prints restic's last three errors, without stack traces and the lines about its termination. Each error
 # is printed once, because newer versions of restic repeat a refused request, and its error, until they are stopped.
 restic_errors() {
   sed -E 's/.* retrying after \S+ //; /^Is there a repository|context canceled|received, cleaning up|^\t|^\S*$/d' |

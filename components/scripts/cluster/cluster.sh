@@ -177,7 +177,7 @@ key_copies() {
   for file in ca.crt ca.key front-proxy-ca.crt front-proxy-ca.key sa.key sa.pub etcd/ca.crt; do
     echo "$PKI/$file /etc/kubernetes/pki/$file"
   done
-  # During a rotation of the CA, ca.crt has two certificates. Only then does signer.crt exist, with the one that the controller manager uses.
+  # During a rotation of the CA, ca.crt has two certificates. Only then does signer.crt exist, with the one for the controller manager.
   [[ ! -f $PKI/signer.crt ]] || echo "$PKI/signer.crt $SIGNER_CERTIFICATE"
   if [[ $ETCD_TOPOLOGY == stacked ]]; then
     echo "$PKI/etcd/ca.key /etc/kubernetes/pki/etcd/ca.key"

@@ -1,5 +1,5 @@
-# Installs the kubelet's packages and writes its arguments, for updates and joins. KUBERNETES_VERSION is the version that this node's kubelet
-# is to have. CLUSTER_VERSION is only set for a worker whose kubelet is held at an older version than the cluster's.
+# Installs the kubelet's packages and writes its arguments, for updates and joins. KUBERNETES_VERSION is the wanted version of the kubelet.
+# CLUSTER_VERSION is only set for a worker whose kubelet is held at an older version than the cluster's.
 # Uses lib/commands.sh (repair_advice, run_logged), lib/files.sh (is_ours, keep_original, write_if_changed), lib/lib.sh (die).
 # Uses lib/versions.sh (minor_of, older), node/node.sh (kube).
 # Uses os/debian.sh (has_downloads, hold_packages, install_downloads, missing_packages).

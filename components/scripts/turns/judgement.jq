@@ -5,7 +5,7 @@
 # `ask_survey` (survey.sh) provides two variables, and the functions of placement.jq, health.jq and budgets.jq:
 #   $rules        the user's rules: `mayInterrupt` lists applications that may go down, and `emergency` allows that for all
 #   $cluster      `nodes` by name, `owners` by application, the pods `onNode` and `ofApplication`, and the `records` of all turns
-# An application is the pods of one owner, and has an id such as shop/Deployment.apps/web. A pod (survey.jq) has, among others, these fields:
+# An application is the pods of one owner, and has an id such as shop/Deployment.apps/web. These are some fields of a pod (survey.jq):
 #   role          `static`, `daemon`, `bare` without an owner, `task` if it runs only once, or else `replica`
 #   ending        the deletionTimestamp of a terminating pod
 #   probed        a container has a readiness or startup probe
@@ -15,7 +15,7 @@
 # A turn is an object with these fields:
 #   nodes         the names of the nodes
 #   kind          `restart` of the kubelet, `drain`, `remove` of the node, `pods` (restarts the pods whose tokens have an old key), or
-#                 `volumes` (evicts only the pods of `evicts`); a record can also say `leaving` before a removal, and `returned` after a turn
+#                 `volumes` (evicts only the pods of `evicts`); a record also has `leaving` before a removal, and `returned` after a turn
 #   kubelet       for a restart: what the new KubeletConfiguration says about room and sysctls
 #   podsBefore    for the kind `pods`: the time before which a pod has started with an old key
 #   reboots       for a drain: the host may go down afterwards
@@ -240,8 +240,8 @@ def judge($turn): pods_of($turn) as $pods | (busy_nodes($turn) | INDEX(.name)) a
 # rely on. This function takes the result of `judge`.
 def preempting_priority: [(.[].awaits[] | select(is_replaced | not)), ($cluster.onNode[""][]? | select(.queued)) | .priority] | max;
 
-# The bound volumes that lie on these nodes, and on no other node. `terms` is a volume's node affinity. Ephemeral volumes ($scratch) are left
-# out, because they only live as long as their pod. A node that has no Node object any more is matched by its host name.
+# The bound volumes that lie on these nodes, and on no other node. `terms` is a volume's node affinity. Ephemeral volumes ($scratch) are
+# left out, because they only live as long as their pod. A node that has no Node object any more is matched by its host name.
 def volumes_only_on($names): [$names[] | $cluster.nodes[.] // {name: ., labels: {"kubernetes.io/hostname": .}}] as $leaving
   | [$cluster.nodes[] | select(.name | IN($names[]) | not)] as $staying
   | [$cluster.onNode[$names[]][]? | "\(.namespace)/\(.name)-\(.scratch[])"] as $scratch

@@ -47,7 +47,7 @@ main() {
     note "already a member"
     update_member
   elif [[ $entry == learner ]] && is_running && finish_learner "$id"; then
-    # An interrupted join had left a learner, and finish_learner has just promoted it. Nothing else is left to do.
+    # An interrupted join had left a learner, and finish_learner in the condition has just promoted it.
     :
   else
     join_as_learner
@@ -266,8 +266,9 @@ finish_learner() {
   note "promoted"
 }
 
-# add_learner: adds this host as a learner, unless an earlier attempt has done so although etcdctl failed. etcd accepts one learner at a time,
-# and a refused request stays in its log and costs CPU after a restart (docs/develop/design.md). So this fails while there is another learner.
+# add_learner: adds this host as a learner, unless an earlier attempt has done so although etcdctl failed.
+# While etcd has another learner, this fails without asking. etcd would refuse the request, and each refused request stays in its log, and
+# costs CPU after a restart (docs/develop/design.md).
 add_learner() {
   local members learner
   members=$(etcd_members) || return 1
