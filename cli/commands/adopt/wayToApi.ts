@@ -53,12 +53,12 @@ async function controlPlaneFindings(host: FoundNode): Promise<Finding[]> {
     );
   }
   // A file counts as mounted by a static pod if any manifest names its directory.
-  const pods = [...(await host.readFiles([`${manifestsDirectory}/*`])).values()].join();
-  const balancers = [...(await host.readFiles(balancerFiles)).keys()].filter(
-    (path) => !pods.includes(posix.dirname(path)),
+  const manifestTexts = [...(await host.readFiles([`${manifestsDirectory}/*`])).values()].join();
+  const unmanagedFiles = [...(await host.readFiles(balancerFiles)).keys()].filter(
+    (path) => !manifestTexts.includes(posix.dirname(path)),
   );
-  if (balancers.length > 0) {
-    const what = `you still manage the load balancer of ${balancers.join(", ")}: a new control plane will not get it`;
+  if (unmanagedFiles.length > 0) {
+    const what = `you still manage the load balancer of ${unmanagedFiles.join(", ")}: a new control plane will not get it`;
     findings.push({ kind: "note", hosts, what });
   }
   return findings;

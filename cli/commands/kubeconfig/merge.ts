@@ -37,14 +37,16 @@ export function kubeconfigPaths(variable = process.env["KUBECONFIG"] ?? ""): rea
  * an earlier certificate of the same user of that cluster.
  */
 export function mergeKubeconfig(kubeconfig: string, paths: readonly string[]): Merged {
-  const main = paths.find((file) => existsSync(file)) ?? paths.at(-1) ?? "";
-  if (statSync(main, { throwIfNoEntry: false })?.isFile() === false) {
-    throw new Failure(`${main} is not a regular file`, "name a file in $KUBECONFIG");
+  const targetPath = paths.find((file) => existsSync(file)) ?? paths.at(-1) ?? "";
+  if (statSync(targetPath, { throwIfNoEntry: false })?.isFile() === false) {
+    throw new Failure(`${targetPath} is not a regular file`, "name a file in $KUBECONFIG");
   }
-  mkdirSync(path.dirname(main), { recursive: true, mode: 0o700 });
-  return whileLocked(main, () => {
-    const target = new KubeconfigFile(main);
-    const others = paths.filter((file) => file !== main).map((file) => new KubeconfigFile(file));
+  mkdirSync(path.dirname(targetPath), { recursive: true, mode: 0o700 });
+  return whileLocked(targetPath, () => {
+    const target = new KubeconfigFile(targetPath);
+    const others = paths
+      .filter((file) => file !== targetPath)
+      .map((file) => new KubeconfigFile(file));
     return mergeInto(kubeconfigEntriesIn(kubeconfig), target, others);
   });
 }

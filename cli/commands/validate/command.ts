@@ -88,16 +88,18 @@ function defaultTargets(
   project: Project,
   stack = selectedStack(project),
 ): readonly ValidationTarget[] {
-  const all = stacksOf(project);
+  const allStacks = stacksOf(project);
   const fileOf = (name: string): string => fileOfStack(project, name);
-  const names = stack === undefined ? all : [shortName(stack)];
-  const isThere = names.length > 0 && names.every((name) => existsSync(fileOf(name)));
-  if (isThere) return names.map((name) => targetOf(project, fileOf(name), name));
+  const names = stack === undefined ? allStacks : [shortName(stack)];
+  const allFilesExist = names.length > 0 && names.every((name) => existsSync(fileOf(name)));
+  if (allFilesExist) return names.map((name) => targetOf(project, fileOf(name), name));
   // If the user's Pulumi program passes the settings as arguments, there need be no stack file. Pulumi.yaml is then reported as unchecked.
   if (project.readsStackFile === false) return [targetOf(project, project.file, stack)];
   const missing = stack === undefined ? "stack file" : fileOf(shortName(stack));
   const fix =
-    all.length > 0 ? `choose one of ${all.join(", ")} with --stack` : "run `kubeadm-ha init`";
+    allStacks.length > 0
+      ? `choose one of ${allStacks.join(", ")} with --stack`
+      : "run `kubeadm-ha init`";
   throw new Failure(`there is no ${missing}`, fix);
 }
 

@@ -70,9 +70,9 @@ export class ImageCheck {
   /**
    * What is wrong with the mirrors, and with the registries that have a CA or a login, whichever images they have.
    *
-   * @param getsTokens whether all nodes are known to have containerd 2.1 or later, which can exchange a mirror's login for a token.
+   * @param containerdGetsTokens whether all nodes are known to have containerd 2.1 or later, which can exchange a mirror's login for a token.
    */
-  async checkServers(getsTokens: boolean): Promise<DownloadFinding[]> {
+  async checkServers(containerdGetsTokens: boolean): Promise<DownloadFinding[]> {
     const { mirror, registries } = this.sources;
     // A path in `mirror.images` allows two APIs, `/PATH/v2` and `/v2/PATH`. Only the last is checked here.
     const mirrors = [
@@ -84,21 +84,21 @@ export class ImageCheck {
     );
     const apis = [...mirrors, ...withCaOrLogin.map(({ host }) => `${originOf(host)}/v2`)];
     const findings = await Promise.all(apis.map((api) => this.checkServerOnce(api)));
-    const mirrored = withCaOrLogin.filter(
+    const mirroredRegistries = withCaOrLogin.filter(
       ({ host }) => mirrorApisOf(host, this.sources).length > 0,
     );
     // An older containerd would pull from these servers without the login: they are mirrors or mirrored, and have demanded a token.
-    const tokenServers = [...mirrors, ...mirrored.map(({ host }) => originOf(host))]
+    const tokenServers = [...mirrors, ...mirroredRegistries.map(({ host }) => originOf(host))]
       .map((api) => splitUrl(api)[0])
       .filter((server) => this.serversWithTokens.has(server));
-    const withoutLogin = getsTokens ? [] : tokenServers;
+    const pulledWithoutLogin = containerdGetsTokens ? [] : tokenServers;
     return [
       // A server's fault counts as missing only if it stops the run. Otherwise `checkImages` shows whether any image needs that server.
       ...findings.flatMap((finding) => {
         if (finding === undefined || finding.needsLogin) return [];
         return finding.stopsRun ? finding : unchecked(finding.problem);
       }),
-      ...withoutLogin.map((server) =>
+      ...pulledWithoutLogin.map((server) =>
         unchecked(`${server} only takes tokens, so containerd before 2.1 pulls without the login`),
       ),
     ];

@@ -67,7 +67,7 @@ export async function beginRun(
   parent: pulumi.Resource,
 ): Promise<Run> {
   refuseRenamedCluster(state, givenConfig);
-  const adopted = adoptedId(state, givenConfig.spec, givenConfig.pki);
+  const adoptedClusterId = adoptedId(state, givenConfig.spec, givenConfig.pki);
   refuseOtherEtcdOwner(state, givenConfig.spec.etcd.topology);
   refuseOtherEncryptionKey(state, givenConfig.encryptionKey);
   const encrypts = encryptsSecrets(
@@ -76,12 +76,12 @@ export async function beginRun(
     givenConfig.encryptionKey !== undefined,
   );
   const keys = keyChangeIn(state, givenConfig, encrypts);
-  const withKnownHosts = withStoredHostKeys(state, givenConfig);
-  const plan = await announcePlan(name, state, withKnownHosts, encrypts, keys);
+  const configWithHostKeys = withStoredHostKeys(state, givenConfig);
+  const plan = await announcePlan(name, state, configWithHostKeys, encrypts, keys);
   requireSshForAddons(state, givenConfig);
 
   const runConfig = {
-    ...withKnownHosts,
+    ...configWithHostKeys,
     // These numbers make steps run once more after a run that did not finish.
     repeats: plan.begun.repeats,
     // Steps get the SSH key in its shortest format. A state with OpenSSH's format keeps that format, or all steps would run again.
@@ -102,7 +102,7 @@ export async function beginRun(
     plan,
     lock,
     keys,
-    adoptedId: adopted,
+    adoptedId: adoptedClusterId,
     encryptsSecrets: encrypts,
     move: endpointMoveOf(state, config.spec, hasPlaceholder),
     backupSettings: config.backupCredentials.apply((credentials) =>
@@ -179,13 +179,16 @@ export function refuseRenamedCluster(state: StackState, settings: StackSettings)
   const isNewCluster = state.identity === undefined;
   const takesHostsOver = settings.spec.adopt !== undefined;
   if (!isNewCluster || takesHostsOver) return;
-  const present = recordOf(settings);
-  for (const { cluster: otherCluster, hosts, settings: before } of state.otherClusters()) {
+  const newRecord = recordOf(settings);
+  for (const { cluster: otherCluster, hosts, settings: otherRecord } of state.otherClusters()) {
     // Behind different jump hosts, the same address is another machine's.
-    if (before === undefined || before.bastion?.host !== present.bastion?.host) continue;
+    if (otherRecord === undefined || otherRecord.bastion?.host !== newRecord.bastion?.host)
+      continue;
     // The other cluster's record may list machines that it has never claimed. Only its `hosts` have a teardown.
-    const claimed = before.machines.filter(({ name }) => hosts.some((host) => host.name === name));
-    const sharedMachine = present.machines.find((machine) =>
+    const claimed = otherRecord.machines.filter(({ name }) =>
+      hosts.some((host) => host.name === name),
+    );
+    const sharedMachine = newRecord.machines.find((machine) =>
       claimed.some((claimedMachine) => isSameMachine(claimedMachine, machine)),
     );
     if (sharedMachine === undefined) continue;

@@ -12,21 +12,21 @@ type PortSettings = Settings<"loadBalancer" | "formerLoadBalancer" | "ingress" |
 /** Checks that each forwarded port has a unique name, and is free on the load balancers' hosts. */
 export function portConflictProblems(settings: PortSettings): Problem[] {
   const owners = ownersOfPorts(settings);
-  const names = new Map<string, string>();
+  const pathByName = new Map<string, string>();
   const problems: Problem[] = [];
   for (const { path, entry } of portEntriesOf(settings)) {
     const { name, port } = entry;
     const owner = owners.get(port) ?? ownerOnNodes(settings, port);
-    const namesake = names.get(name);
+    const pathWithSameName = pathByName.get(name);
     if (owner !== undefined) {
       const message = `the load balancers cannot listen on port ${port} for ${name}, because that is ${owner}; change one of the two`;
       problems.push({ path, message });
-    } else if (namesake !== undefined) {
-      const message = `${name} is also the name of a port of ${namesake}; choose another one`;
+    } else if (pathWithSameName !== undefined) {
+      const message = `${name} is also the name of a port of ${pathWithSameName}; choose another one`;
       problems.push({ path: `${path}.name`, message });
     }
     owners.set(port, `the port ${name} of ${path}`);
-    names.set(name, path);
+    pathByName.set(name, path);
   }
   return problems;
 }

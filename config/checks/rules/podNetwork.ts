@@ -13,14 +13,14 @@ export function podAddressProblems({
 }: Settings<"kubernetes" | "network">): Problem[] {
   if (cni.plugin !== "flannel" && cni.plugin !== "cilium") return [];
   const { settings } = readKubernetes(kubernetes);
-  const mask = nodeMaskOf(kubernetes);
+  const prefixLength = nodeMaskOf(kubernetes);
   // The count is rough: a few of the addresses are not for pods, and a few pods have the node's address.
-  const addresses = 2 ** (32 - mask);
+  const addresses = 2 ** (32 - prefixLength);
   return ["kubelet.maxPods", "kubeletArguments.max-pods"]
     .filter((path) => Number(valueAt(settings, path)) > addresses)
     .map((path) => ({
       path: `kubernetes.${path}`,
-      message: `a node's /${mask} has only ${addresses} addresses for pods; lower this number, or give a new cluster larger subnets with the controller manager's argument node-cidr-mask-size${ipv6 ? "-ipv4" : ""}`,
+      message: `a node's /${prefixLength} has only ${addresses} addresses for pods; lower this number, or give a new cluster larger subnets with the controller manager's argument node-cidr-mask-size${ipv6 ? "-ipv4" : ""}`,
     }));
 }
 

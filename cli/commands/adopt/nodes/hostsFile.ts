@@ -15,15 +15,15 @@ export const anyRegistry = "_default";
 export function mirrorsInFile(registry: string, text: string): readonly string[] | undefined {
   const { server, host, ...rest } = tomlTree(text) ?? {};
   // `server` is where containerd goes after the mirrors, and must be the registry itself. `host` has one table for each mirror.
-  const isOrigin = server === undefined || server === originOf(registry);
-  if (!isOrigin || !isTree(host) || Object.keys(rest).length > 0) return undefined;
+  const fallsBackToRegistry = server === undefined || server === originOf(registry);
+  if (!fallsBackToRegistry || !isTree(host) || Object.keys(rest).length > 0) return undefined;
   const apis = Object.entries(host).map(([url, table]) => {
     const { capabilities = ["pull", "resolve"], override_path, ...others } = asTree(table);
-    const serves = ["pull", "resolve"].every(
+    const canPullAndResolve = ["pull", "resolve"].every(
       (capability) => Array.isArray(capabilities) && capabilities.includes(capability),
     );
     // A mirror must serve both, and have no further option, such as a CA or `skip_verify`.
-    if (!serves || Object.values(others).some(Boolean)) return undefined;
+    if (!canPullAndResolve || Object.values(others).some(Boolean)) return undefined;
     const root = url.replace(/\/+$/, "");
     // As in containerd, /v2 is added to the URL, unless it is there already or `override_path` is set.
     return override_path === true || root.endsWith("/v2") ? root : `${root}/v2`;
