@@ -1,6 +1,8 @@
-// Turns the arguments of `HighlyAvailableCluster` into the same configuration that a stack file gives. Arguments may be Outputs, so they
-// are awaited first. A secret is "unread" if a preview does not know it, or if the program runs in a unit test with Pulumi's mocks, which
-// make values up. An unread secret is not validated, and stays an Output.
+// A user's Pulumi program can pass the settings as arguments of `HighlyAvailableCluster`, instead of in a stack file. This file turns those
+// arguments into the same configuration that a stack file gives. Arguments may be Outputs, so they are "settled" first, which means awaited.
+//
+// A secret is "unread" if its real value is not available: a preview may not know it yet, and Pulumi's mocks in a unit test make values up.
+// An unread secret is not validated, and stays an Output.
 import * as pulumi from "@pulumi/pulumi";
 
 import { isMocked } from "../components/engine/isMocked";
@@ -37,8 +39,10 @@ export async function configOfArgs(
     settleSecrets(givenSecrets),
   ]);
   const { values, problems } = settled;
+  // Messages begin with the stack file's name. There is no file here, so they name the cluster.
   const fileName = `The cluster ${name}`;
   const isRealRun = !pulumi.runtime.isDryRun() && !isMocked();
+  // Only a preview or a test can do without a secret's value.
   const missingSecrets = isRealRun ? secrets.unread : [];
   const allProblems = [
     ...problems,
@@ -61,14 +65,15 @@ export async function configOfArgs(
   return {
     ...config,
     ...unreadSecretsAsOutputs(args, config, secrets.unread),
+    // `args` lets the state record the settings, which no file has. `config.logins` has an entry for each host, by its name.
     args: values,
     createdBy: resourcesByHost(settled, config.logins.keys()),
   };
 }
 
 /**
- * Returns the parts of the configuration that come from unread secrets, as Outputs. The functions in `apply` only run on mocks. In a
- * preview the values stay unknown.
+ * Returns the parts of the configuration that come from unread secrets, as Outputs. In a preview the values are unknown, so Pulumi skips
+ * the functions in `apply`. Those functions only run in tests with mocks, which is why some of them return the text "mocked".
  */
 function unreadSecretsAsOutputs(
   args: HighlyAvailableClusterArgs,
@@ -94,7 +99,10 @@ function unreadSecretsAsOutputs(
   };
 }
 
-/** `pki` can give the key that encrypts Secrets, the CAs' keys, and the certificates for an etcd that the user manages. */
+/**
+ * Returns stand-ins for the three things that an unread `pki` can give: the key that encrypts Secrets, the CAs' keys, and the certificates
+ * for an etcd that the user manages. `pki` maps file names to their texts.
+ */
 function unreadPkiAsOutputs(
   pki: HighlyAvailableClusterArgs["pki"],
   hasExistingEtcd: boolean,
@@ -108,16 +116,17 @@ function unreadPkiAsOutputs(
   };
 }
 
-/** Returns stand-ins for the keys of an unread argument `pki`. If not even the names of its files are known, all keys count as given. */
+/** Returns a stand-in for each key that `pki` has, such as `ca.key`. If `pki` as a whole is still pending, every key counts as given. */
 function unreadKeys(pki: NonNullable<HighlyAvailableClusterArgs["pki"]>): GivenKeys {
   const hasNames = !pulumi.Output.isInstance(pki) && !(pki instanceof Promise);
   const names = ownKeyNames.filter((name) => !hasNames || `${name}.key` in pki);
   const privateKey = pulumi.secret(pki).apply(() => "mocked");
+  // `publicPart` stands for the key's certificate or public key, which is no secret.
   const key = { privateKey, publicPart: pulumi.unsecret(privateKey) };
   return new Map(names.map((name) => [name, key]));
 }
 
-/** Validates the arguments. The messages about secrets are written for a stack file, so they get a hint for programs. */
+/** Validates the arguments, and builds the configuration. If an error advises `kubeadm-ha set-secret`, a hint for programs is added. */
 function validatedConfigOf(file: StackFile): ClusterConfig {
   try {
     return resolveConfig(file);
@@ -135,6 +144,7 @@ interface SettledSecrets {
   readonly unread: readonly SecretKey[];
 }
 
+/** Awaits the given secrets, and divides them into known and unread ones. */
 async function settleSecrets(given: Partial<Record<SecretKey, unknown>>): Promise<SettledSecrets> {
   const texts: Partial<Record<SecretKey, string>> = {};
   const unread: SecretKey[] = [];
@@ -161,7 +171,8 @@ function resourcesByHost(
     if (host === undefined) ofAllHosts.push(output);
     else byHost.set(host, [...(byHost.get(host) ?? []), output]);
   }
-  // An empty list is enough: in `dependsOn`, an Output also stands for the resources that it comes from, even if its value is unknown.
+  // The Output's value is an empty list on purpose. In `dependsOn`, an Output also makes Pulumi wait for the resources that it was computed
+  // from, even if its value is unknown. `pulumi.all` passes those resources on.
   const resourcesOf = (host: string): pulumi.Output<pulumi.Resource[]> =>
     pulumi.all([...(byHost.get(host) ?? []), ...ofAllHosts]).apply((): pulumi.Resource[] => []);
   return new Map([...hosts].map((host) => [host, resourcesOf(host)]));

@@ -1,8 +1,9 @@
 // A plan says in words what `pulumi up` will do to a cluster, and what will restart. This file has its types, and builds its lines.
 // `kubeadm-ha plan --json` prints these types, so their fields must keep their meaning.
 //
-// A pipeline can wait for a person's approval of a plan. The approval names a digest of the commit and the plan. A CI system's own approval
-// would not do: it confirms whatever a job finds to do hours later, and GitHub offers it for private repositories only with Enterprise.
+// Each action also says whether it needs a person's approval, for which a CI pipeline can wait. The approval names a digest of the commit
+// and the plan. A CI system's own approval would not do, because it confirms whatever a job finds to do hours later. Also, GitHub only
+// offers it for private repositories with Enterprise.
 import type { Objection } from "../../config/common/failure";
 import type { HeldPool } from "../../config/facts/pools";
 import type { Service } from "../steps/definition";
@@ -15,7 +16,7 @@ export const controlPlaneServices: readonly Service[] = [
   "kube-scheduler",
 ];
 
-/** A service on one host. */
+/** A service on one host, which an action restarts or may restart. */
 export interface Restart {
   readonly host: string;
   readonly service: Service;
@@ -35,7 +36,7 @@ export const actionKinds = [
   "change",
 ] as const;
 
-/** What a person should approve before a pipeline does it (docs/reference/json.md#what-needs-an-approval). */
+/** The reasons for which a person should approve a run before a pipeline starts it (docs/reference/json.md#what-needs-an-approval). */
 export const approvalReasons = ["erases", "restores", "interrupts"] as const;
 
 /** One of {@link approvalReasons}. */
@@ -63,14 +64,15 @@ export interface Plan {
   readonly actions: readonly Action[];
   /** The reasons for an approval, from all actions. */
   readonly needsApproval: readonly ApprovalReason[];
-  /** The pools whose kubelets are older than the control plane after this run. The field is missing if there are none. */
+  /** The pools of workers whose kubelets stay older than the control plane after this run. The field is missing if there are none. */
   readonly behind?: readonly HeldPool[];
+  /** Each warning or refusal has a problem and its fix. */
   readonly warnings: readonly Objection[];
   /** If there is any refusal, no step runs. */
   readonly refusals: readonly Objection[];
 }
 
-/** If this environment variable names a file, the program appends each cluster's `WrittenPlan` to it, as a line of JSON. */
+/** If this environment variable names a file, the Pulumi program appends each cluster's plan to it as a line of JSON, for the commands. */
 export const planFileVariable = "KUBEADM_HA_PLAN_FILE";
 
 /** What an action does beyond what its kind says. */
@@ -99,7 +101,7 @@ export function action(
   return { kind, text: fullText, hosts, restarts, mayRestart, apiAway, needsApproval };
 }
 
-/** Sorts the actions, and collects their reasons for an approval. */
+/** Builds two fields of a plan: the actions with the most serious first, and all their reasons for an approval. */
 export function withActions(actions: readonly Action[]): Pick<Plan, "actions" | "needsApproval"> {
   const rank = ({ kind }: Action): number => actionKinds.indexOf(kind);
   return {
@@ -115,14 +117,18 @@ export function onHosts(hosts: readonly string[], services: readonly Service[]):
   return hosts.flatMap((host) => services.map((service) => ({ host, service })));
 }
 
-/** Returns why a service restarts or reloads: one reason for each changed parameter whose definition names that service. */
+/**
+ * Returns why a step restarts or reloads a service: one reason for each changed parameter whose definition names that service.
+ *
+ * @param before the step's parameters in the last run. `after` has those of this run.
+ */
 export function reasonsFor(service: Service, step: Step, before: object, after: object): string[] {
-  // `before` and `after` are the step's parameters. `writtenValues` drops those that the step would not get, such as empty optional ones.
+  // `writtenValues` gives the parameters as the script gets them. For example, an empty optional parameter equals a missing one.
   const was = writtenValues(step, before);
   const is = writtenValues(step, after);
   const reasons: string[] = [];
   for (const [name, { effect }] of Object.entries(parameterTableOf(step))) {
-    // An effect is an object, `{ service, why }`, if the parameter restarts something.
+    // A parameter's `effect` (steps/definition.ts) is an object `{ service, why }` only if a change of the parameter restarts a service.
     const concernsService = typeof effect === "object" && effect.service === service;
     if (concernsService && was[name] !== is[name]) reasons.push(effect.why);
   }

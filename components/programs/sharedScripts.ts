@@ -12,11 +12,13 @@ import {
 } from "../steps/common";
 import { stepNames, steps } from "../steps/steps";
 
+// The imported groups are lists of roles. `nodes` are control plane nodes and workers. `etcdHosts` only run an external etcd, and
+// `etcdMembers` adds the control plane nodes to those.
 const nodesAndEtcd: readonly Role[] = [...nodes, "etcd"];
 
 /**
  * Each row has some roles, and the shared scripts that hosts with these roles get. A host loads them in this order, so a file must come
- * after the files whose variables it reads while it is loaded.
+ * after the files whose variables it reads while it is loaded. The comments name the directories in components/scripts that have the files.
  */
 const sharedScripts: readonly (readonly [roles: readonly Role[], ...names: string[]])[] = [
   // lib/
@@ -51,7 +53,7 @@ const sharedScripts: readonly (readonly [roles: readonly Role[], ...names: strin
   // load-balancer/
   [loadBalancers, "backends", "virtual-ip"],
   [[...loadBalancers, ...controlPlanes], "forwarded-ports"],
-  // A control plane node may have been a load balancer in a first run that failed.
+  // A control plane node needs this script even without a load balancer: it may have run one in a first run that failed.
   [[...loadBalancers, ...controlPlanes], "teardown-load-balancer"],
 
   // etcd/
@@ -127,6 +129,7 @@ const sharedScripts: readonly (readonly [roles: readonly Role[], ...names: strin
 export interface RoleScripts {
   /** The shared scripts, in the order in which they are loaded. */
   readonly shared: readonly string[];
+  /** The scripts of the steps that can run on the host. */
   readonly steps: readonly string[];
 }
 

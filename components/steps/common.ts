@@ -1,6 +1,8 @@
-// The groups of host roles and of parameters (variables of a step's script) that the definitions of several steps share. Three wrappers
-// tell the plan what a changed parameter does: with `harmless` it needs no line in the plan, with `readByPlan` the plan's own code looks at
-// the value, and with `restarts` it restarts the named service. definition.ts has the details.
+// Lists of roles and groups of parameters that the definitions of several steps share. A parameter is a variable that a step's script gets.
+// It is `required` or `optional`. A wrapper around that (definition.ts) tells the plan what a change of the parameter means:
+// - `harmless`: the change needs no line in the plan.
+// - `readByPlan`: the plan's own code looks at the value, and describes the change.
+// - `restarts(service, why, ...)`: the change restarts that service, and `why` names the cause in the plan.
 import type { Role } from "../../config/facts/topology";
 import { harmless, optional, readByPlan, required, restarts } from "./definition";
 
@@ -14,23 +16,21 @@ export const etcdHosts: readonly Role[] = ["etcd"];
 /** Hosts that may have an etcd member, stacked or external. */
 export const etcdMembers: readonly Role[] = ["etcd", "control-plane"];
 
-/** The id of the last restore; empty for none. A step that has it in `runsAgainFor` runs again after each restore. */
+/** The id of the last restore; empty for none. A step lists this under `runsAgainFor`, its triggers, to run again after each restore. */
 export const afterRestore = { RESTORED: required() };
 
-/**
- * The host's digest in `adopt.hosts`. By that digest, steps recognize an adoptee: a host of a running cluster that the stack takes over.
- */
+/** The digest that `kubeadm-ha adopt` has stored for the host in `adopt.hosts`. Steps recognize by it the host that is to be taken over. */
 export const adoptee = { ADOPT: harmless(optional()) };
 
 /** The versions of Kubernetes on a node. */
 export const nodeVersions = {
   /** The version of the node's kubelet. */
   KUBERNETES_VERSION: readByPlan(required()),
-  /** The cluster's version, which the node's kubeadm and kubectl have too. Only given to a worker whose kubelet is held at an older one. */
+  /** The cluster's version, for the node's kubeadm and kubectl. Only given to a worker whose pool keeps an older kubelet. */
   CLUSTER_VERSION: readByPlan(optional()),
 };
 
-/** The setting `kubernetes.rollback.from`. */
+/** The setting `kubernetes.rollback.from`: the version from which the cluster is rolled back. */
 export const rollbackFrom = { ROLLBACK_FROM: optional() };
 
 /** The parameters for an etcd that the user runs (`etcd.topology: existing`). They are not given with another topology. */
@@ -49,40 +49,40 @@ export const etcdMember = {
   /** The member's settings: /etc/etcd/etcd.env. */
   ETCD_ENVIRONMENT: readByPlan(required()),
   ETCD_UNIT: restarts("etcd", "etcd.service", required()),
-  /** The wanted members, a line each that begins with `NAME ADDRESS`. */
+  /** The members that etcd should have. Each has a line that begins with `NAME ADDRESS`. */
   MEMBERS: harmless(required()),
 };
 
-/** A counter of the changes of keys (`KeyState.stage`). Only given once the cluster's keys have changed. */
+/** A number that grows whenever the cluster's keys change, as in each stage of a rotation. Not given before the first change. */
 export const keysStage = { KEYS_STAGE: readByPlan(optional()) };
 
 /** Given if another key has begun to sign the tokens of service accounts. It only changes with `KEYS_STAGE`. */
 export const newTokens = { NEW_TOKENS: harmless(optional<"yes">()) };
 
-/** The digests of dropped keys, one per line. Only given once a rotation has dropped a key. */
+/** The digests of the old keys that a rotation has retired, one per line. Not given before a rotation has retired a key. */
 export const droppedKeys = { DROPPED_KEYS: harmless(optional()) };
 
-/** The parameters that grant the current credentials their rights. Only given if the stack's kubeconfig can be revoked. */
+/** The parameters that give the stack's kubeconfig its rights. Not given to a stack from before 0.8.0 whose kubeconfig cannot be revoked. */
 export const credentialAccess = {
-  /** The setting `keys.credentials`. */
+  /** The setting `keys.credentials`, a number that the user raises to replace the kubeconfig. */
   CREDENTIALS: optional(),
-  /** The role bindings of those credentials: see `accessRbac`. */
+  /** The manifest with the role bindings of that kubeconfig, from render/keys/accessRbac.ts. */
   ACCESS_RBAC: optional(),
 };
 
-/** kubeadm's patches, as an object in JSON with the patch of each file. */
+/** kubeadm's patches, as a JSON object that maps each patch file to its content. */
 export const patches = { PATCHES: readByPlan(optional()) };
 
-/** What a node's turn must respect: `TurnRules` in JSON, from `kubernetes.rollout`. Only given if a rule does not have its default. */
+/** The rules from `kubernetes.rollout` that a node's turn must respect, in JSON. Not given if all rules have their defaults. */
 export const turnRules = { RULES: optional() };
 
-/** The ports that the load balancers forward to this node: see `servedPortsParameter`. */
+/** The ports that the load balancers forward to this node. Each has a line: the node's address, the port, and other nodes that serve it. */
 export const servedPorts = { SERVED_PORTS: harmless(optional()) };
 
 /** The user's commands that run before and after a node is disturbed, one line of JSON each. */
 export const userCommands = { BEFORE_NODE: optional(), AFTER_NODE: optional() };
 
-/** The settings of a node's services. A new node gets them with its preparation, and a member with its update. */
+/** The settings of a node's services. A new node gets them in the step `prepare`, and a node that has joined in the step `update`. */
 export const nodeServices = {
   CONTAINERD_PACKAGE: readByPlan(required()),
   /** How many files a process in a pod may open. */

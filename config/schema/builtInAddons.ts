@@ -5,11 +5,13 @@ import { traefikImage } from "../constants/builtInAddons";
 import { idleSeconds, maxConnections } from "./forwardedPorts";
 import { cidr, dnsLabel, dnsName, imageReference, ipv4 } from "./values";
 
+/** The switch that both sections have. */
 const enabled = z
   .boolean()
   .default(true)
   .describe("`false` means the same as leaving the section out.");
 
+/** The CPU and memory in Traefik's `requests` or `limits`. */
 const amounts = z.strictObject({
   cpu: z
     .string()
@@ -25,7 +27,7 @@ const amounts = z.strictObject({
     .meta({ examples: ["4Gi"] }),
 });
 
-/** The ingress controller. */
+/** The ingress controller, Traefik. `maxConnections` and `idleSeconds` are the same settings as those of a forwarded port. */
 export const ingress = z.strictObject({
   enabled,
   defaultCertificate: dnsName
@@ -122,11 +124,14 @@ export const ingress = z.strictObject({
   idleSeconds,
 });
 
-/** Directories that the system or a teardown empties, or that must not hold volumes for another reason. */
+/** Matches the directories of the system and of Kubernetes, and everything below them. A reboot or a teardown could delete volumes there. */
 const unsafeDirectories =
   /^\/(bin|boot|dev|etc|lib(32|64|x32)?|proc|run|sbin|sys|tmp|usr|opt\/(cni|containerd)|var\/(cache|lock|log|run|spool|tmp|lib\/(apt|calico|cilium|cni|containerd|dpkg|etcd|kubeadm-ha|kubelet|systemd)))(\/|$)/;
 
-/** `directory` may be below these, but not one of them: the provisioner's helper pods get all of it, and close it to other accounts. */
+/**
+ * `localStorage.directory` may be below these directories, but must not be one of them. The storage provisioner's helper pods mount the
+ * whole directory, and take away other accounts' access to it.
+ */
 const sharedDirectories = ["/home", "/opt", "/root", "/var", "/var/lib"];
 
 /** Volumes on the nodes' own disks. */

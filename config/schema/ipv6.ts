@@ -1,13 +1,14 @@
-// IPv6 has many spellings for one address. These schemas give the canonical one (RFC 5952), so that equal addresses are equal texts.
+// The schemas of IPv6 addresses and networks in the stack file. IPv6 has many spellings for one address, so they convert each value to the
+// canonical one (RFC 5952). Equal addresses are then equal texts.
 //
-// With dual stack, IPv4 comes first, because an API server's address must be of the family of the first Service network. So the endpoint,
-// etcd and the load balancers need no IPv6, and a host's identity stays its IPv4 address.
+// IPv6 only ever comes in addition to IPv4 (dual stack), and IPv4 is the first family. An API server's address must be of the first family.
+// So the endpoint, etcd and the load balancers need no IPv6, and a host is still identified by its IPv4 address.
 import { isIPv6 } from "node:net";
 
 import { Netmask } from "netmask";
 import { z } from "zod";
 
-/** Networks that are neither global nor unique local (RFC 4291). */
+/** The networks that a stack file must not use, each with the words for the message. They are neither global nor unique local (RFC 4291). */
 const specialNetworks = [
   ["::/8", "a loopback, unspecified or IPv4-mapped address"],
   ["fe80::/10", "a link-local address"],
@@ -16,6 +17,8 @@ const specialNetworks = [
 
 const addressMessage = "must be an IPv6 address such as 2001:db8:1::11";
 const networkMessage = "must be an IPv6 network such as fd12:3456:789a::/56";
+
+// In both schemas, `abort` skips the later checks, which would throw on a text that is no address. `overwrite` replaces the parsed value.
 
 /** An IPv6 address at which other hosts can reach a machine. */
 export const ipv6Address = z
@@ -39,6 +42,7 @@ export const ipv6Cidr = z
 
 /** The canonical spelling of an IPv6 address. Any other text, such as a name or an IPv4 address, stays as it is. */
 export function canonicalAddress(text: string): string {
+  // `base` is a network's first address in canonical spelling. Without a prefix length, that is the address itself.
   return isIPv6(text) ? new Netmask(text).base : text;
 }
 

@@ -1,4 +1,6 @@
 // The schema of the stack file's sections `kubernetes` and `containerd`.
+// A `fragment` is a free-form piece of another program's configuration, whose keys are checked later by rules of their own. Zod's `prefault`
+// is a default that is itself parsed, so that a missing section gets the defaults of its keys. The manual shows each `describe` text.
 import { z } from "zod";
 
 import { kubeadmValidityHours, supportedMinors, unknownMinor } from "../constants/versions";
@@ -10,7 +12,7 @@ const { lowest, highest } = supportedMinors;
 
 const argumentCharacters = "letters, digits and .,:=/@+~_-, without a dash in front";
 
-/** The value of a kubelet's argument, which needs no quoting in a shell. */
+/** The value of a kubelet's argument, as text. Only characters that need no quoting in a shell are allowed. */
 const kubeletArgumentValue = z
   .union(
     [
@@ -33,7 +35,7 @@ export const kubeletArguments = z.record(
   kubeletArgumentValue,
 );
 
-/** A section's `allowUnknownKeys`: the paths of keys that are passed on unchecked. */
+/** Builds the schema of a section's `allowUnknownKeys`: the paths of keys that are passed on unchecked. Each must match `pattern`. */
 function unknownKeys(pattern: RegExp, example: string): z.ZodOptional<z.ZodArray<z.ZodString>> {
   return z
     .array(z.string().regex(pattern, `must be the path of a key, such as ${example}`))
@@ -136,7 +138,7 @@ export const kubernetes = z.strictObject({
     .strictObject({
       validityHours: z
         .int()
-        // The hosts' own renewal runs once a week.
+        // The minimum is ten days, because the timer with which hosts renew their certificates only runs once a week.
         .min(240)
         .max(87_600)
         .default(kubeadmValidityHours)

@@ -7,8 +7,10 @@ import type { Spec } from "../schema/spec";
 export type BackupCredentials = Readonly<Record<string, string>>;
 
 /**
- * Matches each line as `[export] NAME=`, a value in quotes, which may span lines, and the rest of the line. The first two are optional.
- * The groups are the name, the quote character, the text between the quotes, and the rest. Without quotes, the rest is the value.
+ * Matches every line of a .env file, with four groups: name, quote character, quoted text, and the rest of the line.
+ * - `A="x" # note` gives the name A, the quoted text x, and the rest ` # note`. A quoted text may span lines.
+ * - `export A=x` gives the name A, and the value x as the rest.
+ * - A comment, an empty line or a malformed line has no name, and is all rest.
  */
 const entryPattern =
   /^(?:[ \t]*(?:export[ \t]+)?([A-Za-z_]\w*)[ \t]*=(?:[ \t]*(["'`])([^]*?)\2)?)?(.*)$/gm;
@@ -23,14 +25,15 @@ function parseEnvFile(secret = ""): { credentials: BackupCredentials; mistakes: 
     const [, name, quote, quoted, rest = ""] = match;
     const isRestBlank = /^\s*(#|$)/.test(rest);
     if (name === undefined) {
-      // A stray line is only reported as the first mistake: an unquoted value of several lines would otherwise give one for each line.
+      // A malformed line is only reported if nothing was reported before. A long key without quotes would otherwise give many mistakes.
       if (isRestBlank || mistakes.length > 0) continue;
       const line = text.slice(0, match.index).split("\n").length;
       mistakes.push(`line ${line} is not NAME=value; put a value of several lines in quotes`);
     } else if (quoted === undefined) {
       values.set(name, rest.replace(/[ \t]#.*/, "").trim());
     } else {
-      // A key is often written on one line, with \n. The password must stay exactly as the user has saved it.
+      // In double quotes, \n stands for a line break, because SSH keys are often written on one line. restic's password is exempt, because
+      // it must stay exactly as the user has saved it.
       const hasEscapes = quote === '"' && name !== "RESTIC_PASSWORD";
       values.set(name, hasEscapes ? quoted.replaceAll("\\n", "\n") : quoted);
       // Only a comment may follow the closing quote.
@@ -52,7 +55,7 @@ export function parseBackupCredentials(text: string | undefined): BackupCredenti
   return parseEnvFile(text).credentials;
 }
 
-/** Reports what a backup repository needs and the stack does not have. No message contains a value of the secret. */
+/** Reports the mistakes in the secret's `text`, and the credentials that the repository needs and lacks. No message shows a value. */
 export function backupCredentialsProblems(
   { repository, enabled }: Spec["backup"],
   text: string | undefined,
@@ -66,6 +69,7 @@ export function backupCredentialsProblems(
       "RESTIC_REPOSITORY in the secret backupCredentials has no effect; name the repository here, and remove that line";
     return [{ path, message }];
   }
+  // Without a repository, the backups stay on the hosts, and need no credentials.
   if (repository === undefined) return [];
   const needed = ["RESTIC_PASSWORD"];
   if (repository.startsWith("sftp:")) needed.push("SFTP_PRIVATE_KEY");

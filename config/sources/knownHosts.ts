@@ -1,6 +1,8 @@
+// Reads the hosts' public SSH keys from the user's known_hosts file. Pulumi's Command plugin, which runs the steps over SSH, must be given
+// the key that it should expect from each host.
 import { createHmac } from "node:crypto";
 
-/** A server's name in a known_hosts file. `ssh` does not find port 22 with the port in its name. */
+/** A server's name in a known_hosts file. OpenSSH writes port 22 as the bare host, and would not find `[host]:22`. */
 export function knownHostsName(host: string, port: number): string {
   return port === 22 ? host : `[${host}]:${port}`;
 }
@@ -12,10 +14,10 @@ export function knownHostsName(host: string, port: number): string {
  * `@revoked` line is never used, and `@cert-authority` lines are ignored. Only ed25519 keys count: with an RSA key the plugin would
  * use the SHA-1 algorithm, which current servers no longer offer.
  *
- * `ssh` accepts any of a host's keys, but Pulumi's Command plugin takes exactly one. This returns the last one: if a machine was
- * reinstalled, that is the new key, which `ssh-keyscan >>` has appended.
+ * `ssh` accepts any of a host's keys, but the plugin takes exactly one. So the last key in the file wins. If a machine was reinstalled,
+ * that is its new key, which `ssh-keyscan >>` has appended.
  *
- * @returns a line such as `ssh-ed25519 AAAA…` by {@link knownHostsName}, for the servers that have such a key in the file.
+ * @returns a map from {@link knownHostsName} to a text such as `ssh-ed25519 AAAA…`. Servers without a key are missing from it.
  */
 export function findHostKeys(
   knownHosts: string,
@@ -34,8 +36,8 @@ export function findHostKeys(
     revocations.some(
       (entry) => entry.key === key && namesMatching(entry.patterns, new Set([name])).length > 0,
     );
-  // The lines are read from the end, so the first key that is found for a server counts. Trying a server against a hashed line costs a
-  // hash. The servers are therefore reversed too: if the file has them in the same order, the first try matches.
+  // The lines are read from the end, so the first key that is found for a server counts. The servers are reversed only for speed: each try
+  // of a server against a hashed line costs a hash, and the first try matches if the file has the servers in the same order.
   const wanted = new Set(servers.map(({ host, port }) => knownHostsName(host, port)).reverse());
   const keysByName = new Map<string, string>();
   for (const { marker, patterns, key } of entries.reverse()) {
@@ -67,7 +69,8 @@ function namesMatching(patterns: string, names: ReadonlySet<string>): string[] {
   }
   const patternList = patterns.toLowerCase().split(",");
   if (!/[*?!]/.test(patterns)) return patternList.filter((name) => names.has(name));
-  // A name must match a pattern, and no negated pattern. `included` also has the negated ones, but no name begins with their `!`.
+  // A name must match some pattern, and no negated pattern (`!PATTERN`). The negated patterns do no harm in `included`: no name begins
+  // with `!`, so they never match there.
   const included = patternList.map(wildcard);
   const excluded = patternList
     .filter((pattern) => pattern.startsWith("!"))

@@ -16,7 +16,7 @@ export const secretKeys = [
 /** One of {@link secretKeys}. */
 export type SecretKey = (typeof secretKeys)[number];
 
-/** What stands for an encrypted value in a stack file that was read without Pulumi. */
+/** The text that stands in for an encrypted value when a stack file is read without Pulumi, and so cannot be decrypted. */
 export const sealedValue = "[secret]";
 
 /** A stack file before validation. */
@@ -39,15 +39,15 @@ export interface StackFile {
   readonly chartSecrets?: string | undefined;
   /** The secret `pki`, decrypted. */
   readonly pki?: string | undefined;
-  /** Secrets that are there, but whose values are not known. Their contents are not checked. */
+  /** The secrets that are set, but whose values are not known, as without the passphrase or in a preview. They are not validated. */
   readonly unreadSecrets?: readonly SecretKey[];
   /** The keys whose value is encrypted, or contains an encrypted value. */
   readonly encryptedKeys: readonly string[];
-  /** The file as it is written, if it is known. */
+  /** The file's YAML source. It is missing if the settings come from a program's arguments. */
   readonly text?: StackText | undefined;
-  /** The YAML tags that Pulumi has dropped from the file, as far as they are known. */
+  /** The YAML tags in the file that Pulumi has silently dropped. A tag is the first word of an unquoted value that begins with `!`. */
   readonly tags?: readonly StackTag[] | undefined;
-  /** The size of the settings and the secrets as Pulumi passes them to a program, without the prefixes of their keys. */
+  /** The size of the settings and secrets in JSON, without the project's name before each key. sizeProblems.ts checks it against a limit. */
   readonly bytes?: number;
 }
 
@@ -82,7 +82,7 @@ export function splitSecrets<T>(all: Readonly<Record<string, T>>): {
   };
 }
 
-/** Pulumi passes objects, lists and booleans as JSON, and other values as plain text. A number stays a text. */
+/** Parses one value. Pulumi passes objects, lists and booleans as JSON, and other values as plain text. A text like "1.30" stays a text. */
 function parseValue(text: string): unknown {
   const value = jsonIn(text);
   return value === undefined || typeof value === "number" ? text : value;

@@ -2,13 +2,18 @@
 // findings of several hosts can be merged.
 import { shellQuote } from "../../../components/text/assignments";
 
-/** The advice to run `kubeadm-ha convert` first. @param section the heading in the manual that explains the case. */
+/**
+ * The advice to run `kubeadm-ha convert` first, which changes a cluster so that it can be adopted.
+ *
+ * @param section the heading in the manual that explains the case.
+ * @param options further options for that command, such as `withEndpoint`.
+ */
 export function converting(section: string, ...options: readonly string[]): string {
   const command = ["kubeadm-ha convert USER@CONTROL-PLANE", ...options].join(" ");
   return `read ${JSON.stringify(section)} in kubeadm-ha/docs/start/adopting.md, and run \`${command}\``;
 }
 
-/** The option with which a conversion gives the cluster an endpoint. */
+/** The option of `kubeadm-ha convert` that points the cluster to a load balancer. */
 export const withEndpoint = "--endpoint LOAD-BALANCER:PORT";
 
 /** The advice for a cluster that cannot be adopted in place. */
@@ -38,8 +43,9 @@ export function installCommand(version: string, ...names: readonly string[]): st
 /** How to give a kubelet an argument, in place of the value that its files may have. */
 export function setKubeletArgument(name: string, value: string): string {
   const files = "/var/lib/kubelet/kubeadm-flags.env /etc/default/kubelet";
-  // The value may come from the node, and must not end sed's replacement.
+  // The value may come from the node, so the characters that are special in sed's replacement text are escaped.
   const replacement = value.replaceAll(/[\\/&\n]/g, "\\$&");
+  // sed deletes the argument wherever it stands, and then inserts it at the start of KUBELET_KUBEADM_ARGS.
   const edit = `s/--${name}=[^ "]* ?//g; s/^KUBELET_KUBEADM_ARGS="/&--${name}=${replacement} /`;
   return `on the node, run \`sed -i -E ${shellQuote(edit)} ${files}; systemctl restart kubelet\``;
 }

@@ -1,4 +1,5 @@
 // A check of `kubeadm-ha adopt`: each API server must advertise its Node's address, and each worker must reach the API at the endpoint.
+// An `obstacle` is a finding that prevents the takeover, and a `note` only informs. Both take the problem, its fix, and the hosts.
 import { posix } from "node:path";
 
 import { manifestsDirectory } from "../../../config/facts/staticPods";
@@ -14,7 +15,7 @@ import { replaceProxy } from "./refusals";
 /** The kubelet's kubeconfig. */
 export const kubeletConf = "/etc/kubernetes/kubelet.conf";
 
-/** The usual files of load balancers and virtual IPs. Those that a static pod mounts are left to `describeStaticPods`. */
+/** The usual configuration files of a load balancer or a virtual IP that runs as a service of the host. */
 const balancerFiles = ["/etc/keepalived/keepalived.conf", "/etc/haproxy/haproxy.cfg"];
 
 /** Checks where the API servers listen, and how the nodes get there. The result has only findings, and no settings. */
@@ -52,7 +53,7 @@ async function controlPlaneFindings(host: FoundNode): Promise<Finding[]> {
       ),
     );
   }
-  // A file counts as mounted by a static pod if any manifest names its directory.
+  // A load balancer in a static pod is reported by `describeStaticPods`, so a file is skipped here if any manifest names its directory.
   const manifestTexts = [...(await host.readFiles([`${manifestsDirectory}/*`])).values()].join();
   const unmanagedFiles = [...(await host.readFiles(balancerFiles)).keys()].filter(
     (path) => !manifestTexts.includes(posix.dirname(path)),
@@ -73,13 +74,13 @@ async function workerFindings(host: FoundNode, endpoint: string): Promise<Findin
       obstacle(what, "kubectl label node NODE node-role.kubernetes.io/control-plane=", hosts),
     ];
   }
-  // This is the host in the kubeconfig's `server`. If none is found, the kubelet counts as using the endpoint.
+  // `server` becomes the host name or address in the kubeconfig's URL. If none is found, the kubelet counts as using the endpoint.
   const [, server = endpoint] =
     /^\s*server: *["']?https:\/\/([\w.-]+)/m.exec(files.get(kubeletConf) ?? "") ?? [];
   if (server.toLowerCase() === endpoint) return [];
   const what = `the kubelet reaches the API at ${server}, and not at the endpoint ${endpoint}`;
   const fix = `put the endpoint into ${kubeletConf}, and restart the kubelet`;
-  // A proxy on the node has a list of control planes that nobody would keep up to date.
+  // If `server` is the worker itself, the kubelet uses a local proxy. Nobody would keep that proxy's list of API servers up to date.
   if (await leadsToItself(host, server)) return [obstacle(what, replaceProxy, hosts)];
   return [note(what, fix, hosts)];
 }

@@ -27,16 +27,18 @@ export interface Difference {
 
 /** What the step `drift` has printed. */
 export interface HostAnswer {
+  /** Whether `kubeadm-ha maintenance` has taken the host out of service. The host then reports nothing else. */
   readonly inMaintenance: boolean;
   /** The differences from each baseline that the host has, by the name of the baseline's step. */
   readonly baselines: ReadonlyMap<string, readonly Difference[]>;
-  /** Somebody has added settings to containerd's configuration, which no run overwrites. */
+  /** Whether somebody has added keys to containerd's configuration. The step `prepare` refuses to overwrite such a file. */
   readonly hasAddedSettings: boolean;
 }
 
 /**
  * Reads the output of `scripts/host/steps/drift.sh`, whose fields are separated by tabs. A line `baseline STEP` is followed by a line
- * `differs KIND NAME EXPECTED FOUND [DIFF]` for each difference. The diff is in base64.
+ * `differs KIND NAME EXPECTED FOUND [DIFF]` for each difference. The diff is in base64. The lines `maintenance` and `added-settings`
+ * have no fields, and set the answer's two flags.
  *
  * @param secrets the stack's secrets, which are removed from diffs.
  */
@@ -77,10 +79,11 @@ export function hostAnswerIn(printed: string, secrets: readonly string[]): HostA
  * @param secrets the secrets that the stack knows.
  */
 export function withoutSecrets(diff: string, secrets: readonly string[]): string {
+  // `redact` hides the given secrets, private keys, and the values of settings whose names suggest a secret.
   const redact = redactor(secrets);
   const lines = diff
-    // The rules for settings such as `password: x` match at the beginning of a line, so each line is redacted without its leading +, - or
-    // space.
+    // `redact` only recognizes a setting such as `password: x` at the start of a line. So it gets each line without the diff's first
+    // column (+, - or a space).
     .replace(/(?<=^.).+/gm, (line) => redact(line))
     // Every `value:` of a container's variable is hidden. Only the variable's name tells whether it is secret, and the diff may lack the
     // line with the name.

@@ -1,4 +1,6 @@
 // `kubeadm-ha kubeconfig --merge` adds the cluster to the files that kubectl reads, without touching the entries of other clusters.
+// A kubeconfig has three lists of named entries: `clusters`, `users` and `contexts`. A `List` is one of those three words, and `Fields` is
+// the content of one entry. "Incoming" and "ours" mean the stack's kubeconfig, which has one cluster and one user.
 import { existsSync, mkdirSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { homedir } from "node:os";
 import path from "node:path";
@@ -32,9 +34,10 @@ export function kubeconfigPaths(variable = process.env["KUBECONFIG"] ?? ""): rea
 }
 
 /**
- * Adds a kubeconfig to the user's files by kubectl's rules: the first file with an entry's name counts, and new entries go into the
- * first file that exists, or else into the last file. Only two things in existing entries are replaced: the CAs of the same cluster, and
- * an earlier certificate of the same user of that cluster.
+ * Adds the stack's kubeconfig to the user's files. It follows kubectl's rules: if several files have an entry of one name, the first file
+ * counts. New entries go into the first file that exists, or into the last file if none exists.
+ *
+ * Existing entries only change in two ways: our cluster gets its current CAs, and our user gets the new certificate.
  */
 export function mergeKubeconfig(kubeconfig: string, paths: readonly string[]): Merged {
   const targetPath = paths.find((file) => existsSync(file)) ?? paths.at(-1) ?? "";
@@ -76,7 +79,7 @@ function mergeInto(
   }
   const existingContext = fileWith("contexts", context)?.find("contexts", context);
   if (existingContext === undefined) target.set("contexts", context, { cluster, user: context });
-  // A new user's entry has the context's name. An existing context keeps the user that it names.
+  // A new context names a user entry that is called like the context. An existing context keeps the user that it names.
   const user = existingContext === undefined ? context : String(existingContext["user"]);
   const userFile = fileWith("users", user) ?? target;
   userFile.set("users", user, incoming.user);
@@ -88,8 +91,8 @@ function mergeInto(
 }
 
 /**
- * Returns the first names that belong to no other cluster or user: `prod`, or else `prod-2`, and so on. The user's entry gets the
- * context's name, because all clusters of kubeadm call their administrator the same.
+ * Returns the first names that belong to no other cluster or user. The cluster is called `prod`, or else `prod-2`, and so on. The context
+ * is called USER@CLUSTER. The user's entry has that name too, because kubeadm gives the administrator the same name in every cluster.
  */
 function namesFor(
   incoming: KubeconfigEntries,
@@ -97,8 +100,8 @@ function namesFor(
 ): { readonly cluster: string; readonly context: string } {
   const cas = authoritiesIn(incoming.cluster);
   const newCertificate = certificateIn(incoming.user);
-  // A cluster is ours if it shares the key of any CA with us. A CA keeps its key when its validity is extended, and stays beside its
-  // successor during a rotation.
+  // A cluster is ours if any of its CAs has the public key of one of our CAs. This still holds after a CA's validity is extended, which
+  // keeps the key, and during a rotation, when the old CA is listed beside the new CA.
   const isOurCluster = (fields: Fields): boolean =>
     authoritiesIn(fields).some(({ publicKey }) => cas.some((ca) => ca.publicKey.equals(publicKey)));
   // A user is ours if one of our CAs has signed the certificate, and it has the same common name as the new certificate.
@@ -116,7 +119,7 @@ function namesFor(
     const cluster = count === 1 ? incoming.clusterName : `${incoming.clusterName}-${count}`;
     const context = `${incoming.userName}@${cluster}`;
     const isOurContext = (fields: Fields): boolean => {
-      // In a kubeconfig that was copied rather than merged, the user's entry has a short name instead of the context's name.
+      // A merge names the user's entry like the context. In a copied kubeconfig the entry has another name, so its certificate decides.
       const user = find("users", String(fields["user"]));
       const hasOurUser = fields["user"] === context || (user !== undefined && isOurUser(user));
       return fields["cluster"] === cluster && hasOurUser;

@@ -62,15 +62,17 @@ function run(files: readonly string[], options: Options): void {
   else results.forEach(printResult);
   const verdicts = results.map(({ verdict }) => verdict);
   if (verdicts.includes("invalid")) process.exitCode = 1;
-  // No file is valid or invalid, so nothing could be checked.
+  // The third verdict is "unchecked". If all files have that verdict, nothing was checked.
   else if (!verdicts.includes("valid")) process.exitCode = 2;
 }
 
+/** Returns the files to check, each with its project and stack: the files on the command line, or else the default files. */
 function targetsOf(
   files: readonly string[],
   { stack, configFile }: Options,
 ): readonly ValidationTarget[] {
   const currentProject = (): Project => projectAt(process.cwd()) ?? noProject();
+  // A file's stack is the one of `--stack`, or else the one in the file's name, or else the selected stack.
   const targetOfFile = (file: string, project: Project): ValidationTarget =>
     targetOf(project, file, stack ?? stackOfFile(file) ?? selectedStack(project));
   const targets = [
@@ -93,7 +95,7 @@ function defaultTargets(
   const names = stack === undefined ? allStacks : [shortName(stack)];
   const allFilesExist = names.length > 0 && names.every((name) => existsSync(fileOf(name)));
   if (allFilesExist) return names.map((name) => targetOf(project, fileOf(name), name));
-  // If the user's Pulumi program passes the settings as arguments, there need be no stack file. Pulumi.yaml is then reported as unchecked.
+  // A Pulumi program that passes the settings as arguments needs no stack file. `project.file`, its Pulumi.yaml, is reported as unchecked.
   if (project.readsStackFile === false) return [targetOf(project, project.file, stack)];
   const missing = stack === undefined ? "stack file" : fileOf(shortName(stack));
   const fix =
@@ -103,12 +105,15 @@ function defaultTargets(
   throw new Failure(`there is no ${missing}`, fix);
 }
 
-/** If the file's stack is unknown, the stack gets the valid name `cluster`, so that the name causes no error. */
+/**
+ * Describes one file to check. The stack's short name is the cluster's default name, and is validated too. So an unknown stack is called
+ * `cluster`, which is a valid name.
+ */
 function targetOf(project: Project, fileName: string, stack = "cluster"): ValidationTarget {
   return { project, fileName, stack, defaultName: shortName(stack) };
 }
 
-/** A stack may have an organization and a project in front of its name. */
+/** Drops the organization and the project from a stack's name: `acme/infra/prod` gives `prod`. */
 function shortName(stack: string): string {
   return stack.slice(stack.lastIndexOf("/") + 1);
 }

@@ -1,7 +1,12 @@
-// Checks, before a run, whether a node could pull an image with the mirrors, CAs and logins that the stack file has now. It speaks the
-// registry protocol from that node, for `kubeadm-ha plan --live` and `upgrade`. Asking containerd would not be enough: a new host has
-// none, and an existing node's containerd still has the settings of the last run.
-// This file reads the manifests, and the node only carries the requests, with openssl or bash. An "API" is the URL of a registry's `/v2`.
+// Checks, before a run, whether a node could pull an image with the mirrors, CAs and logins that the stack file has now.
+// `kubeadm-ha plan --live` and `upgrade` use it. Asking containerd would not be enough: a new host has none, and an existing node's
+// containerd still has the settings of the last run. So this file speaks the registry protocol itself, and sends each request from the
+// node (`HostProbe`).
+//
+// A "server" is a registry or a mirror. Its "API" is its URL with `/v2`, perhaps followed by a project: https://mirror/v2/k8s.
+// `splitUrl(url)[0]` is a URL's server, and `originOf` gives a registry's own URL. A check returns `undefined` if all is well, and
+// `unchecked(...)` if it has no result. An answer has the status 0 if no server has answered. It `isDoubtful` if the run may get another
+// answer, as from a busy server.
 import { jsonIn } from "../../../config/common/json";
 import {
   registryApiOf,
@@ -24,7 +29,7 @@ export interface ImageFinding extends DownloadFinding {
   readonly isForOthers?: true;
   /** A server asks for a login that the stack file does not have. Pods may bring their own. */
   readonly needsLogin?: boolean;
-  /** Whether `pulumi up` would fail for this in its check of the registries, even if no image needs the server. */
+  /** Whether the fault would stop `pulumi up` even if no image needs the server, because the run checks all configured servers. */
   readonly stopsRun?: boolean;
 }
 
@@ -37,7 +42,7 @@ interface RegistryDocument {
   readonly access_token?: string;
 }
 
-/** The parts of an image's name, and that name as containerd lists it. */
+/** Splits an image's name. `reference` is its digest or else its tag, and `full` is the whole name as containerd lists it. */
 export function imagePartsOf(
   image: string,
 ): Record<"registry" | "path" | "reference" | "full", string> {
@@ -46,7 +51,7 @@ export function imagePartsOf(
   return { registry, path, reference: digest ?? tag, full };
 }
 
-/** Whether an image is not among those that containerd lists, which may have both a tag and a digest. */
+/** Whether containerd's list lacks an image. The names are normalized first, because a listed name may have both a tag and a digest. */
 export function isImageAbsent(image: string, listed: readonly string[]): boolean {
   const { full } = imagePartsOf(image);
   return !listed.some((other) => imagePartsOf(other).full === full);
@@ -56,10 +61,13 @@ export function isImageAbsent(image: string, listed: readonly string[]): boolean
 export class ImageCheck {
   /** The result of each server's check, by its API. */
   private readonly findingByServer = new Map<string, Promise<ImageFinding | undefined>>();
-  /** The servers that have exchanged a login for a token. */
+  /** The servers that have answered our login with a token, instead of accepting the login directly. */
   private readonly serversWithTokens = new Set<string>();
 
-  /** @param passwords the passwords that may be sent. A registry whose password is missing here counts as not checked. */
+  /**
+   * @param sources the settings `mirror` and `registries`.
+   * @param passwords the passwords that may be sent. A registry whose password is missing here counts as not checked.
+   */
   constructor(
     private readonly host: HostProbe,
     private readonly architecture: string,
@@ -68,9 +76,9 @@ export class ImageCheck {
   ) {}
 
   /**
-   * What is wrong with the mirrors, and with the registries that have a CA or a login, whichever images they have.
+   * Checks the servers themselves, regardless of any image: all mirrors, and the registries that have a CA or a login.
    *
-   * @param containerdGetsTokens whether all nodes are known to have containerd 2.1 or later, which can exchange a mirror's login for a token.
+   * @param containerdGetsTokens whether all nodes are known to have containerd 2.1 or later, which can get a token with a mirror's login.
    */
   async checkServers(containerdGetsTokens: boolean): Promise<DownloadFinding[]> {
     const { mirror, registries } = this.sources;
@@ -87,13 +95,14 @@ export class ImageCheck {
     const mirroredRegistries = withCaOrLogin.filter(
       ({ host }) => mirrorApisOf(host, this.sources).length > 0,
     );
-    // An older containerd would pull from these servers without the login: they are mirrors or mirrored, and have demanded a token.
+    // Before 2.1, containerd cannot get a token with the login of a mirror, or of a registry that has mirrors. It then pulls anonymously.
     const tokenServers = [...mirrors, ...mirroredRegistries.map(({ host }) => originOf(host))]
       .map((api) => splitUrl(api)[0])
       .filter((server) => this.serversWithTokens.has(server));
     const pulledWithoutLogin = containerdGetsTokens ? [] : tokenServers;
     return [
-      // A server's fault counts as missing only if it stops the run. Otherwise `checkImages` shows whether any image needs that server.
+      // A server's fault is only an error if it stops the run. Any other fault becomes a note, because perhaps no image needs that server.
+      // `checkImages` reports the images that do, and those that need a missing login.
       ...findings.flatMap((finding) => {
         if (finding === undefined || finding.needsLogin) return [];
         return finding.stopsRun ? finding : unchecked(finding.problem);
@@ -114,13 +123,15 @@ export class ImageCheck {
     const questions = failed
       .filter(([image, { isForOthers }]) => !isForOthers && isValidImage(image))
       .map(([image]) => this.questionForContainerd(image));
+    // The node prints the names of the images that containerd finds.
     const pullable = questions.length === 0 ? [] : await this.host.ask("images", questions);
     return new Map(failed.filter(([image]) => !pullable.includes(imagePartsOf(image).full)));
   }
 
   /**
-   * Returns `IMAGE any` if every way in which containerd finds the image counts. Returns `IMAGE own` for a registry that the stack file
-   * configures: only a hosts.toml that the user has written counts then, because the run replaces ours.
+   * Builds one line of the question to the node: `IMAGE any` or `IMAGE own`. With `any`, containerd may find the image by any of its
+   * present settings. With `own`, only a hosts.toml that the user has written counts. `own` is for a registry that the stack file
+   * configures, because the run will replace the hosts.toml that kubeadm-ha has written for that registry.
    */
   private questionForContainerd(image: string): string {
     const { registry, full } = imagePartsOf(image);
@@ -145,7 +156,7 @@ export class ImageCheck {
     return findings.find(({ kind }) => kind === "unchecked") ?? findings[0];
   }
 
-  /** Checks that one server has the image for the node's architecture. @param api the server's URL up to /v2, and perhaps a project. */
+  /** Checks that one server has the image for the node's architecture. */
   private async checkImageAt(api: string, image: string): Promise<ImageFinding | undefined> {
     const { path, reference } = imagePartsOf(image);
     const [server] = splitUrl(api);
@@ -164,6 +175,7 @@ export class ImageCheck {
       needsLogin,
       isAbsent: answer.status === 404,
     } as const;
+    // The image may only seem to be missing because we could not log in, either at this server or at the target of a redirect.
     return (
       this.uncheckedWithoutPassword(api) ?? this.uncheckedWithoutPassword(answer.url) ?? missing
     );
@@ -201,7 +213,7 @@ export class ImageCheck {
     return actual === architecture ? undefined : { kind: "image", problem, isForOthers: true };
   }
 
-  /** Checks that a server answers and accepts the login. Checks that run at the same time share one request, too. */
+  /** Checks that a server answers and accepts the login. The promise is cached, so that all images share one request to each server. */
   private checkServerOnce(api: string): Promise<ImageFinding | undefined> {
     // A mirror's project, which follows `/v2`, is cut off.
     const root = api.replace(/^(\w+:\/\/.+?\/v2)\/.*$/, "$1");
@@ -212,7 +224,7 @@ export class ImageCheck {
 
   private async checkServer(root: string): Promise<ImageFinding | undefined> {
     const answer = await this.getWithLogin(`${root}/`);
-    // Only a fault of the server itself stops a run. A fault behind a redirect does not.
+    // Only an untrusted certificate or a refused password stops a run, and only if it is not behind a redirect.
     const isDirect = answer.url === `${root}/`;
     if (answer.status === 0 || answer.isDoubtful)
       return {
@@ -223,7 +235,8 @@ export class ImageCheck {
     const [server] = splitUrl(answer.url);
     const user = this.userAt(answer.url);
     if (user === undefined) {
-      // Without a login, a refusal only proves something with Basic authentication. Some token services answer only for a repository.
+      // The stack file has no login for this server. A demand for Basic authentication proves that one is needed. A demand for a token
+      // proves nothing, because some token services only give anonymous tokens for a specific repository.
       const wantsBasicLogin = /^basic/i.test(answer.header("www-authenticate") ?? "");
       if (!wantsBasicLogin) return undefined;
       return { kind: "source", problem: `${server} asks for a login`, needsLogin: true };
@@ -234,7 +247,12 @@ export class ImageCheck {
     );
   }
 
-  /** Sends the login, and then a token if the server wants one. After a redirect, only the login of the new server is used. */
+  /**
+   * Fetches a URL with the server's login. If the server demands a token, this gets one and repeats the request. After a redirect, only
+   * the login of the new server is used.
+   *
+   * @param defaultScope the access for which to ask the token service, such as `repository:pause:pull`. A check of a server has none.
+   */
   private async getWithLogin(url: string, defaultScope?: string): Promise<HttpAnswer> {
     const caFileAt = (at: string): string | undefined =>
       registryEntryFor(at, this.sources.registries)?.caFile;
@@ -243,6 +261,7 @@ export class ImageCheck {
       return { ca: caFile && readCaFile(caFile), authorization: this.loginAt(at) };
     };
     let answer = await this.host.get(url, credentialsAt(url));
+    // A redirect has led to a server that wants a login, so that server is asked again with its own credentials.
     if (answer.status === 401 && answer.url !== url)
       answer = await this.host.get(answer.url, credentialsAt(answer.url));
     const credentials = credentialsAt(answer.url);
@@ -255,6 +274,7 @@ export class ImageCheck {
     );
     const { access_token: accessToken, token = accessToken } = documentIn(tokenAnswer);
     if (token === undefined) {
+      // A token service that is down is the fault to report. If it has only refused us, the registry's own refusal is returned.
       const hasServiceFailed = tokenAnswer.status === 0 || tokenAnswer.isDoubtful;
       return hasServiceFailed ? tokenAnswer : answer;
     }
@@ -276,6 +296,7 @@ export class ImageCheck {
     return registryEntryFor(url, this.sources.registries)?.username;
   }
 
+  /** Returns the `Authorization` header for a server; `undefined` if its username or its password is not known. */
   private loginAt(url: string): string | undefined {
     const { host = "", username } = registryEntryFor(url, this.sources.registries) ?? {};
     const password = this.passwords[host];

@@ -18,23 +18,23 @@ export interface RunningSsh {
   readonly ended: Promise<Omit<SshResult, "stdout">>;
 }
 
-/** Starts `ssh`. A script's lines `waiting for …` are shown to the user at once, and the rest of standard error is collected. */
+/** Starts `ssh`, and collects its standard error. Lines in which a remote script says `waiting for …` are shown to the user instead. */
 export function startSsh(args: readonly string[]): RunningSsh {
   const child = spawn("ssh", args);
   let stderr = "";
   child.stderr.setEncoding("utf8").on("data", (text: string) => {
-    // `ssh` ends its own lines with a carriage return.
+    // `ssh` ends its own lines with a carriage return. The collected text is searched again, because a chunk may end within a line.
     const lines = (stderr + text).replaceAll("\r\n", "\n");
     stderr = lines.replaceAll(/^waiting for .*\n/gm, (line) => {
       note(line.trimEnd());
       return "";
     });
   });
-  // A host that refuses the login does not read its input.
+  // Writing fails if `ssh` ends early, as after a refused login. That error is ignored, because the exit code tells the cause.
   child.stdin.on("error", () => undefined);
   const ended: RunningSsh["ended"] = new Promise((resolve, reject) => {
     child.on("error", (error) => reject(new Failure(`ssh cannot be started: ${error.message}`)));
-    // There is no exit code if a signal has ended `ssh`.
+    // There is no exit code if a signal has ended `ssh`. 128 then stands for that failure.
     child.on("close", (code) => resolve({ code: code ?? 128, stderr }));
   });
   return { child, ended };
@@ -58,7 +58,7 @@ export function runSsh(
     timeLimit?.addEventListener("abort", () => {
       child.kill();
       const seconds = Math.round((performance.now() - begin) / 1000);
-      // "close" may come later: ssh's connection to a jump host keeps the outputs open.
+      // This does not wait for `ended`, which may come much later: ssh's child process for a jump host keeps the outputs open.
       resolve({ code: 255, stdout, stderr: `no answer within ${seconds} s` });
     });
     child.stdout.setEncoding("utf8").on("data", (text: string) => (stdout += text));
@@ -67,7 +67,7 @@ export function runSsh(
   });
 }
 
-/** Runs `ssh` synchronously, as a listener for `exit` must, for at most ten seconds. The result is ignored. */
+/** Runs `ssh` synchronously, for at most ten seconds, and ignores the result. This is for a listener of `exit`, which cannot await. */
 export function runSshBlocking(args: readonly string[], input: string): void {
   spawnSync("ssh", args, { input, stdio: ["pipe", "ignore", "ignore"], timeout: 10_000 });
 }
@@ -75,8 +75,8 @@ export function runSshBlocking(args: readonly string[], input: string): void {
 /**
  * Runs `ssh` with its output going to this process's output. `ssh` is killed when this process ends.
  *
- * @param input is written to ssh's standard input, which then stays open. The output then counts as a log, and loses its control
- * characters. Without `input`, the user has an interactive session.
+ * @param input a text for ssh's standard input, which stays open afterwards. The output is then printed with `write`, which removes
+ * control characters. Without `input`, `ssh` gets the terminal itself, and the user has an interactive session.
  * @returns ssh's exit code.
  * @throws Failure if `ssh` cannot be started.
  */
@@ -88,6 +88,7 @@ export function attachSsh(args: readonly string[], input?: string): Promise<numb
     // Closing the pipe stops the remote command when nobody reads its output any more, as after `| head`.
     process.stdout.once("error", () => child.stdout?.destroy());
     process.once("exit", () => child.kill());
+    // As in `startSsh`, a failed write is ignored. Without `input`, the child has no `stdin`, and nothing is written.
     child.stdin?.on("error", () => undefined).write(input);
     child.on("error", (error) => reject(new Failure(`ssh cannot be started: ${error.message}`)));
     child.on("close", (code) => resolve(code ?? 255));

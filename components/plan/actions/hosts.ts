@@ -1,4 +1,6 @@
 // Writes the lines of a plan about hosts that are added, taken over, replaced or removed.
+// A `Situation` compares the state with the stack file, whose settings are `wanted.spec`. `action(kind, text, hosts, effects)` builds one
+// line, whose text continues "This run will". The effect `apiAway` says that the Kubernetes API is unavailable for a while.
 import {
   etcdMembersOf,
   hostEntriesOf,
@@ -24,7 +26,7 @@ const roleNouns: Readonly<Record<Role, string>> = {
 
 const nodeServices = ["kubelet", "containerd", "kube-proxy", "pod-network"] as const;
 
-/** Lists all services that run on these hosts. */
+/** Lists all services that run on these hosts, as pairs of a host and a service. */
 export function servicesOf(entries: readonly HostEntry[], spec: Spec): Restart[] {
   const { etcd } = spec;
   const hasBalancer = loadBalancerOfRole("control-plane", spec) !== undefined;
@@ -66,6 +68,7 @@ function removals({ erasedHosts, lost, wanted: { spec } }: Situation): Action[] 
       interrupts: true,
     }),
     action("erase", `erase ${formatList(others)}`, others),
+    // The kind `forget` removes a dead host from the cluster without contacting it.
     // The remark that no node is left must appear only once, so this line only gets it if there is no line about a drain.
     action("forget", lostHostsText(lost, spec) + (nodes.length === 0 ? noNodeLeft : ""), gone),
   ].filter(({ hosts }) => hosts.length > 0);
@@ -91,7 +94,7 @@ function lostHostsText(lost: Situation["lost"], spec: Spec): string {
   return parts.length === 0 ? removal : `${removal}: ${formatList(parts)}`;
 }
 
-/** A host counts as replaced if its entry describes another machine than before. */
+/** Writes the line for the hosts whose entries describe another machine than before. `stayingHosts` are those that remain the same. */
 function replacements({ replacedHosts, stayingHosts, wanted: { spec } }: Situation): Action[] {
   const names = replacedHosts.map(({ host }) => host.name);
   if (names.length === 0) return [];
@@ -103,6 +106,7 @@ function replacements({ replacedHosts, stayingHosts, wanted: { spec } }: Situati
   return [action("create", text, names, { mayRestart: servicesOf(replacedHosts, spec), apiAway })];
 }
 
+/** Writes the line for the hosts that are not members yet: as a takeover, as a new cluster, or as an addition to the cluster. */
 function creations({ addedHosts, clusterExists, state, wanted: { spec } }: Situation): Action[] {
   const names = addedHosts.map(({ host }) => host.name);
   if (names.length === 0) return [];
@@ -112,8 +116,9 @@ function creations({ addedHosts, clusterExists, state, wanted: { spec } }: Situa
       ? []
       : [`the ${noun}${hostsOfRole.length > 1 ? "s" : ""} ${formatList(hostsOfRole)}`];
   });
-  // Until a smoke test (`verify`) has passed, the hosts of a takeover count as added.
+  // A takeover lasts until the first smoke test (`verify`) has passed. Until then, its hosts are among `addedHosts`.
   if (spec.adopt !== undefined && state.applied("verify") === undefined) {
+    // `inTurn` gives a text such as "cp1, cp2 and w1, one at a time".
     const order = inTurn(hostEntriesOf(spec).map(({ host }) => host.name));
     const text = `take over the running cluster, and restart what differs from the stack file on ${order}`;
     const apiAway = spec.controlPlanes.length === 1 || etcdMembersOf(spec).length === 1;

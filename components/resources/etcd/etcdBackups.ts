@@ -1,3 +1,5 @@
+// Registers the steps that set up etcd's regular backups. `runStep` makes a Pulumi Command that runs one script on a host. The step runs
+// again if a value in `runsAgainFor` changes, and `publicOutput` lets the user see its warnings.
 import type { remote } from "@pulumi/command";
 import type * as pulumi from "@pulumi/pulumi";
 
@@ -20,6 +22,7 @@ export interface EtcdMember {
  * Gives each host with etcd a timer that takes snapshots, and registers a check that warns if the newest snapshot is old. An etcd that the
  * user manages (`topology: existing`) gets neither.
  *
+ * @param smokeTest the cluster's smoke test, after which the check runs.
  * @returns all Commands that were registered.
  */
 export function scheduleBackups(
@@ -28,17 +31,18 @@ export function scheduleBackups(
   smokeTest: remote.Command,
 ): remote.Command[] {
   const { backup, restore, etcd } = cluster.spec;
+  // A `Part` only groups the steps in Pulumi's display.
   const parent = new Part("EtcdBackups", `${cluster.name}-backups`, {}, { parent: cluster.parent });
   if (etcd.topology === "existing") return [];
   const scheduled: remote.Command[] = [];
   for (const [position, { host, joined }] of members.entries()) {
-    // The calendar is the systemd timer's schedule, which depends on the member's position. It is empty if backups are off.
+    // The calendar is the systemd timer's schedule. The position staggers the members' snapshots. An empty calendar removes the timer.
     const calendar = backup.enabled ? backupCalendar(backup.intervalHours, position) : "";
     const step = runStep(host, "schedule-backups", {
       parameters: { ADDRESS: host.address, CALENDAR: calendar },
       parent,
-      // The host has got the repository's address and password with its certificates, so the step only has to run again for a new address.
-      // It also runs again after a restore, because the newest backup is then as old as the restored snapshot.
+      // The step also takes a backup at once, so it runs again for a new repository. An earlier step gives the host the repository's
+      // settings. The step also runs again after a restore, because the newest backup is then as old as the restored snapshot.
       runsAgainFor: { REPOSITORY: backup.repository ?? "", RESTORED: restoreId(restore) },
       // The steps run one after the other, because the first step creates the repository.
       dependsOn: [joined, scheduled.at(-1)],
@@ -47,7 +51,7 @@ export function scheduleBackups(
     scheduled.push(step);
   }
   const hosts = members.map(({ host }) => host);
-  // The check runs on the first host that is not in maintenance, and runs again after each smoke test.
+  // The check runs on the first host that is not in maintenance. `forCluster` names its Command after the cluster instead of that host.
   const first = hosts.find(({ mode }) => mode === "normal");
   if (!backup.enabled || first === undefined) return scheduled;
   const checked = runStep(first.forCluster, "check-backups", {
@@ -55,6 +59,7 @@ export function scheduleBackups(
     parent,
     dependsOn: [smokeTest, ...scheduled],
     publicOutput: true,
+    // Each smoke test has a new output, so the check runs again after it.
     runsAgainFor: { VERIFIED: smokeTest.stdout },
   });
   return [...scheduled, checked];

@@ -1,9 +1,14 @@
 // Prepares the API's endpoint, and moves a running cluster to another endpoint (docs/develop/design.md#moving-the-endpoint).
 //
-// A move has five steps. The API servers get certificates for the new endpoint (`certify-endpoint`), all nodes test it (`reach-endpoint`),
-// one node after the other switches (`use-endpoint`), the cluster's objects follow (`publish-endpoint`), and so do the pods
-// (`leave-endpoint`). These steps only exist once a cluster has moved (`cluster.move`), and then stay. Moves are numbered, and the steps
-// run again for each new number (`MOVE`).
+// A move has five steps:
+// 1. `certify-endpoint`: the API servers get certificates for the new endpoint.
+// 2. `reach-endpoint`: all nodes test the new endpoint.
+// 3. `use-endpoint`: the nodes switch to it, each in its turn.
+// 4. `publish-endpoint`: the cluster's own objects get the new endpoint.
+// 5. `leave-endpoint`: the run waits until the system's pods have left the former endpoint.
+//
+// These steps only exist once a cluster has moved (`cluster.move`), and then stay. A step runs again when a value in its `runsAgainFor`
+// changes, so each move has a new number there (`MOVE`). The parents `beforeJoins` and `afterJoins` only group steps in Pulumi's display.
 import type { remote } from "@pulumi/command";
 
 import {
@@ -24,7 +29,8 @@ import { membershipOf, type ClusterMembers } from "./members";
 import { installStaticPods } from "./staticPods";
 
 /**
- * Registers what must be there before the API is asked at the endpoint: the user's static pods, which may serve it, and a move to it.
+ * Registers the steps that must finish before anything uses the endpoint. These install the user's static pods, which may serve the
+ * endpoint (as kube-vip does), and move the nodes there if the endpoint has changed.
  *
  * @returns the cluster, whose `endpointReady` now includes these steps.
  */
@@ -56,7 +62,7 @@ function moveToEndpoint(cluster: Cluster, endpointServed: Dependencies): remote.
       },
     }),
   );
-  // Workers that wait for a restore are moved later, by `moveWaitingWorkers`.
+  // During a restore, the workers are left alone until the control plane is back (`waits`). `moveWaitingWorkers` moves them afterwards.
   const workers = hosts.of(spec.workers.filter((worker) => !hosts.waits(worker)));
   return moveNodes(
     cluster,
@@ -79,7 +85,7 @@ export function moveWaitingWorkers(
   return move ? moveNodes(cluster, move, hosts.of(spec.workers), [networkInstalled]) : [];
 }
 
-/** Every node must reach the endpoint before the first one uses it. */
+/** Registers `reach-endpoint` and `use-endpoint` for these nodes, and returns the last Commands. No node switches until all have tested. */
 function moveNodes(
   { spec, kubeadm, pki, turns, beforeJoins: parent }: Cluster,
   { count }: EndpointMove,
@@ -105,8 +111,9 @@ function moveNodes(
   const moved = new Map<string, remote.Command>();
   for (const host of nodes) {
     const predecessors = predecessorsByNode.get(host.name)?.map((name) => moved.get(name)) ?? [];
-    // Only the nodes that go first must depend on every `reach-endpoint`. The other nodes wait for them.
+    // Only the nodes that go first must depend on every `reach-endpoint`. The other nodes wait for their predecessors.
     const turnAfter = predecessors.length > 0 ? predecessors : reached;
+    // `turns.take` adds the checks before and after the node's step, and returns the turn's last Command.
     const last = turns.take(host, "use-endpoint", turnAfter, (dependsOn) =>
       nodeStep("use-endpoint", host, dependsOn),
     );
@@ -140,7 +147,7 @@ export function publishEndpoint(
 /**
  * Waits until kube-proxy and the pod network have left the former endpoint, and warns of the user's objects that still mention it.
  *
- * @param dependsOn all other steps, because an add-on's manifest may have the new endpoint.
+ * @param dependsOn all other steps, because the new endpoint may only reach some pods through an add-on's manifest.
  */
 export function leaveEndpoint(
   cluster: Cluster,
@@ -149,7 +156,7 @@ export function leaveEndpoint(
 ): remote.Command | undefined {
   const { spec, kubeadm, move, first } = cluster;
   if (move === undefined) return undefined;
-  // `keptEndpoint` is that of the section `formerLoadBalancer`. Without that section, the former endpoint is the one before the last move.
+  // The user keeps the old endpoint running with the section `formerLoadBalancer`. `keptEndpoint` is undefined without that section.
   const keptEndpoint = formerEndpointText(spec);
   const former = keptEndpoint ?? (move.from || kubeadm.endpoint);
   return runStep(first.host.forCluster, "leave-endpoint", {
@@ -164,18 +171,21 @@ export function leaveEndpoint(
     publicOutput: true,
     runsAgainFor: {
       MOVE: String(move.count),
-      // KEPT tells the next run's plan that the stack file still had the former load balancer. As long as the stack file has it, the step
-      // also runs again after each check of the members and each restore.
+      // KEPT tells the next run's plan that the stack file still had the former load balancer. `membershipOf` adds values that change
+      // with each check of the members and each restore, so the step repeats after those while the former load balancer is kept.
       ...(keptEndpoint !== undefined && { KEPT: "yes", ...membershipOf(cluster, members) }),
     },
   });
 }
 
-/** Returns the addresses at which only the former load balancers answer, for a check of DNS. With `hostsEntries`, no host asks DNS. */
+/**
+ * Returns the addresses that only the former load balancers have, so that the step can check that DNS no longer leads there. The list is
+ * empty with `hostsEntries`, because the hosts then find the endpoint in /etc/hosts.
+ */
 function formerAddresses(spec: Spec): string[] {
   if (spec.network.hostsEntries) return [];
   const { virtualIp } = managedFormerBalancerOf(spec) ?? {};
-  // The former load balancers only have settings of their own if they run on other hosts than the present load balancers.
+  // `separateFormerSpec` is the stack file as it was before the move. It is undefined if old and new load balancers share their hosts.
   const separateFormerSpec = specOfSeparateFormer(spec);
   const abandonsVirtualIp =
     virtualIp !== undefined && virtualIp !== managedLoadBalancerOf(spec)?.virtualIp;

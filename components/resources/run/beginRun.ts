@@ -1,5 +1,5 @@
-// The first phases of a run, in the order in which createCluster.ts calls them: the refusals, the plan and the lock, the cluster's keys,
-// and the hosts.
+// The first phases of a run, in the order in which createCluster.ts calls them. `beginRun` checks and announces the run, `createKeys` makes
+// the cluster's keys, `prepareHosts` prepares the hosts, and `clusterContextOf` gathers what the later steps need.
 import type * as pulumi from "@pulumi/pulumi";
 
 import type { ClusterConfig } from "../../../config/clusterConfig";
@@ -32,14 +32,16 @@ import { keyChangeIn, passKeyGate } from "../pki/keyRecord";
 import { announcePlan, type AnnouncedPlan } from "./announce";
 import { FormatMark, markBeginning } from "./runRecords";
 
-/** A run that the plan has accepted. */
+/** A run whose plan has no refusal. */
 export interface Run {
   /** The name of the cluster's component. */
   readonly name: string;
   readonly parent: pulumi.Resource;
   /** The stack file, with the host keys that the stack trusts. */
   readonly config: ClusterConfig;
+  /** What Pulumi's state says about the earlier runs. */
   readonly state: StackState;
+  /** The plan that was printed. `plan.begun` is the record that the state gets when this run begins to change hosts. */
   readonly plan: AnnouncedPlan;
   /** The lock that keeps other runs and commands away from the cluster, if this run takes one. */
   readonly lock: Awaited<ReturnType<typeof lockForRun>>;
@@ -78,13 +80,14 @@ export async function beginRun(
   const keys = keyChangeIn(state, givenConfig, encrypts);
   const configWithHostKeys = withStoredHostKeys(state, givenConfig);
   const plan = await announcePlan(name, state, configWithHostKeys, encrypts, keys);
+  // Add-ons are sent with this machine's `ssh` at the end of the run. If that cannot work, the run fails now.
   requireSshForAddons(state, givenConfig);
 
   const runConfig = {
     ...configWithHostKeys,
-    // These numbers make steps run once more after a run that did not finish.
+    // After a run that did not finish, the hosts that it has touched get a new number here, which makes their steps run once more.
     repeats: plan.begun.repeats,
-    // Steps get the SSH key in its shortest format. A state with OpenSSH's format keeps that format, or all steps would run again.
+    // Steps get the SSH key in a short format. An older state with OpenSSH's long format keeps that, or else all steps would run again.
     shortensKey: !state.hasOpenSshKey,
   };
   // These two components only store records in the state: the state's format, and the list of machines.
@@ -92,7 +95,7 @@ export async function beginRun(
   new StoredSettings(name, "settings", runConfig, { parent });
   const config = await trustNewHostKeys(state, runConfig, parent);
   const lock = await lockForRun(parent, state, config, plan.hasWork);
-  // This stops a change of keys if `--target` leaves the cluster out.
+  // A change of keys is recorded for good. So the run fails here if Pulumi would skip the cluster's steps, as with `--target`.
   await passKeyGate(state, keys, parent);
   return {
     name,
@@ -104,6 +107,7 @@ export async function beginRun(
     keys,
     adoptedId: adoptedClusterId,
     encryptsSecrets: encrypts,
+    // `hasPlaceholder` recognizes an endpoint that a preview does not know yet.
     move: endpointMoveOf(state, config.spec, hasPlaceholder),
     backupSettings: config.backupCredentials.apply((credentials) =>
       backupSettings(config.spec.backup, credentials),
@@ -138,6 +142,7 @@ export async function prepareHosts(
     state,
     clusterId,
     isAdopted,
+    // During a restore, the workers are left alone until all control plane nodes are restored.
     workersWait: workersWaitForRestore(state, config.spec, isAdopted),
     parent,
   });
@@ -151,6 +156,7 @@ export function clusterContextOf(
   parts: Pick<ClusterContext, "pki" | "hosts" | "etcd" | "endpointReady">,
 ): ClusterContext {
   const settings = clusterSettings(config.spec, parts.pki.encryptsSecrets);
+  // The effective settings include the values that `profile` and `failover` add.
   const { effective: spec, kubeadm } = settings;
   return {
     ...parts,
@@ -162,6 +168,7 @@ export function clusterContextOf(
     settings,
     spec,
     kubeadm,
+    // The step `check-members` has recorded the id of the last restore, in case the stack file no longer has that section.
     restoreId: lastRestoreId(state, "check-members", spec.restore),
     // These two components only group the steps in Pulumi's display.
     beforeJoins: new Part("ClusterInitialization", name, {}, { parent }),
@@ -170,8 +177,9 @@ export function clusterContextOf(
 }
 
 /**
- * Refuses a new cluster on the machines of another cluster in the stack, which is what a renamed component looks like. An alias does not
- * help: Pulumi only passes it on to a child whose name begins with its parent's, and so not to the keys and most steps.
+ * Refuses a new cluster whose machines belong to another cluster in the same stack. That is what Pulumi sees if the user renames the
+ * component. A Pulumi alias does not help: only children whose names begin with their parent's name inherit it, and the keys and most
+ * steps have other names.
  *
  * @throws RunError for such a cluster.
  */
@@ -184,7 +192,7 @@ export function refuseRenamedCluster(state: StackState, settings: StackSettings)
     // Behind different jump hosts, the same address is another machine's.
     if (otherRecord === undefined || otherRecord.bastion?.host !== newRecord.bastion?.host)
       continue;
-    // The other cluster's record may list machines that it has never claimed. Only its `hosts` have a teardown.
+    // The other cluster's record lists every machine of its settings. Only those in `hosts` are really its own, and would be erased.
     const claimed = otherRecord.machines.filter(({ name }) =>
       hosts.some((host) => host.name === name),
     );
@@ -200,6 +208,7 @@ export function refuseRenamedCluster(state: StackState, settings: StackSettings)
   }
 }
 
+/** Whether two records have the same address and SSH server, and neither `generation` nor `machineId` says that the machine is new. */
 function isSameMachine(before: RecordedMachine, now: RecordedMachine): boolean {
   const place = ({ address, login }: RecordedMachine): string =>
     `${address} ${login.host} ${login.port}`;

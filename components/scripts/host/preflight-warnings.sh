@@ -1,4 +1,6 @@
 # The preflight's warnings about routes, name servers, the clock and containerd. Each of these may be intended, so none refuses the host.
+# `warn PROBLEM FIX` prints a warning. `has_its_role` succeeds on a host that is already prepared, or is being taken over. The variables in
+# capitals are parameters of the step `preflight`, except for MARKER, the file that says to which cluster the host belongs.
 # Uses host/peers.sh (in_container), host/steps/preflight.sh (has_its_role), lib/lib.sh (not_checked, warn), os/debian.sh (is_as_packaged).
 
 # warn_of_networks: warns if the pod or Service network hides a network that this host has a route to. This is only a warning, because an
@@ -8,7 +10,8 @@ warn_of_networks() {
   # A host that already has its role in the cluster has routes to pods, which are no conflict.
   ! has_its_role || return 0
   for subnet in $POD_SUBNET $SERVICE_SUBNET; do
-    # A host without a default route may have one to all Services (docs/start/topologies.md).
+    # ip lists the routes within the subnet, and awk prints the first. awk skips a route to exactly the Service network, because a host
+    # without a default route needs that route (docs/start/topologies.md).
     route=$(ip -4 route show root "$subnet" | awk -v services="$SERVICE_SUBNET" '$1 != services && !found++')
     [[ -z $route ]] || warn "the cluster's network $subnet hides one that this host has a route to: ${route% }" \
       "choose another network.podSubnet or network.serviceSubnet before you use the cluster: they cannot change later"
@@ -18,15 +21,16 @@ warn_of_networks() {
 # warn_of_name_servers: warns of a loopback name server. In CoreDNS's pod that address is CoreDNS itself, which exits when it sees the loop.
 warn_of_name_servers() {
   local file=$POD_RESOLV_CONF
-  # Only a new node is checked: it has no marker, and gets POD_RESOLV_CONF, the file from which the kubelet takes the pods' name servers.
+  # POD_RESOLV_CONF is the file from which the kubelet takes the pods' name servers. It is empty unless the host is a node.
+  # Only a new node is checked, which has no marker yet.
   if [[ -f $MARKER || -z $file ]]; then return; fi
   [[ -e $file ]] || file=/etc/resolv.conf
   ! grep -qsE '^nameserver\s+(127\.|::1)' "$file" || warn "$file names a name server on this host itself, which pods cannot ask" \
     "set kubernetes.kubelet.resolvConf to a file with other name servers, or the cluster's DNS does not start"
 }
 
-# warn_of_clock: warns if the clock is not synchronized. This is only a warning, because something unknown to systemd may set the clock, and
-# the installation of certificates waits for a clock that is behind. A container has its machine's clock.
+# warn_of_clock: warns if the clock is not synchronized. This is only a warning, because a program that systemd does not know may set the
+# clock. Also, the step that installs certificates waits if the clock is behind. A container is skipped, because it has its machine's clock.
 warn_of_clock() {
   local synchronized
   if in_container; then return; fi
@@ -40,9 +44,10 @@ warn_of_clock() {
 # because values may be passwords.
 warn_of_containerd() {
   local file=/etc/containerd/config.toml keys
+  # Only a new node that already has a config.toml is checked. CONTAINERD_PACKAGE is empty unless the host is a node.
   [[ -n $CONTAINERD_PACKAGE && -f $file ]] && ! has_its_role || return 0
   ! is_as_packaged $file "$CONTAINERD_PACKAGE" || return 0
-  # grep prints each [table] and each key, except for `root`, which is kept, and `version`. If it finds none, nothing is lost.
+  # grep prints each [table] and each key, except for `version` and for `root`, whose value we keep. If grep finds none, nothing is lost.
   keys=$(grep -oP '^\s*\K(\[.*\]|(?!(root|version)\b)\w+(?=\s*=))' $file | paste -sd ' ' | cut -c 1-600) || return 0
   warn "$file is replaced, and these settings end: $keys" \
     "put those that you need into containerd.settings or /etc/containerd/conf.d (kubeadm-ha/docs/configure/containerd.md); the file is kept as $file.before-kubeadm-ha"

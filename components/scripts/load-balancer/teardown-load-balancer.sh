@@ -1,23 +1,27 @@
 # Removes HAProxy or nginx, keepalived and their files from a host. The teardown does that, and so does the preparation of a control plane
 # node that is no longer a load balancer.
+# STATE, PKI, BASELINES and LIBRARY are kubeadm-ha's directories on the host. `attempt` runs a command, and continues if it fails.
 # Uses guard/guards.sh (remove_guard), lib/commands.sh (attempt), lib/files.sh (return_original), lib/lib.sh (note).
 # Uses os/packages.sh (installed_by_us).
 
-# On a control plane node, this file says that this stack has set the load balancer up. After a release and a takeover, it is the user's.
+# On a control plane node, this file says that this stack has set up the load balancer. A cluster that was released from a stack and adopted
+# again lacks the file, and its load balancer counts as the user's.
 OWN_LOAD_BALANCER=$STATE/load-balancer
 
 # give_up_load_balancer: removes our load balancer from a control plane node, except for the packages, which stay until the teardown.
-# Earlier releases did not write OWN_LOAD_BALANCER, so their load balancer is recognized by its baseline.
+# Earlier versions of kubeadm-ha did not write OWN_LOAD_BALANCER. The baseline of the load balancer's step, `configure`, shows the same.
 give_up_load_balancer() {
   [[ -f $OWN_LOAD_BALANCER || -d $BASELINES/configure ]] || return 0
   note "removing the load balancer"
   clean_load_balancer
+  # The first two files are the load balancer's health check, and the CAs by which HAProxy verifies the API servers.
   rm -rf "$LIBRARY/check-load-balancer" "$PKI/trusted-ca.pem" "$BASELINES/configure" "$OWN_LOAD_BALANCER"
 }
 
+# clean_load_balancer: stops our load balancer and its guards, and restores the host's own configuration files. It removes no package.
 clean_load_balancer() {
   local service drop_ins=/etc/systemd/system
-  # A control plane node's HAProxy or nginx may be the user's. Ours has our drop-in.
+  # On a control plane node, HAProxy or nginx may be the user's. Only a service that has our systemd drop-in is ours.
   [[ $ROLE == load-balancer || -f $drop_ins/haproxy.service.d/kubeadm-ha.conf || -f $drop_ins/nginx.service.d/kubeadm-ha.conf ]] || return 0
   # The teardown removes the directories in FOLDERS at its end, if they are empty.
   FOLDERS+=(/etc/haproxy /etc/nginx /etc/keepalived)
@@ -28,19 +32,21 @@ clean_load_balancer() {
     rm -f "/etc/systemd/system/$service.service.d/kubeadm-ha.conf"
     rmdir "/etc/systemd/system/$service.service.d" 2>/dev/null || true
   done
+  # These two guards watch the API servers, and the nodes behind the forwarded ports.
   remove_guard api
   remove_guard nodes
   # An interrupted installation leaves the services masked.
   attempt systemctl unmask --runtime haproxy nginx keepalived
   attempt systemctl daemon-reload
   rm -f /run/haproxy{.pid,.sock,-master.sock}
-  # Removing the packages leaves these files behind.
+  # The teardown later removes the packages that we have installed, but that would leave these files behind.
   if installed_by_us haproxy; then rm -rf /run/haproxy /var/lib/haproxy/dev; fi
   if installed_by_us nginx; then
     rm -f /var/www/html/index.nginx-debian.html
     FOLDERS+=(/var/www/html /var/www)
   fi
   rm -f /etc/keepalived/kubeadm-ha.nft /etc/{keepalived,haproxy,nginx}/*.new
+  # return_original puts back the file that the host had before kubeadm-ha, or deletes ours if the host had none.
   return_original /etc/haproxy/haproxy.cfg
   return_original /etc/nginx/nginx.conf
   return_original /etc/keepalived/keepalived.conf

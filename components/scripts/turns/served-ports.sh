@@ -1,19 +1,21 @@
-# Takes this node out of the ports that the load balancers forward to it, before the node is disturbed
-# (docs/develop/design.md#forwarded-ports). The node refuses new connections there, so a load balancer tries the next node at once, and open
-# connections go on. SERVED_PORTS has a line for each port: this node's address, the port, and the addresses of some other nodes that serve
-# it.
+# The load balancers can forward ports, such as those of the ingress, to the nodes. These functions close such ports on this node before its
+# turn, and open them afterwards (docs/develop/design.md#forwarded-ports). A closed port refuses new connections, so a load balancer tries
+# the next node at once. Open connections go on.
+#
+# SERVED_PORTS has a line `ADDRESS PORT PEER...` for each port. ADDRESS is this node's, so `${SERVED_PORTS%% *}` gives that address.
+# The peers are the addresses of some other nodes that serve the port.
 # Uses lib/commands.sh (attempt, run_logged), lib/files.sh (write_if_changed), lib/flush.sh (end_work), lib/lib.sh (note).
 # Uses lib/ports.sh (tcp_open), lib/wait.sh (wait_until).
 
-# These rules exist while the ports are closed. The drop-in loads them again after a reboot, before any pod starts, so that no connection
-# arrives before the node has passed its smoke test.
+# Both files only exist while the ports are closed. The first has the rules. The second is a drop-in for the kubelet, which loads the rules
+# again after a reboot, before any pod starts. That way, no connection arrives before the node has passed its smoke test.
 CLOSED_PORTS=$STATE/closed-ports.nft
 CLOSED_PORTS_UNIT=/etc/systemd/system/kubelet.service.d/kubeadm-ha-ports.conf
 # How long the step waits for open connections. Browsers keep idle connections for minutes, so a busy node always needs this time.
 OPEN_CONNECTIONS_SECONDS=30
 
-# close_served_ports: closes the ports, and waits for the open connections. A port that no other node serves stays open, because it may keep
-# working during the work on this node.
+# close_served_ports: closes the ports, and waits for the open connections to end. A port that no other node serves stays open: closing it
+# would cause a certain outage, while this node may well keep serving it during its turn.
 close_served_ports() {
   local ports
   [[ -n $SERVED_PORTS ]] || return 0
@@ -25,7 +27,7 @@ close_served_ports() {
   fi
   note "refusing new connections to the ports ${ports//$'\n'/ }"
   refuse_connections "$ports"
-  # The last other node may have closed its ports at the same moment.
+  # The only other node with a port may have closed it at the same moment. This node then opens its ports again.
   if [[ $(ports_served_elsewhere) != "$ports" ]]; then
     open_served_ports
     return
@@ -33,6 +35,7 @@ close_served_ports() {
   wait_until "$OPEN_CONNECTIONS_SECONDS" "the open connections" has_no_connections "$ports" || note "some connections are still open"
 }
 
+# ports_served_elsewhere: prints the ports at which at least one peer accepts connections now, one per line.
 ports_served_elsewhere() {
   local port peers peer
   while read -r _ port peers; do
@@ -84,5 +87,6 @@ open_served_ports() {
   rm -f "$CLOSED_PORTS_UNIT"
   attempt systemctl daemon-reload
   attempt nft delete table ip kubeadm-ha-ports
+  # end_work flushes the disk, and then deletes the file.
   end_work "$CLOSED_PORTS"
 }

@@ -1,21 +1,29 @@
-# Predicts what the move of local volumes does to their pods, and on which nodes those pods can run, for the step volume-claims. It builds
-# on the jq files of turns/, where `$cluster` is the survey of all nodes and pods. `$users` are the pods that use the volumes.
-# After a move the pods can only run on the target, so this checks more of the scheduler's rules than a drain does. A trial pod would ask
-# the scheduler itself, but would need the application's labels, and so would get the application's traffic.
-# The step calls judge_move, why_not_on and what_lacks. survey.jq describes a pod's fields. Among them, `ending` says that it is being
-# deleted, `wants` has its selectors, tolerations and volumes, and `neighbors` its rules about other pods.
+# Predicts what happens to pods when their local volumes move to another node, and on which nodes those pods could run. After a move the
+# pods can only run on the target, so this checks more of the scheduler's rules than a drain does. A trial pod could ask the scheduler
+# itself, but it would need the application's labels, and would then get the application's traffic.
+#
+# The step volume-claims calls judge_move, why_not_on and what_lacks. Functions that are not defined here come from the jq files of turns/.
+# `$users` are the pods that use the volumes. `$cluster` (survey.jq) has `nodes` by name, `owners` by application, and all pods twice: in
+# `onNode` by node, and in `ofApplication` by application. An application is the owner of some pods, such as a Deployment.
+# These fields of a pod are used here:
+# - `ending`: the pod is being deleted.
+# - `role`: "task" for a pod that runs only once, such as a Job's.
+# - `wants`: the pod's node selectors, tolerations and volumes. A volume's `terms` are its node affinity.
+# - `neighbors`: the required anti-affinities (`avoids`), affinities (`joins`), topology spreads (`spreads`) and host ports (`ports`).
 
 # Gives the pods that use one of these claims, each named as `namespace/name`.
 def pods_using($claims): [$cluster.onNode[][] | select(any("\(.namespace)/\(.claims[])"; IN($claims[])))];
 
-# Takes pods that are all down at the same time, and gives the names of the PodDisruptionBudgets that would refuse their eviction now. It
-# lists each budget once for each of its pods, and compares that number with the evictions that the budget allows.
+# Takes pods that all go down together, and gives the names of the PodDisruptionBudgets that would refuse their eviction now. `budgets`
+# gives a pod's budgets. So a budget is listed once for each of its pods, and refuses if that count exceeds the evictions that it allows.
 def refusing_budgets: [.[] | select(.ending | not) | . as $pod | budgets | select(. as $budget | $pod | is_subject_to($budget))]
   | group_by(.name) | map(select(length > .[0].allowed)[0].name);
 
-# Takes an application as `judge` (judgement.jq) describes it, and gives why it cannot be stopped for a move although a drain could go on,
-# or null. A pod "belongs to its node" if it is a DaemonSet's or a static pod. The effect `ends` means that the pod would not come back, and
-# `holds` that the application has several replicas, and no Ready pod but these. `mayClear` says that waiting may help.
+# Takes an application as `judge` (judgement.jq) describes it, and gives {why, fix} if a move must not stop the application, or else null.
+# These are the reasons that apply to a move, but not to a drain. `mayClear` in the result says that waiting may help.
+# - `is_node_bound`: the pod is a DaemonSet's, or a static pod.
+# - `.effect == "ends"`: the pod would not come back. `judge` has already put the reason into `.why`.
+# - `.holds`: the application has several replicas, but these pods are its only Ready ones.
 def move_blocker($pods): ($pods | refusing_budgets) as $budgets
   | if $pods[0] | is_node_bound then {why: "its pod belongs to its node", fix: "remove the claim from that pod"}
     elif $pods[0].role == "task" then {why: "its pod would be ended before it has finished", fix: "wait until the pod has finished, or delete it"}
@@ -27,9 +35,11 @@ def move_blocker($pods): ($pods | refusing_budgets) as $budgets
       mayClear: any($cluster.ofApplication[.id][]; is_starting)}
     else null end;
 
-# Gives the effect of the move on each application of these pods, in the form that the step preview-turns prints. An application that
-# `judge` or move_blocker refuses `blocks` the move, or `waits` if that may clear. Of the others, one with an outage `pauses`, and the rest
-# `moves`.
+# Gives the effect of the move on each application of these pods, in the form that the step preview-turns prints. The effects are:
+# - `blocks`: `judge` or move_blocker refuses the move.
+# - `waits`: the same, but waiting may help.
+# - `pauses`: the application has no Ready pod for a while.
+# - `moves`: all other cases.
 def judge_move($node; $users):
   def with_move_blocker: .id as $id | move_blocker($users | map(select(.application == $id))) as $blocker
     | if $blocker then . + $blocker + {effect: "blocks"} else . end;
@@ -38,8 +48,9 @@ def judge_move($node; $users):
   | map(if .effect == "blocks" then . else with_move_blocker end
     | {application, kind, why, fix, pods, budgets: [], effect: move_effect} | del(.why, .fix | nulls));
 
-# The next two functions take a term of an affinity, anti-affinity or topology spread of the pod $owner. They say whether the term selects
-# $pod, and whether $pod and $node are in one topology domain. A namespaceSelector counts as selecting every namespace.
+# The next two functions take one term of an affinity, anti-affinity or topology spread. term_selects says whether the term, which belongs
+# to the pod $owner, selects $pod. Any namespaceSelector counts as selecting every namespace. shares_domain says whether $pod's node and
+# $node are in one topology domain: both have the same value in the label that the term names as its topologyKey.
 def term_selects($owner; $pod): (.namespaces // [$owner.namespace]) as $namespaces
   | (.namespaceSelector != null or ($pod.namespace | IN($namespaces[]))) and (.labelSelector | selects($pod.labels // {}));
 def shares_domain($pod; $node): $node.labels[.topologyKey] as $domain | $domain != null and $cluster.nodes[$pod.node].labels[.topologyKey] == $domain;
@@ -57,7 +68,8 @@ def affinity_conflicts($node; $staying): . as $pod | .neighbors.joins[]?
   | select($selected != [] and (any($selected[] as $other | shares_domain($other; $node); .) | not))
   | "an affinity keeps \($pod.name) with \($selected[0].namespace)/\($selected[0].name)";
 
-# A spread conflicts if the node's domain would have more than maxSkew selected pods above the emptiest domain that suits the pod.
+# A spread conflicts if, with this pod, the node's domain would exceed the emptiest domain by more than maxSkew selected pods. Only domains
+# with a node whose labels suit the pod are compared. count_near counts the selected pods in the domain of the node $place.
 def spread_conflicts($node; $staying): . as $pod | .neighbors.spreads[]? | . as $term
   | [$staying[] as $other | select(term_selects($pod; $other)) | $other] as $selected
   | def count_near($place): [$selected[] as $other | $term | select(shares_domain($other; $place))] | length;
@@ -66,18 +78,19 @@ def spread_conflicts($node; $staying): . as $pod | .neighbors.spreads[]? | . as 
   | select(count_near($node) + (if term_selects($pod; $pod) then 1 else 0 end) - $fewest > .maxSkew)
   | "a topology spread constraint keeps \($pod.name) away";
 
+# Gives all the conflicts above, and one for each host port of the pod that another pod on the node already has.
 def neighbor_conflicts($node; $staying):
   anti_affinity_conflicts($node; $staying), affinity_conflicts($node; $staying), spread_conflicts($node; $staying),
   (.neighbors.ports[]? | select(IN($staying[] | select(.node == $node.name).neighbors.ports[]?)) | "another pod has the host port \(.)");
 
-# Takes pods, and gives the names of the resources of which this node has too little for them. The resources are the number of pods, and
-# all that these pods request. The factor 1.000001 allows for rounding errors in the sum.
+# Takes pods, and gives the names of the resources that $node has too little of for them and for its staying pods. It checks "pods" (their
+# number), and each resource that these pods request. `amount` turns a quantity such as 2Gi into a number. 1.000001 allows for rounding.
 def scarce_resources($node; $staying): . as $pods | ("pods", ([.[] | .requests[], .initRequests[], (.podRequests | values) | keys[]] | unique[])) as $resource
   | select(([$pods[], ($staying[] | select(.node == $node.name)) | requested($resource)] | add) > ($node.allocatable[$resource] // 0 | amount) * 1.000001)
   | $resource;
 
-# Takes a node, and gives the first reason why it could not run these pods, or null. A string whose `\(…)` yields no value is no output
-# itself, so each sentence only appears if its reason applies.
+# Takes a node, and gives the first reason why it could not run the pods in $users, or null. $staying are all other pods that have a node.
+# Most sentences have no `if`: in jq, a string yields nothing if one of its `\(…)` yields nothing, so it only appears if its reason applies.
 def why_not_on($users): . as $node | [$cluster.onNode[][] | select(.node and (.ending | not) and (.uid | IN($users[].uid) | not))] as $staying
   | first((select(.ready | not) | "it is not Ready"),
     (select(.cordoned and ($users == [] or any($users[]; tolerates_cordon | not))) | "it is cordoned"),
@@ -89,7 +102,8 @@ def why_not_on($users): . as $node | [$cluster.onNode[][] | select(.node and (.e
     ($users | select(. != []) | map(select(.ending | not)) | "it has too little \(scarce_resources($node; $staying)) left for the pods' requests"),
     null);
 
-# Gives a sentence on what is still missing after a move, or nothing. The request says how many pods must run on its node, and be Ready.
+# Gives a sentence on what is still missing after a move, or nothing if the pods are back. $request.node is the target of the move.
+# $request.running and $request.ready say how many pods must run there, and how many of those must be Ready.
 def what_lacks($users; $request): [$users[] | select(.node == $request.node and (.ending or .pending | not))] as $running
   | select(($running | length) < $request.running or ($running | map(select(.ready)) | length) < $request.ready)
   | first(($users[] | select(is_ready | not) | "\(.namespace)/\(.name) \(

@@ -1,4 +1,6 @@
 // Validation rules for the ports that the load balancers forward to the nodes: `loadBalancer.ports`, and the two ports of `ingress`.
+// `portEntriesOf` lists all those ports, each with its `path` in the stack file. A port's "owner" is whatever already uses its number, in
+// words for a message. `managedLoadBalancerOf` gives the load balancer's settings, or `undefined` if the user runs the load balancer.
 import type { Problem } from "../../common/problem";
 import { sharedFormerBalancerOf } from "../../facts/formerLoadBalancer";
 import { portEntriesOf } from "../../facts/forwardedPorts";
@@ -31,7 +33,7 @@ export function portConflictProblems(settings: PortSettings): Problem[] {
   return problems;
 }
 
-/** The ports that are taken on the load balancers' hosts, each with the words by which a message names its user. */
+/** Returns the owner of each port that is taken on the load balancers' hosts, apart from the forwarded ports. */
 function ownersOfPorts(settings: PortSettings): Map<number, string> {
   const { loadBalancer } = settings;
   const owners = new Map<number, string>();
@@ -43,6 +45,7 @@ function ownersOfPorts(settings: PortSettings): Map<number, string> {
   // While the cluster moves to a new endpoint on the same hosts, those hosts still serve the former endpoint's port.
   const former = sharedFormerBalancerOf(settings);
   if (former) owners.set(former.port, "formerLoadBalancer.port");
+  // Only a load balancer that kubeadm-ha runs has a `port`. With any other kind no port is forwarded, and this map is not consulted.
   if ("port" in loadBalancer) owners.set(loadBalancer.port, "loadBalancer.port");
   if (loadBalancer.kind === "haproxy")
     owners.set(loadBalancer.metrics.port, "loadBalancer.metrics.port");
@@ -51,17 +54,18 @@ function ownersOfPorts(settings: PortSettings): Map<number, string> {
 }
 
 /**
- * Says what else takes a port if the load balancers run on the control plane nodes. On a node, the kernel gives the connections to a node
- * port or a host port to a pod, and the load balancer would not see them.
+ * Returns the further owner that a port has if the load balancers run on the control plane nodes. On a node, the kernel sends connections
+ * for a node port or a host port straight to a pod. A load balancer that listens on the same number would never see them.
  */
 function ownerOnNodes(settings: PortSettings, port: number): string | undefined {
   if (managedLoadBalancerOf(settings)?.onControlPlanes !== true) return undefined;
-  // A port with a pool leads only to that pool's workers.
+  // A port with a `pool` is only forwarded to that pool's workers, so its nodePort is no conflict on a control plane node.
   const toAllNodes = portEntriesOf(settings).filter(({ entry }) => entry.pool === undefined);
   const target = toAllNodes.find(({ entry }) => entry.nodePort === port)?.entry;
   if (target) return `the nodePort of ${target.name} on the same machines`;
   if (settings.ingress?.enabled && port === ingressPorts.health)
     return "the port of Traefik's health check";
+  // This is Kubernetes' default range of node ports.
   return port >= 30_000 && port <= 32_767
     ? "in the range of node ports on the same machines"
     : undefined;

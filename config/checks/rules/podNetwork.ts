@@ -1,4 +1,5 @@
 // Validation rules that compare the pod network (`network.cni`) with the settings of the kubelet and kube-proxy.
+// `readKubernetes` gives the settings of the section `kubernetes` without the malformed ones, which another rule reports.
 import type { Problem } from "../../common/problem";
 import { valueAt } from "../../common/tree";
 import { kubeadmApi } from "../../constants/versions";
@@ -6,7 +7,7 @@ import { readKubernetes } from "../../schema/fragments/fragments";
 import { nodeMaskOf } from "./network";
 import type { Settings } from "./rule";
 
-/** Checks that `maxPods` fits a node's subnet, from which flannel and Cilium give pods their addresses. Other pod networks may not. */
+/** Checks that a node's subnet has enough addresses for `maxPods`. Only flannel and Cilium are known to take pods' addresses from it. */
 export function podAddressProblems({
   kubernetes,
   network: { cni, ipv6 },
@@ -24,7 +25,7 @@ export function podAddressProblems({
     }));
 }
 
-/** Checks that exactly one of kube-proxy and Cilium implements Services. The user's own pod network is unknown, and passes. */
+/** Checks that Services are implemented exactly once: by kube-proxy or by Cilium. Any other pod network than ours is not checked. */
 export function kubeProxyProblems({
   kubernetes,
   network: { cni },
@@ -45,7 +46,7 @@ export function kubeProxyProblems({
     problems.push({ path, message });
   }
   if (!cni.replaceKubeProxy) return problems;
-  // Only v1beta4 has proxy.disabled, by which every later command of kubeadm leaves kube-proxy out.
+  // Replacing kube-proxy needs kubeadm's `proxy.disabled`, which keeps kubeadm from installing it. The format v1beta3 lacks that key.
   if (kubeadmApi(kubernetes.version) === "v1beta3") {
     const message =
       "needs Kubernetes 1.31 or later; raise kubernetes.version, or remove this setting";

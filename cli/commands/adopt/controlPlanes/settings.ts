@@ -1,5 +1,7 @@
-// Finds the settings that turn kubeadm's default manifests into the intended ones, which `kubeadm-ha adopt` wants the cluster to have.
+// `kubeadm-ha adopt` must write settings with which a control plane node keeps its static pods. This file finds those settings by comparing
+// two pods: the `intent`, which is the running pod as it should be after the takeover, and the pod that kubeadm renders.
 // A difference becomes an "extra" (`extraArgs`, `extraVolumes`, `extraEnvs`) if kubeadm has one for it, and otherwise part of a patch.
+// A `StaticPod` has its lists as objects, by each item's name. So the volume `certs` has the path ["spec", "volumes", "certs"].
 import { isDeepStrictEqual } from "node:util";
 
 import { merge } from "../../../../components/text/merge";
@@ -20,7 +22,7 @@ export interface Extra {
   readonly items: readonly Tree[];
 }
 
-/** One field of a component's patch. */
+/** One changed field in a component's patch: the field's `path` in the Pod, and its new `value`. */
 export interface PodEdit extends Edit {
   readonly component: Component;
 }
@@ -28,7 +30,12 @@ export interface PodEdit extends Edit {
 /** What a stack file's patch must leave alone (config/checks/rules/patches.ts). */
 const unpatchable = ["apiVersion", "metadata.name", "metadata.namespace", "spec.hostNetwork"];
 
-/** The differences between the intended and the default pod that kubeadm's extras can express. */
+/**
+ * Returns the differences between the intended and the default pod that kubeadm's extras can express.
+ *
+ * @param defaultPod the pod that kubeadm renders without any extras.
+ * @param api the version of kubeadm's configuration format.
+ */
 export function extrasOf(
   intent: StaticPod,
   defaultPod: StaticPod,
@@ -43,7 +50,7 @@ export function extrasOf(
       // v1beta3 has one value for each flag.
       items: (api === "v1beta3" ? values.slice(-1) : values).map((value) => ({ name, value })),
     }));
-  // A change to one of kubeadm's volumes needs a patch, and so do etcd's volumes, because etcd has no `extraVolumes`.
+  // Only a new volume can be an extra. A change to one of kubeadm's own volumes needs a patch. etcd has no `extraVolumes` at all.
   const kubeadmVolumes = treeAt(defaultPod.pod, "spec.volumes");
   const volumes = hostMountsOf(intent)
     .filter(
@@ -57,7 +64,7 @@ export function extrasOf(
       ],
     }));
   const env = treeAt(containerOf(intent), "env");
-  // kubeadm's API v1beta3 has no `extraEnvs`. Later versions sort them, which would break a reference such as $(EARLIER_VARIABLE).
+  // v1beta3 has no `extraEnvs`. With later versions kubeadm sorts the variables, which would break a reference such as $(EARLIER_VARIABLE).
   const envNeedsPatch = api === "v1beta3" || JSON.stringify(env).includes("$(");
   const variables = Object.entries(envNeedsPatch ? {} : env).map(([name, item]) => ({
     list: "extraEnvs" as const,
@@ -67,14 +74,14 @@ export function extrasOf(
   return [...flags, ...volumes, ...variables].map((extra) => ({ component, ...extra }));
 }
 
-/** What is left for a patch, after kubeadm has rendered a static pod with its extras. */
+/** Returns the differences that are left for a patch. `rendered` is the pod that kubeadm renders with the extras. */
 export function podEditsOf(intent: StaticPod, rendered: StaticPod): readonly PodEdit[] {
   return differencesOf(intent, rendered)
     .filter(({ path }) => !unpatchable.includes(path.join(".")))
     .map((edit) => ({ component: intent.component, ...edit }));
 }
 
-/** The fields in which a rendered Pod differs from the intended one. "" counts as missing, because kubeadm drops it or adds it. */
+/** Lists the fields in which the two pods differ. An empty text equals a missing field, because kubeadm drops or adds such fields. */
 export function differencesOf(intent: StaticPod, rendered: StaticPod): readonly Edit[] {
   const renderedValueAt = (path: readonly string[]): unknown =>
     path.reduce<unknown>((value, key) => (value as Tree | undefined)?.[key], rendered.pod);
@@ -89,7 +96,10 @@ export function commonItems<T>([first = [], ...others]: readonly (readonly T[])[
   return first.filter((item) => others.every((list) => includesEqual(list, item)));
 }
 
-/** The edits that all nodes share. A mount or a container may need a volume, so a pod whose volumes differ between nodes shares no edit. */
+/**
+ * Returns the edits that all nodes share. If the edits of a component's volumes differ between nodes, none of that component's edits is
+ * shared. Otherwise a shared mount or container could need a volume that some node lacks.
+ */
 export function commonEditsOf(editsPerHost: readonly (readonly PodEdit[])[]): readonly PodEdit[] {
   const common = commonItems(editsPerHost);
   const unsharedVolumes = withoutCommon(common, editsPerHost.flat()).filter(
@@ -109,8 +119,9 @@ function includesEqual<T>(list: readonly T[], item: T): boolean {
   return list.some((other) => isDeepStrictEqual(other, item));
 }
 
-/** The part of the ClusterConfiguration with these extras. Flags are a map, which is shorter, unless one is repeated. */
+/** Builds the part of the ClusterConfiguration that has these extras. `extraArgs` is written as a map, or as a list if a flag repeats. */
 export function clusterConfigurationWithExtras(extras: readonly Extra[]): Tree {
+  // `staticPods` gives a component's place in the ClusterConfiguration, such as "apiServer" or "etcd.local".
   const listPathOf = ({ component, list }: Extra): string => `${staticPods[component]}.${list}`;
   const parts = [...new Set(extras.map(listPathOf))].map((path) => {
     const inList = extras.filter((extra) => listPathOf(extra) === path);
@@ -140,7 +151,10 @@ export function patchesOf(edits: readonly PodEdit[]): Tree {
   );
 }
 
-/** The paths for `allowUnknownKeys`. Our lists may lack a flag or a feature gate, but a component that runs with it obviously knows it. */
+/**
+ * Returns the paths for the setting `allowUnknownKeys`: the flags and feature gates that our validation would refuse as unknown. They are
+ * safe to allow, because the component already runs with them. Each extra is validated alone, as if it were a stack file's only setting.
+ */
 export function unknownKeysOf(extras: readonly Extra[], version: string): readonly string[] {
   const paths = extras.flatMap((extra) =>
     argumentNameProblems({

@@ -10,11 +10,11 @@ export const anyRegistry = "_default";
 /**
  * Returns the mirrors in a `hosts.toml`; `undefined` if it has none, or has anything that the setting `registries` cannot express.
  *
- * @param registry the registry's host, as the names of images have it.
+ * @param registry the registry's host as it stands in the names of images, such as docker.io.
  */
 export function mirrorsInFile(registry: string, text: string): readonly string[] | undefined {
   const { server, host, ...rest } = tomlTree(text) ?? {};
-  // `server` is where containerd goes after the mirrors, and must be the registry itself. `host` has one table for each mirror.
+  // `server` is where containerd goes after the mirrors, and must be the registry's own URL (`originOf`). `host` has a table per mirror.
   const fallsBackToRegistry = server === undefined || server === originOf(registry);
   if (!fallsBackToRegistry || !isTree(host) || Object.keys(rest).length > 0) return undefined;
   const apis = Object.entries(host).map(([url, table]) => {
@@ -22,7 +22,7 @@ export function mirrorsInFile(registry: string, text: string): readonly string[]
     const canPullAndResolve = ["pull", "resolve"].every(
       (capability) => Array.isArray(capabilities) && capabilities.includes(capability),
     );
-    // A mirror must serve both, and have no further option, such as a CA or `skip_verify`.
+    // The setting `registries` cannot express a mirror with fewer capabilities, or with a further option such as a CA or `skip_verify`.
     if (!canPullAndResolve || Object.values(others).some(Boolean)) return undefined;
     const root = url.replace(/\/+$/, "");
     // As in containerd, /v2 is added to the URL, unless it is there already or `override_path` is set.
@@ -33,13 +33,15 @@ export function mirrorsInFile(registry: string, text: string): readonly string[]
 
 /**
  * Turns the roots of registry APIs into mirrors: https://mirror.example/v2 becomes https://mirror.example. The result is `undefined` if
- * the list is empty, or if a stack file cannot name one of the mirrors.
+ * the list is empty, or if a stack file cannot express one of the mirrors.
+ *
+ * @param apis has `undefined` for a mirror that is already known to be inexpressible.
  */
 export function mirrorsAt(apis: readonly (string | undefined)[]): readonly string[] | undefined {
   const mirrors = apis.flatMap((api = "") => {
     const [server, path] = splitUrl(api);
     const url = path === "/v2" ? server : api;
-    // The mirror's URL must lead to the same API again when a run writes the file.
+    // A run turns the URL back into an API root with `registryApiOf`. The URL is only usable if that gives the original root.
     return httpUrl.safeParse(url).success && registryApiOf(url) === api ? [url] : [];
   });
   return mirrors.length > 0 && mirrors.length === apis.length ? mirrors : undefined;

@@ -31,18 +31,21 @@ export async function offeredReleases(minors: readonly number[]): Promise<string
 }
 
 /**
- * The images that the kubeadm of a version lists, always with etcd's. That kubeadm is downloaded into the user's cache, and run.
+ * Returns the images that the kubeadm of a version needs. etcd's image is always among them, whatever the cluster's topology. To find
+ * them, that kubeadm is downloaded into the user's cache, and run.
  *
  * @param cluster the user's part of the ClusterConfiguration.
  */
 export async function kubeadmImagesOf(version: string, cluster: Tree): Promise<string[]> {
   const unpacked = path.join(bundleCache(), `kubeadm-${version}-${architecture}`);
   fs.mkdirSync(bundleCache(), { recursive: true, mode: 0o700 });
+  // kubeadm is unpacked in a scratch directory and then renamed, so that an interrupted download leaves no broken copy in the cache.
   const scratch = fs.mkdtempSync(`${unpacked}.partial-`);
   const inScratch = (name: string): string => path.join(scratch, name);
   try {
     if (!fs.existsSync(unpacked)) {
       await withApt(kubernetesSources([minor(version)]), architecture, async (apt) => {
+        // The list has only kubeadm's own package. `origin` is the URL of its file.
         for (const { origin, sha256 } of await withoutDependencies(apt, `kubeadm=${version}-*`)) {
           note(`downloading kubeadm ${version}, to ask it for its images`);
           await apt.download(origin, inScratch("kubeadm.deb"), sha256);

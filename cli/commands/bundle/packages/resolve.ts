@@ -1,9 +1,10 @@
-// Resolves the dependencies of the packages in a bundle, by asking apt what it would install on a system that has no package at all.
+// Finds the packages that `kubeadm-ha bundle create` must download for hosts without internet access. It resolves their dependencies by
+// asking apt what it would install on a system that has no package at all.
 import { Failure } from "../../../../config/common/failure";
 import { isDiskFull, isProgramFailure } from "../programs";
 import type { Apt } from "./apt";
 
-/** A package as its origin's signed index describes it. */
+/** A package as the signed index of its repository describes it. */
 export interface ResolvedPackage {
   readonly name: string;
   readonly version: string;
@@ -16,12 +17,13 @@ export interface ResolvedPackage {
   readonly record: string;
 }
 
-/** The URLs of packages, by `NAME=VERSION`. */
+/** The URLs of packages, by their ids. A package's id is `NAME=VERSION`. */
 type Urls = Map<string, string>;
 
 /**
- * Resolves packages with their dependencies and their siblings. For example, most servers have bind9-dnsutils, which needs the exact
- * version of bind9-libs. So a host can only update bind9-libs together with that "sibling".
+ * Resolves packages with their dependencies and their "siblings". A sibling is a package that servers usually have installed, and that
+ * needs the exact version of a package in the bundle. For example, bind9-dnsutils needs the exact version of bind9-libs. A host can only
+ * update both together, so the bundle must have both.
  *
  * @param groups apt's arguments, for each set of packages that a host installs together.
  * @throws Failure if a package is unknown, or cannot be installed.
@@ -32,6 +34,7 @@ export async function withDependencies(
 ): Promise<ResolvedPackage[]> {
   const urls: Urls = new Map();
   for (const group of groups) await addWithDependencies(apt, group, urls);
+  // `dumpavail` prints a record for every available package.
   let usualPackages = recordsIn(await apt.run("apt-cache", ["dumpavail"])).filter(isUsualOnServers);
   // Siblings bring dependencies, which may have siblings in turn. So this repeats until no new sibling is found.
   for (;;) {
@@ -44,7 +47,7 @@ export async function withDependencies(
   }
 }
 
-/** Resolves one package without its dependencies. @param wanted such as `kubeadm=1.37.2-*`. */
+/** Resolves one package without its dependencies. @param wanted the package as apt takes it, such as `kubeadm=1.37.2-*`. */
 export async function withoutDependencies(apt: Apt, wanted: string): Promise<ResolvedPackage[]> {
   const printed = await apt
     .run("apt-get", ["download", "--print-uris", "-qq", wanted])
@@ -71,7 +74,7 @@ async function addWithDependencies(apt: Apt, wanted: readonly string[], urls: Ur
   }
 }
 
-/** Turns apt's error into a Failure that names the package and its unmet dependencies. Any other error is returned as it is. */
+/** Turns apt's refusal into a Failure that names the package and its unmet dependencies. A full disk or any other error stays as it is. */
 function explainedError(wanted: string, error: unknown): unknown {
   if (!isProgramFailure(error) || isDiskFull(error)) return error;
   const unmet = error.printed.match(/^ .*(Depends|Conflicts|Breaks): .*/gm) ?? [];
@@ -94,6 +97,7 @@ function urlsIn(printed: string): Urls {
   );
 }
 
+/** Looks up the record of each package in `urls`. @throws Failure if a record has no checksum. */
 async function describePackages(apt: Apt, urls: Urls): Promise<ResolvedPackage[]> {
   if (urls.size === 0) return [];
   const records = recordsIn(await apt.run("apt-cache", ["show", ...urls.keys()]));
@@ -126,7 +130,7 @@ function idOf(record: string): string {
   return `${field(record, "Package")}=${field(record, "Version")}`;
 }
 
-/** Whether a server has the package without anybody asking for it. */
+/** Whether a server usually has the package from its installation. `Task` names the package sets of Ubuntu's installer. */
 function isUsualOnServers(record: string): boolean {
   return (
     /^Priority: (required|important|standard)$/m.test(record) ||

@@ -16,12 +16,12 @@ readonly ROOT=/srv/kubeadm-ha-mirror ETC=/etc/kubeadm-ha-mirror
 readonly WORK=$ROOT/unfinished
 # This file has a line for each image that was added: its name, digest and architectures.
 readonly ADDED=$ROOT/registry/added.txt
-# The log of the temporary registry. We search it for a full disk, because the registry does not tell skopeo of that.
+# This is the log of the temporary registry (see add_images). Only this log shows a full disk: the registry does not tell skopeo the cause.
 readonly LOG=/run/kubeadm-ha-mirror.log
 # These are the names of the mirror's two systemd services.
 readonly WEB=kubeadm-ha-mirror-web REGISTRY=kubeadm-ha-mirror-registry
 readonly FULL_DISK_FIX="free some space, or move $ROOT to a larger disk that is mounted there, and run this script again"
-# The two lists say what the mirror lacks. add_images sets the process id of its temporary registry.
+# The two lists get the bundle's files and images that the mirror lacks. add_images sets the process id of its temporary registry.
 new_files=() new_images=() registry_pid=
 
 die() { # CAUSE FIX
@@ -29,7 +29,7 @@ die() { # CAUSE FIX
   exit 1
 }
 
-# Shows a command's output only if the command fails.
+# Runs a command silently. If the command fails, the script ends with CAUSE, the end of the output, and FIX. A full disk gets its own fix.
 try() { # CAUSE FIX COMMAND...
   local cause=$1 fix=$2 output
   if output=$("${@:3}" 2>&1 </dev/null); then return; fi
@@ -51,13 +51,16 @@ put() { # FILE [MODE [GROUP]] < TEXT
   mv "$1.new" "$1"
 }
 
-# Prints the values of a key in serve.txt, the bundle's list of facts: `fact system` may print "ubuntu-24.04".
+# Prints the values of a key in serve.txt, which describes the bundle in lines `KEY VALUE...`: `fact system` may print "ubuntu-24.04".
+# The other keys are architectures, suite, packages (those that the mirror itself needs), and image (one line for each image).
 fact() { sed -n "s/^$1 //p" serve.txt; }
 cat_if_present() { [[ ! -f $1 ]] || cat "$1"; }
 listeners() { ss -Hltnp "sport = :$1"; }
+# Prints the free MB at a path. A path that does not exist yet counts as its nearest existing parent.
 free_mb() { if [[ -e $1 ]]; then df -P -B1M "$1" | awk 'NR == 2 { print $4 }'; else free_mb "$(dirname "$1")"; fi; }
 
-# Validates $address, and sets $subject, the name for the registry's certificate.
+# Validates $address, and sets $subject to its form in the registry's certificate: IP:ADDRESS or DNS:NAME. A name may have 248 characters,
+# because the stack file allows 253 for the name with ":5000".
 check_address() {
   local byte='(25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])' label='[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?'
   local fix="give the IPv4 address or the DNS name by which the nodes reach this host: sudo bash $0 192.168.1.5"
@@ -73,7 +76,7 @@ check_address() {
   fi
 }
 
-# Checks that the bundle is undamaged, and made for this host's system and architecture. Sets $suite.
+# Checks that the bundle is undamaged, and made for this host's system and architecture. Sets $suite, the name of its apt repository.
 check_bundle() {
   local said system architecture
   echo "Checking the bundle's files"
@@ -102,7 +105,8 @@ check_port() { # PORT SERVICE
 # Collects the files that the mirror lacks in new_files. Fails if the mirror has one of the bundle's files with other content.
 collect_new_files() {
   local file
-  # A line of SHA256SUMS has a digest and a path. The signed index (InRelease) comes last, so apt never sees it without its packages.
+  # A line of SHA256SUMS has a digest and a path. Only the files below web/ are for nginx. apt's signed index (InRelease) is listed and
+  # copied last, so that apt never sees the index without its packages.
   while read -r _ file; do
     [[ $file == web/* ]] || continue
     if [[ ! -e $ROOT/$file ]]; then
@@ -113,8 +117,8 @@ collect_new_files() {
   done < <(grep -v '/InRelease$' SHA256SUMS && grep '/InRelease$' SHA256SUMS)
 }
 
-# Collects the images that the mirror lacks in new_images, each as "DIRECTORY NAME DIGEST OLD_DIGEST ARCHITECTURE...", with "-" for no
-# old digest. An image may only take over a name if it has all architectures of the image that has the name now.
+# Collects the images that the mirror lacks in new_images, each as "DIRECTORY NAME DIGEST OLD_DIGEST ARCHITECTURE...". OLD_DIGEST is the
+# digest that the mirror has under NAME now, or "-". Fails if the new image lacks an architecture of the old image, which nodes may need.
 collect_new_images() {
   local directory name digest architectures old_digest old_architectures architecture
   while read -r directory name digest architectures; do
@@ -132,6 +136,7 @@ collect_new_images() {
   done < <(fact image)
 }
 
+# Fails if the disk has too little room for the new files, the new images, and the packages that the mirror itself needs.
 check_room() {
   local needed=0 paths=("${new_files[@]}" "${new_images[@]%% *}")
   # The last line of du has the total in MB. The 20 MB are a margin.
@@ -156,7 +161,8 @@ add_files() {
   done
 }
 
-# Installs nginx, the registry and their tools. apt reads the mirror's copy, because its user may not be allowed to read the bundle.
+# Installs nginx, the registry and their tools. apt's options make it use only the bundle's repository, and leave the host's own lists
+# alone. apt reads the repository's copy in the mirror, because apt's unprivileged user may not be allowed to read the bundle.
 install_packages() {
   local name packages apt=(env DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1 apt-get --quiet --yes -o DPkg::Lock::Timeout=300
     -o "Dir::Etc::SourceList=$WORK/sources.list" -o Dir::Etc::SourceParts=- -o "Dir::State::Lists=$WORK/lists"
@@ -180,13 +186,14 @@ registry_settings() { # DIRECTORY READ_ONLY HTTP
     "  maintenance: { uploadpurging: { enabled: false }, readonly: { enabled: $2 } }"
 }
 
-# A registry that runs out of space leaves half-written files. So the images are pushed to a temporary registry, in a network namespace
-# that only root can enter. It fills an empty directory, whose files then move into the mirror.
+# Adds new_images to the mirror. A registry that runs out of space leaves half-written files, so the real registry is not written to.
+# The images are pushed to a temporary registry instead, in a network namespace that only root can enter. Its files then move into the
+# mirror.
 add_images() {
   local image directory name digest old_digest architectures target part file
   echo "Adding ${#new_images[@]} images"
   ((${#new_images[@]} > 0)) || return 0
-  # The validation would refuse an index whose image for Windows names layers by their URLs.
+  # The registry's validation is off. It would refuse a multi-platform image whose variant for Windows names its layers by URLs.
   { registry_settings "$WORK/registry" false "{ addr: '127.0.0.1:5001' }" && echo "validation: { disabled: true }"; } | put "$WORK/registry.yml"
   # --pdeathsig ends the registry if this script is killed. `9>&-` keeps the registry from inheriting this script's lock.
   OTEL_TRACES_EXPORTER=none unshare --net sh -c "ip link set lo up && exec setpriv --pdeathsig KILL docker-registry serve $WORK/registry.yml" \
@@ -198,7 +205,8 @@ add_images() {
     read -r directory name digest old_digest architectures <<<"$image"
     echo "  $name"
     [[ $old_digest == - ]] || echo "    its tag moves to $digest; the mirror keeps the earlier image as $old_digest"
-    # The image is pushed by digest first, so that skopeo converts nothing: before version 1.6 it has no --preserve-digests.
+    # The image is pushed by digest first, and then by name. That keeps skopeo from converting the image, which would change its digest.
+    # skopeo only has --preserve-digests since version 1.6.
     for target in "${name%%[:@]*}@$digest" "$name"; do
       try "$name cannot be added" "check the bundle with \`kubeadm-ha bundle check\`" nsenter --target "$registry_pid" --net skopeo --insecure-policy \
         copy --quiet --all --dest-tls-verify=false --digestfile "$WORK/digest" "dir:$directory" "docker://127.0.0.1:5001/$target"
@@ -224,8 +232,9 @@ new_certificate() { # NAME DAYS OPTION...
     die "a certificate cannot be made: $(<"$WORK/said")" "correct that, and run this script again"
 }
 
-# Each file has a key and its certificate, so that one rename replaces both. The CA has no name constraints, which would rule out a new
-# address: the nodes trust it for this registry alone. Earlier addresses stay in the certificate, because a cluster may still use them.
+# Creates the CA and the registry's certificate. Each file has both a key and its certificate, so that one rename replaces the pair.
+# The CA has no name constraints, because they would rule out a later change of address. The nodes trust the CA for this registry alone.
+# Earlier addresses stay in the certificate, because a cluster may still use them.
 make_certificates() {
   local pem names=
   if [[ ! -f $ETC/ca.pem ]]; then
@@ -272,6 +281,7 @@ run_service() { # NAME PORT USER COMMAND FILE...
   put "$ETC/$name.started" <<<"$digest"
 }
 
+# Writes the configurations of nginx and of the read-only registry, and starts both.
 serve() {
   printf '%s\n' "# Written by kubeadm-ha" "daemon off; user www-data; pid /run/$WEB.pid; error_log stderr; events {}" \
     "http { access_log off; sendfile on; default_type application/octet-stream; server { listen 80; root $ROOT/web; } }" | put "$ETC/nginx.conf"
@@ -285,6 +295,7 @@ report() {
   local to=$ROOT/settings
   openssl x509 -in "$ETC/ca.pem" | put "$to/mirror-ca.crt"
   put "$to/mirror-$suite.asc" <"$ROOT/web/apt/$suite/key.asc"
+  # The signing keys of earlier bundles are deleted here, so that the user copies only the current key.
   find "$to" -name 'mirror-*.asc' ! -name "mirror-$suite.asc" -delete
   printf '%s\n' "mirror:" "  apt:" "    url: http://$address/apt" "    suite: $suite/" "    keyFile: mirror-$suite.asc" \
     "  images: https://$address:5000" "  files: http://$address/files" \
@@ -316,7 +327,7 @@ main() {
   collect_new_images
   check_room
   trap '[[ -z $registry_pid ]] || kill "$registry_pid" 2>/dev/null || true; rm -rf "$WORK" "$LOG"' EXIT
-  # Subshells inherit this trap. Only the main shell reports the error, so that it is printed once.
+  # Subshells inherit the ERR trap. Only the main shell reports the error, so that it is printed once.
   trap '((BASH_SUBSHELL > 0)) || die "\`$BASH_COMMAND\` has failed" "correct the cause above, such as a full disk, and run this script again"' ERR
   mkdir -p "$WORK" "$ROOT/registry"
   add_files

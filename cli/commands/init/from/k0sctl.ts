@@ -4,13 +4,15 @@ import { keyFileFrom, notImportedLine, Section, type HostList } from "./hostList
 
 /** Reads the hosts of a k0sctl.yaml for `kubeadm-ha init --from`, and lists the hosts and settings that are not imported. */
 export function k0sctlHosts(manifest: unknown, file: string): HostList {
-  // A `Section` remembers which keys were read, so that the others can be listed. `peek` does not count a key as read.
+  // A `Section` is one map of the file. It remembers which keys were read, so that the others can be reported as not imported.
+  // `text`, `address`, `section` and `list` count a key as read, and `peek` does not. `target` makes an SSH login from host, user and port.
   const top = new Section(manifest, file);
   top.markAsRead("apiVersion", "kind");
   const skippedHosts: string[] = [];
   const entries = top.section("spec").list("hosts");
   const hosts = entries.flatMap((entry, i): WantedHost[] => {
     const sshClient = ["ssh", "openSSH"].find((key) => entry.peek(key) !== undefined);
+    // `reset: true` tells k0sctl to remove the host from its cluster.
     if (entry.peek("reset") === true || sshClient === undefined) {
       skippedHosts.push(
         `spec.hosts[${i}], which ${sshClient ? "has reset: true" : "is not reached by SSH"}`,
@@ -42,7 +44,10 @@ export function k0sctlHosts(manifest: unknown, file: string): HostList {
   return { hosts, notImported: [...skippedHosts, ...notImportedLine("settings", top.unreadKeys)] };
 }
 
-/** k0s taints a controller that is also a worker, unless it has `noTaints`, or the flag for which that key stands. */
+/**
+ * Translates a host's role in k0s. A controller that is also a worker has a taint by default. It only takes ordinary pods (`schedulable`)
+ * with `noTaints: true` or with the flag `--no-taints`.
+ */
 function roleOf(entry: Section): Pick<WantedHost, "role" | "schedulable"> {
   const role = entry.text("role");
   if (role === "worker") return { role };
@@ -55,7 +60,7 @@ function roleOf(entry: Section): Pick<WantedHost, "role" | "schedulable"> {
   throw new Failure(`${entry.place}: role must be controller, controller+worker, single or worker`);
 }
 
-/** Whether `installFlags` turns a switch of k0s on. The key still counts as not imported, because it may have other flags. */
+/** Whether `installFlags` has `--NAME` or `--NAME=true`. The key stays unread, because its other flags are not imported. */
 function hasFlag(entry: Section, name: string): boolean {
   const flags = entry.peek("installFlags");
   const isOn = new RegExp(`(^|\\s)--${name}(=["']?(1|t|true)["']?)?(\\s|$)`, "i");

@@ -1,39 +1,43 @@
-# Loads the RULES of the setting `firewall` in one transaction, now and at each boot. HOSTS are the addresses that the firewall admits.
-# A host that has left HOSTS stays admitted, because it has yet to be drained. At its end the run repeats this step with DISMISS, and such
-# a host is then only admitted for the GRACE time.
+# Loads the host's firewall (the setting `firewall`) in one transaction, now and at each boot. RULES is the text for nftables, and HOSTS are
+# the addresses that the firewall admits. The variables FIREWALL_* come from host/firewall.sh, and name our table, files and service.
+#
+# A host that is being removed is no longer in HOSTS, but must stay admitted until it is drained. So the step runs twice. The first time,
+# such a "leaving" host stays admitted. The second time, at the end of the run, DISMISS is set, and the admission ends after GRACE.
 # Uses host/nftables.sh (keep_loaded), lib/baseline.sh (to_baseline), lib/commands.sh (run_logged, run_or_die).
 # Uses lib/files.sh (write_if_changed), lib/reload.sh (write_unit).
 : "${HOST_NAME:?}" "${RULES:?}" "${HOSTS?}" "${DISMISS:=}"
 
-# Pulumi erases a removed host after all steps. Until then a removed load balancer may still forward connections.
+# Pulumi only erases a removed host after all steps, and until then a removed load balancer may still forward connections. GRACE covers that.
 GRACE=2m
 
 main() {
   local wanted leaving
   wanted=$(admissions)
-  # `leaving` gets the admissions that the present files have, and that are no longer wanted. They are kept in a second file,
-  # FIREWALL_LEAVING, which the rules include. DRAFT='' keeps that file out of the step's baseline.
+  # `leaving` gets the lines of the present files that admit a host which is no longer wanted. grep fails if there are none.
   leaving=$(grep -hs '^add element ' "$FIREWALL_RULES" "$FIREWALL_LEAVING" | grep -vxFf <(echo "$wanted") | sort -u) || true
   run_or_die "nftables rejects the firewall's rules; nothing was changed" "use a kernel with nftables' modules nft_ct and nft_fib_inet" \
     nft --check -f - <<<"$RULES$wanted"
+  # The leaving hosts get a file of their own, which the rules include. DRAFT='' keeps that temporary file out of the step's baseline.
   [[ -z $leaving ]] || DRAFT='' write_if_changed "$FIREWALL_LEAVING" 0644 "$leaving"
   # The include uses a pattern, because nft accepts a pattern that matches nothing, but not the name of a missing file.
   write_if_changed "$FIREWALL_RULES" 0644 "$RULES$wanted
 include \"${FIREWALL_LEAVING%.nft}*.nft\""
   if [[ -z $leaving || -n $DISMISS ]]; then rm -f "$FIREWALL_LEAVING"; fi
-  # With DISMISS these hosts are in no file any more. They are loaded once more below, as `{ ADDRESS timeout 2m }`, and then expire.
+  # With DISMISS, the leaving hosts are in no file any more. Their lines become `{ ADDRESS timeout 2m }`, are loaded below, and then expire.
   [[ -z $DISMISS ]] || leaving=${leaving// \}/ timeout $GRACE \}}
 
   write_unit "$FIREWALL_UNIT" < <(firewall_unit)
+  # Debian's nftables service drops all rules when it starts, reloads or stops. keep_loaded makes it load ours again.
   keep_loaded "$FIREWALL_RULES"
   systemctl is-enabled -q "$FIREWALL_SERVICE" || run_logged systemctl enable --now "$FIREWALL_SERVICE"
+  # to_baseline records what `kubeadm-ha drift` must find on this host: here the enabled service, and below the loaded table.
   to_baseline enabled "$FIREWALL_SERVICE"
   run_or_die "nftables does not load the firewall's rules" "" nft -f - <<<"include \"$FIREWALL_RULES\"
 $leaving"
   to_baseline nftables "$FIREWALL_TABLE"
 }
 
-# admissions: prints a statement of nftables for each of the HOSTS.
+# admissions: prints an nftables statement for each of the HOSTS, which adds the address to the set of admitted hosts.
 admissions() {
   local address family
   for address in $HOSTS; do
