@@ -1,5 +1,5 @@
 // A user's Pulumi program can pass the settings as arguments of `HighlyAvailableCluster`, instead of in a stack file. This file turns those
-// arguments into the same configuration that a stack file gives. Arguments may be Outputs, so they are "settled" first, which means awaited.
+// arguments into the same configuration that a stack file gives. Arguments may be Outputs, so they are awaited ("settled") first.
 //
 // A secret is "unread" if its real value is not available: a preview may not know it yet, and Pulumi's mocks in a unit test make values up.
 // An unread secret is not validated, and stays an Output.

@@ -62,7 +62,7 @@ export const newTokens = { NEW_TOKENS: harmless(optional<"yes">()) };
 /** The digests of the old keys that a rotation has retired, one per line. Not given before a rotation has retired a key. */
 export const droppedKeys = { DROPPED_KEYS: harmless(optional()) };
 
-/** The parameters that give the stack's kubeconfig its rights. Not given to a stack from before 0.8.0 whose kubeconfig cannot be revoked. */
+/** The parameters that give the stack's kubeconfig its rights. Not given while the stack has a kubeconfig that cannot be revoked. */
 export const credentialAccess = {
   /** The setting `keys.credentials`, a number that the user raises to replace the kubeconfig. */
   CREDENTIALS: optional(),

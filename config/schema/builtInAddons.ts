@@ -124,7 +124,7 @@ export const ingress = z.strictObject({
   idleSeconds,
 });
 
-/** Matches the directories of the system and of Kubernetes, and everything below them. A reboot or a teardown could delete volumes there. */
+/** Matches the directories of the system and of Kubernetes, and all below them. A reboot or a teardown could delete volumes there. */
 const unsafeDirectories =
   /^\/(bin|boot|dev|etc|lib(32|64|x32)?|proc|run|sbin|sys|tmp|usr|opt\/(cni|containerd)|var\/(cache|lock|log|run|spool|tmp|lib\/(apt|calico|cilium|cni|containerd|dpkg|etcd|kubeadm-ha|kubelet|systemd)))(\/|$)/;
 

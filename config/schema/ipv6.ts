@@ -8,7 +8,7 @@ import { isIPv6 } from "node:net";
 import { Netmask } from "netmask";
 import { z } from "zod";
 
-/** The networks that a stack file must not use, each with the words for the message. They are neither global nor unique local (RFC 4291). */
+/** The networks that a stack file must not use, each with its words for a message. They are neither global nor unique local (RFC 4291). */
 const specialNetworks = [
   ["::/8", "a loopback, unspecified or IPv4-mapped address"],
   ["fe80::/10", "a link-local address"],

@@ -1,5 +1,5 @@
 // The schema of the stack file's sections `kubernetes` and `containerd`.
-// A `fragment` is a free-form piece of another program's configuration, whose keys are checked later by rules of their own. Zod's `prefault`
+// A `fragment` is a free-form piece of another program's configuration, whose keys other rules check later. Zod's `prefault`
 // is a default that is itself parsed, so that a missing section gets the defaults of its keys. The manual shows each `describe` text.
 import { z } from "zod";
 

@@ -43,11 +43,11 @@ export interface StackFile {
   readonly unreadSecrets?: readonly SecretKey[];
   /** The keys whose value is encrypted, or contains an encrypted value. */
   readonly encryptedKeys: readonly string[];
-  /** The file's YAML source. It is missing if the settings come from a program's arguments. */
+  /** The file's YAML source, if it is known. A program's arguments, for example, have none. */
   readonly text?: StackText | undefined;
   /** The YAML tags in the file that Pulumi has silently dropped. A tag is the first word of an unquoted value that begins with `!`. */
   readonly tags?: readonly StackTag[] | undefined;
-  /** The size of the settings and secrets in JSON, without the project's name before each key. sizeProblems.ts checks it against a limit. */
+  /** The size of the settings and secrets in JSON, without the project's name before each key. sizeProblems.ts has its limit. */
   readonly bytes?: number;
 }
 
@@ -82,7 +82,7 @@ export function splitSecrets<T>(all: Readonly<Record<string, T>>): {
   };
 }
 
-/** Parses one value. Pulumi passes objects, lists and booleans as JSON, and other values as plain text. A text like "1.30" stays a text. */
+/** Parses one value. Pulumi passes objects, lists and booleans as JSON, and other values as plain text. A number like 1.30 stays a text. */
 function parseValue(text: string): unknown {
   const value = jsonIn(text);
   return value === undefined || typeof value === "number" ? text : value;

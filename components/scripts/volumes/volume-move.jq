@@ -90,7 +90,8 @@ def scarce_resources($node; $staying): . as $pods | ("pods", ([.[] | .requests[]
   | $resource;
 
 # Takes a node, and gives the first reason why it could not run the pods in $users, or null. $staying are all other pods that have a node.
-# Most sentences have no `if`: in jq, a string yields nothing if one of its `\(…)` yields nothing, so it only appears if its reason applies.
+# Most sentences have no `if`: in jq, a string yields nothing if one of its `\(…)` yields nothing. So a sentence only appears
+# if its reason applies.
 def why_not_on($users): . as $node | [$cluster.onNode[][] | select(.node and (.ending | not) and (.uid | IN($users[].uid) | not))] as $staying
   | first((select(.ready | not) | "it is not Ready"),
     (select(.cordoned and ($users == [] or any($users[]; tolerates_cordon | not))) | "it is cordoned"),

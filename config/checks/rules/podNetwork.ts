@@ -25,7 +25,7 @@ export function podAddressProblems({
     }));
 }
 
-/** Checks that Services are implemented exactly once: by kube-proxy or by Cilium. Any other pod network than ours is not checked. */
+/** Checks that Services are implemented exactly once: by kube-proxy or by Cilium. Only flannel and Cilium are checked. */
 export function kubeProxyProblems({
   kubernetes,
   network: { cni },

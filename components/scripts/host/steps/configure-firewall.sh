@@ -7,7 +7,7 @@
 # Uses lib/files.sh (write_if_changed), lib/reload.sh (write_unit).
 : "${HOST_NAME:?}" "${RULES:?}" "${HOSTS?}" "${DISMISS:=}"
 
-# Pulumi only erases a removed host after all steps, and until then a removed load balancer may still forward connections. GRACE covers that.
+# GRACE covers the time after all steps until Pulumi erases a removed host. Until then, a removed load balancer may forward connections.
 GRACE=2m
 
 main() {
