@@ -45,7 +45,7 @@ function ownersOfPorts(settings: PortSettings): Map<number, string> {
   // While the cluster moves to a new endpoint on the same hosts, those hosts still serve the former endpoint's port.
   const former = sharedFormerBalancerOf(settings);
   if (former) owners.set(former.port, "formerLoadBalancer.port");
-  // Only a load balancer that kubeadm-ha runs has a `port`. With any other kind no port is forwarded, and this map is not consulted.
+  // The kind `none` has no `port`. Only HAProxy and nginx forward ports, so the `else` below only matters for nginx.
   if ("port" in loadBalancer) owners.set(loadBalancer.port, "loadBalancer.port");
   if (loadBalancer.kind === "haproxy")
     owners.set(loadBalancer.metrics.port, "loadBalancer.metrics.port");
