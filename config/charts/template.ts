@@ -54,10 +54,10 @@ export function renderWithHelm(
   // Some charts have their upgrade hooks only in an upgrade, so a chart that asks for `.Release.IsUpgrade` is also rendered as an upgrade.
   // Packed subcharts are not searched: finding more hooks would change the revision of releases that are installed already. The plan warns
   // of their hooks instead.
-  const asksForUpgrade = [...archive.files].some(
+  const readsIsUpgrade = [...archive.files].some(
     ([path, text]) => !path.includes(".tgz/") && /\bIs(Upgrade|Install)\b/.test(text),
   );
-  const upgraded = asksForUpgrade ? run({ isUpgrade: true }) : installed;
+  const upgraded = readsIsUpgrade ? run({ isUpgrade: true }) : installed;
   // Some charts refuse an upgrade in which `lookup` does not find their Secret. Their hooks then come from the installation.
   return renderingOf(
     installed.stdout,

@@ -22,19 +22,19 @@ function fillEmptySections(value: unknown, schemas: readonly unknown[]): unknown
     return value.map((entry, i) => fillEmptySections(entry, schemasBelow(i)));
   return Object.fromEntries(
     Object.entries(value).flatMap(([key, inner]: [string, unknown]) => {
-      const schema = schemas
+      const keySchema = schemas
         .map((candidate) => schemaKeysOf(candidate) ?? {})
         .find((keys) => Object.hasOwn(keys, key))?.[key] as z.ZodType | undefined;
       // The schema does not list this key: it is a typo, which validation reports, or it belongs to a free-form map.
-      if (schema === undefined) return [[key, inner]];
+      if (keySchema === undefined) return [[key, inner]];
       // Pulumi passes an empty key directly below `config:` as an empty text.
-      const empty =
-        inner === null || inner === "" ? emptyValueOf(schemaVariantsOf(schema)[0]) : undefined;
+      const emptySection =
+        inner === null || inner === "" ? emptyValueOf(schemaVariantsOf(keySchema)[0]) : undefined;
       // The key has a value, or is not a section.
-      if (empty === undefined) return [[key, fillEmptySections(inner, schemasBelow(key))]];
+      if (emptySection === undefined) return [[key, fillEmptySections(inner, schemasBelow(key))]];
       // An empty section with a default is dropped, so that the default applies. Any other becomes `[]` or `{}`.
-      const hasDefault = schema.safeParse(undefined).data !== undefined;
-      return hasDefault ? [] : [[key, empty]];
+      const hasDefault = keySchema.safeParse(undefined).data !== undefined;
+      return hasDefault ? [] : [[key, emptySection]];
     }),
   );
 }

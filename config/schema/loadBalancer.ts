@@ -150,7 +150,7 @@ function formerKeys<K extends string>(name: K) {
   };
 }
 
-const formerPlace = {
+const formerInstallationKeys = {
   hosts: z
     .array(host)
     .default([])
@@ -173,8 +173,8 @@ const formerPlace = {
 export const formerLoadBalancer = z.discriminatedUnion(
   "kind",
   [
-    haproxy.extend({ ...formerKeys("haproxy"), ...formerPlace }),
-    nginx.extend({ ...formerKeys("nginx"), ...formerPlace }),
+    haproxy.extend({ ...formerKeys("haproxy"), ...formerInstallationKeys }),
+    nginx.extend({ ...formerKeys("nginx"), ...formerInstallationKeys }),
     z.strictObject(formerKeys("existing")),
   ],
   {

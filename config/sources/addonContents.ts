@@ -51,19 +51,19 @@ export interface AddonContents {
 }
 
 /** A CRD's schema is only shown up to this length in JSON. */
-const longestSchema = 2000;
+const maxShownSchemaLength = 2000;
 
 /**
  * Reads an add-on's manifest and hooks.
  *
- * @param shown the add-on for the preview. For a chart with secret values, that is a second rendering with dummy values in their place.
+ * @param addonToShow the add-on for the preview. For a chart with secret values, that is a second rendering with dummy values in their place.
  */
-export function readContents(addon: Addon, shown = addon): AddonContents {
+export function readContents(addon: Addon, addonToShow = addon): AddonContents {
   const parts = partsOf(addon);
   const { manifest = [], ...hooks } = mapObjects(parts, (object) =>
     listedObjectOf(object, addon.namespace),
   );
-  const shownParts = shown === addon ? parts : partsOf(shown);
+  const shownParts = addonToShow === addon ? parts : partsOf(addonToShow);
   return {
     objects: manifest,
     hooks,
@@ -145,7 +145,10 @@ function previewOf(object: ManifestObject): unknown {
   const versions = kindDefinedBy(object) && valueAt(value, "spec.versions");
   if (!Array.isArray(versions)) return withoutSecretData(value);
   const shortened = versions.map((version: unknown) => {
-    if (!isTree(version) || JSON.stringify(version["schema"] ?? "").length <= longestSchema) {
+    if (
+      !isTree(version) ||
+      JSON.stringify(version["schema"] ?? "").length <= maxShownSchemaLength
+    ) {
       return version;
     }
     return { ...version, schema: `[too long to show; digest ${digestOf(version["schema"])}]` };

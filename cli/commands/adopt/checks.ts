@@ -25,7 +25,7 @@ export async function checkPlannedStackFile(
   file: StackFile,
   cluster: FoundCluster,
   description: WholeDescription,
-  [access, connections]: readonly [SshRoute, Connections],
+  [sshRoute, connections]: readonly [SshRoute, Connections],
 ): Promise<Finding[]> {
   const fileConflicts = Object.entries(description.files)
     .filter(([name, text]) => existsSync(name) && readLocalFile(name) !== text)
@@ -49,7 +49,7 @@ export async function checkPlannedStackFile(
     );
   const warnings = warningsOf(file, settings.spec).map((text) => findingIn("note", text));
   const hostFindings =
-    forbiddenChanges.length > 0 ? [] : await preflightFindings(settings, access, connections);
+    forbiddenChanges.length > 0 ? [] : await preflightFindings(settings, sshRoute, connections);
   return [...fileConflicts, ...forbiddenChanges, ...warnings, ...hostFindings];
 }
 
@@ -97,11 +97,11 @@ function obstaclesOfProblem({ path, message }: Problem, { findings }: WholeDescr
 
 async function preflightFindings(
   settings: StackSettings,
-  access: SshRoute,
+  sshRoute: SshRoute,
   connections: Connections,
 ): Promise<Finding[]> {
   try {
-    const checking = preflight(settings, access, connections);
+    const checking = preflight(settings, sshRoute, connections);
     const { problems, warnings } = await withProgress("checking the requirements", checking);
     return [
       ...problems.flatMap(unmetRequirements),

@@ -58,7 +58,7 @@ export async function describeCluster(
   const nodes = [...cluster.controlPlanes, ...cluster.workers];
   const parts: Description[] = [describeBasics(cluster), describeDualStack(cluster)];
   // If kubeadm's configuration has no pod subnet, `planned` is the cluster with the one that the user has given.
-  const planned = withPodSubnet(cluster, overrides);
+  const clusterWithPodSubnet = withPodSubnet(cluster, overrides);
   let isComplete = true;
   const add = async (work: Promise<Description>): Promise<void> => {
     try {
@@ -69,12 +69,17 @@ export async function describeCluster(
     }
   };
   // Each node's digest of its settings is taken before they are read, so that the takeover notices any later edit.
-  const asking = forAllHosts(nodes, async (host) => [host.address, await digestOf(host)] as const);
-  const digests = new Map(await withProgress("asking the nodes for their settings", asking));
+  const pendingDigests = forAllHosts(
+    nodes,
+    async (host) => [host.address, await digestOf(host)] as const,
+  );
+  const digests = new Map(
+    await withProgress("asking the nodes for their settings", pendingDigests),
+  );
   const readNodes = async (): Promise<void> => {
     await add(describeFormerStack(cluster, overrides));
     await add(describePodSubnet(cluster, overrides));
-    for (const describe of describers) await add(describe(planned));
+    for (const describe of describers) await add(describe(clusterWithPodSubnet));
   };
   await withProgress("reading the nodes", readNodes());
   // This describer runs without a progress line, because it may log in to further hosts, and ask whether to trust them.

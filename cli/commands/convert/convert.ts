@@ -47,10 +47,10 @@ export async function convert(
   }
 
   const plan = await planConversion(cluster, options);
-  const lines = planLines(plan);
+  const planText = planLines(plan);
   // A dry run shows its plan even if there are obstacles, and then fails for them like a real conversion.
   if (options.dryRun === true) {
-    say(...(lines.length > 0 ? lines : [nothingToConvert]));
+    say(...(planText.length > 0 ? planText : [nothingToConvert]));
     say(...adoptionLines(await examineAfterwards(cluster, plan)));
   }
   if (plan.obstacles.length > 0) throw new Failure(plan.obstacles.join("\n"));
@@ -60,8 +60,8 @@ export async function convert(
   // That wait is finished first.
   const stillWaiting = plan.nodes.filter((node) => unfinishedTurnOf(node) === "returned");
   for (const node of stillWaiting) await turns.end(node, "drain");
-  if (lines.length === 0) return say(nothingToConvert);
-  say(...lines);
+  if (planText.length === 0) return say(nothingToConvert);
+  say(...planText);
   await confirm("Convert this cluster?");
 
   // Packages are downloaded everywhere before any drain. A node without a turn may also need programs, to run the other nodes' turns.
@@ -78,14 +78,14 @@ export async function convert(
   if (plan.endpoint !== "") await moveToEndpoint(plan, turns);
   // The cluster's ConfigMaps, such as kubeadm's and kube-proxy's, come last. "" means that the endpoint or the directory stays.
   if (plan.endpoint !== "" || plan.keysDirectory !== "") {
-    const records = {
+    const parameters = {
       KEYS_FOLDER: plan.keysDirectory,
       ENDPOINT: plan.endpoint,
       MOVES_CALICO: plan.movesCalico ? "yes" : "no",
     } as const;
     const printed = await withProgress(
       "changing the ConfigMaps",
-      plan.controlPlanes[0].run("convert-records", records),
+      plan.controlPlanes[0].run("convert-records", parameters),
     );
     for (const warning of warningsIn(printed)) say(`warning: ${warning}`);
   }

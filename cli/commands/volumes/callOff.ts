@@ -24,29 +24,29 @@ export interface CallOffPlan {
 export async function planCallOff(
   site: VolumeSite,
   inventory: Inventory,
-  recorded: Move,
+  recordedMove: Move,
 ): Promise<CallOffPlan> {
-  const { from, to } = recorded;
-  const deletedClaims = deletedClaimsOf(inventory, recorded);
+  const { from, to } = recordedMove;
+  const deletedClaims = deletedClaimsOf(inventory, recordedMove);
   // Binding the volume of a deleted claim again could let Kubernetes delete its directory, which the user may have meant to keep.
-  const volumes = recorded.volumes.map((volume) =>
+  const volumes = recordedMove.volumes.map((volume) =>
     deletedClaims.includes(volume.claim) ? withRetainPolicy(volume) : volume,
   );
-  const move = { ...recorded, volumes };
+  const move = { ...recordedMove, volumes };
   const claims = claimsOf(volumes);
   const paths = volumes.map(({ path }) => path);
   const sourceStates = await directoryStatesOn(site, from, paths);
-  const sourceHasAllAs = (...states: string[]): boolean =>
+  const allSourcesAreIn = (...states: string[]): boolean =>
     paths.every((_, i) => sourceStates[i]?.some((state) => states.includes(state)));
 
   // In the usual case the source has handed nothing over, so no pod can have written on the target.
-  if (sourceHasAllAs("live", "outgoing")) {
+  if (allSourcesAreIn("live", "outgoing")) {
     const rebinds = !claims.every((claim) => isBoundTo(inventory, from, claim));
     return { move, rebinds, hasSource: true, losesWrites: false };
   }
 
   // Otherwise the source has handed a volume over, or has lost it. The target's directories then decide.
-  const hasSource = sourceHasAllAs("live", "outgoing", `sent-to-${to}`);
+  const hasSource = allSourcesAreIn("live", "outgoing", `sent-to-${to}`);
   const targetPaths = volumes.map(({ targetPath }) => targetPath);
   const targetStates = await directoryStatesOn(site, to, targetPaths);
   const isVerified = targetPaths.every((_, i) => targetStates[i]?.includes("verified"));
@@ -123,7 +123,9 @@ export async function unrecordedMoveOf(
   const from = volumes[0]?.node;
   if (from === undefined) return undefined;
   const paths = volumes.map(({ path }) => path);
-  const copies = await directoryStatesOn(site, from, paths);
-  const aside = volumes.filter((_, i) => copies[i]?.includes("outgoing"));
-  return aside.length === 0 ? undefined : { from, to: "", volumes: aside, running: 0, ready: [] };
+  const states = await directoryStatesOn(site, from, paths);
+  const outgoingVolumes = volumes.filter((_, i) => states[i]?.includes("outgoing"));
+  return outgoingVolumes.length === 0
+    ? undefined
+    : { from, to: "", volumes: outgoingVolumes, running: 0, ready: [] };
 }

@@ -16,14 +16,14 @@ interface Image {
 }
 
 /** Splits a reference such as example.com/k8s/etcd:3.6.4-0 into the repository "example.com/k8s", the name "etcd" and the tag. */
-function imageIn(reference: unknown): Image {
+function parseImage(reference: unknown): Image {
   const [, repository = "", name = "", tag = ""] =
     /^(?:([^@]*)\/)?([^/:@]*):?(.*)$/.exec(String(reference)) ?? [];
   return { repository, name, tag };
 }
 
 function imageOf(staticPod: StaticPod): Image {
-  return imageIn(containerOf(staticPod)["image"]);
+  return parseImage(containerOf(staticPod)["image"]);
 }
 
 /** The repository that most of these pods use. kubeadm has only one such setting for all control plane nodes. */
@@ -49,17 +49,17 @@ export function imageSettings(
   kubeadmsEtcd: StaticPod | undefined,
   report: Report,
 ): Tree {
-  const members = pods.filter(({ component }) => component === "etcd");
+  const etcdPods = pods.filter(({ component }) => component === "etcd");
   const imageRepository =
-    commonRepository(pods.filter((pod) => !members.includes(pod))) ?? upstreamRegistry;
-  const etcdRepository = commonRepository(members) ?? imageRepository;
+    commonRepository(pods.filter((pod) => !etcdPods.includes(pod))) ?? upstreamRegistry;
+  const etcdRepository = commonRepository(etcdPods) ?? imageRepository;
   // Without such a kubeadm, our own list of kubeadm's images tells the tag. etcd's image is its last.
   const defaultTag = (
-    kubeadmsEtcd ? imageOf(kubeadmsEtcd) : imageIn(kubeadmImages(version, {}, true).at(-1))
+    kubeadmsEtcd ? imageOf(kubeadmsEtcd) : parseImage(kubeadmImages(version, {}, true).at(-1))
   ).tag;
   // The newest tag wins, because an older etcd may not read what a later release has written.
-  const [imageTag = defaultTag] = members
-    .map((member) => imageOf(member).tag)
+  const [imageTag = defaultTag] = etcdPods
+    .map((etcdPod) => imageOf(etcdPod).tag)
     .filter((tag) => /^v?\d+\.\d+\.\d+/.test(tag))
     .toSorted((a, b) => b.localeCompare(a, "en", { numeric: true }));
   if (imageTag !== defaultTag) {
@@ -85,9 +85,9 @@ export function imageSettings(
  * but would also keep it through every upgrade.
  */
 export function withRenderedImage(intent: Intent, rendered: StaticPod, report: Report): Intent {
-  const has = String(containerOf(intent)["image"]);
-  const gets = String(containerOf(rendered)["image"]);
-  if (has === gets) return intent;
+  const runningImage = String(containerOf(intent)["image"]);
+  const renderedImage = String(containerOf(rendered)["image"]);
+  if (runningImage === renderedImage) return intent;
   const { component } = intent;
   // A digest is cut off, because its digits would be taken for a version.
   const versionOf = (pod: StaticPod) => coerce(imageOf(pod).tag.replace(/(^|@)sha256:.*/, ""));
@@ -99,7 +99,7 @@ export function withRenderedImage(intent: Intent, rendered: StaticPod, report: R
     after &&
     (component === "etcd" ? before.minor !== after.minor : before.version !== after.version);
   if (isOtherVersion) {
-    const what = `${component} runs ${has}, and the cluster's settings give ${gets}`;
+    const what = `${component} runs ${runningImage}, and the cluster's settings give ${renderedImage}`;
     report(
       "obstacle",
       what,
@@ -107,10 +107,10 @@ export function withRenderedImage(intent: Intent, rendered: StaticPod, report: R
     );
   } else {
     const fix = `make sure that the host can pull it; kubernetes.cluster.imageRepository names one registry for all`;
-    report("loss", `${component} runs the image ${has}, and gets ${gets}`, fix);
+    report("loss", `${component} runs the image ${runningImage}, and gets ${renderedImage}`, fix);
   }
   return {
-    ...withPodChanges(intent, { image: gets }),
+    ...withPodChanges(intent, { image: renderedImage }),
     reasons: [...intent.reasons, "it gets another image"],
   };
 }

@@ -50,10 +50,10 @@ export async function withApt<T>(
   const lists = path.join(cache, "lists");
   fs.mkdirSync(path.join(lists, "partial"), { recursive: true, mode: 0o700 });
   // Only its owner can read this directory, because the proxy's URL may have a password.
-  const etc = fs.mkdtempSync(path.join(tmpdir(), "kubeadm-ha-apt-"));
+  const configDirectory = fs.mkdtempSync(path.join(tmpdir(), "kubeadm-ha-apt-"));
   try {
-    const env = { APT_CONFIG: await configure(etc, cache, architecture) };
-    await writeSources(etc, sources, env);
+    const env = { APT_CONFIG: await configure(configDirectory, cache, architecture) };
+    await writeSources(configDirectory, sources, env);
     const update = ["update", "--error-on=any", "-o", "pkgCacheFile::Generate=false"];
     await withProgress(
       `reading the lists of packages for ${architecture}`,
@@ -76,7 +76,7 @@ export async function withApt<T>(
       download: (url, file, sha256) => download(url, file, env, sha256),
     });
   } finally {
-    fs.rmSync(etc, { recursive: true, force: true });
+    fs.rmSync(configDirectory, { recursive: true, force: true });
   }
 }
 
@@ -103,17 +103,21 @@ async function download(
 }
 
 /** Writes apt's configuration, and returns its path. From this machine it takes only the settings for HTTP, such as a proxy. */
-async function configure(etc: string, cache: string, architecture: Architecture): Promise<string> {
+async function configure(
+  configDirectory: string,
+  cache: string,
+  architecture: Architecture,
+): Promise<string> {
   for (const parts of ["apt.conf.d", "preferences.d", "sources.list.d"]) {
-    fs.mkdirSync(path.join(etc, parts));
+    fs.mkdirSync(path.join(configDirectory, parts));
   }
   // With an empty status file, apt believes that no package is installed, and so resolves every dependency.
-  fs.writeFileSync(path.join(etc, "status"), "");
+  fs.writeFileSync(path.join(configDirectory, "status"), "");
   const settings = Object.entries({
-    "Dir::Etc": etc,
+    "Dir::Etc": configDirectory,
     "Dir::State": cache,
-    "Dir::State::status": path.join(etc, "status"),
-    "Dir::Cache": etc,
+    "Dir::State::status": path.join(configDirectory, "status"),
+    "Dir::Cache": configDirectory,
     "APT::Architecture": architecture,
     "APT::Architectures": architecture,
     "APT::Install-Recommends": false,
@@ -132,7 +136,7 @@ async function configure(etc: string, cache: string, architecture: Architecture)
     "Acquire::http",
     "Acquire::https",
   ]);
-  const file = path.join(etc, "bundle.conf");
+  const file = path.join(configDirectory, "bundle.conf");
   fs.writeFileSync(file, httpSettings + settings.join(""));
   return file;
 }
@@ -153,13 +157,13 @@ async function downloadKeyring(
 
 /** Writes sources.list and its keys into `etc`. Each key is fetched once, and is only trusted for its own sources. */
 async function writeSources(
-  etc: string,
+  configDirectory: string,
   sources: readonly AptRepository[],
   env: AptEnvironment,
 ): Promise<void> {
   const lines = [];
   for (const [i, key] of [...new Set(sources.map((source) => source.key))].entries()) {
-    const copy = path.join(etc, `key-${i}`);
+    const copy = path.join(configDirectory, `key-${i}`);
     if (typeof key !== "string") await downloadKeyring(key.ofKubernetes, copy, env);
     else if (/^https?:\/\//.test(key)) await download(key, copy, env);
     else fs.copyFileSync(key, copy);
@@ -169,7 +173,7 @@ async function writeSources(
     const signed = sources.filter((source) => source.key === key);
     lines.push(...signed.map(({ entry }) => `deb [signed-by=${file}] ${entry}\n`));
   }
-  fs.writeFileSync(path.join(etc, "sources.list"), lines.join(""));
+  fs.writeFileSync(path.join(configDirectory, "sources.list"), lines.join(""));
 }
 
 /** What to do about apt's messages whose cause is known. */
