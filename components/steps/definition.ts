@@ -17,11 +17,12 @@ export type Service =
   | "pod-network";
 
 /**
- * What the change of a parameter does to a member of the cluster. tests/components/plan/changedSteps.test.ts checks that the plan agrees.
+ * What happens on a host of a running cluster when a parameter changes. tests/components/plan/changedSteps.test.ts checks that the plan
+ * reports the same.
  *
  * - `harmless`: nothing restarts, or the value only changes together with something else that the plan reports, such as a new machine.
  * - `read`: the code in components/plan/ reads the value, and reports what its change does.
- * - a service: any change restarts or reloads that service, and the plan names `why`.
+ * - a service: any change restarts or reloads that service. The plan prints `why` as the reason.
  */
 export type Effect<S extends Service = Service> =
   "harmless" | "read" | { readonly service: S; readonly why: string };
@@ -32,7 +33,7 @@ export interface Parameter<Value extends string = string, IsOptional extends boo
   /** Whether an empty value is left out of the step's input. An `undefined` value is always left out. */
   readonly omitsEmpty?: true;
   readonly effect?: Effect;
-  /** Never set: it only carries the type. */
+  /** This field is never set. It only tells the compiler which values the parameter takes. */
   readonly value?: Value;
 }
 
@@ -46,7 +47,10 @@ export function optional<Value extends string = string>(): Parameter<NoInfer<Val
   return { isOptional: true, omitsEmpty: true };
 }
 
-/** Like {@link optional}, but an empty value is written. Only for parameters that released versions have written so. */
+/**
+ * A parameter that is only left out if it is `undefined`. Use it only where a released version has written empty values: leaving those out
+ * would change the step's input, and run the step again.
+ */
 export function ifGiven(): Parameter<string, true> {
   return { isOptional: true };
 }
@@ -78,7 +82,7 @@ export const restarts = <S extends Service, P extends Parameter>(
   parameter: P,
 ): P & { effect: Effect<S> } => ({ ...parameter, effect: { service, why } });
 
-/** Parameters by name, in the order of the step's standard input. That order is stored state: another order runs the step again. */
+/** Parameters by name, in the order of the step's standard input. Pulumi's state keeps that input, so another order runs the step again. */
 export type ParameterTable = Readonly<Record<string, Parameter>>;
 
 /** The parameters of a step that can restart these services. A new parameter does not compile until it states its effect. */
@@ -86,29 +90,30 @@ export type WithEffects<S extends Service = never> = Readonly<
   Record<string, Parameter & { readonly effect: Effect<S> }>
 >;
 
-/** All that kubeadm-ha knows of a step. Its script is `components/scripts/<subject>/steps/<step>.sh`, which also chooses its lock. */
+/** The definition of a step. Its script is `components/scripts/<subject>/steps/<step>.sh`, and decides itself which lock it takes. */
 export interface StepDefinition {
   /** The roles of the hosts on which `prepare` installs the script. Default: none, for a step that is sent with its {@link program}. */
   readonly roles?: readonly Role[];
   /**
-   * Which shared scripts are sent on standard input together with the step's own. That bundle, the step's "program", works whichever
-   * scripts the host has installed, or without any. A run prefers the installed script.
+   * Lets the step's script be sent on standard input, together with shared scripts. That bundle is the step's "program". It does not depend
+   * on the scripts that the host has installed. If the step also has {@link roles}, a run prefers the installed script.
+   * The value says which shared scripts are sent:
    *
    * - `role`: the shared scripts of the host's role.
    * - `inspection`: a few helpers for reading.
    * - `conversion`: the shared scripts of a control plane, and those of `kubeadm-ha convert`.
    * - `short`: only the scripts in {@link needs}, without comments, because Pulumi's state keeps the program.
-   * - `lock`: only the scripts in {@link needs}. Such a step runs every few seconds, and writes nothing to the journal.
-   * - `stream`: only the scripts in {@link needs}. Data may follow the program, so the step may take a week.
+   * - `lock`: only the scripts in {@link needs}. This is for a step that runs every few seconds, so it writes nothing to the journal.
+   * - `stream`: only the scripts in {@link needs}. Data may follow the program on standard input, so the step's time limit is a week.
    */
   readonly program?: "role" | "inspection" | "conversion" | "short" | "lock" | "stream";
   /** Further scripts of that program, in the order in which they are loaded. */
   readonly needs?: readonly string[];
-  /** systemd or another program on the host starts the installed script, so the sudo rule does not name it. */
+  /** systemd or another program on the host starts the installed script. So the sudo rule for the SSH user need not allow this step. */
   readonly isStartedOnHost?: true;
   /** The step may take an hour instead of 15 minutes: it downloads, drains, handles a database, or waits for the user's objects. */
   readonly isLong?: true;
-  /** The step begins to disturb a host. Before a CLI command runs the step, it confirms that it holds the cluster's lock. */
+  /** The step begins to disturb a host. A CLI command first confirms that it still holds the cluster's lock, and only then runs the step. */
   readonly disturbs?: true;
   /**
    * The endings of the names of the step's Commands, such as `update` in `cluster-cp1-update`, with the usual ending first. Default: the
@@ -122,18 +127,18 @@ export interface StepDefinition {
    * repeating the step, under the first name in {@link resources}. This flag implies `isRepeatedWith: "its host"`.
    */
   readonly hasBaseline?: true;
-  /** After a run that did not finish, the step runs once more if that run was to change this part: the host, the cluster or the add-ons. */
+  /** A run that did not finish makes the next run repeat this step, if the unfinished run was to change the part that is named here. */
   readonly isRepeatedWith?: "its host" | "the cluster" | "the add-ons";
-  /** What the script reads. `HOST_NAME` comes first, unless the table gives it another place. */
+  /** The variables that the script reads. Every step also gets `HOST_NAME`, which comes first unless this table lists it elsewhere. */
   readonly parameters: ParameterTable;
   /**
-   * No script reads these values: when one changes, the step runs again, and `pulumi preview --diff` shows why. A Command may leave any
-   * out.
+   * Values that no script reads. When one of them changes, the step runs again, and `pulumi preview --diff` shows why. A Command need not
+   * give all of them.
    */
   readonly runsAgainFor?: ParameterTable;
 }
 
-/** Checks the definitions of a subject, and keeps their exact types. */
+/** Returns the definitions unchanged. The call lets the compiler check them, and keep their exact types. */
 export function defineSteps<const Steps extends Readonly<Record<string, StepDefinition>>>(
   steps: Steps,
 ): Steps {

@@ -1,6 +1,8 @@
-// Defines the steps for etcd. `parameters` are the variables of a step's script, and `resources` the endings of its names in Pulumi. No
-// script reads a value in `runsAgainFor`: its change only makes the step run again. `harmless` and `readByPlan` tell the plan what a
-// changed parameter does. definition.ts has the other fields, and text/records.ts the `…Lines` functions.
+// Defines the steps for etcd. definition.ts explains all fields. In short:
+// - `roles` says on which hosts the step's script is installed, and `resources` has the endings of the step's names in Pulumi.
+// - `parameters` are the variables of the script. No script reads a value in `runsAgainFor`: its change only makes the step run again.
+// - `harmless` marks a parameter whose change needs no line in the plan. For a `readByPlan` parameter, the plan's own code writes the line.
+// The shared groups of roles (`etcdHosts`, `etcdMembers`) and of parameters (`etcdMember`, `afterRestore`, …) are in common.ts.
 import {
   afterRestore,
   controlPlanes,
@@ -57,7 +59,7 @@ export const etcdSteps = defineSteps({
       ADDRESS: required(),
       /** What becomes of the CAs that the host has trusted so far. */
       FORMER: required<"keep" | "drop">(),
-      /** The addresses of the hosts with `gone: true`, separated by spaces; may be empty. */
+      /** The addresses of the hosts whose entry in the stack file has `gone: true`, separated by spaces; may be empty. */
       GONE: required(),
     },
   },
@@ -94,9 +96,9 @@ export const etcdSteps = defineSteps({
       ETCD_VERSION: required(),
       /** A new version of Kubernetes makes the step take a snapshot. */
       KUBERNETES_VERSION: required(),
-      /** The wanted members, as `etcdMemberLines` writes them. */
+      /** The wanted members, a line `NAME ADDRESS IDENTITY` each (`etcdMemberLines`). */
       MEMBERS: required(),
-      /** Given if the members get this release first. */
+      /** A patch release that the members must run before etcd's next minor version. It is only given if they need that upgrade first. */
       INTERMEDIATE_ETCD: optional(),
     },
     runsAgainFor: afterRestore,
@@ -108,7 +110,7 @@ export const etcdSteps = defineSteps({
     hasBaseline: true,
     parameters: {
       ...etcdMember,
-      /** If this release is given, the step only upgrades a member to it. The next four parameters are for its download. */
+      /** If this patch release is given, the step only upgrades a member to it. The next four parameters are for its download. */
       INTERMEDIATE_ETCD: readByPlan(optional()),
       ETCD_SOURCE: harmless(optional()),
       SHA256_AMD64: harmless(ifGiven()),
@@ -122,7 +124,7 @@ export const etcdSteps = defineSteps({
   "reconcile-etcd-members": {
     roles: etcdHosts,
     resources: ["etcd-reconcile-members"],
-    /** `MEMBERS` has the wanted members, as `joinedEtcdLines` writes them. */
+    /** `MEMBERS` has the wanted members, a line `NAME ADDRESS ID MODE` each (`joinedEtcdLines`). */
     parameters: { CLUSTER_ID: required(), MEMBERS: required() },
     runsAgainFor: { CHECKED: required(), ...afterRestore },
   },
@@ -131,18 +133,22 @@ export const etcdSteps = defineSteps({
     roles: controlPlanes,
     resources: ["etcd-guard"],
     hasBaseline: true,
-    /** `GUARD_PROGRAM` is the script that keeps the node's API server away from unhealthy members: see `etcdGuard`. */
+    /** `GUARD_PROGRAM` is the script that the service runs, as `etcdGuard` renders it. */
     parameters: { GUARD_PROGRAM: required() },
   },
   /** Prints what etcd's members say of themselves, for `kubeadm-ha etcd members`. */
   "list-etcd-members": { roles: etcdMembers, parameters: members },
-  /** `program` sends the current script along, because the installed script of version 1.1.0 would defragment all members at each call. */
+  /**
+   * Frees the unused space in etcd's databases, for `kubeadm-ha etcd defragment`. With `program`, the current script is sent along,
+   * because the script that kubeadm-ha 1.1.0 has installed would defragment all members at each call.
+   */
   "defragment-etcd": {
     program: "role",
     isLong: true,
     disturbs: true,
     parameters: {
       ...members,
+      /** `begin` lists the members in their order, `member` defragments one of them, and `end` disarms the alarm NOSPACE. */
       ACTION: required<"begin" | "member" | "end">(),
       /** The next two parameters are only for the action `member`. */
       MEMBER_ID: optional(),
@@ -157,7 +163,7 @@ export const etcdSteps = defineSteps({
       /** The member's host, as the stack file has it. */
       MEMBER_NAME: required(),
       MEMBER_ADDRESS: required(),
-      /** The number that `hold` has printed. Without it, `release` does not wait for the API server. */
+      /** How many connections the API server had to the member, as `hold` has printed. If given, `release` waits until they are back. */
       CONNECTIONS: optional(),
     },
   },
@@ -165,7 +171,10 @@ export const etcdSteps = defineSteps({
   "guard-existing-etcd": {
     roles: controlPlanes,
     parameters: {
-      /** `restart` and `fault` fail if etcd cannot stand that host's restart or failure. `return` waits until its member serves again. */
+      /**
+       * `restart` fails if etcd cannot stand a restart of the guarded host, and `fault` fails if etcd has no quorum without that host.
+       * `return` waits until the host's member serves again.
+       */
       ACTION: required<"restart" | "fault" | "return">(),
       /** The host that leaves service or returns. */
       GUARDED_NAME: required(),

@@ -1,4 +1,4 @@
-// Calls `helm template` for one chart.
+// Renders one of the stack file's charts with `helm template`, on the user's machine. A `ChartEntry` is the add-on that names the chart.
 import type { ChartEntry } from "../facts/charts";
 import { readLocalFile } from "../sources/readLocalFile";
 import type { Archive } from "./archive";
@@ -7,6 +7,7 @@ import type { Helm, HelmResult } from "./helm";
 
 /** What a chart learns of its cluster. */
 export interface Capabilities {
+  /** The version of Kubernetes. */
   readonly kubernetes: string;
   /** The APIs that the cluster serves, as `GROUP/VERSION` and `GROUP/VERSION/KIND`. */
   readonly apis: readonly string[];
@@ -18,7 +19,7 @@ export interface TemplateCall extends Capabilities {
   readonly values: unknown;
   /** Whether the values need not fit the chart's schema. Default: false. */
   readonly skipsSchema?: boolean;
-  /** The time zone. Default: UTC. */
+  /** The time zone in which Helm runs. Callers render in two zones to find out whether a chart uses the time. Default: UTC. */
   readonly zone?: string;
 }
 
@@ -40,7 +41,7 @@ export function isHelmError(result: Rendering | HelmError): result is HelmError 
   return typeof result === "string";
 }
 
-/** Renders a chart into its objects and hooks. */
+/** Renders a chart into its objects and hooks. The objects always come from a rendering as an installation. */
 export function renderWithHelm(
   helm: Helm,
   entry: ChartEntry,
@@ -51,14 +52,14 @@ export function renderWithHelm(
     runHelmTemplate(helm, entry, archive.path, { ...call, ...overrides });
   const installed = run({ includesCrds: entry.chart.skipCrds !== true });
   if (installed.error !== undefined) return installed.error;
-  // Some charts have their upgrade hooks only in an upgrade, so a chart that asks for `.Release.IsUpgrade` is also rendered as an upgrade.
-  // Packed subcharts are not searched: finding more hooks would change the revision of releases that are installed already. The plan warns
-  // of their hooks instead.
+  // Some charts only render their upgrade hooks in an upgrade. So a chart that reads `.Release.IsUpgrade` or `.Release.IsInstall` is
+  // rendered a second time, as an upgrade. Packed subcharts (.tgz) are not searched for these words: finding more hooks would change the
+  // revision of releases that are installed already. The plan warns of the hooks of such subcharts instead.
   const readsIsUpgrade = [...archive.files].some(
     ([path, text]) => !path.includes(".tgz/") && /\bIs(Upgrade|Install)\b/.test(text),
   );
   const upgraded = readsIsUpgrade ? run({ isUpgrade: true }) : installed;
-  // Some charts refuse an upgrade in which `lookup` does not find their Secret. Their hooks then come from the installation.
+  // Some charts fail in an upgrade because Helm's `lookup` does not find their Secret. Their hooks then come from the installation.
   return renderingOf(
     installed.stdout,
     (upgraded.error === undefined ? upgraded : installed).stdout,
@@ -76,6 +77,7 @@ export function runHelmTemplate(
   const { release, namespace, chart } = entry;
   const file = helm.write("values.yaml", call.valuesFile ?? valuesFileOf(entry));
   const apis = new Set([...call.apis, ...(chart.apiVersions ?? [])]);
+  // Helm gets two sets of values: the chart's `valuesFile`, and `call.values` on standard input ("-"). The second set wins.
   const args = [
     "template",
     release,
@@ -108,7 +110,7 @@ export function failedTemplateIn(error: string): string | undefined {
   return /[^\s(/]+\/((?:charts\/[^/]+\/)*templates\/[^:]+):/.exec(error)?.[1];
 }
 
-/** JSON is YAML, once the characters are escaped that YAML forbids or takes for line breaks. */
+/** Writes values as JSON, which is valid YAML too. The characters that YAML forbids, or reads as line breaks, are escaped. */
 function asYaml(values: unknown): string {
   return JSON.stringify(values ?? {}).replace(
     /[\u007f-\u009f\u2028\u2029\ufeff\ufffe\uffff]/g,

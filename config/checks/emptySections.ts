@@ -4,8 +4,11 @@ import { specSchema } from "../schema/spec";
 import { childSchemasOf, schemaKeysOf, schemaVariantsOf } from "./schemaTree";
 
 /**
- * Reads each section that the user has left empty, such as a bare `workers:`, as a section without entries, before validation. An empty
- * single value stays a mistake. Another program's settings are not touched, because there an empty value removes a key.
+ * Prepares the stack file's values for validation. YAML reads a bare `workers:` as `null`, which the schema would refuse. This function
+ * turns each such empty section (a list or an object) into a section without entries.
+ *
+ * An empty single value, such as a bare `port:`, stays, and validation reports it. The settings of other programs, such as
+ * `kubernetes.kubelet`, stay too, because there an empty value removes a key.
  */
 export function withEmptySections(
   values: Readonly<Record<string, unknown>>,
@@ -13,7 +16,11 @@ export function withEmptySections(
   return fillEmptySections(values, [specSchema]) as Record<string, unknown>;
 }
 
-/** Walks a value and its schema together. @param schemas the value's schemas: several if it is a union, and none if it is unknown. */
+/**
+ * Walks a value and its schema together, and returns a copy with the empty sections filled.
+ *
+ * @param schemas the value's zod schemas: one for each variant if it is a union, and none if the value is unknown to the schema.
+ */
 function fillEmptySections(value: unknown, schemas: readonly unknown[]): unknown {
   if (schemas.length === 0 || typeof value !== "object" || value === null) return value;
   const schemasBelow = (part: string | number): unknown[] =>
@@ -22,12 +29,13 @@ function fillEmptySections(value: unknown, schemas: readonly unknown[]): unknown
     return value.map((entry, i) => fillEmptySections(entry, schemasBelow(i)));
   return Object.fromEntries(
     Object.entries(value).flatMap(([key, inner]: [string, unknown]) => {
+      // The key's schema comes from the first variant that has this key.
       const keySchema = schemas
         .map((candidate) => schemaKeysOf(candidate) ?? {})
         .find((keys) => Object.hasOwn(keys, key))?.[key] as z.ZodType | undefined;
       // The schema does not list this key: it is a typo, which validation reports, or it belongs to a free-form map.
       if (keySchema === undefined) return [[key, inner]];
-      // Pulumi passes an empty key directly below `config:` as an empty text.
+      // Pulumi passes an empty key directly below `config:` as "" instead of `null`. For a union, the first variant says what is empty.
       const emptySection =
         inner === null || inner === "" ? emptyValueOf(schemaVariantsOf(keySchema)[0]) : undefined;
       // The key has a value, or is not a section.

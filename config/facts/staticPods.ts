@@ -13,7 +13,7 @@ export const manifestsDirectory = "/etc/kubernetes/manifests";
 /** Matches a placeholder, even with a wrong name. Other text in double braces, such as a Go template, stays as it is. */
 export const placeholders = /\{\{ *(host|each|peer|values|secret)\.([^{}\s]*) *\}\}/g;
 
-/** A control plane node, as far as its static pods depend on it. */
+/** A control plane node, with only the fields that its static pods depend on. `staticPodValues` overrides a pod's `values` on that node. */
 export type PodHost = HostAddress & Pick<ControlPlaneSpec, "staticPodValues">;
 
 /** A file of a static pod on one host. Its text still has the placeholders of secrets. */
@@ -23,7 +23,7 @@ export interface PodFile {
   readonly mode: string;
 }
 
-/** A static pod on one host. */
+/** A static pod as it is rendered for one host. `virtualIp` is an address that the pod moves between the control plane nodes. */
 export interface HostPod extends Pick<StaticPodSpec, "name" | "virtualIp"> {
   readonly manifest: PodFile;
   readonly files: readonly PodFile[];
@@ -34,7 +34,7 @@ export function manifestPathOf(name: string): string {
   return `${manifestsDirectory}/${name}${/\.(ya?ml|json)$/.test(name) ? "" : ".yaml"}`;
 }
 
-/** A static pod's file must be below one of the usual places, and not in a place of the system, of kubeadm or of kubeadm-ha. */
+/** A static pod's file must be below one of `usualPlaces`. `reservedPlaces` are excepted: the system, kubeadm or kubeadm-ha owns them. */
 const usualPlaces = /^\/(etc|opt|srv|usr\/local|home|root)\/./;
 const reservedPlaces = new RegExp(
   "^/(etc/(hosts|hostname|resolv\\.conf|localtime|timezone|machine-id|os-release|fstab|passwd|group|shadow|sudoers(\\.d)?|" +
@@ -56,7 +56,7 @@ function fillPlaceholders(text: string, kind: string, valueOf: (name: string) =>
   });
 }
 
-/** The names in a text's placeholders of one kind. */
+/** The names in a text's placeholders of one kind. For the kind `secret`, "{{secret.token}}" gives `token`. */
 export function placeholderNamesIn(text: string, kind: string): string[] {
   return [...text.matchAll(placeholders)].flatMap(([, foundKind, name = ""]) =>
     foundKind === kind ? name : [],
@@ -104,6 +104,7 @@ export function podFor(
   host: PodHost,
   controlPlanes: readonly HostAddress[],
 ): HostPod {
+  // Unless a mode is given, only root can read a file with a secret.
   const fileOf = (path: string, template: string, mode?: string): PodFile => {
     const text = podTextFor(template, pod.values, host, controlPlanes);
     const hasSecret = placeholderNamesIn(text, "secret").length > 0;
@@ -133,7 +134,7 @@ export function allPodsOf(spec: Pick<Spec, "staticPods" | "controlPlanes">): Hos
 
 /** Parses a manifest, with the word SECRET in place of each secret. @throws YAMLException */
 export function parsePodManifest(manifest: string): unknown {
-  // Like the kubelet, this accepts a key that is there twice.
+  // With `json: true`, the parser accepts a duplicate key, as the kubelet does.
   return loadYaml(
     fillPlaceholders(manifest, "secret", () => "SECRET"),
     { json: true },
@@ -175,10 +176,11 @@ function fullImageName(image: string): string {
   const [, registry = "docker.io", path = "", tag = ":latest", digest] =
     /^(?:(localhost|[^/]*[.:][^/]*)\/)?([^:@]*)(:[^@]*)?(@.*)?$/.exec(image) ?? [];
   const library = registry === "docker.io" && !path.includes("/") ? "library/" : "";
+  // A digest replaces the tag.
   return `${registry}/${library}${path}${digest ?? tag}`;
 }
 
-/** The TCP ports of their host that these pods declare. */
+/** The TCP ports that these pods declare on their host: each `hostPort`, or each `containerPort` of a pod in the host's network. */
 export function staticPodPortsOf(pods: readonly HostPod[]): number[] {
   const hostPorts = pods
     .map(({ manifest }) => parsePodManifest(manifest.text))

@@ -1,4 +1,5 @@
-// The schema of the stack file's sections `loadBalancer` and `formerLoadBalancer`.
+// The schema of the stack file's sections `loadBalancer` and `formerLoadBalancer`. With zod's `prefault({})`, a section that is left out is
+// parsed as an empty one, so its keys get their defaults.
 import { z } from "zod";
 
 import { forwardedPorts } from "./forwardedPorts";
@@ -135,7 +136,7 @@ export const loadBalancer = z.discriminatedUnion(
   },
 );
 
-/** The keys that need another description in `formerLoadBalancer` than in `loadBalancer`. */
+/** The keys `kind`, `endpoint` and `port` of `formerLoadBalancer`. Their descriptions speak of the past, unlike those of `loadBalancer`. */
 function formerKeys<K extends string>(name: K) {
   return {
     kind: z
@@ -150,6 +151,7 @@ function formerKeys<K extends string>(name: K) {
   };
 }
 
+/** The keys of `formerLoadBalancer` that say where a former HAProxy or nginx is installed. */
 const formerInstallationKeys = {
   hosts: z
     .array(host)
@@ -169,7 +171,7 @@ const formerInstallationKeys = {
     .meta({ examples: ["192.168.1.8"] }),
 };
 
-/** The load balancer that a running cluster is leaving: its former section, with the former endpoint. */
+/** The load balancer that a running cluster is leaving. The section has the keys that `loadBalancer` had, and the former endpoint. */
 export const formerLoadBalancer = z.discriminatedUnion(
   "kind",
   [

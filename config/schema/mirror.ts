@@ -2,7 +2,7 @@ import { z } from "zod";
 
 import { httpUrl, localPath } from "./values";
 
-/** One word in a line of apt's sources, which cannot be taken for an option. */
+/** A suite or a component: one word in a line of apt's sources.list. It has no leading dash, so that it cannot be taken for an option. */
 const aptWord = z
   .string()
   .regex(

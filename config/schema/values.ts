@@ -11,8 +11,9 @@ export const dnsLabel = z
   );
 
 /**
- * The name of a host, a Node or a cluster: DNS labels with dots between them. It is as safe as a label, except in a regular expression.
- * A Node's name is also the value of a label, hence the length. Certificates would not take an IP address for a name.
+ * The name of a host, a Node or a cluster: DNS labels with dots between them. It is as safe as `dnsLabel`, except that a dot is special in
+ * a regular expression. It has at most 63 characters, because a Node's name is also the value of a Kubernetes label. Its last part after
+ * a dot is not a number, because a certificate cannot have an IP address as a DNS name.
  */
 export const dottedName = z
   .string()
@@ -33,7 +34,7 @@ export const dnsName = z
     "must be a DNS name in lowercase",
   );
 
-/** A user name, local or from a directory service, such as `jdoe@corp.example`. Programs would read digits alone as a user id. */
+/** A user name, local or from a directory service, such as `jdoe@corp.example`. Digits alone are refused: they would be read as a user id. */
 export const linuxUser = z
   .string()
   .regex(
@@ -41,7 +42,10 @@ export const linuxUser = z
     "must be a Linux user name such as admin or jdoe@corp.example: letters, digits and _.@-, starting with a letter, digit or underscore",
   );
 
-/** An exact version. YAML reads `1.30` as the number 1.3, so a number gets the same message as a wrong text, which does not quote it. */
+/**
+ * An exact version with this major number, such as 1.30.2. A leading `v` is removed. YAML reads `1.30` as the number 1.3, so a number gets
+ * the same message as a wrong text. The message does not quote the value, which would not be what the user has written.
+ */
 export function exactVersion(major: number, example: string): z.ZodString {
   const message = `must be an exact version such as ${example}, without leading zeros`;
   const pattern = new RegExp(String.raw`^v?${major}\.(0|[1-9]\d{0,2})\.(0|[1-9]\d{0,2})$`);
@@ -65,7 +69,7 @@ const specialNetworks = [
   ["240.0.0.0/4", "a reserved or broadcast address"],
 ] as const;
 
-/** An IPv4 address at which other hosts can reach a machine. */
+/** An IPv4 address at which other hosts can reach a machine. With `abort`, the second check only runs for a well-formed address. */
 export const machineAddress = z
   .ipv4({ error: ipv4Message, abort: true })
   .refine((address) => specialKindOf(address) === undefined, {
@@ -127,7 +131,7 @@ export const labelValue = z
     "must be a Kubernetes label value: at most 63 letters, digits, dashes, underscores and dots (put numbers, true and false in quotes)",
   );
 
-/** Part of a Kubernetes component's configuration, merged over the generated one. */
+/** A part of another program's configuration, such as the kubelet's. It may have any keys, and is merged over what is generated. */
 export const fragment = z.record(z.string(), z.unknown());
 
 /** Small files: text by file name. */

@@ -1,5 +1,5 @@
-// Summarizes an add-on's manifest: the identity and the digest of each object and hook, and a version without secrets for the preview.
-// Parsing megabytes of CRDs takes seconds, so the cache of charts stores this summary.
+// Summarizes an add-on's manifest: the identity and the digest of each object and of each Helm hook, and a copy without secrets for the
+// preview. Parsing megabytes of CRDs takes seconds, so the cache of charts stores this summary.
 import { sha256Of } from "../common/sha256";
 import { isTree, valueAt, type Tree } from "../common/tree";
 import type { GroupKind } from "../facts/kinds";
@@ -22,13 +22,13 @@ export interface ObjectTraits {
   readonly defines?: GroupKind & { readonly isClusterScoped: boolean };
   /** Whether the object has the annotation `helm.sh/resource-policy: keep`. */
   readonly isKept?: true;
-  /** Whether the object makes another program than `metricsServer` serve the API of `kubectl top`. */
+  /** Whether the object lets a program other than the built-in metrics-server serve the metrics API, which `kubectl top` uses. */
   readonly takesMetricsApi?: true;
 }
 
 /**
- * An object as Pulumi's state lists it. The `namespace` is the one that hosts apply it in, even if its kind has no namespaces. The `digest`
- * covers a Secret's values, which could be guessed from it: compare it, and never show it.
+ * The summary of one object, as Pulumi's state keeps it. `namespace` is the object's own namespace, or else the add-on's. It is set even
+ * for a cluster-scoped kind. Never show `digest` to the user: for a Secret, the values could be guessed from it.
  */
 export type ListedObject = readonly [
   apiVersion: string,
@@ -56,7 +56,7 @@ const maxShownSchemaLength = 2000;
 /**
  * Reads an add-on's manifest and hooks.
  *
- * @param addonToShow the add-on for the preview. For a chart with secret values, that is a second rendering with dummy values in their place.
+ * @param addonToShow the add-on for the preview. For a chart with secret values, that is a second rendering with dummies in their place.
  */
 export function readContents(addon: Addon, addonToShow = addon): AddonContents {
   const parts = partsOf(addon);
@@ -106,7 +106,7 @@ export function cachedContents(addon: Addon): AddonContents {
 /**
  * Reduces an object to its {@link ListedObject}.
  *
- * @param ignoredKeys fields that do not count for its digest.
+ * @param ignoredKeys the names of keys that are left out of the digest, at any depth.
  */
 export function listedObjectOf(
   object: ManifestObject,
@@ -142,6 +142,7 @@ export function digestOf(value: unknown, ignoredKeys: readonly string[] = []): s
 /** Returns an object as a preview shows it: without the values of Secrets, and for a CRD with a digest in place of each long schema. */
 function previewOf(object: ManifestObject): unknown {
   const { value } = object;
+  // Only a CRD defines a kind, so any other object returns in the next line.
   const versions = kindDefinedBy(object) && valueAt(value, "spec.versions");
   if (!Array.isArray(versions)) return withoutSecretData(value);
   const shortened = versions.map((version: unknown) => {

@@ -1,4 +1,5 @@
-// Checks the stack file that `kubeadm-ha adopt` is about to write. Each problem becomes a finding for the report: an obstacle or a note.
+// Checks the stack file that `kubeadm-ha adopt` is about to write. Each problem becomes a "finding", an entry of the command's report.
+// A finding is an obstacle if it prevents the takeover, and otherwise a note.
 import { existsSync } from "node:fs";
 
 import { warningsOf } from "../../../config/checks/warnings";
@@ -20,7 +21,11 @@ import type { Finding } from "./description";
 import { findingIn, obstacle, obstacleOf } from "./findings";
 import type { FoundCluster } from "./foundCluster";
 
-/** Checks the new stack file as `pulumi up` will: its settings, and then the hosts. */
+/**
+ * Checks the new stack file as `pulumi up` will: its settings, and then the hosts.
+ *
+ * @param description what `adopt` has read from the cluster. Its `files` are the files that `adopt` will write beside the stack file.
+ */
 export async function checkPlannedStackFile(
   file: StackFile,
   cluster: FoundCluster,
@@ -48,6 +53,7 @@ export async function checkPlannedStackFile(
       ),
     );
   const warnings = warningsOf(file, settings.spec).map((text) => findingIn("note", text));
+  // The hosts are only checked against settings that the takeover could apply.
   const hostFindings =
     forbiddenChanges.length > 0 ? [] : await preflightFindings(settings, sshRoute, connections);
   return [...fileConflicts, ...forbiddenChanges, ...warnings, ...hostFindings];
@@ -69,7 +75,7 @@ function validationProblems(file: StackFile, { files }: WholeDescription): reado
   const problems = validate({ checksLocalFiles: true }).filter(
     (problem) => !isAboutFileToWrite(problem),
   );
-  // If nothing is wrong but the files that are still to be written, a second validation runs without any local files.
+  // The first validation may have failed only for the files that are still to be written. The second one checks the settings alone.
   return problems.length > 0 ? problems : validate({ checksLocalFiles: false });
 }
 
@@ -88,13 +94,14 @@ function obstaclesOfProblem({ path, message }: Problem, { findings }: WholeDescr
   const isAboutKey = ({ kind, what }: Finding): boolean =>
     kind === "obstacle" && what.includes(`/${key}`);
   if (findings.some(isAboutKey)) return [];
-  // The message is "PROBLEM; FIX". That fix is for a user who has set the key by hand, so it is replaced.
+  // The message is "PROBLEM; FIX". Its FIX is meant for a user who has set the key by hand, so the obstacle gets another fix.
   const [what = ""] = message.split("; ");
   const fix =
     "kubeadm-ha only takes keys like those in kubeadm-ha/docs/operate/certificates.md#your-own-cas-and-keys; rotate that one in the cluster first";
   return [obstacle(`the cluster's ${key} (${path}) ${what}`, fix)];
 }
 
+/** Runs the preflight on the hosts. Its problems become obstacles, and its warnings become notes. */
 async function preflightFindings(
   settings: StackSettings,
   sshRoute: SshRoute,
@@ -127,7 +134,7 @@ function unmetRequirements(problem: string): Finding[] {
   });
 }
 
-/** Moves the host's name from the text into `hosts`, so that equal findings of several hosts can be merged. */
+/** Moves the host's name out of a text such as "w1: preflight: …" into `hosts`, so that equal findings of several hosts can be merged. */
 function withHostSeparated(finding: Finding): Finding {
   const [, host, what] = /^(\S+): preflight: ([^]*)$/.exec(finding.what) ?? [];
   return host === undefined || what === undefined ? finding : { ...finding, hosts: [host], what };

@@ -25,7 +25,7 @@ import { describeStackedMembers } from "./stackedMembers";
 import { describeStaticPods } from "./staticPods/describe";
 import { describeWayToApi } from "./wayToApi";
 
-/** The describers that read only the nodes. */
+/** The describers that need no argument but the cluster, and log in to no host but its nodes. */
 const describers: readonly Describer[] = [
   describeWayToApi,
   describeLocalProxy,
@@ -38,7 +38,7 @@ const describers: readonly Describer[] = [
   describeNodes,
 ];
 
-/** All subjects of a cluster in one description. Its hosts include the nodes. */
+/** The merged results of all describers. `hosts` has the nodes, and further hosts such as the members of an external etcd. */
 export interface WholeDescription extends Required<Description> {
   /** Whether every subject could be read. */
   readonly isComplete: boolean;
@@ -47,7 +47,8 @@ export interface WholeDescription extends Required<Description> {
 /**
  * Runs all describers. If a describer fails, its error becomes an obstacle, and the others go on.
  *
- * @param etcdCaKey the option `--etcd-ca-key`.
+ * @param overrides the settings that the user has given on the command line.
+ * @param etcdCaKey the file that the option `--etcd-ca-key` names.
  * @throws Failure if a node does not let us run commands as root, or if the user's pod subnet is invalid.
  */
 export async function describeCluster(
@@ -57,7 +58,7 @@ export async function describeCluster(
 ): Promise<WholeDescription> {
   const nodes = [...cluster.controlPlanes, ...cluster.workers];
   const parts: Description[] = [describeBasics(cluster), describeDualStack(cluster)];
-  // If kubeadm's configuration has no pod subnet, `planned` is the cluster with the one that the user has given.
+  // If kubeadm's configuration has no pod subnet, the describers get the pod subnet that the user has given.
   const clusterWithPodSubnet = withPodSubnet(cluster, overrides);
   let isComplete = true;
   const add = async (work: Promise<Description>): Promise<void> => {
@@ -68,7 +69,8 @@ export async function describeCluster(
       parts.push({ settings: {}, findings: [obstacleOf(error)] });
     }
   };
-  // Each node's digest of its settings is taken before they are read, so that the takeover notices any later edit.
+  // The stack file gets a digest of each node's settings, by which the takeover notices later edits. The digests are taken before the
+  // describers read the nodes, so that an edit during the reading is noticed too.
   const pendingDigests = forAllHosts(
     nodes,
     async (host) => [host.address, await digestOf(host)] as const,
@@ -77,6 +79,7 @@ export async function describeCluster(
     await withProgress("asking the nodes for their settings", pendingDigests),
   );
   const readNodes = async (): Promise<void> => {
+    // A "former stack" is a stack of kubeadm-ha that has built this cluster, and whose state and stack file are lost.
     await add(describeFormerStack(cluster, overrides));
     await add(describePodSubnet(cluster, overrides));
     for (const describe of describers) await add(describe(clusterWithPodSubnet));
@@ -85,6 +88,7 @@ export async function describeCluster(
   // This describer runs without a progress line, because it may log in to further hosts, and ask whether to trust them.
   await add(describeEtcd(cluster, { overrides, caKeyFile: etcdCaKey }));
   const hosts = [...nodes, ...parts.flatMap((part) => part.hosts ?? [])];
+  // This writes the section `adopt`, with the cluster id and the digests. It comes last, because it needs all hosts.
   await add(describeIdentity(hosts, digests));
 
   const mergedField = <T extends Tree>(pick: (part: Description) => T | undefined): T =>
@@ -100,7 +104,10 @@ export async function describeCluster(
   };
 }
 
-/** Merges two trees. It joins lists, and keeps a `null`, which tells a later step to remove a key that kubeadm-ha would generate. */
+/**
+ * Merges two trees of settings. Lists are joined without duplicates, and for other values the later one wins. A `null` is kept, because in
+ * the stack file it removes a key that kubeadm-ha would generate.
+ */
 function combined(earlier: Tree, later: Tree): Tree {
   const both = (first: unknown, second: unknown): unknown => {
     if (isTree(first) && isTree(second)) return combined(first, second);

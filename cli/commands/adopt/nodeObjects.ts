@@ -8,6 +8,7 @@ import type { FoundNode } from "./foundCluster";
 
 const text = z.string().default("");
 
+/** The fields of a Node that are read here. With `prefault({})`, a missing object is parsed as an empty one, so its fields get defaults. */
 const nodeObject = z.object({
   metadata: z.object({ name: z.string(), labels: z.record(z.string(), z.string()).default({}) }),
   status: z
@@ -21,9 +22,9 @@ const nodeObject = z.object({
     .prefault({}),
 });
 
-/** What a Node says about its host. `address` is its internal IPv4 address, and empty if it has none. */
+/** What a Node says about its host. `address` is its internal IPv4 address, or empty if it has none. `node` is the whole Node object. */
 export interface NodeFacts extends Pick<FoundNode, "name" | "address" | "role" | "node"> {
-  /** All its addresses and names. */
+  /** All IP addresses and host names in the Node's status. */
   readonly addresses: readonly string[];
   readonly isReady: boolean;
   /** The Node's active conditions of a shortage, such as `DiskPressure`. */
@@ -49,6 +50,7 @@ export function nodesIn(list: Tree | undefined): NodeFacts[] {
         ({ type, address }) => type === "InternalIP" && ipv4.safeParse(address).success,
       )?.address ?? "",
     role: "node-role.kubernetes.io/control-plane" in metadata.labels ? "control-plane" : "worker",
+    // Parsing has dropped all other fields, so the whole Node comes from the original list.
     node: (list?.["items"] as readonly Tree[])[i] ?? {},
     addresses: addresses.map(({ address }) => address),
     isReady: conditions.some(({ type, status }) => type === "Ready" && status === "True"),

@@ -33,8 +33,9 @@ export async function convert(
   { say, confirm }: User,
 ): Promise<void> {
   if (options.dryRun !== true) await cluster.lock();
-  // An interrupted conversion of the first host is finished before the planning, because the API may be down until then.
-  // The second argument, the directory of the keys, stays empty, because only the API could tell it.
+  // `onFirst` runs steps on the host that the user has named. If that host's conversion was interrupted, the API may be down, so the
+  // conversion is finished before the planning. `layoutOf` asks the host what is left to convert. Its second argument is the directory of
+  // the keys, which stays empty, because only the API could tell it.
   const { interruptedNode } = await layoutOf(cluster.onFirst(), "");
   if (interruptedNode !== undefined) {
     say(`The conversion of ${interruptedNode} was interrupted, and must be finished first.`);
@@ -51,20 +52,24 @@ export async function convert(
   // A dry run shows its plan even if there are obstacles, and then fails for them like a real conversion.
   if (options.dryRun === true) {
     say(...(planText.length > 0 ? planText : [nothingToConvert]));
+    // These lines say what `kubeadm-ha adopt` would report after the conversion.
     say(...adoptionLines(await examineAfterwards(cluster, plan)));
   }
   if (plan.obstacles.length > 0) throw new Failure(plan.obstacles.join("\n"));
   if (options.dryRun === true) return;
+  // `turns.take` does some work in a node's turn, and `turns.end` only finishes a turn. A turn of the kind "drain" drains the node, and a
+  // turn of the kind "restart" leaves its pods there.
   const turns = turnsOf(plan, options, say);
-  // "returned" means that a node takes pods again, but an earlier call has stopped while it waited for the node's applications.
-  // That wait is finished first.
+  // An interrupted conversion may have left a turn in the state "returned": the node takes pods again, but the wait for its applications
+  // has not ended. That wait is finished first.
   const stillWaiting = plan.nodes.filter((node) => unfinishedTurnOf(node) === "returned");
   for (const node of stillWaiting) await turns.end(node, "drain");
   if (planText.length === 0) return say(nothingToConvert);
   say(...planText);
   await confirm("Convert this cluster?");
 
-  // Packages are downloaded everywhere before any drain. A node without a turn may also need programs, to run the other nodes' turns.
+  // All packages are downloaded before the first drain. A node that is not drained may still lack programs such as jq and kubectl, which
+  // it needs to run the other nodes' turns.
   const lackingPrograms = plan.nodes.filter(({ missingPrograms }) => missingPrograms.length > 0);
   const nodesToPrepare = [...new Set([...plan.nodesToDrain, ...lackingPrograms])];
   await withProgress(
@@ -75,8 +80,9 @@ export async function convert(
     await turns.take(node, "drain", "converting", () => node.run("convert-node", {}));
     say(`${node.name} is converted.`);
   }
+  // `plan.endpoint` is the API's new address, and `plan.keysDirectory` is where the keys were. Each is empty if it does not change.
   if (plan.endpoint !== "") await moveToEndpoint(plan, turns);
-  // The cluster's ConfigMaps, such as kubeadm's and kube-proxy's, come last. "" means that the endpoint or the directory stays.
+  // The step `convert-records` comes last. It writes both changes into the cluster's ConfigMaps, such as kubeadm's and kube-proxy's.
   if (plan.endpoint !== "" || plan.keysDirectory !== "") {
     const parameters = {
       KEYS_FOLDER: plan.keysDirectory,
@@ -102,7 +108,10 @@ function downloadPackages(plan: ConversionPlan, { run, version }: ReachedNode): 
   });
 }
 
-/** Adds the endpoint to all API servers' certificates first, so that each node can then switch to it, without a drain. */
+/**
+ * Moves the cluster to the new endpoint, without a drain. The stage "certify" first adds the endpoint to all API servers' certificates.
+ * The stage "use" then points each node's kubeconfigs at the endpoint.
+ */
 async function moveToEndpoint(plan: ConversionPlan, turns: ConversionTurns): Promise<void> {
   for (const node of plan.controlPlanes)
     await withProgress(

@@ -1,4 +1,5 @@
-// The checks of `kubeadm-ha status` on etcd's backups. Each etcd host reports when the members last made a backup, in seconds since 1970.
+// The checks of `kubeadm-ha status` on etcd's backups. `answers` has the facts that each host has reported, by host name. The facts of a
+// host with an etcd member say when the members last made a backup, in seconds since 1970.
 import { failureText } from "../../../config/common/failure";
 import { duration } from "../../shared/terminal/duration";
 import { factsOf } from "./cluster";
@@ -6,9 +7,10 @@ import type { Answers, HostFacts } from "./facts";
 import { isInFuture, maxBackupAgeOf } from "./limits";
 import type { Observations } from "./observations";
 
-/** Returns the messages of the problem BackupTooOld. */
+/** Returns a message if etcd has no backup that is known to be recent enough. `status` reports it as the problem BackupTooOld. */
 export function oldBackups({ spec, answers, now }: Observations): readonly string[] {
   const newest = newestBackupOf(answers, now);
+  // `undefined` means that no member has answered. `null` means that there is no backup, or that all backups are dated in the future.
   if (!spec.backup.enabled || newest === undefined) return [];
   if (newest === null) {
     return backupTimesOf(answers).length === 0
@@ -19,7 +21,10 @@ export function oldBackups({ spec, answers, now }: Observations): readonly strin
   return age < maxBackupAgeOf(spec) ? [] : [`the newest backup of etcd is ${duration(age)} old`];
 }
 
-/** Returns a message for each member whose last backup is dated in the future. A removed member is ignored: its record never changes. */
+/**
+ * Returns a message for each member whose last backup is dated in the future. Only etcd's present members (`cluster.etcd`) count, because
+ * a removed member never makes the new backup that would correct its date.
+ */
 export function futureBackups({ spec, answers, cluster, now }: Observations): readonly string[] {
   if (!spec.backup.enabled) return [];
   const times = new Map(

@@ -1,6 +1,8 @@
 // Calls off the move of local volumes between two nodes, after a failed copy or for `kubeadm-ha volumes cancel`: the pods on the source get
-// their data back. A volume's directory is `live` where pods can mount it. During a move, the source's is `outgoing` and then
-// `sent-to-NODE`, and the target's copy is `incoming` and then `verified`.
+// their data back. The source is the node `from`, and the target is the node `to`. A volume's directory has one of these states:
+// - `live`: pods can mount it.
+// - `outgoing`, and later `sent-to-NODE`: the source's directory during a move, before and after it is handed over to the target.
+// - `incoming`, and later `verified`: the target's copy, before and after it is checked.
 import { asFailure, Failure } from "../../../config/common/failure";
 import { warn } from "../../shared/terminal/print";
 import { claimsOf, type Inventory, type Move, type MovingVolume } from "./claims";
@@ -16,11 +18,17 @@ export interface CallOffPlan {
   readonly rebinds: boolean;
   /** Whether the source still has the data of all volumes. If not, the target's copies stay. */
   readonly hasSource: boolean;
-  /** Whether the claims were bound to a target that has lost the data, with what the pods have written there. */
+  /** Whether the target has lost its copy after the claims were bound to it. Whatever the pods have written there is then lost. */
   readonly losesWrites: boolean;
 }
 
-/** Checks that no other node has newer data than the source, and changes nothing. @throws Failure if the move can only be finished. */
+/**
+ * Decides how to call a move off, and changes nothing.
+ *
+ * @param site the access to the cluster's claims and to the nodes' directories.
+ * @param inventory what the cluster says about its local volumes.
+ * @throws Failure if the move can only be finished, because the target may have newer data, or has the only copy.
+ */
 export async function planCallOff(
   site: VolumeSite,
   inventory: Inventory,
@@ -50,6 +58,7 @@ export async function planCallOff(
   const targetPaths = volumes.map(({ targetPath }) => targetPath);
   const targetStates = await directoryStatesOn(site, to, targetPaths);
   const isVerified = targetPaths.every((_, i) => targetStates[i]?.includes("verified"));
+  // A move can only be finished if all copies are verified, and the user has deleted none of its claims.
   const canFinish = isVerified && deletedClaims.length === 0;
   const isBoundToTarget = claims.some((claim) => isBoundTo(inventory, to, claim));
   const refusal = (reason: string): Failure =>
@@ -62,7 +71,8 @@ export async function planCallOff(
   const isHandedOver = isBoundToTarget && canFinish;
   if (mayHaveNewWrites || isHandedOver) throw refusal(`${to} has taken the data over`);
   if (!hasSource && canFinish) {
-    // A verified copy may be the only copy. But it is stale if a third node has the data, as after a restore of etcd.
+    // The target's verified copy may be the only one left, and then the move must be finished. But if a third node has the data, as after a
+    // restore of etcd, that copy is stale, and the move can be called off.
     const otherHolders = (await holdersOf(site, volumes)).flat();
     if (otherHolders.length === 0) throw refusal(`${from} no longer has the data`);
   }
@@ -77,7 +87,7 @@ function withRetainPolicy(volume: MovingVolume): MovingVolume {
   return { ...volume, object: { ...volume.object, spec } };
 }
 
-/** Returns the states of a node's directories for each volume. A node that has left the stack has none. */
+/** Returns for each path the states of the directories that a node has for that volume. A node that has left the stack has none. */
 async function directoryStatesOn(
   site: VolumeSite,
   node: string,
@@ -93,12 +103,13 @@ async function directoryStatesOn(
 export async function callOff(site: VolumeSite, plan: CallOffPlan): Promise<void> {
   const { claims, directories } = site;
   const { move, rebinds, hasSource } = plan;
-  // No claim may be bound to the target once the source's data can change again.
+  // The claims return to the source first, so that none is bound to the target when the source's data can change again.
   if (rebinds) await claims.bind(move, "from");
   // "put-back" makes the source's directories `live` again.
   if (site.hasNode(move.from)) await directories.change("put-back", move);
+  // `restart` replaces the pods that have waited for the volumes.
   if (hasSource) await claims.restart(move, "from");
-  // This deletes the cluster's record of the move. The target's copy goes last, and only if the source has the data.
+  // `forget` deletes the cluster's record of the move. The target's copy is deleted last, and only if the source has the data.
   await claims.forget(move);
   if (!hasSource || !site.hasNode(move.to)) return;
   await directories.change("drop-copy", move).catch((error: unknown) => {
@@ -109,14 +120,15 @@ export async function callOff(site: VolumeSite, plan: CallOffPlan): Promise<void
 }
 
 /**
- * Reconstructs a move whose record a restore of etcd has removed, from the source's `outgoing` directories. The target is unknown, so `to`
- * is empty. No node has that name, so calling the move off skips the target.
+ * Reconstructs a move whose record a restore of etcd has removed, from the source's `outgoing` directories. Returns `undefined` if there
+ * are none. The target is unknown, so `to` is empty. No node has that name, so calling the move off skips the target.
  */
 export async function unrecordedMoveOf(
   site: VolumeSite,
   inventory: Inventory,
   claim: string,
 ): Promise<Move | undefined> {
+  // A claim's group is the volumes that move together with it, because they share pods.
   const volumes = groupOf(inventory, claim)
     .filter((volume) => whyUnmovable(volume) === undefined)
     .map((volume) => ({ ...volume, targetPath: volume.path }));
@@ -125,6 +137,7 @@ export async function unrecordedMoveOf(
   const paths = volumes.map(({ path }) => path);
   const states = await directoryStatesOn(site, from, paths);
   const outgoingVolumes = volumes.filter((_, i) => states[i]?.includes("outgoing"));
+  // `running` and `ready` describe the pods before the move, which are unknown too.
   return outgoingVolumes.length === 0
     ? undefined
     : { from, to: "", volumes: outgoingVolumes, running: 0, ready: [] };

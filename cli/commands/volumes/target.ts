@@ -12,15 +12,18 @@ const kubeletsShare = 0.15;
 
 /** What a move asks of its target. */
 export interface TargetRequirements {
+  /** The node that has the volumes now. */
   readonly from: string;
   /** The node that the user has named. Default: the suitable node with the most room. */
   readonly to: string | undefined;
   /** The volumes' directories on the target. */
   readonly paths: readonly string[];
+  /** The size of all the volumes' data, in bytes and in files. */
   readonly bytes: number;
   readonly files: number;
+  /** The applications whose pods use the volumes, and for each node why it could not run these pods. */
   readonly podCheck: PodCheck;
-  /** By node: the bytes that earlier moves of the same plan will take. */
+  /** By node: the bytes that are reserved there for moves which were planned before this one, and have not run yet. */
   readonly promised: ReadonlyMap<string, number>;
 }
 
@@ -37,7 +40,7 @@ export async function chooseTarget(
   requirements: TargetRequirements,
 ): Promise<MoveTarget> {
   const { from, to, podCheck } = requirements;
-  // Without a pod, nothing says which taints the application tolerates, so only nodes that take ordinary pods are candidates.
+  // If no pod uses the volumes, their application's tolerations are unknown. Then only nodes that take pods without tolerations count.
   const nodes = podCheck.applications.length === 0 ? nodesForPods(site.spec) : nodesOf(site.spec);
   const others = nodes.filter(({ name, maintenance }) => name !== from && !maintenance);
   const names = to === undefined ? others.map(({ name }) => name) : [to];
@@ -58,21 +61,25 @@ async function checkNode(
   requirements: TargetRequirements,
 ): Promise<MoveTarget | { readonly reason: string }> {
   const { podCheck, paths, bytes, files, promised } = requirements;
+  // `obstacles` has a key for each Node of the cluster. Its value is `null` if that node can run the pods.
   const hasJoined = Object.hasOwn(podCheck.obstacles, node);
   const obstacle = hasJoined ? podCheck.obstacles[node] : "it has not joined the cluster";
   if (obstacle !== null) return { reason: `${node} cannot run the pods: ${obstacle}` };
+  // There is one place for each path. `copies` has the states of the volume's directories on this node, and `disk` their file system.
   const places = await site.directories.look(node, paths).catch(asFailure);
   if (places instanceof Failure) return { reason: places.message };
-  // The copy that an interrupted move has left is deleted first, so its space and its inodes count as free.
+  // A copy that an interrupted move has left will be deleted before the new copy is made, so its space and its inodes count as free.
   const hasOldCopy = places.some(({ copies }) => copies.some(isUnusedCopy));
   const room =
     Math.min(...places.map(roomIn)) - (promised.get(node) ?? 0) + (hasOldCopy ? bytes : 0);
   for (const { copies, disk } of places) {
     if (disk.isMissing) return { reason: `${node} has not mounted the disk for its volumes` };
+    // A `live` directory is one that pods can mount.
     if (copies.includes("live"))
       return {
         reason: `${node} has a directory of this volume already: move it away, if it does not have the newest data`,
       };
+    // A file system without a limit reports 0 inodes.
     const limitsInodes = disk.inodes > 0;
     if (limitsInodes && disk.freeInodes < files && !hasOldCopy)
       return { reason: `${node} has ${disk.freeInodes} free inodes, and the data need ${files}` };
@@ -89,7 +96,7 @@ async function checkNode(
 /** Whether a directory in this state is a copy that a move has made, and that no pod uses yet. */
 const isUnusedCopy = (state: string): boolean => state === "incoming" || state === "verified";
 
-/** The free bytes that volumes may take. On a file system that the kubelet shares, its reserve is left free. */
+/** The free bytes that volumes may take. If the kubelet's directory is on the same file system (`isKubelets`), its share stays free. */
 function roomIn({ disk }: Place): number {
   return disk.freeBytes - (disk.isKubelets ? disk.bytes * kubeletsShare : 0);
 }

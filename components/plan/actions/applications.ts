@@ -1,4 +1,6 @@
-// Writes the lines of a plan about what applications rely on: the forwarded ports, the ingress controller and the local storage.
+// Writes the lines of a plan about what applications rely on: the ports that the load balancers forward to nodes, the ingress controller
+// and the local storage. An "action" is one such line. A `Situation` has what earlier runs have applied (`state`), and what the stack file
+// asks for (`wanted`).
 import type { Objection } from "../../../config/common/failure";
 import { ingressAddon, storageAddon } from "../../../config/constants/builtInAddons";
 import { forwardedPortsOf } from "../../../config/facts/forwardedPorts";
@@ -21,7 +23,8 @@ interface AppliedPort {
 function appliedPorts(state: Situation["state"]): Map<number, AppliedPort> {
   const ports = new Map<number, AppliedPort>();
   for (const host of state.hosts) {
-    // Each load balancer's last step `configure` has a line for each port: its name, its number and its nodes, such as "http 80 w1 w2".
+    // `applied` returns the parameters with which a step last succeeded. A load balancer's step `configure` has FORWARDED_PORTS, with a
+    // line for each port: its name, its number and its nodes, such as "http 80 w1 w2".
     const lines = state.applied(`${host.name}-configure`)?.FORWARDED_PORTS?.split("\n") ?? [];
     for (const line of lines) {
       const [name = "", port, ...nodes] = line.split(" ");
@@ -31,6 +34,7 @@ function appliedPorts(state: Situation["state"]): Map<number, AppliedPort> {
   return ports;
 }
 
+/** Lists the ports that open or close, and the ports whose nodes are all replaced. A port that keeps one of its nodes gets no line. */
 function portActions({ state, wanted }: Situation): Action[] {
   const previousPorts = appliedPorts(state);
   const actions: Action[] = [];
@@ -45,6 +49,7 @@ function portActions({ state, wanted }: Situation): Action[] {
     const text = `forward port ${port} (${name}) of the load balancers to port ${nodePort} of ${formatList(names, 3) || "no node"}`;
     const outage =
       "; none of its present nodes stays, so its clients get no answer until a new one works";
+    // The empty list says that the action names no hosts. `interrupts` marks an action that users of the cluster will notice.
     actions.push(
       previousNodes.length === 0
         ? action("create", text, [])
@@ -58,6 +63,7 @@ function portActions({ state, wanted }: Situation): Action[] {
   return actions;
 }
 
+/** What the plan says when a built-in add-on is turned off, by the add-on's name. */
 const removalTexts: Readonly<Record<string, string>> = {
   [ingressAddon]:
     "remove Traefik: its Ingresses and routes stay in the cluster, but nothing serves them",

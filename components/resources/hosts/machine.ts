@@ -13,12 +13,15 @@ import { yesIf } from "../../steps/definition";
 import { targetOf, type HostArgs } from "./hostArgs";
 
 /**
- * The type of the component that is the parent of a host's own resources. It is no child of a role's component such as `WorkerNode`, so
- * the URN of the teardown, whose deletion erases the host, does not depend on what the host is used for.
+ * The Pulumi type of `Machine`, which is the parent of a host's resources, including its teardown. Deleting the teardown erases the host,
+ * so the teardown's URN must not change with the host's role. That is why a `Machine` is no child of a component such as `WorkerNode`.
  */
 export const hostType = "kubeadm-ha:index:Host";
 
-/** A host before anything is changed on it. The preflight checks it against the requirements of its role, and `Host` then prepares it. */
+/**
+ * A host before anything is changed on it. Its preflight checks it against the requirements of its role. The separate class `Host` then
+ * prepares it.
+ */
 export class Machine extends pulumi.ComponentResource {
   /** The host's name in the stack file, which is also the name of its Node. */
   readonly name: string;
@@ -29,7 +32,7 @@ export class Machine extends pulumi.ComponentResource {
   readonly target: StepTarget;
   /** The name and the parameters of the step that will prepare the machine for its role. */
   readonly preparation: PrepareParameters<pulumi.Input<string>>;
-  /** The bundled scripts that this step runs. */
+  /** The bundle of scripts that the preparation runs. */
   readonly program: Program;
   /** The step that checks the requirements, and changes nothing. All preflights must pass before any machine is changed. */
   readonly preflight: remote.Command;
@@ -56,10 +59,11 @@ export class Machine extends pulumi.ComponentResource {
   }
 
   /**
-   * Registers a second preflight, when the comparison of all preflights suspects a conflict with another machine. The first preflight has
-   * passed, and so does not run again. The second one fails for a real conflict, and so runs again until the conflict is fixed.
+   * Registers a second preflight, which checks a suspected conflict with another machine, such as an identity that a clone shares. The
+   * suspicion comes from comparing the output of all first preflights. Those have passed, so Pulumi would not run them again. The second
+   * preflight fails if the conflict is real, so each run repeats it until the conflict is fixed.
    *
-   * @param suspected lines of the preflight's parameter `SUSPECTED`.
+   * @param suspected a line `KIND VALUE OTHER-HOST` for each conflict, which is added to the preflight's parameter `SUSPECTED`.
    */
   recheck(suspected: string): remote.Command {
     return this.check("recheck", suspected);
@@ -86,6 +90,7 @@ export class Machine extends pulumi.ComponentResource {
     return this.args.state.has(`${this.name}-prepare`);
   }
 
+  /** Registers a preflight, whose name in Pulumi ends with `resource`. The host's own settings count for its requirements. */
   private check(resource: "preflight" | "recheck", suspected: string): remote.Command {
     const { host, role, config, clusterId } = this.args;
     const parameters = preflightParameters(role, specWithOverrides(config.spec, host));
@@ -99,13 +104,15 @@ export class Machine extends pulumi.ComponentResource {
         IPV6_ADDRESS: ipv6AddressOf(host),
         // In a takeover, the preflight recognizes the machine by this digest.
         ADOPT: adoptionDigestOf(config.spec, host.name),
+        // While the cluster moves to a new endpoint, the preflight accepts a control plane node that still has the old one.
         ENDPOINT_MOVES: yesIf(config.movesEndpoint === true && role === "control-plane"),
         SUSPECTED: parameters.SUSPECTED + suspected,
       },
       parent: this,
       dependsOn: [this.after],
+      // The output is no secret, so other resources may read it.
       publicOutput: true,
-      // New scripts need a new upload, and only the preflight finds out whether the host still accepts SFTP.
+      // Changed scripts must be uploaded again. The preflight runs again before that, to find out whether the host still accepts SFTP.
       runsAgainFor: { PROGRAM_DIGEST: this.program.digest },
     });
   }

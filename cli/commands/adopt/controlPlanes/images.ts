@@ -39,9 +39,12 @@ function commonRepository(pods: readonly StaticPod[]): string | undefined {
 }
 
 /**
- * The part of the ClusterConfiguration that names the images of all control planes' static pods.
+ * Returns the image settings of kubeadm's ClusterConfiguration, with only the keys that differ from kubeadm's defaults.
  *
- * @param kubeadmsEtcd the etcd pod that a host's kubeadm renders, if that kubeadm has the cluster's version, which the adoption installs.
+ * @param pods the running static pods of all control plane nodes.
+ * @param version the cluster's version of Kubernetes.
+ * @param kubeadmsEtcd the etcd pod that a host's kubeadm renders. It is only given if that kubeadm has the cluster's version.
+ * @param report adds a finding to the report of `kubeadm-ha adopt`.
  */
 export function imageSettings(
   pods: readonly StaticPod[],
@@ -53,7 +56,7 @@ export function imageSettings(
   const imageRepository =
     commonRepository(pods.filter((pod) => !etcdPods.includes(pod))) ?? upstreamRegistry;
   const etcdRepository = commonRepository(etcdPods) ?? imageRepository;
-  // Without such a kubeadm, our own list of kubeadm's images tells the tag. etcd's image is its last.
+  // Without `kubeadmsEtcd`, the tag comes from our own list of kubeadm's images. `true` asks for etcd's image, which is last in the list.
   const defaultTag = (
     kubeadmsEtcd ? imageOf(kubeadmsEtcd) : parseImage(kubeadmImages(version, {}, true).at(-1))
   ).tag;
@@ -63,7 +66,8 @@ export function imageSettings(
     .filter((tag) => /^v?\d+\.\d+\.\d+/.test(tag))
     .toSorted((a, b) => b.localeCompare(a, "en", { numeric: true }));
   if (imageTag !== defaultTag) {
-    // etcd's own repositories, such as quay.io/coreos, have tags like v3.6.4, and none of kubeadm's tags, which are like 3.6.4-0.
+    // etcd's own repositories, such as quay.io/coreos, have tags like v3.6.4. They lack kubeadm's tags, which look like 3.6.4-0.
+    // So a user who removes the tag must remove that repository too.
     const hasOtherTags = imageTag.startsWith("v") && etcdRepository !== imageRepository;
     report(
       "note",
@@ -81,8 +85,12 @@ export function imageSettings(
 }
 
 /**
- * Gives the intended pod the image that kubeadm renders from the settings, and reports the change. A patch could keep the running image,
- * but would also keep it through every upgrade.
+ * Gives the intended pod the image that kubeadm renders from the settings, and reports the change. A kubeadm patch could keep the running
+ * image, but the patch would also keep that image through every upgrade.
+ *
+ * @param intent the pod as it should be after the takeover. So far it has the running image. Its `reasons` say why it will restart.
+ * @param rendered the pod that kubeadm renders from the new stack file's settings.
+ * @param report adds a finding. An `obstacle` prevents the takeover, and a `loss` is a change that the user must accept.
  */
 export function withRenderedImage(intent: Intent, rendered: StaticPod, report: Report): Intent {
   const runningImage = String(containerOf(intent)["image"]);

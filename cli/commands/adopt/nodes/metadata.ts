@@ -1,5 +1,5 @@
-// Copies a Node's labels and taints into its entry in the stack file, for `kubeadm-ha adopt`. Those that kubeadm, the kubelet, a cloud
-// or an operator sets are left out, because these programs would set them on a new machine too, if they apply there.
+// Copies a Node's labels and taints into its entry in the stack file, for `kubeadm-ha adopt`. Labels and taints that kubeadm, the kubelet,
+// a cloud or an operator sets are left out. These programs would set them on a new machine too, if they apply there.
 import { asTree, listAt, valueAt, type Tree } from "../../../../config/common/tree";
 import { zoneLabel } from "../../../../config/facts/pools";
 import type { Finding } from "../description";
@@ -17,11 +17,11 @@ const cloudLabels =
 /** Labels in which programs record what they have detected on a machine. They may not be true for a new machine. */
 const operatorLabels =
   /^([^/]*\.)?(feature\.node\.kubernetes\.io|nvidia\.com|kubevirt\.io|csi(\.[^/]+)?|cluster\.x-k8s\.io|karpenter\.sh)\/|^topology\.(?!kubernetes\.io\/)[^/]+\//;
-/** Taints that say in which state a node is. */
+/** Taints that programs set for a node's present state, such as not ready or cordoned. They are left out of the entry. */
 const stateTaints =
   /^(node\.kubernetes\.io|node\.cloudprovider\.kubernetes\.io|node\.cilium\.io|node\.cluster\.x-k8s\.io|karpenter\.sh|weave\.works)\/|ClusterAutoscaler$|not-ready$/;
 
-/** The keys of a node's entry that give a new machine this Node's labels and taints. */
+/** Returns the keys of a node's entry that give a new machine this Node's labels and taints. `remarks` are notes for the report. */
 export function readMetadata(host: FoundNode): { entry: Tree; remarks: readonly Finding[] } {
   const { node } = host;
   const isControlPlane = host.role === "control-plane";
@@ -39,13 +39,14 @@ export function readMetadata(host: FoundNode): { entry: Tree; remarks: readonly 
   );
 
   const allLabels = asTree(valueAt(node, "metadata.labels"));
-  // A new control plane node gets the label `excludeFromBalancers` by itself, unless it is schedulable.
+  // A new control plane node gets its role's label from kubeadm. It also gets `excludeFromBalancers`, unless it is schedulable.
   const kubeadmLabels = [
     ...(isControlPlane ? [controlPlaneRole] : []),
     ...(controlPlaneTaint ? [excludeFromBalancers] : []),
   ];
   const isSetByProgram = (key: string): boolean =>
     operatorLabels.test(key) || (textAt(node, "spec.providerID") !== "" && cloudLabels.test(key));
+  // The zone's label is left out here, because the entry has the key `zone` for it.
   const labels = Object.entries(allLabels).filter(
     ([key]) =>
       key !== zoneLabel &&
@@ -53,7 +54,7 @@ export function readMetadata(host: FoundNode): { entry: Tree; remarks: readonly 
       !kubeletLabels.test(key) &&
       !isSetByProgram(key),
   );
-  // The note only shows the prefixes of these labels, because an operator may set dozens.
+  // If programs have set labels, one note lists them. It only shows their prefixes, because an operator may set dozens.
   const programLabelPrefixes = Object.keys(allLabels)
     .filter(isSetByProgram)
     .map((key) => key.replace(/\/.*/, "/…"));

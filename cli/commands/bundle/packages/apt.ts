@@ -15,22 +15,26 @@ import { isDiskFull, isProgramFailure, run } from "../programs";
 export interface AptRepository {
   /** The URL, suite and components, as in sources.list. */
   readonly entry: string;
-  /** The file or the URL of its signing key. For Kubernetes, it is the URL of a repository from which `downloadKeyring` gets the keys. */
+  /**
+   * The file or the URL of the repository's signing key. For a repository of Kubernetes, `ofKubernetes` is the URL of the repository
+   * from which `downloadKeyring` gets the keys.
+   */
   readonly key: string | { readonly ofKubernetes: string };
 }
 
-/** apt with current lists of some sources, whose signatures it has checked. */
+/** An apt that is ready for use: it has downloaded the package lists of its sources, and has checked their signatures. */
 export interface Apt {
   /** A directory in the user's cache that belongs to these sources. */
   readonly cache: string;
-  /** A digest that changes whenever one of the sources does. */
+  /** A digest that changes whenever the contents of one of the sources change. */
   readonly state: string;
+  /** Runs a program of apt with this configuration, and returns its output. */
   run(program: "apt-get" | "apt-cache", args: readonly string[]): Promise<string>;
-  /** Downloads a file. It only gets its name when it is complete and has this digest. */
+  /** Downloads a URL. `file` only appears once the download is complete and has this digest. */
   download(url: string, file: string, sha256: string): Promise<void>;
 }
 
-/** The user's cache directory for what need not travel with a bundle. */
+/** The directory in the user's cache for files that help to create bundles, but are no part of a bundle, such as apt's lists. */
 export function bundleCache(): string {
   const caches = process.env["XDG_CACHE_HOME"] || path.join(homedir(), ".cache");
   return path.resolve(caches, "kubeadm-ha-bundle");
@@ -54,6 +58,7 @@ export async function withApt<T>(
   try {
     const env = { APT_CONFIG: await configure(configDirectory, cache, architecture) };
     await writeSources(configDirectory, sources, env);
+    // With --error-on=any, an unreachable source is an error instead of a warning. The second option skips building apt's binary cache.
     const update = ["update", "--error-on=any", "-o", "pkgCacheFile::Generate=false"];
     await withProgress(
       `reading the lists of packages for ${architecture}`,
@@ -83,6 +88,7 @@ export async function withApt<T>(
 /** The environment that points apt's programs to our configuration. */
 type AptEnvironment = Readonly<Record<"APT_CONFIG", string>>;
 
+/** Downloads a URL with apt's own helper, which uses apt's proxy. The helper renames a bad download to NAME.FAILED. */
 async function download(
   url: string,
   file: string,
@@ -155,7 +161,7 @@ async function downloadKeyring(
   );
 }
 
-/** Writes sources.list and its keys into `etc`. Each key is fetched once, and is only trusted for its own sources. */
+/** Writes sources.list and its keys into `configDirectory`. Each key is fetched once, and is only trusted for its own sources. */
 async function writeSources(
   configDirectory: string,
   sources: readonly AptRepository[],
@@ -167,7 +173,7 @@ async function writeSources(
     if (typeof key !== "string") await downloadKeyring(key.ofKubernetes, copy, env);
     else if (/^https?:\/\//.test(key)) await download(key, copy, env);
     else fs.copyFileSync(key, copy);
-    // apt tells the two formats of keys by the file's name.
+    // apt expects the ending .asc for a key in ASCII, and .gpg for a binary key.
     const file = `${copy}.${fs.readFileSync(copy).includes("-----BEGIN PGP") ? "asc" : "gpg"}`;
     fs.renameSync(copy, file);
     const signed = sources.filter((source) => source.key === key);
@@ -196,7 +202,10 @@ const knownFixes: readonly (readonly [RegExp, string])[] = [
   ],
 ];
 
-/** Returns an error handler that adds a cause and a fix to apt's message. A full disk is passed on, because the fix would be wrong. */
+/**
+ * Returns an error handler that throws apt's message as a Failure, under the heading `what`. `fix` is the advice if `knownFixes` has none.
+ * The error of a full disk is thrown unchanged, because that advice would be wrong.
+ */
 function rethrowWithFix(what: string, fix: string): (error: unknown) => never {
   return (error) => {
     if (!isProgramFailure(error) || isDiskFull(error)) throw error;
