@@ -1,32 +1,34 @@
-# Runs the uninstall hooks of charts that have left the stack file, while prune.sh deletes their objects. The step no longer gets such a
-# chart, so a chart with `uninstallHooks` keeps its hooks in the Secret that records its release (charts.sh). That Secret has the keys
-# pre-delete and post-delete, each with a compressed add-on in JSON that has only the hooks of this event.
+# Runs the uninstall hooks of charts that have left the stack file, while prune.sh deletes their objects. By then the step no longer gets
+# the chart. So a chart with the setting `uninstallHooks` stores these hooks in advance in its "record": the Secret that stands for its
+# release (charts.sh), named RECORD_PREFIX plus the release's name. The record has the keys pre-delete and post-delete. Each key holds the
+# add-on as compressed JSON, with only the hooks of that event.
 # Uses addons/charts.sh (has_secrets, run_hooks, time_limit), addons/prune.sh (find_object), lib/commands.sh (run_logged), lib/lib.sh (die).
 # Uses node/node.sh (kube).
 
-# A Secret holds 1 MiB. This is that size in Base64, less some room for the revision.
+# charts.sh compares the size of the hooks with this limit: the 1 MiB of a Secret in Base64, less some room for the record's other data.
 MOST_HOOK_BYTES=1390000
 
-# uninstall_data ADDON: prints the keys pre-delete and post-delete for the chart's record, as a JSON object.
+# uninstall_data ADDON: prints the keys pre-delete and post-delete for the chart's record, as a JSON object. ADDON is the add-on as JSON.
 uninstall_data() {
   local event addon
   for event in pre-delete post-delete; do
-    # Secret values are not stored. The word "hidden" stands in for them, so that has_secrets still gives `yes`.
+    # Secret values are not stored. If the chart has any, `secrets` becomes ["hidden"], so that has_secrets still prints `yes` for it.
     addon=$(jq -c --arg event "$event" 'select(.release | .uninstallHooks and .hooks[$event])
       | {namespace, timeoutSeconds, release: (.release | {hooks: {($event): .hooks[$event]}, secrets: [.secrets[0] | values | "hidden"]})}' <<<"$1")
     [[ -z $addon ]] || gzip -n <<<"$addon" | base64 -w0 | jq -Rc --arg event "$event" '{($event): .}'
   done | jq -cs 'add // {}'
 }
 
-# records_among < ENTRIES: prints those lines `KIND GROUP NAMESPACE NAME` that are the Secrets which record releases.
+# records_among < ENTRIES: prints the entries that are charts' records. An entry is a line `KIND GROUP NAMESPACE NAME`, with `-` for none.
 records_among() {
   grep "^Secret - [^ ]* $RECORD_PREFIX" || true
 }
 
-# run_uninstall_hooks OWNER LEAVING-ENTRIES EVENT: runs the hooks of the releases that the plan has named, for which UNINSTALLS has a line
-# `NAMESPACE RELEASE`. Hooks that have succeeded leave the record, because the objects that they need may be gone in a later run.
+# run_uninstall_hooks OWNER LEAVING-ENTRIES EVENT: runs the hooks of EVENT for each record among the entries that are being pruned. OWNER,
+# such as `addons`, is passed on to run_hooks. Only releases that the plan has announced count: UNINSTALLS has a line `NAMESPACE RELEASE`
+# for each. Hooks that have succeeded are removed from the record, because a later run may no longer find the objects that they need.
 run_uninstall_hooks() {
-  # run_hooks reads HAS_SECRETS and LIMIT. RUN_AGAIN ends the advice in every error, and here also says how to skip the hooks.
+  # run_hooks reads HAS_SECRETS and LIMIT. RUN_AGAIN is the end of every error's advice. Its local copy also says how to skip the hooks.
   local namespace name addon HAS_SECRETS LIMIT again=$RUN_AGAIN RUN_AGAIN
   while read -r _ _ namespace name; do
     grep -qxF "$namespace ${name#"$RECORD_PREFIX"}" <<<"${UNINSTALLS:-}" || continue

@@ -1,6 +1,6 @@
 # What the steps of an etcd restore share: getting the snapshot, putting the old data aside, and unpacking the snapshot as a new cluster.
-# A restore raises the revision, which would make a wrong source look newer than the right one. So restored data count with their source's
-# revision until etcd writes to them (RESTORED_FROM).
+# A snapshot is on this host, or in the "repository": the restic repository to which backups are copied (repository.sh).
+# ETCD_DATA is etcd's data directory, and MEMBER_DATABASE is the database file in it. STATE is kubeadm-ha's directory on the host.
 # Uses backup/repository.sh (cluster_id, has_repository, open_repository, read_copies, restic_to).
 # Uses backup/snapshots.sh (can_restore, has_valid_checksum, load_backup_settings, oldest_first, snapshot_file, snapshot_names).
 # Uses backup/snapshots.sh (snapshot_revision), etcd/etcdctl.sh (etcd_record, find_healthy_member).
@@ -17,10 +17,13 @@ FETCHED_SNAPSHOT=$STATE/restore.db
 RESTORED_DATA=$STATE/restored-data
 # This file has the highest revision of etcd that this host has seen in a restore.
 HIGHEST_REVISION=$STATE/highest-revision
-# This file is beside restored data, and moves with them. It has their first revision, and the revision of their source.
+# A restore raises etcd's revision, so data restored from an old source would look newer than better data elsewhere. This file in the
+# member's directory prevents that. It has the first revision of the restored data, and the revision of their source. Until etcd writes to
+# the data, etcd-data.sh compares them by their source's revision.
 RESTORED_FROM='restored-from'
 OTHER_SNAPSHOT_ADVICE="choose another one for restore.from: \`kubeadm-ha backup list\` shows them"
-# read_copies sets this to the copies in the repository.
+# read_copies sets this to a line `NAME BYTES RESTIC-ID OWNER` for each snapshot in the repository. OWNER is `own` for a copy that is tagged
+# with this cluster's id, and `unknown` for an untagged copy from an earlier release. `pick copy COLUMNS CONDITION` selects from such lines.
 COPIES=''
 
 # took_part RESTORE: succeeds if this host has already done its part of the restore with this id.
@@ -36,10 +39,11 @@ require_etcdutl() {
 # this host, or `latest` for the newest one on this host and in the repository. A path may also lead to a member's database.
 get_snapshot() {
   local requested=$1 new=$2 name=$1
-  # This advice ends the errors of repository.sh.
+  # REPOSITORY_HELP is the advice in the errors of repository.sh.
   REPOSITORY_HELP+="; to do without it, set restore.from to a snapshot on this host (\`kubeadm-ha backup list\`)"
   rm -f "$new"
   if [[ $requested != /* ]]; then
+    # The repository is only opened if this host has no snapshot of that name. For `latest`, that is always so.
     if ! snapshot_file "$requested" >/dev/null && load_backup_settings && has_repository; then
       open_repository
       read_copies etcd
@@ -93,7 +97,8 @@ fetch_snapshot() {
     "\`kubeadm-ha backup list\` shows all snapshots"
   require_space "$STATE" "$size"
   run_or_die "$1 cannot be fetched from the backup repository; nothing was changed" "$REPOSITORY_HELP" restic_to "$2" dump --no-lock "$id" "/$1"
-  # A copy without our tag is ours if it contains the cluster's id, which it does unless the API server encrypts ConfigMaps.
+  # For `latest`, an untagged copy must prove that it is ours by containing the cluster's id. Our snapshots contain the id, unless the API
+  # server encrypts ConfigMaps.
   if [[ $3 == latest && $whose != own ]] && ! grep -qaF "$(cluster_id)" "$2"; then
     rm -f "$2"
     die "the newest snapshot in the repository, $1, seems to be another cluster's; nothing was changed" \
@@ -101,8 +106,8 @@ fetch_snapshot() {
   fi
 }
 
-# has_space DIRECTORY BYTES: succeeds if the bytes and 256 MiB more are free, and sets NEEDED_MIB and FREE_MIB. etcd also allocates 128 MiB
-# for its log, and must not stop because its disk is full.
+# has_space DIRECTORY BYTES: succeeds if the bytes and 256 MiB more are free, and sets NEEDED_MIB and FREE_MIB. The margin is there because
+# etcd allocates 128 MiB for its log, and must not stop for a full disk.
 has_space() {
   NEEDED_MIB=$(($(as_number "$2") / 1024 / 1024 + 256))
   FREE_MIB=$(df -B1M --output=avail "$1" | tail -n 1 | as_number)
@@ -123,8 +128,7 @@ require_space_for_old_data() {
   require_space "$STATE" "$COPIED"
 }
 
-# newest_snapshot: prints the name of the newest snapshot on this host or in COPIES. Copies without a cluster's id only count until this
-# cluster has sent a copy with its id.
+# newest_snapshot: prints the name of the newest snapshot on this host or in COPIES. Untagged copies only count if no copy is tagged `own`.
 newest_snapshot() {
   { snapshot_names && { pick copy name owner=own <<<"$COPIES" | grep . || pick copy name <<<"$COPIES"; }; } | oldest_first | tail -n 1
 }
@@ -134,12 +138,13 @@ highest_revision() {
   {
     printf '%s\n' 0 "$@"
     [[ ! -f $HIGHEST_REVISION ]] || cat "$HIGHEST_REVISION"
+    # A snapshot's name has its revision, as in NAME-r1234.db.
     { snapshot_names && echo "$COPIES"; } | sed -nE 's/^\S+-r([0-9]+)\.db.*/\1/p'
   } | sort -n | tail -n 1
 }
 
-# put_data_aside: moves the data of a stopped etcd to REPLACED_DATA. They are deleted only when all of them are there, as links or, on
-# another file system, as copies.
+# put_data_aside: moves the data of a stopped etcd to REPLACED_DATA. It first links all files there, or copies them if that is another file
+# system. Only then does it delete the originals.
 put_data_aside() {
   local old=$ETCD_DATA/member new=$REPLACED_DATA/new moved=$ETCD_DATA/moved name last
   install -d -m 0700 "$REPLACED_DATA"
@@ -157,10 +162,11 @@ put_data_aside() {
     mv -T "$old" "$moved"
   fi
   rm -rf "$moved"
+  # On a host of an external etcd, this file says which member the data belong to.
   rm -f "$ETCD_MEMBER"
 }
 
-# databases_aside: prints the databases in REPLACED_DATA, the latest first. Like has_data, it skips those without a write-ahead log.
+# databases_aside: prints the databases in REPLACED_DATA, the latest first. Data without a write-ahead log are useless, and are skipped.
 databases_aside() {
   local directory
   for directory in "$REPLACED_DATA"/[0-9]*; do
@@ -178,11 +184,13 @@ copy_data() {
 # ever had, even in lost data. We use the time in microseconds, which grows faster than etcd writes, and is exact in JSON until 2255.
 unpack_snapshot() {
   local old known options=()
+  # `old` is the snapshot's own revision. get_snapshot has set SNAPSHOT_REVISION if it ran in this step.
   old=${SNAPSHOT_REVISION:-$(snapshot_revision "$1" | as_number)} || die "the data to restore are damaged: $(tail -n 1 "$LOG" | cut -c 1-300)" "$OTHER_SNAPSHOT_ADVICE"
   known=$(highest_revision "$old" | as_number)
-  # These are microseconds. The `date` of older uutils knows no %6N.
+  # sed turns nanoseconds into microseconds, because the `date` of older uutils (the Rust coreutils) does not know the format %6N.
   NEW_REVISION=$(date +%s.%N | sed 's/\.//; s/...$//' | as_number)
-  # If a known revision is higher, a clock is or was wrong. The billion is only added then, because it puts the revision ahead of the clock.
+  # If a known revision is higher than the time, a clock is or was wrong. The new revision is then that revision plus a safety margin.
+  # The margin is not added in the normal case, because it would put the revision ahead of the clock.
   ((NEW_REVISION > known)) || NEW_REVISION=$((known + 1000000000))
   if has_whole_pages "$1"; then options=(--skip-hash-check); fi
   run_or_die "the snapshot cannot be restored" "$OTHER_SNAPSHOT_ADVICE" \
@@ -221,8 +229,8 @@ replace_data() {
   mark_done "$RESTORED_DATA" "$source"
 }
 
-# disarm_former_alarm ETCDCTL...: disarms an alarm CORRUPT that came with the restored data, because etcd would refuse all writes. That also
-# disarms NOSPACE, but a full store raises that alarm again.
+# disarm_former_alarm ETCDCTL...: disarms an alarm CORRUPT that came with the restored data, because etcd would refuse all writes. The
+# arguments are the command that runs etcdctl. `alarm disarm` also clears NOSPACE, but a full store raises that alarm again.
 disarm_former_alarm() {
   [[ $("$@" alarm list 2>>"$LOG") != *CORRUPT* ]] || run_logged "$@" alarm disarm
 }

@@ -1,6 +1,7 @@
 # What the steps on the hosts of an external etcd share: our record in etcd (the keys below kubeadm-ha/), the member's certificates, and its
-# systemd service. The functions that also suit a stacked etcd are in etcdctl.sh. There find_healthy_member looks among ETCD_HOSTS, and sets
-# HEALTHY_MEMBER, the address that later requests go to.
+# systemd service. MEMBERS is the steps' parameter with a line `NAME ADDRESS …` for each member in the stack file.
+# etcdctl.sh has the functions that also suit a stacked etcd. Its find_healthy_member searches the hosts in ETCD_HOSTS, and sets
+# HEALTHY_MEMBER to the address that later requests go to.
 # Uses etcd/etcdctl.sh (etcd_members, etcd_record, etcdctl_at, find_healthy_member, has_data), etcd/former-etcd.sh (refuse_former_etcd).
 # Uses lib/commands.sh (cannot_check, run_logged, run_or_die), lib/files.sh (write_if_changed), lib/lib.sh (die), lib/records.sh (pick).
 # Uses lib/reload.sh (need_reload, write_unit), lib/wait.sh (wait_until).
@@ -8,9 +9,9 @@
 ETCD_PKI=/etc/etcd/pki
 ETCD_SETTINGS=/etc/etcd/etcd.env
 ETCD_SERVICE=/etc/systemd/system/etcd.service
-# These settings override the others for exactly one start. Only an initialization and a join write them.
+# The settings in this file override ETCD_SETTINGS for exactly one start. Only an initialization and a join write it (start_once).
 ETCD_START=/run/kubeadm-ha/etcd-start.env
-# This file exists from the beginning of init-etcd to its end.
+# This file has the cluster's id. It exists from the beginning of the step init-etcd to its end.
 ETCD_INITIALIZING=$STATE/etcd-initializing
 
 # is_our_etcd ADDRESS: succeeds if an etcd with this stack's CA runs there, with or without quorum. It asks the peer port, which answers
@@ -22,7 +23,7 @@ is_our_etcd() {
   [[ $code == 200 ]]
 }
 
-# require_majority: waits for a healthy member among MEMBERS, and ends the step unless there is one, and it belongs to this cluster.
+# require_majority: waits until a member among MEMBERS is healthy. It ends the step if none is, or if that member is another cluster's.
 require_majority() {
   ETCD_HOSTS=$MEMBERS
   wait_until 90 "etcd's quorum" find_healthy_member || die_without_majority
@@ -72,6 +73,7 @@ refuse_alarms() {
     # An alarm has the id in decimal digits, and the list of members has it in hexadecimal ones.
     name=$(etcd_members | pick etcd name id="$(printf '%x' "$id")")
     alarms+="${alarms:+, }$kind on ${name:-the member $id}"
+  # sed turns each line `memberID:123 alarm:NOSPACE` into `123 NOSPACE`.
   done <<<"$(sed -n 's/^memberID:\([0-9]*\) *alarm:\([A-Z]*\).*/\1 \2/p' <<<"$listed")"
   case $alarms in
     "") ;;
@@ -84,13 +86,15 @@ refuse_alarms() {
 member_id() {
   local cluster id
   if [[ ! -f $ETCD_MEMBER ]] || ! has_data; then return 0; fi
+  # The file ETCD_MEMBER says whose data the host holds.
   read -r cluster id <"$ETCD_MEMBER"
   [[ $cluster != "$CLUSTER_ID" ]] || printf '%s' "$id"
 }
 
-# refuse_unknown_data: ends the step if this host has data that this stack did not write, which must not be deleted. The data of our own
-# member are worthless once etcd has removed it.
+# refuse_unknown_data: ends the step if this host has etcd data that this stack did not write, because those must not be deleted. Our own
+# member's data pass: they are worthless once etcd has removed the member.
 refuse_unknown_data() {
+  # This ends the step if the host is adopted, and its member still runs as the user's own service.
   refuse_former_etcd
   has_data || return 0
   # The data are ours if they belong to our member, or to an initialization of this cluster that was interrupted.
@@ -99,13 +103,14 @@ refuse_unknown_data() {
       "move them away if nobody needs them, then $RUN_AGAIN"
 }
 
-# install_certificates: copies the member's certificates from our own directory to where etcd reads them at each handshake.
+# install_certificates: copies the member's certificates from kubeadm-ha's directory (PKI) to ETCD_PKI. etcd rereads them at each handshake.
 install_certificates() {
   local name
   install -d -m 0755 /etc/etcd "$ETCD_PKI"
-  # etcd reads its CAs only when it starts. So a new CA touches the settings file: join-etcd restarts a member that is older than that file.
+  # etcd reads its CAs only when it starts, so a new CA needs a restart. Touching the settings file asks for one: the step join-etcd
+  # restarts a member that has started before that file last changed.
   if [[ -f $ETCD_SETTINGS && -f $ETCD_PKI/ca.crt ]] && ! cmp -s "$PKI/etcd/ca.crt" "$ETCD_PKI/ca.crt"; then touch "$ETCD_SETTINGS"; fi
-  # Each key is directly followed by its certificate, so that the two do not match for as short a time as possible.
+  # Each certificate is copied right after its key, which keeps the time short in which the two do not match.
   for name in ca.crt server.key server.crt peer.key peer.crt; do install_file "$name" etcd; done
   for name in client.key client.crt; do install_file "$name" root; done
 }
@@ -131,7 +136,7 @@ configure_member() {
     mv -Tf "$link.new" "$link"
   done
   write_if_changed "$ETCD_SETTINGS" 0644 "$ETCD_ENVIRONMENT"
-  # Somebody may have changed a drop-in of the unit.
+  # systemd must also be reloaded if somebody has changed a drop-in of the unit. need_reload leaves a reminder for that.
   [[ $(systemctl show -p NeedDaemonReload --value etcd) != yes ]] || need_reload systemd
   write_unit "$ETCD_SERVICE" <<<"${ETCD_UNIT%$'\n'}"
 }
@@ -142,7 +147,7 @@ start_etcd() {
   run_logged systemctl start --no-block etcd
 }
 
-# stop_external_etcd: stops the service, if this host has it.
+# stop_external_etcd: stops our etcd service, if this host has it. It ends the step if the member still runs as the user's own service.
 stop_external_etcd() {
   refuse_former_etcd
   [[ ! -f $ETCD_SERVICE ]] || run_logged systemctl stop etcd

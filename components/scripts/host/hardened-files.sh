@@ -1,8 +1,10 @@
-# Gives a node's files the strict modes and owners of `profile: hardened`, and undoes that when the profile is gone.
+# Gives a node's files the strict modes and owners of `profile: hardened`, and undoes that when the profile is gone. The files are the
+# kubelet's systemd units, the pod network's settings in /etc/cni/net.d, and the data directory of a stacked etcd (ETCD_DATA).
 # Uses etcd/etcd-user.sh (create_etcd_user, remove_etcd_user), lib/baseline.sh (service_to_baseline, to_baseline).
 # Uses lib/commands.sh (attempt, run_logged), lib/files.sh (write_file).
 # Uses os/debian.sh (forget_mode, has_overridden_mode, override_mode, unit_files_of).
 
+# This is the name of the two systemd units that watch_cni_files installs.
 CNI_MODES=kubeadm-ha-cni-modes
 # This file lists the packages' files whose mode we have overridden. It exists while the node has the profile.
 HARDENED_FILES=$STATE/hardened-files
@@ -15,16 +17,18 @@ follow_profile() {
 harden_files() {
   local file
   run_logged touch "$HARDENED_FILES"
+  # unit_files_of prints the systemd files of these two packages. override_mode sets a mode that survives upgrades of the package.
   for file in $(unit_files_of kubeadm kubelet); do
     if ! grep -qxF "$file" "$HARDENED_FILES"; then
-      # A mode that the host's owner has chosen stays.
+      # The file is not in our list, so an existing override is the administrator's, and stays.
       if has_overridden_mode "$file"; then continue; fi
       echo "$file" >>"$HARDENED_FILES"
     fi
     override_mode 0600 "$file"
   done
   watch_cni_files
-  # A stacked etcd runs as root, so it can still use the directory. Joins and restores only replace the contents, and keep the owner.
+  # The directory goes to the user etcd. A stacked etcd runs as root, so it can still use the directory. Joins and restores only replace the
+  # directory's contents, so the owner stays.
   if [[ ${ETCD_TOPOLOGY:-} == stacked ]]; then
     create_etcd_user
     run_logged install -d -m 0700 -o etcd -g etcd "$ETCD_DATA"
@@ -32,8 +36,8 @@ harden_files() {
 }
 
 # watch_cni_files: installs a path unit that corrects the modes in /etc/cni/net.d, where the pod network writes whenever its pod starts.
-# Files that are older than the host's marker are left alone: they are not ours, and after a chmod the teardown would think that they are.
-# write_file fails if a file is unchanged, hence `|| true`.
+# Files that are older than the host's marker are not ours, and are left alone. A chmod would make such a file look newer than the marker,
+# and the teardown would then take it for ours. write_file fails if a file is unchanged, hence `|| true`.
 watch_cni_files() {
   write_file "$UNITS/$CNI_MODES.service" 0644 <<UNIT || true
 # Written by kubeadm-ha.
@@ -70,7 +74,7 @@ unharden_files() {
   rm -f "$UNITS/$CNI_MODES".{path,service}
   attempt systemctl daemon-reload
   for file in $(<"$HARDENED_FILES"); do forget_mode 0644 "$file"; done
-  # The file USERS_ETCD says that the user runs etcd, and so owns its directory and its account.
+  # The file USERS_ETCD exists if the cluster's etcd is one that you run yourself. etcd's directory and account are then not ours to change.
   if [[ -n ${ETCD_DATA:-} && ! -f $USERS_ETCD ]]; then
     [[ ! -d $ETCD_DATA ]] || attempt chown 0:0 "$ETCD_DATA"
     remove_etcd_user

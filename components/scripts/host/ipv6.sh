@@ -1,4 +1,6 @@
 # Turns IPv6 forwarding on when a node of a dual-stack cluster is prepared, and restores the previous settings at its teardown.
+# IPV6_ADDRESS is the node's IPv6 address, or empty without dual stack. The sysctl accept_ra says whether the kernel accepts router
+# advertisements on an interface: 0 is never, 1 is only while it does not forward, and 2 is always.
 # Uses host/adoption.sh (was_adopted), lib/baseline.sh (to_baseline), lib/commands.sh (attempt, run_logged).
 # Uses lib/files.sh (write_if_changed).
 
@@ -7,15 +9,15 @@ IPV6_SYSCTLS=/etc/sysctl.d/99-zz-kubeadm-ha-ipv6.conf
 IPV6_ORIGINALS=$STATE/ipv6-originals
 
 # forward_ipv6: turns forwarding on, now and at each boot. Once a host forwards, the kernel drops the default routes that routers have
-# advertised, and ignores further advertisements, except on interfaces with accept_ra=2. So accept_ra is set first, also in the file.
+# advertised, except on interfaces with accept_ra=2. So accept_ra comes before forwarding in the list of settings.
 # An adopted node forwards already, and keeps its own settings.
 forward_ipv6() {
   local key settings=()
   if [[ -z $IPV6_ADDRESS ]] || was_adopted; then return 0; fi
-  # DRAFT='' keeps the file out of the step's baseline.
+  # The previous values are saved only once. DRAFT='' keeps their file out of the baseline that this step records.
   [[ -f $IPV6_ORIGINALS ]] || DRAFT='' write_if_changed "$IPV6_ORIGINALS" 0600 "$(ipv6_originals)"
   for key in $(grep -o '^.*\.accept_ra' "$IPV6_ORIGINALS" || true); do
-    # An interface is skipped if it is gone, or if a program has taken its advertisements over since, and has set accept_ra to 0.
+    # An interface is skipped if it is gone. It is also skipped if accept_ra is 0 by now, because a program handles its advertisements.
     if [[ $(sysctl -n "$key" 2>>"$LOG" || true) == [12] ]]; then settings+=("$key=2"); fi
   done
   settings+=(net.ipv6.conf.{all,default}.forwarding=1)
@@ -24,9 +26,11 @@ forward_ipv6() {
   for key in "${settings[@]}"; do to_baseline sysctl "${key%=*}" "${key#*=}"; done
 }
 
-# ipv6_originals: prints the present values of the sysctls that forward_ipv6 changes, but only for interfaces on which the kernel accepts
-# router advertisements now. systemd-networkd, NetworkManager and dhcpcd read advertisements themselves, and set accept_ra to 0. On other
-# interfaces, accept_ra=2 would add a second default route beside theirs, or make the host trust routers that its owner has excluded.
+# ipv6_originals: prints the present values of the sysctls that forward_ipv6 changes. An interface is only included if the kernel accepts
+# router advertisements on it now. On any other interface, accept_ra=2 would do harm:
+# - systemd-networkd, NetworkManager and dhcpcd set accept_ra=0, and read the advertisements themselves. The kernel would add a second
+#   default route beside theirs.
+# - If the host's owner has turned advertisements off, the host would trust routers that the owner has excluded.
 ipv6_originals() {
   local name key
   for name in all default; do
@@ -61,9 +65,10 @@ restore_ipv6() {
   done <"$IPV6_ORIGINALS"
 }
 
-# ipv6_digits ADDRESS: prints its 32 hexadecimal digits in uppercase, which are the same for all its spellings.
+# ipv6_digits ADDRESS: prints an IPv6 address as 32 hexadecimal digits in uppercase, so that different spellings can be compared.
 ipv6_digits() {
   local group left=() right=() groups=()
+  # `left` and `right` are the groups before and after `::`, which stands for as many groups of zeros as are needed to make eight.
   IFS=: read -ra left <<<"${1%%::*}"
   [[ $1 != *::* ]] || IFS=: read -ra right <<<"${1#*::}"
   groups=("${left[@]}")

@@ -1,6 +1,6 @@
-# Removes those routes and routing rules of pod networks that do not disappear with their interfaces, when a node is reset or torn down.
-# Each network is recognized by its directory in /run, which lasts as long as its routes do. Without that directory, routes that look the
-# same belong to the host. An argument FAMILY is -4 or -6.
+# Removes the routes and routing rules that flannel, Cilium or Calico leave behind, when a node is reset or torn down. Routes that disappear
+# with their interfaces need no work here. A pod network is recognized by its directory in /run, which lasts until a reboot, as its routes
+# do. Without that directory, routes that look the same belong to the host, and stay. An argument FAMILY is -4 or -6.
 # Uses lib/commands.sh (attempt).
 
 remove_routes() {
@@ -12,6 +12,7 @@ remove_routes() {
   done
 }
 
+# remove_flannel_routes: deletes all routes that lead into flannel's pod subnet. `root` selects a network with all its subnets.
 remove_flannel_routes() {
   local network
   network=$(sed -n 's/^FLANNEL_NETWORK=//p' /run/flannel/subnet.env 2>>"$LOG") || true
@@ -25,12 +26,14 @@ remove_cilium_routes() {
   restore_local_rule "$1"
   # Cilium's proxy has the tables 2004 and 2005, behind rules with the priorities 9 and 10.
   remove_routing_rules "$1" '^(9|10):.* fwmark .* lookup 200[45]\>'
-  # With native routing, Cilium's routes to other nodes' pods have the protocol `kernel`. The kernel itself makes no route with a gateway.
+  # With native routing, Cilium's routes to other nodes' pods have the protocol `kernel`, like the kernel's own routes. Only Cilium's have a
+  # gateway (`via`).
   delete_routes "$1" kernel ' via '
 }
 
-# restore_local_rule FAMILY: moves the rule by which a host finds its own addresses back from priority 100, where Cilium has put it, to 0. A
-# host without that rule is cut off, so Cilium's rule is only deleted when another exists. A host with VRFs has its own at a later priority.
+# restore_local_rule FAMILY: restores the rule `lookup local`, by which a host finds its own addresses. Cilium has moved that rule from
+# priority 0 to 100. A host without the rule is cut off, so Cilium's rule is only deleted when another one exists. A host with VRFs has a
+# rule of its own at a later priority, and gets none at 0.
 restore_local_rule() {
   ip "$1" -details rule show 2>>"$LOG" | grep -E '^100:\sfrom all lookup local proto kernel' >/dev/null || return 0
   # The new rule has the protocol `kernel`, because systemd-networkd deletes the rules of other protocols.
@@ -38,6 +41,7 @@ restore_local_rule() {
   if has_own_local_rule "$1"; then attempt ip "$1" rule delete priority 100 table local protocol kernel; fi
 }
 
+# has_own_local_rule FAMILY: succeeds if the host has a rule `lookup local` besides Cilium's at priority 100.
 has_own_local_rule() {
   ip "$1" rule show | grep -v '^100:' | grep -E ':\sfrom all lookup local\s*$' >/dev/null
 }
@@ -48,7 +52,8 @@ remove_calico_routes() {
   # Calico's BIRD has ended with its pod. A BIRD that still runs is the host's, and the host may depend on its routes.
   pgrep -x 'bird6?' >/dev/null || protocols+=(bird)
   for protocol in "${protocols[@]}"; do
-    # The kernel's tunl0 cannot be deleted. Calico gives it an address of one of the node's blocks, each of which has such a route.
+    # Calico has a blackhole route for each of the node's address blocks, and gives tunl0 an address from one of these blocks. The kernel
+    # does not let tunl0 be deleted, so the loop removes that address.
     for block in $(ip "$1" route show type blackhole protocol "$protocol" 2>>"$LOG" | cut -d ' ' -f 2 || true); do
       ip "$1" address flush dev tunl0 to "$block" 2>>"$LOG" || true
     done
@@ -58,7 +63,8 @@ remove_calico_routes() {
   remove_routing_rules "$1" '^99:\snot from all fwmark .* lookup [0-9]+'
 }
 
-# delete_routes FAMILY PROTOCOL PATTERN: deletes the matching routes of the main table, but never a default route.
+# delete_routes FAMILY PROTOCOL PATTERN: deletes the routes of the main table whose lines match, but never a default route. sed cuts each
+# line down to the route's destination.
 delete_routes() {
   local network
   while read -r network; do
@@ -66,7 +72,8 @@ delete_routes() {
   done < <(ip "$1" -oneline route show protocol "$2" 2>>"$LOG" | grep -E "$3" | sed -E 's/^(blackhole|unreachable) //; s/ .*//; /^default$/d' || true)
 }
 
-# remove_routing_rules FAMILY PATTERN: removes the rules whose lines match, with their tables.
+# remove_routing_rules FAMILY PATTERN: removes the rules whose lines match, and empties their tables. sed cuts each line down to the
+# rule's priority and table.
 remove_routing_rules() {
   local priority table
   while read -r priority table; do

@@ -1,6 +1,6 @@
-# Moves a node's pods to the pod range (podCIDR) of its Node. The host has another range than its Node after the restore of a snapshot from
-# before the node last joined. flannel's bridge would keep the old range, and no pod would start. Cilium's agent replaces its address by
-# itself.
+# Moves a node's pods to the pod range (podCIDR) of its Node object, with flannel. The two can differ after a restore of etcd: a snapshot
+# from before the node last joined gives the Node an earlier range. flannel's bridge, cni0, would keep the host's range, and no pod would
+# start. Cilium needs no such help, because its agent replaces its address by itself.
 # Uses host/ipv6.sh (ipv6_digits), lib/commands.sh (attempt, run_logged), lib/lib.sh (as_number, note), lib/wait.sh (wait_until).
 # Uses node/node.sh (kube).
 
@@ -10,15 +10,17 @@ FLANNEL_SUBNET_FILE=/run/flannel/subnet.env
 # This directory has a file for each address of a pod. The file begins with the id of the pod's sandbox.
 POD_ADDRESSES=/var/lib/cni/networks/cbr0
 
-# follow_pod_range: restarts flannel and the pods if the ranges differ. The bridge is deleted last, so the next run continues an interrupted
-# one. read_gateway sets `range`, `gateway` and `range6`, such as 10.244.3.0/24 and 10.244.3.1/24, and the IPv6 range with dual stack.
+# follow_pod_range: restarts flannel and the pods if the ranges differ. The bridge is deleted last, so that after an interruption the next
+# run still sees the difference. read_gateway sets these local variables: `range` (such as 10.244.3.0/24), `gateway` (10.244.3.1/24) and,
+# with dual stack, the IPv6 range `range6`.
 follow_pod_range() {
   local range gateway bridge range6=''
   [[ -f $FLANNEL_CNI_FILE && -f $FLANNEL_SUBNET_FILE ]] || return 0
-  # flannel only writes its annotations when it starts, so a Node that has registered again under a running flannel lacks them.
+  # read_gateway needs an annotation that flannel only writes when it starts. A Node that has registered again under a running flannel lacks
+  # the annotation, so that flannel is restarted.
   if ! wait_until 15 "flannel's annotations" read_gateway; then
     if pgrep -f '^[^ ]*flanneld .*-kube-subnet-mgr' >/dev/null; then kill_flannel; fi
-    # The step `verify` reports a node on which flannel does not run.
+    # Giving up is no error here, because the step `verify` reports a node on which flannel does not run.
     if ! wait_until 90 "the Node's pod range" read_gateway; then
       note "flannel has not taken a pod range from the Node"
       return
@@ -30,11 +32,11 @@ follow_pod_range() {
   # A flannel that is starting writes its file shortly after its annotations.
   if ! wait_until 5 "flannel's file" flannel_has "$gateway"; then
     kill_flannel
-    # If flannel's start takes long, no pod may get the old range meanwhile.
+    # If flannel does not start in time, its old file is deleted, so that no pod gets an address from the old range.
     wait_until 120 "flannel" flannel_has "$gateway" || rm -f "$FLANNEL_SUBNET_FILE"
   fi
   end_sandboxes
-  # The old flannel has taken the range for another node's, and its route would come before the new bridge's.
+  # The old flannel believed that the Node's range was another node's, and added a route to it. That route would win over the new bridge's.
   attempt ip -4 route flush exact "$range"
   [[ -z $range6 ]] || attempt ip -6 route flush exact "$range6"
   [[ -z $(bridge_address) ]] || run_logged ip link delete cni0
@@ -51,16 +53,17 @@ bridge_address() {
   ip -4 -oneline address show dev cni0 2>>"$LOG" | awk '{ print $4 }' || true
 }
 
-# bridge_is_absent_or_right BRIDGE-ADDRESS GATEWAY: with dual stack, the bridge must also have an address in the caller's `range6`.
+# bridge_is_absent_or_right BRIDGE-ADDRESS GATEWAY: succeeds if there is no bridge, or if its address is the gateway. With dual stack, the
+# bridge must also have an address in the caller's `range6`.
 bridge_is_absent_or_right() {
   [[ -n $1 ]] || return 0
   [[ $1 == "$2" ]] || return 1
   [[ -z $range6 || -n $(ip -6 -oneline address show dev cni0 to "$range6" 2>>"$LOG") ]]
 }
 
-# read_gateway: sets the caller's `range` to the Node's pod range, `gateway` to its first address as flannel writes it, and with dual stack
-# `range6`. It fails without the annotation that shows that flannel takes its range from the Node. In an adopted cluster, flannel may have
-# another source.
+# read_gateway: sets the caller's `range` to the Node's pod range, `gateway` to the range's first address, and with dual stack `range6`.
+# It fails unless the Node has the annotation kube-subnet-manager, which shows that flannel takes its range from the Node. In an adopted
+# cluster, flannel may take its range from elsewhere.
 read_gateway() {
   local found
   found=$(kube get node "$HOST_NAME" \
@@ -71,8 +74,8 @@ read_gateway() {
   range6=$(kube get node "$HOST_NAME" -o 'jsonpath={.spec.podCIDRs[1]}')
 }
 
-# flannel_has GATEWAY: succeeds if flannel's file has this gateway. With dual stack the file must also have the gateway of `range6`, which
-# differs from that range only in its last digit.
+# flannel_has GATEWAY: succeeds if flannel's file has this gateway. With dual stack, the file's IPv6 gateway must also belong to `range6`.
+# A gateway differs from its range's address only in the last digit, so the comparison leaves that digit out.
 flannel_has() {
   local own wanted
   grep -qsxF "FLANNEL_SUBNET=$1" "$FLANNEL_SUBNET_FILE" || return 1

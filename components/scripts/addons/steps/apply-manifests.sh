@@ -1,13 +1,18 @@
-# Applies and prunes metrics-server and the user's add-ons, on a control plane node. It comes late in a run, so that a broken add-on holds
-# up no change of the cluster itself.
+# Applies and prunes metrics-server and the user's add-ons, on a control plane node. The step comes late in a run, so that a broken add-on
+# holds up no change of the cluster itself. Its input:
 # - ADDONS is a JSON list with each add-on's name, digest and object names (`AddonSummary` in components/state/addonSummaries.ts).
-# - The manifests are no parameter. The run has put them into DELIVERY_FILE before this step (`deliveryOf`).
+# - The add-ons' manifests are not a parameter. The run has put them into DELIVERY_FILE before this step.
 # - METRICS_SERVER is the manifest of metrics-server, or empty if it is turned off.
 # - MAY_DELETE has a line for each object with data that may be pruned (prune.sh). INGRESS_RULES is for ingress.sh.
-# - An add-on is due, which means that this run applies it, if the run asks for that, or if its mark differs. The mark is the digest that
-#   the cluster has recorded for the add-on (applied-addons.sh), or `stale` while a run may be changing its objects.
-# - A bootstrap is an add-on that is installed once, and then belongs to another tool. It counts as a whole: creating each missing object
-#   would bring back the objects that its new owner has deleted on purpose.
+# The words of this file:
+# - A mark is what the cluster remembers of an add-on (applied-addons.sh): the digest that was applied last, or `stale` while a run may be
+#   changing the add-on's objects.
+# - An add-on is due if this step has to apply it. Either the run asks for that, or the add-on's mark differs from its digest.
+# - The record lists the objects that were applied, so that they can be pruned later. It has a list for each owner: `addons` and
+#   `metrics-server`. The owner is the first argument of functions such as record_objects and prune_objects.
+# - A bootstrap is an add-on that is installed once, and then belongs to another tool. Its missing objects are not created again, because
+#   that tool may have deleted them on purpose. All other add-ons are ordinary.
+# - A takeover here means that a chart takes over a release which the user has installed with Helm.
 # Uses addons/applied-addons.sh (addon_marks, forget_manifests, store_manifest, unpacked, until_written, write_marks).
 # Uses addons/built-in-addons.sh (refuse_other_classes), addons/charts.sh (has_secrets, install_with, placed_objects, release_objects).
 # Uses addons/helm-release.sh (end_takeover), addons/ingress.sh (apply_ingress).
@@ -29,9 +34,11 @@ main() {
   # - `metrics`: the objects of metrics-server. It is empty if metrics-server is turned off, or is not due.
   # - `due_objects`: the objects of the due add-ons. `objects` has the same by the add-on's name.
   # - `wanted`: the objects of all add-ons, with only their names. `of_ordinary` and `of_bootstraps` are its two parts.
+  # `ordinary` and `due` have names of add-ons. The functions below explain the other variables where they fill them.
   local metrics='' metrics_mark name due_objects wanted='' of_ordinary='' of_bootstraps='' UNINSTALLS former_metrics
   local -a names=() ordinary=() due=() takeovers=()
   local -A addons=() digests=() packed=() stubs=() asked=() objects=() marks=()
+  # First the step finds out what is due, and refuses conflicts with other people's objects. That changes nothing in the cluster.
   read_delivery
   read_marks
   metrics_mark=$(printf %s "$METRICS_SERVER" | sha256sum | cut -d ' ' -f 1)
@@ -43,7 +50,7 @@ main() {
 
   mark_as_stale
   hand_over_objects "$of_bootstraps" "$of_ordinary"
-  # Removed webhooks and policies go first, because a broken one could refuse all that follows.
+  # The pattern limits this first pruning to removed webhooks and policies, because a broken one could refuse all that follows.
   prune_objects addons "$wanted" '^(Validating|Mutating)(WebhookConfiguration|AdmissionPolicyBinding) '
   # If metrics-server is turned off, this call removes it.
   is_metrics_server_unchanged || install_metrics_server "$metrics"
@@ -51,10 +58,10 @@ main() {
   # With HAS_SECRETS=yes, the API's answers are kept out of logs and messages, because they may quote a chart's secret values.
   HAS_SECRETS=$(has_secrets "$ADDONS") create_namespaces "$due_objects"
   for name in "${due[@]}"; do
-    # The mark `installing` makes the next run finish an interrupted bootstrap. Any other mark, such as `stale`, says that it has ended.
-    # A webhook may refuse these writes, as in mark_as_stale.
+    # The mark `installing` makes the next run finish an interrupted bootstrap. Any other mark, such as `stale`, says that the installation
+    # has ended. A failed write of a mark is ignored, for the reason given at mark_as_stale.
     if is_bootstrap "$name"; then mark "$name" installing || true; fi
-    # install_with runs a chart's hooks around apply_addon. If the chart takes over a release of Helm, it calls AFTER_TAKEOVER at its end.
+    # install_with runs `apply_addon NAME` between a chart's hooks. After a takeover, it calls the function named in AFTER_TAKEOVER.
     AFTER_TAKEOVER=postpone_takeover install_with addons "the add-on $name" "${addons[$name]}" "${objects[$name]}" apply_addon "$name"
     if is_bootstrap "$name"; then mark "$name" stale || true; fi
   done
@@ -76,8 +83,9 @@ is_in_this_run() {
   [[ " $METRICS_MARK ${names[*]} " == *" $1 "* ]]
 }
 
-# read_delivery: reads DELIVERY_FILE into main's variables: `names`, and by name `addons` (the JSON), `digests`, `packed` (the manifest),
-# `stubs` (its objects with only their names) and `asked` (whether the run asks for the add-on).
+# read_delivery: reads DELIVERY_FILE into main's variables. `names` lists the add-ons. These maps have a value for each name: `addons` (the
+# JSON), `digests`, `packed` (the compressed manifest), `stubs` (the objects with only their names) and `asked` (whether the run asks for
+# the add-on). `former_metrics` gets the digest of the last run's metrics-server, and UNINSTALLS the releases whose uninstall hooks run.
 read_delivery() {
   local lines=() line fields name
   [[ ! -f $DELIVERY_FILE ]] || mapfile -t lines <"$DELIVERY_FILE"
@@ -110,13 +118,14 @@ read_marks() {
     [[ -z $name ]] || marks[$name]=$value
     if [[ $value == stale ]] && ! is_in_this_run "$name"; then may_be_renamed=yes; fi
   done <<<"$lines"
-  # An add-on without a mark may be one that a failed run has touched under another name.
+  # A stale mark under a name that has left the stack file may belong to a renamed add-on, which a failed run has touched. Any add-on
+  # without a mark could be that one, so all of those become stale.
   [[ $may_be_renamed == no ]] || for name in "${names[@]}"; do : "${marks[$name]:=stale}"; done
   # A cluster that has no mark for metrics-server yet gets the digest of the last run's manifest.
   : "${marks[$METRICS_MARK]:=$former_metrics}"
 }
 
-# is_due NAME MARK: succeeds if the run asks for the add-on, or if a failed run has left another mark in the cluster.
+# is_due NAME DIGEST: succeeds if the run asks for the add-on, or if its mark differs from the digest. A missing mark does not differ.
 is_due() {
   [[ ${asked[$1]} == true || ${marks[$1]:-$2} != "$2" ]]
 }
@@ -125,6 +134,7 @@ is_due() {
 # to be applied, its name goes to `due`, and its whole objects to `objects`.
 classify_addon() {
   local what="the add-on $1" named_objects whole_objects filter=cat
+  # release_objects adds what a chart has besides its manifest: its hooks, and the Secret that records its release.
   named_objects=${stubs[$1]}$'\n'$(release_objects "$what" "${addons[$1]}")$'\n' || exit
   wanted+=$named_objects
   if is_bootstrap "$1"; then
@@ -135,13 +145,15 @@ classify_addon() {
     of_ordinary+=$named_objects
     ordinary+=("$1")
     if ! is_due "$1" "${digests[$1]}"; then
-      # Applying metrics-server undoes what an add-on has set in its objects. So those objects of an unchanged add-on are applied again.
+      # An add-on may change objects of metrics-server, and applying metrics-server undoes that. So if this run applies metrics-server,
+      # an unchanged add-on is due too, but only with those objects.
       [[ -n $(of_metrics_server <<<"${stubs[$1]}") ]] || return 0
       filter=of_metrics_server
     fi
   fi
   due+=("$1")
   whole_objects=$(objects_in "$what" "$(unpacked <<<"${packed[$1]}")") || exit
+  # placed_objects gives each object without a namespace the add-on's namespace.
   objects[$1]=$(placed_objects "${addons[$1]}" <<<"$whole_objects" | "$filter")
 }
 
@@ -153,8 +165,9 @@ is_bootstrap() {
   [[ $(jq .bootstrap <<<"${addons[$1]}") == true ]]
 }
 
-# is_missing WHAT OBJECTS: succeeds if the cluster has none of a bootstrap's workloads. Its other objects may be left over, or may have been
-# created for it. Without workloads, all its objects count, except for Namespaces and CRDs, which other add-ons may share.
+# is_missing WHAT OBJECTS: succeeds if a bootstrap is not installed, which means that the cluster has none of its workloads. Its other
+# objects prove nothing: they may be left over, or may have been created for it. For a bootstrap without workloads, those other objects
+# decide. Namespaces and CRDs, which other add-ons may share, only count if there is nothing else. WHAT names the add-on in errors.
 is_missing() {
   local evidence found
   evidence=$(jq -cs 'map(select(.kind | IN("Deployment", "StatefulSet", "DaemonSet"))) as $workloads
@@ -170,8 +183,9 @@ of_metrics_server() {
   jq -c --slurpfile own <(printf %s "$metrics") 'select([.kind, .metadata.name] | IN($own[] | [.kind, .metadata.name]))'
 }
 
-# mark_as_stale: marks all that this run may change or prune, so that after a failure the next run applies it, even with the old stack file.
-# A webhook that refuses the marks may need one of the add-ons, so only the last write of a run must succeed.
+# mark_as_stale: marks each add-on that this run may change or prune. After a failure the next run then applies it, even if the stack file
+# was reverted. A failed write is ignored, because a broken webhook may refuse it until one of the add-ons repairs that webhook. Only the
+# writes of complete_record must succeed.
 mark_as_stale() {
   local name value=stale
   for name in "${!marks[@]}"; do is_in_this_run "$name" || marks[$name]=stale; done
@@ -186,8 +200,8 @@ postpone_takeover() {
   takeovers+=("$@")
 }
 
-# end_takeovers: ends the postponed takeovers, of which each has five arguments in `takeovers`. That adds Helm's objects to the record, so
-# the bootstraps' objects are taken out again, and the objects that the charts no longer have are pruned.
+# end_takeovers: calls end_takeover for each postponed takeover, whose five arguments are in `takeovers`. end_takeover adds the objects of
+# Helm's release to the record. So the bootstraps' objects must leave the record once more, and what the charts no longer have is pruned.
 end_takeovers() {
   local at
   ((${#takeovers[@]} > 0)) || return 0
@@ -214,8 +228,9 @@ mark() {
   for name in "${!marks[@]}"; do [[ -z ${marks[$name]} ]] || echo "$name ${marks[$name]}"; done | write_marks
 }
 
-# complete_record METRICS-MARK: forgets the bootstraps and the add-ons that have left, and stores the manifests that the cluster lacks.
-# These include the manifest of an unchanged add-on that was renamed, or that an earlier release has applied.
+# complete_record METRICS-MARK: writes the final marks. Each ordinary add-on gets its digest, and bootstraps and removed add-ons lose their
+# marks. An add-on whose mark was not its digest yet also has its manifest stored in the cluster, for `kubeadm-ha drift`. That includes an
+# unchanged add-on that was renamed, or that an earlier release of kubeadm-ha has applied.
 complete_record() {
   local name
   for name in "${!marks[@]}"; do [[ " ${ordinary[*]} " == *" $name "* ]] || marks[$name]=''; done
@@ -227,18 +242,18 @@ complete_record() {
   forget_manifests "${ordinary[@]}"
 }
 
-# create_namespaces OBJECTS: creates the missing Namespaces of the due add-ons, because an earlier add-on may need a later add-on's. An
-# add-on's `namespace` that no manifest has is not recorded, and so is never pruned. A failure is left to the add-on that needs the
-# Namespace, because an earlier add-on may repair the webhook that refuses it.
+# create_namespaces OBJECTS: creates the missing Namespaces of all due add-ons in advance, because an add-on may need the Namespace of a
+# later add-on. Failures are ignored here: a webhook may refuse a Namespace until an earlier add-on has repaired that webhook.
 create_namespaces() {
   local existing missing name
   existing=$(kube get namespaces -o 'jsonpath={range .items[*]}{.metadata.name}{"\n"}{end}')
   missing=$(jq -c --rawfile existing <(printf %s "$existing") \
     'select(.kind == "Namespace" and (.metadata.name | IN($existing | split("\n")[]) | not))' <<<"$1")
-  # `attempt` logs the command's output, which must not happen with secret values. The part `first` includes Namespaces.
+  # `attempt` logs the command's output, which must not happen with secret values. `first` is the part of the objects that has Namespaces.
   if [[ $HAS_SECRETS == no ]]; then attempt apply_part addons first "$missing"; else apply_part addons first "$missing" &>/dev/null || true; fi
   existing+=$'\n'$(jq -r .metadata.name <<<"$missing")
-  # The loop creates each due add-on's `namespace` that is still missing.
+  # An add-on's setting `namespace` may name a Namespace that no manifest has. The loop creates it without recording it, so it is never
+  # pruned.
   for name in $(jq -r '[.[] | select(.name | IN($ARGS.positional[])).namespace | values] | unique[]' --args "${due[@]}" <<<"$ADDONS" |
     without_lines "$existing"); do
     attempt kube create namespace "$name"

@@ -1,6 +1,7 @@
-# Renews kubeadm's certificates on a control plane node if they expire within 30 days or are not valid yet, and the kubelet's certificate if
-# it is not valid. The step also restarts the components whose certificates somebody has renewed by hand. systemd runs it every week or at
-# the next boot, and when the clock is set. `pulumi up` renews certificates earlier, but nobody may have run it for a long time.
+# Renews kubeadm's certificates on a control plane node if they expire within 30 days or are not valid yet. It also renews an invalid
+# certificate of the kubelet, and restarts the components whose certificates somebody has renewed by hand.
+# A systemd timer runs this step every week (or at the next boot, if the host was off), and whenever the clock is set. The timer is the
+# safety net for a cluster on which nobody runs `pulumi up`, which would renew the certificates earlier.
 # Uses cluster/cluster-lock.sh (end_cluster_lock, take_cluster_lock), cluster/cluster.sh (other_control_planes).
 # Uses control-plane/certificate-dates.sh (kubelet_certificate_invalid, stale_components).
 # Uses control-plane/kubeadm-certificates.sh (api_server_must_restart, certificates_due, loopback_certificate_ends, renew_certificates).
@@ -9,8 +10,8 @@
 # Uses lib/schedule.sh (await_synchronized_clock), lib/wait.sh (wait_until), node/node.sh (api_answers).
 : "${HOST_NAME:?}"
 
-# The step takes the cluster's lock (a Lease) first, and the host's lock only then. Otherwise it would, while it waits, keep the holder of
-# the cluster's lock from working on this host.
+# WITHOUT_LOCK keeps the step from taking the host's lock at its start. The step takes the cluster's lock (a Lease) first. If it held the
+# host's lock while it waited for the Lease, the Lease's holder could not work on this host.
 export WITHOUT_LOCK=yes
 HOLDER="the renewal of certificates by the timer on $HOST_NAME"
 # This becomes `unfinished` if the lock's previous holder has not finished its work.
@@ -19,6 +20,7 @@ UNFINISHED=''
 main() {
   [[ -f /etc/kubernetes/admin.conf ]] || return 0
   await_synchronized_clock
+  # stale_components prints the components that still run with a certificate from before its renewal.
   is_due_within 30 || [[ -n $(stale_components) ]] || return 0
   # The step waits up to 15 minutes for the lock. The next attempt is in a week, so a certificate that ends within eight days is renewed
   # even without the lock.
@@ -26,7 +28,7 @@ main() {
     note "another operation is under way, or has left a control plane down; the certificates are renewed next week"
     return
   fi
-  # If the step fails from here on, `die` gives the cluster's lock up. take_lock takes the host's lock.
+  # If the step fails from here on, `die` calls the function in AFTER_FAILURE, and so releases the Lease. take_lock takes the host's lock.
   # shellcheck disable=SC2034 # die reads it.
   AFTER_FAILURE=unlock
   take_lock
@@ -34,18 +36,21 @@ main() {
   renew_kubelet_certificate
   if api_server_must_restart; then end_containers kube-apiserver; fi
   restart_with_renewed_certificates
-  # If the API server does not return, the Lease expires.
+  # Releasing the Lease needs the API server, which may just have been restarted. If the API server does not return, the Lease expires.
   [[ $LOCK_STATE != taken ]] || wait_until 120 "the API server" unlock || true
 }
 
-# is_due_within DAYS: succeeds if a certificate must be renewed within so many days.
+# is_due_within DAYS: succeeds if a certificate must be renewed within so many days. The loopback certificate is the one that an API server
+# creates for itself at its start, so only a restart renews it.
 is_due_within() {
   [[ -n $(certificates_due $(($(date +%s) + $(as_number "$1") * 24 * 3600))) ]] || kubelet_certificate_invalid || loopback_certificate_ends "$1"
 }
 
-# may_renew: tries to take the cluster's lock. It also succeeds if the API does not answer, which the renewal may repair. An earlier holder
-# that has not finished may have left another control plane node down. Then the lock is given back, still marked as unfinished for the next
-# holder.
+# may_renew: tries once to take the cluster's lock, and succeeds if the renewal may begin:
+# - It succeeds with the lock, and also if the API does not answer, because the renewal may repair that.
+# - It fails if somebody else holds the lock.
+# - It also fails if the previous holder has not finished, and another control plane node is down. It then gives the lock back, still marked
+#   as unfinished for the next holder.
 may_renew() {
   local previous_holder
   # The lock is taken for 300 s. LOCK_STATE becomes `taken`, `held` by somebody else, or `unavailable`.
@@ -62,6 +67,7 @@ may_renew() {
   fi
 }
 
+# others_serve: succeeds if the API servers of all other control plane nodes are ready.
 others_serve() {
   local address others
   others=$(other_control_planes) || return 1

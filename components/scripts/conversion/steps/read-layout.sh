@@ -1,5 +1,11 @@
-# The first step of `kubeadm-ha convert` on each node. It prints what has to be converted there, and all that stands in the way, as lines
-# `KIND VALUE`, such as `part containerd` or `missing jq`. It changes nothing.
+# The first step of `kubeadm-ha convert` on each node. It changes nothing, and prints what it finds as lines `KIND VALUE`:
+# - `part NAME`: a part that must be converted, which is `containerd`, `kubernetes` or `keys`.
+# - `obstacle WHAT<tab>FIX`: a reason why the node cannot be converted.
+# - `outdated TEXT`: why the distribution's containerd is too old.
+# - `missing PROGRAM`: a program that the conversion needs, and `package NAME`: an installed package of containerd.
+# - `timer UNIT`: kubespray's timer that renews certificates.
+# - `begun NODE`: this node's conversion was interrupted.
+# KEYS_FOLDER is the directory from which the cluster's keys are to be copied, or empty if they stay. parts_to_convert depends on it.
 # Uses conversion/layout.sh (arguments_of, containerd_too_old, kubelet_argument, missing_programs, parts_to_convert, programs_named).
 # Uses conversion/layout.sh (running_containerd_version), inspection/services.sh (has_renewal_timer), lib/lib.sh (die, owner).
 # Uses lib/versions.sh (older).
@@ -13,7 +19,7 @@ main() {
   # `owner` prints nothing for a host without our marker, and begins with `released-` for a host that a stack has given up.
   [[ $(owner) =~ ^(released-|$) ]] ||
     die "a stack of kubeadm-ha manages this host" "change the cluster with its stack file; for another endpoint, see kubeadm-ha/docs/operate/endpoint.md"
-  # An interrupted conversion has left the file BEGUN, whose first line is the Node's name. It is continued as it was staged.
+  # An interrupted conversion leaves the file BEGUN, whose first line is the Node's name. It continues as it was prepared, without checks.
   if [[ -f $BEGUN ]]; then
     echo "begun $(head -n 1 "$BEGUN")"
     return
@@ -47,20 +53,23 @@ obstacle() {
   printf 'obstacle %s\t%s\n' "$1" "$2"
 }
 
-# compare_containerd: says if the distribution's package is too old to replace the running containerd.
+# compare_containerd: prints `outdated` if the distribution's package has an older minor version than the running containerd.
 compare_containerd() {
   local present offered
   present=$(running_containerd_version)
   offered=$(newest_offered containerd)
+  # If apt offers no containerd, our own list says which version this system has.
   offered=${offered:-$(distributions_containerd "$(this_system)")}
   if [[ -n $offered ]] && older "$offered" "${present%.*}"; then echo "outdated $(containerd_too_old containerd "$offered" "$present")"; fi
 }
 
+# this_system: prints the distribution and its version, such as `debian 12`.
 this_system() {
   # shellcheck disable=SC1091
   (. /etc/os-release && echo "$ID ${VERSION_ID:-}")
 }
 
+# check_host: prints an obstacle for an unsupported system, a missing ctr, and each program that comes from a conflicting package.
 check_host() {
   local system name file
   system=$(this_system)
@@ -68,12 +77,13 @@ check_host() {
   command -v ctr >/dev/null || obstacle "ctr is not in root's PATH" "link the ctr of containerd's archive into /usr/local/bin, then $RUN_AGAIN"
   for file in $(programs_named containerd) $(programs_named kubelet kubeadm kubectl); do
     name=$(package_of "$file")
-    # A program may be loose, or come from the package of its own name, or from containerd.io. Another package would conflict with ours.
+    # A program may belong to no package, to the package of its own name, or to containerd.io. Another package would conflict with ours.
     [[ -z $name || ${name%.io} == "${file##*/}" ]] ||
       obstacle "$file comes from the package $name" "replace that package by the package ${file##*/}, then $RUN_AGAIN"
   done
 }
 
+# check_containerd_arguments: prints an obstacle if containerd runs with arguments, which the package's unit would drop.
 check_containerd_arguments() {
   local names
   # sed keeps the names of all arguments, except for one that names the usual configuration file.
@@ -82,6 +92,7 @@ check_containerd_arguments() {
     "move these settings into $CONTAINERD_TOML, remove the arguments from the unit, and restart containerd; then $RUN_AGAIN"
 }
 
+# check_kubelet_arguments: prints an obstacle if the kubelet's arguments cannot be carried over into the files that kubeadm uses.
 check_kubelet_arguments() {
   local names
   [[ -f $(kubelet_argument config) && $(kubelet_argument kubeconfig) == /etc/kubernetes/kubelet.conf ]] ||

@@ -1,11 +1,12 @@
-# Applies the remedies of `kubeadm-ha repair` that no step of a run has, in the order of REMEDIES. It prints a line `aside DIRECTORY` for
-# the files that it has put aside.
-# - `restart:NAME` restarts a service or a static pod unless it works.
-# - `end` ends the repair.
-# - Each other remedy NAME has a function repair_NAME, and may have a safety check guard_NAME. With ONLY_CHECK, only those checks run.
-# Each remedy checks its conditions again on the host, because the user may have waited long at the command's question.
-# MEMBERS lists the hosts with an etcd member, and is empty if this host has none. The second line of parameters is for a node that joins
-# again (repair-kubelet.sh), and the third for downloading a damaged binary's package (binaries.sh).
+# Applies remedies on one host, for `kubeadm-ha repair`. The command has diagnosed the host, and has chosen the remedies. This step has
+# those that no step of `pulumi up` can apply. REMEDIES lists them in their order:
+# - `restart:NAME` restarts a service or a static pod.
+# - `end` ends the repair, and prints a line `aside DIRECTORY` for the damaged files that were moved away instead of being deleted.
+# - Each other remedy NAME has a function repair_NAME in the directory above. The remedies `containerd` and `etcd` also have a safety check,
+#   guard_NAME. With ONLY_CHECK, only those checks run.
+# Each remedy checks its conditions again, because the user may have taken long to confirm the repair.
+# MEMBERS lists the hosts with an etcd member, and is empty if this host has none. JOIN_KUBECONFIG and the parameters on its line are for a
+# node that joins again (repair-kubelet.sh). APT_SOURCE and those on its line are for downloading a damaged binary's package (binaries.sh).
 # Uses control-plane/static-pods.sh (end_containers, without_kubelet, works), etcd/etcdctl.sh (serves).
 # Uses host/host-readings.sh (keepalived_in_fault), lib/commands.sh (attempt, unmask), lib/files.sh (write_file, write_if_changed).
 # Uses lib/flush.sh (end_work, mark_done), lib/lib.sh (note), node/node-baseline.sh (undo_kubelet_edits), repair/aside.sh (report_aside).
@@ -14,7 +15,8 @@
 : "${JOIN_KUBECONFIG:=}" "${JOIN_CONFIG:=}" "${PATCHES:=}" "${KUBEADM_CONFIG:=}"
 : "${APT_SOURCE:=}" "${KUBERNETES_REPOSITORY:=}" "${KUBELET_REPOSITORY:=}" "${PROXY_EXCEPTIONS:=}"
 
-# The checks alone do not take the host's lock. A control plane node with a member has a stacked etcd. RUN_AGAIN ends the errors' advice.
+# These variables are for the shared scripts. With ONLY_CHECK, the step does not take the host's lock. ETCD_TOPOLOGY is `stacked` if this
+# host has a member, which is true of a control plane node. RUN_AGAIN is the end of the advice in errors.
 export WITHOUT_LOCK=$ONLY_CHECK ETCD_TOPOLOGY=${MEMBERS:+stacked} RUN_AGAIN="run \`kubeadm-ha repair $HOST_NAME\` again"
 
 main() {
@@ -23,6 +25,7 @@ main() {
     case $remedy in containerd | etcd) "guard_$remedy" ;; esac
   done
   [[ -z $ONLY_CHECK ]] || return 0
+  # The file REPAIR is the marker of an unfinished repair. It lists the remedies that have begun and not ended.
   [[ -f $REPAIR ]] || write_file "$REPAIR" 0600 </dev/null
   for remedy in $REMEDIES; do
     note "remedy: $remedy"
@@ -34,7 +37,8 @@ main() {
   done
 }
 
-# end_repair: removes the repair's marker, and the join credential that the step `certificates` has brought, which no member may keep.
+# end_repair: removes the repair's marker, and the join credential. The step `certificates` has brought that credential, and a node that has
+# joined must not keep it.
 end_repair() {
   rm -f "$STATE/join.conf"
   end_work "$REPAIR"
@@ -48,6 +52,7 @@ apply_remedy() {
   others=$(grep -vxF "$1" "$REPAIR") || true
   write_if_changed "$REPAIR" 0600 "${others:+$others$'\n'}$1"
   "repair_${1//-/_}"
+  # This writes the list back without the remedy.
   mark_done "$REPAIR" "$others"
 }
 
@@ -61,22 +66,23 @@ restart_part() {
       restart_service kubelet
       ;;
     haproxy | nginx) load_balancer_works "$1" || restart_service "$1" ;;
-    # Only the step configure-load-balancer starts a stopped keepalived, because that must not take the virtual IP from another host.
+    # A stopped keepalived stays stopped, because its start could take the virtual IP from another host. The step configure-load-balancer
+    # starts it safely.
     keepalived) if systemctl is-active -q keepalived && keepalived_in_fault; then restart_service keepalived; fi ;;
     *)
       # NAME is etcd or a static pod of the control plane.
       if [[ $ROLE == etcd ]]; then
         serves "$ADDRESS" || restart_service etcd
       elif ! works "$1"; then
-        # A new kubelet starts a container at once, and does not wait for minutes after its crashes.
+        # The kubelet is stopped meanwhile. A new kubelet starts the container at once, while the old one may wait minutes after crashes.
         without_kubelet end_static_pod "$1"
       fi
       ;;
   esac
 }
 
-# end_static_pod NAME: ends the pod's containers. The API server ends before etcd: without its member it accepts requests and never answers,
-# which delays a new kubelet by minutes.
+# end_static_pod NAME: ends the pod's containers. For etcd, the API server is ended first. Without its etcd member, the API server would
+# accept requests and never answer them, which delays a new kubelet by minutes.
 end_static_pod() {
   [[ $1 != etcd ]] || end_containers kube-apiserver
   end_containers "$1"
@@ -86,7 +92,7 @@ end_static_pod() {
 restart_service() {
   unmask "$1.service"
   attempt systemctl reset-failed "$1"
-  # A process that is frozen would not end before its unit's time limit.
+  # SIGCONT wakes a frozen process, which would otherwise only end at its unit's time limit.
   attempt systemctl kill --kill-who=main --signal=CONT "$1"
   if [[ $1 == etcd ]]; then attempt systemctl restart --no-block etcd; else attempt systemctl restart "$1"; fi
 }
