@@ -113,7 +113,7 @@ export interface StepDefinition {
   readonly isStartedOnHost?: true;
   /** The step may take an hour instead of 15 minutes: it downloads, drains, handles a database, or waits for the user's objects. */
   readonly isLong?: true;
-  /** The step begins to disturb a host. A CLI command first confirms that it still holds the cluster's lock, and only then runs the step. */
+  /** The step begins to disturb a host. Before a CLI command runs the step, it confirms that it still holds the cluster's lock. */
   readonly disturbs?: true;
   /**
    * The endings of the names of the step's Commands, such as `update` in `cluster-cp1-update`, with the usual ending first. Default: the

@@ -34,7 +34,7 @@ export const dnsName = z
     "must be a DNS name in lowercase",
   );
 
-/** A user name, local or from a directory service, such as `jdoe@corp.example`. Digits alone are refused: they would be read as a user id. */
+/** A user name, local or from a directory service, such as `jdoe@corp.example`. Digits alone are refused: they would mean a user id. */
 export const linuxUser = z
   .string()
   .regex(

@@ -49,7 +49,7 @@ function portActions({ state, wanted }: Situation): Action[] {
     const text = `forward port ${port} (${name}) of the load balancers to port ${nodePort} of ${formatList(names, 3) || "no node"}`;
     const outage =
       "; none of its present nodes stays, so its clients get no answer until a new one works";
-    // The empty list says that the action names no hosts. `interrupts` marks an action that users of the cluster will notice.
+    // The empty list says that the action names no hosts. `interrupts` marks an action that ends pods or locks clients out.
     actions.push(
       previousNodes.length === 0
         ? action("create", text, [])

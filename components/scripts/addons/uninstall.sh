@@ -5,7 +5,7 @@
 # Uses addons/charts.sh (has_secrets, run_hooks, time_limit), addons/prune.sh (find_object), lib/commands.sh (run_logged), lib/lib.sh (die).
 # Uses node/node.sh (kube).
 
-# charts.sh compares the size of the hooks with this limit: the 1 MiB of a Secret in Base64, less some room for the record's other data.
+# charts.sh refuses hooks that exceed this size. It is the 1 MiB that a Secret holds, in Base64, less some room for the release's revision.
 MOST_HOOK_BYTES=1390000
 
 # uninstall_data ADDON: prints the keys pre-delete and post-delete for the chart's record, as a JSON object. ADDON is the add-on as JSON.

@@ -74,7 +74,7 @@ unharden_files() {
   rm -f "$UNITS/$CNI_MODES".{path,service}
   attempt systemctl daemon-reload
   for file in $(<"$HARDENED_FILES"); do forget_mode 0644 "$file"; done
-  # The file USERS_ETCD exists if the cluster's etcd is one that you run yourself. etcd's directory and account are then not ours to change.
+  # The file USERS_ETCD exists if the cluster's etcd is managed by the user. etcd's directory and account are then not ours to change.
   if [[ -n ${ETCD_DATA:-} && ! -f $USERS_ETCD ]]; then
     [[ ! -d $ETCD_DATA ]] || attempt chown 0:0 "$ETCD_DATA"
     remove_etcd_user

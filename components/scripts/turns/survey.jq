@@ -39,7 +39,7 @@ def neighbor_rules: {avoids: .affinity.podAntiAffinity.requiredDuringSchedulingI
 # - `changed` is when the pod last became Ready or unready, and `sandbox` when its sandbox was last created or lost.
 # - `queued` says that the scheduler has not looked at the pod yet.
 # - `probed` says that a container has a readiness or startup probe.
-# - `requests` has the requests of the containers and sidecars, `initRequests` those of all init containers, and `podRequests` the pod's own.
+# - `requests` has the requests of the containers and sidecars, `initRequests` those of all init containers, and `podRequests` the pod's.
 # - `scratch` names the ephemeral volumes, and `wants` has what the pod requires of a node.
 def pod_entry($probe): .metadata as $meta | .spec as $spec | select($meta.labels["app.kubernetes.io/name"] != $probe or $meta.namespace != "kube-system")
   | controller as $owner | (first(.status.conditions[]? | select(.type == "Ready")) // {}) as $ready

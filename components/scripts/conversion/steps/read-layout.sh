@@ -58,7 +58,7 @@ compare_containerd() {
   local present offered
   present=$(running_containerd_version)
   offered=$(newest_offered containerd)
-  # If apt offers no containerd, our own list says which version this system has.
+  # If apt offers no containerd, our own list may know which version this system has.
   offered=${offered:-$(distributions_containerd "$(this_system)")}
   if [[ -n $offered ]] && older "$offered" "${present%.*}"; then echo "outdated $(containerd_too_old containerd "$offered" "$present")"; fi
 }
