@@ -15,8 +15,8 @@
 : "${JOIN_KUBECONFIG:=}" "${JOIN_CONFIG:=}" "${PATCHES:=}" "${KUBEADM_CONFIG:=}"
 : "${APT_SOURCE:=}" "${KUBERNETES_REPOSITORY:=}" "${KUBELET_REPOSITORY:=}" "${PROXY_EXCEPTIONS:=}"
 
-# These variables are for the shared scripts. With ONLY_CHECK, the step does not take the host's lock. ETCD_TOPOLOGY is `stacked` if this
-# host has a member, which is true of a control plane node. RUN_AGAIN is the end of the advice in errors.
+# These variables are for the shared scripts. With ONLY_CHECK, the step does not take the host's lock. MEMBERS decides ETCD_TOPOLOGY:
+# a control plane node with a member has a stacked etcd. RUN_AGAIN is the end of the advice in errors.
 export WITHOUT_LOCK=$ONLY_CHECK ETCD_TOPOLOGY=${MEMBERS:+stacked} RUN_AGAIN="run \`kubeadm-ha repair $HOST_NAME\` again"
 
 main() {
