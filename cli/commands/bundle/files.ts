@@ -110,18 +110,18 @@ export function sumsOf({ files }: Manifest, read: (name: string) => string): str
   ].join("");
 }
 
-/** What is wrong with each missing or damaged file, by its path. @param below only files whose paths begin with one of these. */
+/** What is wrong with each missing or damaged file, by its path. @param pathPrefixes only files whose paths begin with one of these. */
 export async function damageIn(
   directory: string,
   manifest: Manifest,
-  below: readonly string[] = [""],
+  pathPrefixes: readonly string[] = [""],
 ): Promise<Map<string, string>> {
   const damage = new Map<string, string>();
   const read = (name: string): string => readLocalFile(path.resolve(directory, name)) ?? "";
   if (read(layout.sums) !== sumsOf(manifest, read))
     damage.set(layout.sums, `does not fit ${layout.manifest} and ${layout.contents}`);
   for (const [name, { bytes, sha256 }] of Object.entries(manifest.files)) {
-    if (!below.some((start) => name.startsWith(start))) continue;
+    if (!pathPrefixes.some((start) => name.startsWith(start))) continue;
     const file = path.join(directory, name);
     const size = sizeOf(file);
     if (size === undefined) damage.set(name, "is missing");
@@ -151,9 +151,12 @@ export const fixForDamage =
 export async function requireUndamaged(
   directory: string,
   manifest: Manifest,
-  below?: readonly string[],
+  pathPrefixes?: readonly string[],
 ): Promise<void> {
-  const damage = await withProgress("checking the files", damageIn(directory, manifest, below));
+  const damage = await withProgress(
+    "checking the files",
+    damageIn(directory, manifest, pathPrefixes),
+  );
   if (damage.size === 0) return;
   const lines = damageLines(damage, manifest).map((line) => `\n  ${line}`);
   throw new Failure(

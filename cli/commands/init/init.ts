@@ -89,8 +89,13 @@ async function chooseHosts(
     from === undefined
       ? await chooseRoles(questions, addresses.map(parseTarget), controlPlanes)
       : importAndReport(from);
-  const count = hosts.filter(({ role }) => role === "control-plane").length;
-  const balancers = await chooseLoadBalancer(questions, overrides, count, dedicatedBalancers);
+  const controlPlaneCount = hosts.filter(({ role }) => role === "control-plane").length;
+  const balancers = await chooseLoadBalancer(
+    questions,
+    overrides,
+    controlPlaneCount,
+    dedicatedBalancers,
+  );
   return [...hosts, ...balancers.map((target) => ({ target, role: "load-balancer" as const }))];
 }
 
@@ -117,7 +122,7 @@ async function checkRequirements(
   settings: StackSettings,
   { hosts, access }: Survey,
   { connections, questions }: SetupContext,
-  isIgnored: boolean,
+  ignoresProblems: boolean,
 ): Promise<void> {
   const checking = preflight(settings, access, connections);
   const findings = await withProgress("checking the requirements", checking);
@@ -132,7 +137,7 @@ async function checkRequirements(
   if (problems.length === 0) return say("All hosts meet the requirements.");
   say(...problems);
   const question = { message: "Write the files all the same?", flag: "--ignore-requirements" };
-  if (isIgnored) return;
+  if (ignoresProblems) return;
   if (questions.isInteractive && (await questions.confirm(question, false))) return;
   throw new Failure("the requirements are not met; nothing was written", {
     fix: "correct what is listed above, and run init again; --ignore-requirements writes the files now",

@@ -20,7 +20,7 @@ import { podNetworkFor } from "./podNetwork";
 import { reservationsFor } from "./reservations";
 
 /** The load balancer's port on the control plane nodes, where the API servers have 6443. */
-const sharedPort = 8443;
+const portOnControlPlanes = 8443;
 
 /** The settings of the new stack file, before validation: the proposals, overridden by the user's choices. */
 export function settingsOf(
@@ -49,8 +49,10 @@ export function settingsOf(
   const etcdHosts = entriesOf("etcd");
   const kind = overrides.get("loadBalancer.kind", z.string());
   // Without dedicated hosts, HAProxy runs on the control plane nodes, unless the user has an own load balancer, or wants none.
-  const placement =
-    kind === "existing" || kind === "none" ? {} : { onControlPlanes: true, port: sharedPort };
+  const placementWithoutHosts =
+    kind === "existing" || kind === "none"
+      ? {}
+      : { onControlPlanes: true, port: portOnControlPlanes };
   // The cluster's networks must not contain the API's address either. An endpoint that is a DNS name adds nothing here.
   const endpoints = ["endpoint", "loadBalancer.endpoint", "loadBalancer.virtualIp"].flatMap(
     (path) => networkIn(overrides.get(path, hostOrAddress) ?? ""),
@@ -74,7 +76,10 @@ export function settingsOf(
     kubernetes: { version, kubeletServingCertificates: true, ...reservations.shared },
     ...(hasContainerdIo && { containerd: { package: "containerd.io" } }),
     ssh: commonLogin(hosts.map(({ login }) => login)),
-    loadBalancer: { kind: "haproxy", ...(balancers.length > 0 ? { hosts: balancers } : placement) },
+    loadBalancer: {
+      kind: "haproxy",
+      ...(balancers.length > 0 ? { hosts: balancers } : placementWithoutHosts),
+    },
     ...(etcdHosts.length > 0 && { etcd: { topology: "external", hosts: etcdHosts } }),
     controlPlanes,
     workers: entriesOf("worker"),

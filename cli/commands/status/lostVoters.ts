@@ -19,12 +19,12 @@ export function lostVotersOf(
   members: readonly HostAddress[],
   answers: Answers,
 ): readonly LostVoter[] {
-  const leads = (name: string): boolean => factsOf(answers, name).etcd?.role === "leader";
+  const isLeader = (name: string): boolean => factsOf(answers, name).etcd?.role === "leader";
   const names = members.map(({ name }) => name);
-  if (!names.some(leads)) return [];
+  if (!names.some(isLeader)) return [];
   return members.flatMap(({ name: host, address }) => {
     const reportedBy = names.filter((name) => factsOf(answers, name).lostVoters?.includes(address));
-    return reportedBy.length === 0 ? [] : [{ host, reportedBy, isLeader: leads(host) }];
+    return reportedBy.length === 0 ? [] : [{ host, reportedBy, isLeader: isLeader(host) }];
   });
 }
 

@@ -34,23 +34,23 @@ export function portsOf(spec: Spec, answers: Answers): PortStatus[] {
 export function portLines(ports: readonly PortStatus[]): string[] {
   return ports.map(({ name, port, up, down }) => {
     if (up.length + down.length === 0) return `${port} (${name}): no load balancer reports a node`;
-    const others =
+    const downSuffix =
       down.length === 0 ? "" : `; not ${namesOf(down.map((node) => ({ name: node })))}`;
-    return `${port} (${name}): ${up.length} of ${up.length + down.length} nodes answer${others}`;
+    return `${port} (${name}): ${up.length} of ${up.length + down.length} nodes answer${downSuffix}`;
   });
 }
 
 /** Returns the messages of ForwardedPortDown. Single nodes that do not answer are no problem: an application need not run on all nodes. */
 export function portProblems({ spec, answers, cluster }: Observations): string[] {
   return forwardedPortsOf(spec).flatMap(({ name, port }) => {
-    const cutOff = cluster.loadBalancers.filter((balancer) => {
+    const balancersWithoutNodes = cluster.loadBalancers.filter((balancer) => {
       const checks = factsOf(answers, balancer.name).forwardedPorts ?? [];
       // A port has no checks before a run has applied it, or if the load balancer has not reported them in time.
       const ofPort = checks.filter((check) => check.name === name);
       return isUp(balancer) && ofPort.length > 0 && !ofPort.some(({ up }) => up);
     });
-    return cutOff.length === 0
+    return balancersWithoutNodes.length === 0
       ? []
-      : `no node answers behind port ${port} (${name}) of ${namesOf(cutOff)}`;
+      : `no node answers behind port ${port} (${name}) of ${namesOf(balancersWithoutNodes)}`;
   });
 }

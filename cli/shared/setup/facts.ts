@@ -86,8 +86,8 @@ export function parseFacts(printed: string, virtualIp: string | undefined): Surv
   });
   // $SSH_CONNECTION is the client's address and port, and then the server's address and port.
   const [client = "", , arrivedAt] = linesOf("connection")[0] ?? [];
-  const route = linesOf("route").find(([destination]) => destination === "default") ?? [];
-  const device = route[route.indexOf("dev") + 1];
+  const defaultRoute = linesOf("route").find(([destination]) => destination === "default") ?? [];
+  const defaultDevice = defaultRoute[defaultRoute.indexOf("dev") + 1];
   // Every word of these lines that is an address or a network counts: destinations, gateways and name servers.
   const mustReach = [...linesOf("route"), ...linesOf("nameserver"), [client]]
     .flat()
@@ -103,7 +103,7 @@ export function parseFacts(printed: string, virtualIp: string | undefined): Surv
     addresses,
     ipv6Addresses: ipv6AddressesIn(linesOf("ipv6")),
     arrivedAt,
-    defaultAddress: addresses.find((candidate) => candidate.device === device)?.address,
+    defaultAddress: addresses.find((candidate) => candidate.device === defaultDevice)?.address,
     // VPNs replace the default route by two halves, which would overlap with every network, so very large networks are left out.
     networks: [...addresses.map(({ network }) => network), ...mustReach].filter(
       ({ bitmask }) => bitmask >= 8,
