@@ -22,13 +22,19 @@ export function chartsToBundle(spec: Spec): Charts {
     const { repository: origin, name = "", version = "", digest = "" } = chart;
     // The file's name has the first 12 hexadecimal digits of the digest, which follow "sha256:".
     const file = `${layout.charts}/${name}-${version}-${digest.slice(7, 19)}.tgz`;
+    // `origin` is the manifest's name for the repository. A chart without a repository is a local file, and is left out.
     return origin === undefined ? [] : { name, version, origin, digest, file };
   });
   // Several add-ons may use the same chart, which is listed once.
   return [...new Map(charts.map((chart) => [chart.file, chart])).values()];
 }
 
-/** Copies the stack's charts into the bundle, unless the bundle has them. @throws Failure */
+/**
+ * Copies the stack's charts into the bundle's directory, except those that are there already with the right digest.
+ *
+ * @returns the charts for the manifest.
+ * @throws Failure
+ */
 export async function gatherCharts(
   directory: string,
   { spec, passwords }: BundleSettings,
@@ -48,6 +54,7 @@ export async function gatherCharts(
     }
     return charts;
   } finally {
+    // This deletes the temporary directory in which Helm has worked.
     helm.remove();
   }
 }

@@ -25,7 +25,7 @@ export async function writeAtomically(
   }
 }
 
-/** Writes texts by their paths in the directory. On a full disk it replaces none of them. */
+/** Writes several files, given as texts by their paths. All are written before the first is renamed, so a full disk replaces none. */
 export function writeTexts(directory: string, texts: Readonly<Record<string, string>>): void {
   const files = Object.entries(texts).map(([name, text]) => ({
     file: path.join(directory, name),
@@ -52,9 +52,11 @@ export function sizeOf(file: string): number | undefined {
 }
 
 /**
- * Returns the size and the digest of each file. A file keeps the digest from the previous manifest unless this `bundle create` has written
- * it. Otherwise, a file that was damaged in the meantime would get a new digest, and count as valid.
+ * Returns the size and the digest of each file, for the new manifest. Only the files that this `bundle create` has written are hashed.
+ * The others keep their previous digests. Otherwise, a file that was damaged in the meantime would get a new digest, and count as valid.
  *
+ * @param names the files' paths in the directory.
+ * @param previous the files in the manifest of the previous `bundle create`.
  * @param since when this `bundle create` began, in milliseconds since 1970.
  */
 export async function listFiles(
@@ -66,14 +68,14 @@ export async function listFiles(
   const files: Manifest["files"] = {};
   for (const name of [...new Set(names)].sort()) {
     const { size: bytes, mtimeMs } = fs.statSync(path.join(directory, name));
-    // A layer of an image is named after its digest.
+    // A layer of an image is named after its digest, so it need not be hashed.
     const [, sha256] = /^images\/.*\/([\da-f]{64})$/.exec(name) ?? [];
     if (sha256 !== undefined) {
       files[name] = { bytes, sha256 };
       continue;
     }
     const previousEntry = previous[name];
-    // Some file systems round times down to two seconds.
+    // The margin of two seconds is for file systems that round times down, and so make a new file look older.
     const isFromEarlierBundle = previousEntry?.bytes === bytes && mtimeMs < since - 2000;
     files[name] = isFromEarlierBundle
       ? previousEntry
@@ -88,6 +90,7 @@ const bundleFilePattern =
 
 /** Deletes what an earlier or interrupted `bundle create` has left, unless the manifest lists it. */
 export function prune(directory: string, { files }: Manifest): void {
+  // Visits a file, or a directory with all its contents. A directory that becomes empty is deleted too, unless it is a symbolic link.
   const visit = (name: string): void => {
     const fullPath = path.join(directory, name);
     if (fs.statSync(fullPath, { throwIfNoEntry: false })?.isDirectory()) {
@@ -99,10 +102,15 @@ export function prune(directory: string, { files }: Manifest): void {
       fs.rmSync(fullPath, { force: true });
     }
   };
+  // `layout` has the names of the bundle's directories and files.
   [layout.web, layout.images, layout.charts, layout.pulumi, layout.settings].forEach(visit);
 }
 
-/** The text of SHA256SUMS. @param read gives the text of the manifest and of CONTENTS.md. */
+/**
+ * Builds the text of the bundle's file SHA256SUMS, for `sha256sum --check`.
+ *
+ * @param read returns the text of manifest.json or CONTENTS.md. The manifest does not list these two files, so they are hashed here.
+ */
 export function sumsOf({ files }: Manifest, read: (name: string) => string): string {
   return [
     ...Object.entries(files).map(([name, { sha256 }]) => `${sha256}  ${name}\n`),
@@ -110,7 +118,11 @@ export function sumsOf({ files }: Manifest, read: (name: string) => string): str
   ].join("");
 }
 
-/** What is wrong with each missing or damaged file, by its path. @param pathPrefixes only files whose paths begin with one of these. */
+/**
+ * Compares the bundle's files with its manifest, and returns what is wrong with each missing or damaged file, by its path.
+ *
+ * @param pathPrefixes only the files whose paths begin with one of these texts are checked. The default matches all files.
+ */
 export async function damageIn(
   directory: string,
   manifest: Manifest,
@@ -118,6 +130,7 @@ export async function damageIn(
 ): Promise<Map<string, string>> {
   const damage = new Map<string, string>();
   const read = (name: string): string => readLocalFile(path.resolve(directory, name)) ?? "";
+  // The manifest cannot vouch for itself. If it is damaged, it no longer gives the text that SHA256SUMS has.
   if (read(layout.sums) !== sumsOf(manifest, read))
     damage.set(layout.sums, `does not fit ${layout.manifest} and ${layout.contents}`);
   for (const [name, { bytes, sha256 }] of Object.entries(manifest.files)) {
@@ -147,7 +160,7 @@ export function damageLines(damage: ReadonlyMap<string, string>, { images }: Man
 export const fixForDamage =
   "copy these files again; if the original directory is damaged too, delete them there, and run `kubeadm-ha bundle create` again";
 
-/** Checks the bundle's files, or only those below these paths. @throws Failure that names each missing or damaged file. */
+/** Checks the bundle's files, or only those with these path prefixes. @throws Failure that names each missing or damaged file. */
 export async function requireUndamaged(
   directory: string,
   manifest: Manifest,

@@ -1,5 +1,6 @@
 // `kubeadm-ha drill` causes a fault on purpose, and measures the API's downtime. Its fault `node` disconnects a node, and this file
-// measures what applications notice of that. drill/command.ts calls the methods in the order in which they stand here.
+// measures what applications notice of that. The measuring is done on a host, by the step `watch-drill`, whose parameter ACTION says what
+// to do. drill/command.ts calls the methods below in the order in which they stand here.
 import { Failure } from "../../../config/common/failure";
 import type { Spec } from "../../../config/schema/spec";
 import type { StackHosts } from "../../shared/hosts/stackHosts";
@@ -19,8 +20,11 @@ const leadSeconds = 60;
 
 /** Watches test applications from a control plane node that stays up. One of them has a single replica, on the node that fails. */
 export class NodeDrill {
+  /** The name of the control plane node that runs `watch-drill`. */
   private readonly watcher: string;
+  /** Cancels the removal of the test pods that {@link begin} has scheduled for the end of this process. */
   private cancelCleanup?: () => void;
+  /** The result of {@link report}: how long DNS, a Service and the single replica were unavailable. */
   private costs?: ApplicationCosts;
 
   /**
@@ -42,13 +46,16 @@ export class NodeDrill {
     this.watcher = watcher.name;
   }
 
-  /** The lines about the applications that the loss of the node would interrupt. */
+  /** Returns lines that name the user's "crowded" applications. All their Ready pods are on one node, whose loss would interrupt them. */
   async crowdedApplications(): Promise<string[]> {
     const printed = await this.hosts.run(this.watcher, "watch-drill", { ACTION: "list" });
     return crowdedLines(crowdedIn(printed), this.node);
   }
 
-  /** Creates the test pods, and starts their clients. {@link report} removes both, or else the end of this process does. */
+  /**
+   * Creates the test pods, and starts their clients. {@link report} removes both, or else the end of this process does. `host` is the node
+   * that will be disconnected, and `seconds` is the duration of the fault.
+   */
   async begin({ host, seconds }: PlannedFault): Promise<void> {
     const { spec, hosts, watcher } = this;
     this.cancelCleanup = hosts.runAtExit(watcher, "watch-drill", { ACTION: "end" });
@@ -56,7 +63,7 @@ export class NodeDrill {
     await withProgress("starting test pods", hosts.run(watcher, "watch-drill", values));
   }
 
-  /** Waits until the single replica has been replaced, or until the fault ends, and prints the table. */
+  /** Waits until the single replica has been replaced, or until the fault ends. Then prints the downtimes, and removes the test pods. */
   async report({ seconds }: PlannedFault, print: (line: string) => void): Promise<void> {
     const { hosts, watcher } = this;
     // The watch ends three seconds before the node returns, because the old replica could then answer from there.
@@ -73,6 +80,7 @@ export class NodeDrill {
 
   /** @throws Failure if the single replica has not come back during the fault. */
   requireReplica(): void {
+    // `replica` is the number of seconds after which the application with the single replica answered again.
     if (this.costs?.replica !== undefined) return;
     throw new Failure(
       "no other node has replaced the test pod during the fault",

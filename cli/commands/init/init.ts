@@ -37,24 +37,30 @@ import { settingsOf } from "./settings";
 export async function init(addresses: readonly string[], options: InitOptions): Promise<void> {
   // `overrides` collects all settings that the user chooses, by options or in answers. They win over our proposals.
   const overrides = overridesOf(options);
+  // Options such as --virtual-ip stand for settings too.
   addOptions(options, overrides);
+  // `jump` is the SSH jump host.
   const jump = options.jump === undefined ? undefined : parseTarget(options.jump);
   const questions = new Questions(options.yes === true);
   const project = findProject();
   const wanted = await chooseHosts(addresses, options, questions, overrides);
-  // Without a terminal, the version is asked for now, so that `requireAnswers` names all missing options at once, before any login.
+  // Without a terminal, a question is not asked, but noted as unanswered. `requireAnswers` then fails, and names the options that would
+  // answer. The question for the version is put early in that case, so that the user learns of all missing options before any login.
   if (options.yes !== true && !questions.isInteractive)
     await chooseVersion(questions, overrides, []);
+  // This only prepares the new stack. `createStack` creates it at the end.
   const stack = await planStack(project, options, questions);
   questions.requireAnswers();
 
   const context = { connections: new Connections(), questions, overrides };
   // The survey logs in to all hosts, and collects their facts, such as addresses, kernel and memory.
   const surveyed = await survey(wanted, jump, context);
-  // This does nothing if the version is chosen already. It comes after the survey, because the proposal depends on the hosts' kernels.
+  // If no version is chosen yet, this asks for one. It comes after the survey, because the proposal depends on the hosts' kernels.
   await chooseVersion(questions, overrides, surveyed.hosts);
   const isDualStack = await chooseDualStack(surveyed.hosts, context, options.dualStack === true);
+  // The "switches" are two optional features: the ingress controller and the local storage.
   await offerSwitches(options, context);
+  // `text` is the new stack file. `reservationComments` explain in that file the resources that are reserved on the nodes.
   const text = stackText(
     settingsOf(surveyed, overrides, isDualStack),
     docsDirectory(),
@@ -69,6 +75,7 @@ export async function init(addresses: readonly string[], options: InitOptions): 
   showResult(project, stack, "create the cluster");
 }
 
+/** Returns all hosts with their roles. They come from the command line, or from the file that --from names, plus the load balancers. */
 async function chooseHosts(
   addresses: readonly string[],
   { from, controlPlanes, loadBalancerHost = [] }: InitOptions,
@@ -107,6 +114,7 @@ function importAndReport(file: string): readonly WantedHost[] {
   return hosts;
 }
 
+/** Validates the text of the new stack file, and returns its settings. */
 function validated(text: string, stack: NewStack): StackSettings {
   try {
     return resolveSettings(plannedStackFile(text, stack));
@@ -118,6 +126,7 @@ function validated(text: string, stack: NewStack): StackSettings {
   }
 }
 
+/** Runs the preflight on all hosts, and prints the findings. A problem ends `init`, unless the user chooses to ignore it. */
 async function checkRequirements(
   settings: StackSettings,
   { hosts, access }: Survey,
@@ -128,6 +137,7 @@ async function checkRequirements(
   const findings = await withProgress("checking the requirements", checking);
   if (findings.warnings.length > 0) say(...findings.warnings.map((text) => `warning: ${text}`));
   const problems = [...findings.problems];
+  // The cluster does not exist yet, so nothing may answer at its virtual IP.
   if (hosts.some(({ facts }) => facts.seesVirtualIp)) {
     const { virtualIp = "" } = managedLoadBalancerOf(settings.spec) ?? {};
     problems.push(

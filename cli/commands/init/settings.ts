@@ -19,10 +19,14 @@ import { addressOf, namesOf } from "./identity";
 import { podNetworkFor } from "./podNetwork";
 import { reservationsFor } from "./reservations";
 
-/** The load balancer's port on the control plane nodes, where the API servers have 6443. */
+/** The load balancer's port if it runs on the control plane nodes. It cannot have 6443 there, because the API servers do. */
 const portOnControlPlanes = 8443;
 
-/** The settings of the new stack file, before validation: the proposals, overridden by the user's choices. */
+/**
+ * Returns the settings of the new stack file, before validation: the proposals, overridden by the user's choices.
+ *
+ * @param overrides the user's choices. `overrides.get(path, schema)` returns one of them, or `undefined` if the user has not set it.
+ */
 export function settingsOf(
   { hosts, access }: Survey,
   overrides: Overrides,
@@ -30,7 +34,9 @@ export function settingsOf(
 ): Tree {
   const virtualIp = overrides.get("loadBalancer.virtualIp", machineAddress);
   const names = namesOf(hosts);
+  // These are the resources that the kubelets keep from pods. `shared` has the settings for all nodes, and `ofNode` a node's own settings.
   const reservations = reservationsFor(hosts, overrides);
+  // Builds the stack file's entries for all hosts of a role.
   const entriesOf = (role: Role): Tree[] =>
     hosts.flatMap((host, i) => {
       if (host.role !== role) return [];
@@ -48,7 +54,7 @@ export function settingsOf(
   const balancers = entriesOf("load-balancer");
   const etcdHosts = entriesOf("etcd");
   const kind = overrides.get("loadBalancer.kind", z.string());
-  // Without dedicated hosts, HAProxy runs on the control plane nodes, unless the user has an own load balancer, or wants none.
+  // Without dedicated hosts, HAProxy runs on the control plane nodes, unless the user manages the load balancer, or wants none.
   const placementWithoutHosts =
     kind === "existing" || kind === "none"
       ? {}
@@ -66,9 +72,11 @@ export function settingsOf(
     },
   );
   const version = overrides.get("kubernetes.version", kubernetes.shape.version);
+  // `containerd.io` is Docker's package of containerd, as opposed to the distribution's.
   const hasContainerdIo = version !== undefined && proposesContainerdIo(hosts, version, overrides);
   const controlPlanes = entriesOf("control-plane");
   // `failover: fast` shortens Kubernetes' timers for a dead node. It is proposed if no single machine's failure takes the API down.
+  // That needs two load balancers or more. With no dedicated host (0), every control plane node has one.
   const survivesMachineFailure =
     virtualIp !== undefined && controlPlanes.length > 1 && balancers.length !== 1;
   const proposed = {
@@ -104,9 +112,10 @@ interface Subnets {
 }
 
 /**
- * The default networks, or others if the hosts use those.
+ * Chooses the pod network and the service network. Each is the default, unless that is too small or overlaps a network in use.
  *
  * @param used the networks that the hosts must reach.
+ * @param nodes the number of hosts, which decides the size of the pod network.
  * @param chosen what the user has set. It is kept.
  * @throws Failure if no network is free.
  */
@@ -116,7 +125,8 @@ function freeSubnets(
   chosen: { readonly [K in keyof Subnets]?: string | undefined },
 ): Subnets {
   const defaults = network.parse({});
-  // Returns the first free network that is large enough, beginning with the default. `other` is the cluster's other network.
+  // Returns the first free network that is large enough, beginning with the default. `other` is the service network if the pod network is
+  // being picked, and vice versa. A smaller `bitmask` (prefix length) means a larger network.
   const pick = (key: keyof Subnets, prefixLength: number, other: string | undefined): string => {
     const taken = other === undefined ? used : [...used, new Netmask(other)];
     const candidates = [
@@ -132,7 +142,8 @@ function freeSubnets(
       `choose one with --set network.${key}=NETWORK`,
     );
   };
-  // Each node gets a /24, and the cluster should be able to double, so one node needs a /23. The network is at least a /16.
+  // Each node gets a /24, and the cluster should be able to double, so one node needs a /23. Each doubling of the nodes takes one more bit:
+  // 200 nodes need a /15. The network is never smaller than a /16.
   const podPrefixLength = Math.min(16, 23 - Math.ceil(Math.log2(nodes)));
   const podSubnet = chosen.podSubnet ?? pick("podSubnet", podPrefixLength, chosen.serviceSubnet);
   return { podSubnet, serviceSubnet: chosen.serviceSubnet ?? pick("serviceSubnet", 16, podSubnet) };

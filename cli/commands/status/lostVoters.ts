@@ -1,6 +1,6 @@
 // A lost voter is an etcd member that some other members no longer count in their list of voters (docs/develop/design.md#lost-voters).
-// `kubeadm-ha status` and `repair` need the answers of all members to find it: a member only knows which voters it lacks itself, and the
-// fix is on the lost voter's host.
+// Each member's host reports which voters its own list lacks. But the repair happens on the lost voter's host, which must join etcd again.
+// So `kubeadm-ha status` and `repair` combine the answers of all hosts here.
 import type { HostAddress } from "../../../config/schema/spec";
 import { factsOf } from "./cluster";
 import type { Finding } from "./diagnosis";
@@ -14,7 +14,11 @@ export interface LostVoter {
   readonly isLeader: boolean;
 }
 
-/** The lost voters that the members report. Without a leader there are none, because then quorum must come back first. */
+/**
+ * Returns the lost voters that the members report. Without a leader the list is empty, because then quorum must come back first.
+ *
+ * @param answers what each host has reported. A host's `lostVoters` are the addresses of the members that its list lacks.
+ */
 export function lostVotersOf(
   members: readonly HostAddress[],
   answers: Answers,
@@ -34,8 +38,8 @@ export function lostVoterText({ host, reportedBy }: LostVoter): string {
 }
 
 /**
- * Adds a finding if this host's member is a lost voter, or lacks one. Such a member may answer no read, so the host's findings that etcd is
- * down or has no quorum are dropped as symptoms.
+ * Returns a host's findings, with one more if its member is a lost voter, or if its list lacks a lost voter. Such a member may be unable
+ * to answer reads. The host's findings that etcd is down or has no quorum are then only symptoms, and are dropped.
  */
 export function withLostVoters(
   host: string,
@@ -46,6 +50,7 @@ export function withLostVoters(
     lostVoters.find((voter) => voter.host === host) ??
     lostVoters.find(({ reportedBy }) => reportedBy.includes(host));
   if (lost === undefined) return findings;
+  // The code tells the three cases apart: this host is the lost voter and leads, is the lost voter and follows, or only reports the loss.
   const codeOfVoter = lost.isLeader ? "lost-leader" : "lost-voter";
   const code = lost.host === host ? codeOfVoter : "other-voter-lost";
   const isSymptom = (finding: Finding): boolean =>

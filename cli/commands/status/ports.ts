@@ -5,17 +5,19 @@ import { factsOf, isUp, namesOf } from "./cluster";
 import type { Answers } from "./facts";
 import type { Observations } from "./observations";
 
-/** A forwarded port. A node that no load balancer has reported, or that is in maintenance, is in neither list. */
+/** The state of a forwarded port. A node that no load balancer has reported, or that is in maintenance, is neither `up` nor `down`. */
 export interface PortStatus {
   readonly name: string;
   readonly port: number;
   /** The nodes that pass the health check of every load balancer that has answered. */
   readonly up: readonly string[];
+  /** The nodes that fail the health check of at least one load balancer. */
   readonly down: readonly string[];
 }
 
 /** The state of each forwarded port. */
 export function portsOf(spec: Spec, answers: Answers): PortStatus[] {
+  // Each load balancer reports one check for each port and node. Other hosts report none.
   const checks = [...answers.keys()].flatMap((host) => factsOf(answers, host).forwardedPorts ?? []);
   return forwardedPortsOf(spec).map(({ name, port, nodes }) => {
     const nodesWithResult = (up: boolean): Set<string> =>
@@ -40,12 +42,15 @@ export function portLines(ports: readonly PortStatus[]): string[] {
   });
 }
 
-/** Returns the messages of ForwardedPortDown. Single nodes that do not answer are no problem: an application need not run on all nodes. */
+/**
+ * Returns the messages of the problem that `status` calls ForwardedPortDown: a load balancer runs, but reaches no node behind a port.
+ * It is no problem if only some nodes do not answer, because an application need not run on all nodes.
+ */
 export function portProblems({ spec, answers, cluster }: Observations): string[] {
   return forwardedPortsOf(spec).flatMap(({ name, port }) => {
     const balancersWithoutNodes = cluster.loadBalancers.filter((balancer) => {
       const checks = factsOf(answers, balancer.name).forwardedPorts ?? [];
-      // A port has no checks before a run has applied it, or if the load balancer has not reported them in time.
+      // A port has no checks until `pulumi up` has configured it, or if the load balancer has not reported in time. That is no problem.
       const ofPort = checks.filter((check) => check.name === name);
       return isUp(balancer) && ofPort.length > 0 && !ofPort.some(({ up }) => up);
     });

@@ -1,5 +1,6 @@
-// The nodes' side of `kubeadm-ha volumes`: the step `volume-directories` renames and copies the directories of local volumes. A worker may
-// answer anything, so each answer is validated.
+// `kubeadm-ha volumes` moves local volumes from one node (the source) to another (the target). This file calls the step
+// `volume-directories` on those nodes, which inspects, renames and copies the volumes' directories. A compromised worker could print
+// anything, so each answer is validated.
 import { pipeline } from "node:stream/promises";
 
 import { z } from "zod";
@@ -14,8 +15,8 @@ const count = z.number().nonnegative();
 
 const placeSchema = z.object({
   /**
-   * The directories that the node has for the volume. Pods can only mount `live`. During a move, the source's directory is `outgoing` and
-   * then `sent-to-NODE`, and the target's copy is `incoming` and then `verified`.
+   * The stages in which the node has a directory of the volume. Pods can only mount a `live` directory. During a move, the source's
+   * directory is `outgoing` and then `sent-to-NODE`, and the target's copy is `incoming` and then `verified`.
    */
   copies: z.array(z.string()),
   disk: z.object({
@@ -24,9 +25,9 @@ const placeSchema = z.object({
     /** 0 if the file system has no limit. */
     inodes: count,
     freeInodes: count,
-    /** The kubelet has its own directory on this file system. */
+    /** Whether the kubelet's directory is on the same file system. */
     isKubelets: z.boolean(),
-    /** The volumes have a disk of their own, which is not mounted. */
+    /** Whether the volumes should be on a separate disk that is not mounted. */
     isMissing: z.boolean(),
   }),
 });
@@ -36,17 +37,18 @@ const sizeSchema = z.object({ bytes: count, files: count, devices: count, mounts
 /** What a node has of a volume, and the file system where the node keeps volumes. */
 export type Place = z.infer<typeof placeSchema>;
 
-/** What a volume takes on its disk, and how many devices and mount points it has. */
+/** A volume's bytes and number of files, and how many device files and mount points it contains. */
 export type Size = z.infer<typeof sizeSchema>;
 
 /** The actions that rename or delete directories, each with the side of the move on which it runs. */
 const sideOfAction = {
-  // The source goes from `live` to `outgoing` (put-aside) and `sent-to-NODE` (hand-over). Then it is `live` again, or deleted.
+  // On the source, put-aside turns `live` into `outgoing`, and hand-over turns that into `sent-to-NODE`. put-back makes the directory
+  // `live` again, and drop-source deletes it.
   "put-aside": "from",
   "hand-over": "from",
   "put-back": "from",
   "drop-source": "from",
-  // The target's copy goes from `incoming` to `verified` (approve) and `live` (activate), or is deleted.
+  // On the target, approve turns `incoming` into `verified`, and activate turns that into `live`. drop-copy deletes the copy.
   approve: "to",
   activate: "to",
   "drop-copy": "to",
@@ -86,10 +88,12 @@ export class Directories {
       ACTION: "receive",
       PATHS: volume.targetPath,
     });
+    // The sender reads no input.
     sender.input.end();
-    // The first failure is the cause of the others.
+    // When one side fails, the other is stopped and fails too. Only the first failure is the cause, so only that one is reported.
     let firstFailure: Failure | undefined;
-    // A broken pipe is no Failure, and is ignored here: the step that has broken it reports the reason.
+    // `outcome` is a step's `failure`, which resolves when the step ends, or an error of the pipeline. A broken pipe is no Failure, and is
+    // ignored here: the step that has broken the pipe reports the reason.
     const stopIfFailed = (outcome: unknown): void => {
       if (!(outcome instanceof Failure)) return;
       firstFailure ??= outcome;
@@ -101,7 +105,8 @@ export class Directories {
         onBytes(chunk.length);
         yield chunk;
       }
-      // The receiver must not see the end of a broken archive before the sender has said why it is broken.
+      // If the sender has failed, the receiver would complain of a truncated archive. So its input stays open until the sender has ended,
+      // and the sender's reason becomes the first failure.
       stopIfFailed(await sender.failure);
     }
     await Promise.all([
@@ -126,6 +131,7 @@ export class Directories {
     );
   }
 
+  /** Runs an action that prints one line of JSON for each path, and validates the lines. */
   private async read<T>(
     node: string,
     ACTION: DirectoryAction,

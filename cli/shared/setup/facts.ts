@@ -14,7 +14,7 @@ export interface SurveyFacts {
   readonly memoryMib: number;
   /** The number of processor cores. */
   readonly cpus: number;
-  /** Whether the kernel describes its types to BPF programs. */
+  /** Whether the kernel has BTF (BPF Type Format), which describes its types to BPF programs. */
   readonly hasBtf: boolean;
   /** "ID VERSION_ID" of /etc/os-release. */
   readonly system: string;
@@ -35,13 +35,19 @@ export interface SurveyFacts {
   readonly arrivedAt: string | undefined;
   /** The host's address on the interface of its default route. */
   readonly defaultAddress: string | undefined;
-  /** The networks that the cluster's own must not hide: the host's routes, its name servers and the SSH client. */
+  /** What the host must reach, and the pod and service networks must not overlap: its routes, its name servers and the SSH client. */
   readonly networks: readonly Netmask[];
   /** Whether a machine in the host's network already answers at the virtual IP. */
   readonly seesVirtualIp: boolean;
 }
 
-/** The script that prints the facts. It needs no sudo. Each line has a prefix, because the login shell may print some too. */
+/**
+ * Builds the script that prints the facts, one per line, such as `kubeadm-ha: cpus 4`. The prefix tells these lines from whatever the login
+ * shell prints. The script needs no sudo.
+ *
+ * To find out whether the virtual IP is taken, the script sends a datagram there, and looks for an answer in the kernel's ARP table. While
+ * the entry is in the state DELAY or PROBE, the kernel is still checking it.
+ */
 export function factsScript(virtualIp: string | undefined): string {
   return `PATH=$PATH:/usr/sbin:/sbin
 virtual_ip=${shellQuote(virtualIp ?? "")}
@@ -77,6 +83,7 @@ export function parseFacts(printed: string, virtualIp: string | undefined): Surv
   const lines = [...printed.matchAll(/kubeadm-ha: (.*)$/gm)].map(([, line = ""]) =>
     line.split(/\s+/),
   );
+  // Returns the lines that begin with this word, each as the list of its remaining words.
   const linesOf = (kind: string): string[][] =>
     lines.flatMap(([first, ...words]) => (first === kind ? [words] : []));
   const addresses = linesOf("address").flatMap(([text = "", device]) => {
@@ -86,6 +93,7 @@ export function parseFacts(printed: string, virtualIp: string | undefined): Surv
   });
   // $SSH_CONNECTION is the client's address and port, and then the server's address and port.
   const [client = "", , arrivedAt] = linesOf("connection")[0] ?? [];
+  // The default route reads `default via 192.168.1.1 dev eth0`.
   const defaultRoute = linesOf("route").find(([destination]) => destination === "default") ?? [];
   const defaultDevice = defaultRoute[defaultRoute.indexOf("dev") + 1];
   // Every word of these lines that is an address or a network counts: destinations, gateways and name servers.
@@ -104,7 +112,7 @@ export function parseFacts(printed: string, virtualIp: string | undefined): Surv
     ipv6Addresses: ipv6AddressesIn(linesOf("ipv6")),
     arrivedAt,
     defaultAddress: addresses.find((candidate) => candidate.device === defaultDevice)?.address,
-    // VPNs replace the default route by two halves, which would overlap with every network, so very large networks are left out.
+    // Networks larger than a /8 are left out. VPNs replace the default route by two /1 routes, which would overlap with every network.
     networks: [...addresses.map(({ network }) => network), ...mustReach].filter(
       ({ bitmask }) => bitmask >= 8,
     ),
@@ -113,7 +121,11 @@ export function parseFacts(printed: string, virtualIp: string | undefined): Surv
   };
 }
 
-/** @param lines the words of each line of `ip -oneline address show`, such as `2: eth0 inet6 2001:db8::5/64 scope global dynamic`. */
+/**
+ * Returns the IPv6 addresses that a node could keep using. Those with the flag `dynamic` expire, and so come last.
+ *
+ * @param lines the words of each line of `ip -oneline address show`, such as `2: eth0 inet6 2001:db8::5/64 scope global dynamic`.
+ */
 function ipv6AddressesIn(lines: readonly (readonly string[])[]): SurveyFacts["ipv6Addresses"] {
   const unusable = ["temporary", "deprecated", "dadfailed"];
   return lines

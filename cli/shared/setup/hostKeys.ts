@@ -33,6 +33,7 @@ interface KnownHostsEntry {
 /**
  * Gets the servers' host keys and shows their fingerprints. The user decides whether to trust the keys that known_hosts does not have.
  *
+ * @param access the private key and the jump host with which the servers are reached.
  * @returns the keys in the order of the servers.
  * @throws Failure if a server cannot be reached, a key contradicts known_hosts, or the user does not trust it.
  */
@@ -55,15 +56,21 @@ export async function trustedKeys(
   if (scanned.some(({ knownIn }) => knownIn === undefined)) {
     say("On a host's console, `ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub` shows its key.");
     const flag = "--yes, or add the keys to ~/.ssh/known_hosts";
+    // `flag` tells a user without a terminal how to answer. --yes answers with `proposal`, while Enter answers with `false`.
     const question = { message: "Trust the new keys?", flag, proposal: true };
     const isTrusted = await questions.confirm(question, false);
+    // This fails if there was no terminal in which to ask.
     questions.requireAnswers();
     if (!isTrusted) throw new Failure("the host keys are not trusted; nothing was written");
   }
   return scanned.map(({ key }) => key);
 }
 
-/** Fetches a server's ed25519 key. `knownIn` is the known_hosts file that has the same key, if there is one. */
+/**
+ * Fetches a server's ed25519 key, and checks it against known_hosts. `knownIn` is the file that has the same key, if there is one.
+ *
+ * @param scan asks the server for its key of one of these algorithms, and returns `undefined` if it has none.
+ */
 async function checkedKey(
   server: Server,
   scan: (algorithms: string) => Promise<string | undefined>,
@@ -87,9 +94,10 @@ async function checkedKey(
   if (matching !== undefined) return { server, key, knownIn: matching.file };
   const expected = known.find(({ type }) => type === ed25519) ?? known[0];
   if (expected === undefined) return { server, key, knownIn: undefined };
-  // If known_hosts has only keys of other types, the server is asked for such a key. A mismatch reveals another machine. A match cannot
-  // vouch for the ed25519 key, which stays new.
+  // known_hosts has this server, but not with this key. If it has another ed25519 key, that is a mismatch. If it only has keys of other
+  // types, the server is asked for a key of such a type, which is compared instead.
   const presented = expected.type === ed25519 ? key : await scan(algorithmsOf(expected.type));
+  // A match of another type cannot vouch for the ed25519 key. So that key counts as new, as it does if there is nothing to compare.
   if (presented === undefined || known.some((entry) => entry.key === presented)) {
     return { server, key, knownIn: undefined };
   }
@@ -104,7 +112,7 @@ function algorithmsOf(keyType: string): string {
   return keyType === "ssh-rsa" ? "rsa-sha2-512,rsa-sha2-256,ssh-rsa" : keyType;
 }
 
-/** Leaves the search to `ssh-keygen`, because the names in known_hosts may be hashed, or be patterns. */
+/** Finds a server's lines in the user's known_hosts files. `ssh-keygen` searches, because the names there may be hashed, or be patterns. */
 async function entriesOf({
   host,
   port,
