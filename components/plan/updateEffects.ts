@@ -38,14 +38,16 @@ export function updateEffects(before: NodeUpdate, after: NodeUpdate): UpdateEffe
   const { CONTAINERD_PACKAGE: previousPackage = after.CONTAINERD_PACKAGE } = before;
   const drains = previousPackage !== after.CONTAINERD_PACKAGE || kubeletNeedsDrain(before, after);
   if (drains) return { kind: "drain" };
-  const was = kubeletSettings(before);
-  const is = kubeletSettings(after);
-  if (!differ(was, is, limitSettings)) return { kind: "restart" };
+  const oldSettings = kubeletSettings(before);
+  const newSettings = kubeletSettings(after);
+  if (!differ(oldSettings, newSettings, limitSettings)) return { kind: "restart" };
   const sysctlsIn = ({ allowedUnsafeSysctls: names }: Tree): string[] =>
     Array.isArray(names) ? names.map(String) : [];
-  const droppedSysctls = sysctlsIn(was).filter((name) => !sysctlsIn(is).includes(name));
+  const droppedSysctls = sysctlsIn(oldSettings).filter(
+    (name) => !sysctlsIn(newSettings).includes(name),
+  );
   const kubelet = {
-    ...Object.fromEntries(limitSettings.map((key) => [key, is[key]])),
+    ...Object.fromEntries(limitSettings.map((key) => [key, newSettings[key]])),
     droppedSysctls,
   };
   return { kind: "restart", kubelet };
@@ -60,19 +62,19 @@ export function updateEffects(before: NodeUpdate, after: NodeUpdate): UpdateEffe
  *   reads the KubeletConfiguration, so it could not predict which pods the kubelet would reject.
  */
 export function kubeletNeedsDrain(before: NodeUpdate, after: NodeUpdate): boolean {
-  const was = kubeletSettings(before);
-  const is = kubeletSettings(after);
+  const oldSettings = kubeletSettings(before);
+  const newSettings = kubeletSettings(after);
   // The CPU manager spells the policy `static`, and the memory manager `Static`.
   const isStatic = (settings: Tree, policy: string): boolean =>
     /^static$/i.test(String(settings[policy]));
   const refusesCheckpoint = (policy: string, settings: readonly string[]): boolean =>
-    isStatic(was, policy) !== isStatic(is, policy) ||
-    (isStatic(is, policy) && differ(was, is, settings));
+    isStatic(oldSettings, policy) !== isStatic(newSettings, policy) ||
+    (isStatic(newSettings, policy) && differ(oldSettings, newSettings, settings));
   const limitingArgumentsIn = ({ KUBELET_ARGUMENTS: line = "" }: NodeUpdate): string =>
     (line.match(limitingArguments) ?? []).sort().join(" ");
   const changesArguments = limitingArgumentsIn(before) !== limitingArgumentsIn(after);
   const mixesArgumentsAndNewLimits =
-    limitingArgumentsIn(after) !== "" && differ(was, is, limitSettings);
+    limitingArgumentsIn(after) !== "" && differ(oldSettings, newSettings, limitSettings);
   return (
     refusesCheckpoint("cpuManagerPolicy", reservations) ||
     refusesCheckpoint("memoryManagerPolicy", ["reservedMemory"]) ||
@@ -81,6 +83,6 @@ export function kubeletNeedsDrain(before: NodeUpdate, after: NodeUpdate): boolea
   );
 }
 
-function differ(was: Tree, is: Tree, keys: readonly string[]): boolean {
-  return keys.some((key) => !isDeepStrictEqual(was[key], is[key]));
+function differ(oldSettings: Tree, newSettings: Tree, keys: readonly string[]): boolean {
+  return keys.some((key) => !isDeepStrictEqual(oldSettings[key], newSettings[key]));
 }

@@ -41,8 +41,8 @@ export function addonParameters(
   };
 }
 
-const rbac = "rbac.authorization.k8s.io";
-const name = "kubeadm-ha:drain";
+const rbacGroup = "rbac.authorization.k8s.io";
+const drainRoleName = "kubeadm-ha:drain";
 
 /**
  * Builds the role that lets kubelets list PodDisruptionBudgets. A node that drains itself needs it to say which one prevents an eviction.
@@ -50,17 +50,17 @@ const name = "kubeadm-ha:drain";
 export function drainRbac(): string {
   return yamlDocuments([
     {
-      apiVersion: `${rbac}/v1`,
+      apiVersion: `${rbacGroup}/v1`,
       kind: "ClusterRole",
-      metadata: { name },
+      metadata: { name: drainRoleName },
       rules: [{ apiGroups: ["policy"], resources: ["poddisruptionbudgets"], verbs: ["list"] }],
     },
     {
-      apiVersion: `${rbac}/v1`,
+      apiVersion: `${rbacGroup}/v1`,
       kind: "ClusterRoleBinding",
-      metadata: { name },
-      roleRef: { apiGroup: rbac, kind: "ClusterRole", name },
-      subjects: [{ kind: "Group", name: "system:nodes", apiGroup: rbac }],
+      metadata: { name: drainRoleName },
+      roleRef: { apiGroup: rbacGroup, kind: "ClusterRole", name: drainRoleName },
+      subjects: [{ kind: "Group", name: "system:nodes", apiGroup: rbacGroup }],
     },
   ]);
 }

@@ -52,12 +52,12 @@ export function prepareRestore(
   const others = available.filter((other) => other !== member).map(({ host }) => host);
   const ready = [...after, ...members.map(({ secretsInstalled }) => secretsInstalled)];
   // The source is accepted once `fetch-snapshot` has succeeded for this restore, perhaps in an earlier run that failed later.
-  const accepted = lastSnapshotParameters(state);
-  const isAccepted = accepted.RESTORE === id;
+  const lastFetch = lastSnapshotParameters(state);
+  const isAccepted = lastFetch.RESTORE === id;
   const inspections = inspectData(others, isAccepted, { parent, after: ready, state });
   // `fetch-snapshot` compares the source with what the other members have reported. Once the source is accepted, that parameter stays as it
   // is, or the step would run again in the middle of the restore.
-  const inspected = isAccepted ? accepted.INSPECTED : joinedOutputOf(inspections);
+  const inspected = isAccepted ? lastFetch.INSPECTED : joinedOutputOf(inspections);
   // The Command runs on the member's host, but is named after the cluster.
   const fetched = runStep({ resourceName: name, target: member.host.target }, "fetch-snapshot", {
     parameters: {
