@@ -1,4 +1,5 @@
-// Connects the cluster's lock to hosts: runs the step `lock-cluster` there with the program `ssh`. The CLI and the Pulumi program share it.
+// The cluster's lock keeps two runs or commands from changing a cluster at once. It is a Lease in Kubernetes, which the step `lock-cluster`
+// handles on a control plane node. This file runs that step with the program `ssh`, both for the CLI and for the Pulumi program.
 import { execFile, spawnSync } from "node:child_process";
 
 import { etcdMembersOf, loadBalancerHostsOf } from "../../config/facts/topology";
@@ -13,7 +14,7 @@ type LockRequest = Values<"lock-cluster">;
 /** A host that the holder of the lock can ask. */
 export interface LockHost {
   readonly name: string;
-  /** Only control plane nodes can take the lock. Other hosts are only asked whether they are busy. */
+  /** Only control plane nodes can take the lock. Other hosts are only asked whether a previous holder's step or reboot is still going on. */
   readonly isControlPlane: boolean;
   /** Runs the step, and returns the fields of each line that it has printed. Rejects with the reason if the step fails. */
   ask(request: LockRequest): Promise<readonly (readonly string[])[]>;
@@ -21,7 +22,7 @@ export interface LockHost {
   askSync(request: LockRequest): boolean;
 }
 
-/** How long a host may take, in milliseconds. A holder must reach a second control plane node before its Lease expires. */
+/** How long a request may take, in milliseconds. If one control plane node hangs, the holder must reach another before the Lease expires. */
 const timeout = 15_000;
 
 /** Returns the arguments of `ssh` that precede the remote command, and a function that deletes the temporary files they name. */
@@ -33,6 +34,7 @@ export function lockHost(
   user: string,
   login: Login,
 ): LockHost {
+  // `stepCall` returns the remote command, and the standard input that goes with it.
   const callOf = (request: LockRequest) => stepCall({ name, user }, "lock-cluster", request);
   return {
     name,
@@ -43,10 +45,12 @@ export function lockHost(
         const { command, input } = callOf(request);
         const child = execFile("ssh", [...args, command], { timeout }, (error, stdout, stderr) => {
           remove?.();
+          // `ownOutput` drops whatever the host's login has printed before the step began.
           const lines = ownOutput(stdout).split("\n");
           if (error === null) return resolve(lines.map((line) => line.split("\t")));
           reject(new Error(stderr.trim().split("\n").at(-1) || "no answer"));
         });
+        // If ssh ends before it has read its input, the callback above reports why. So the error of the broken pipe is ignored.
         child.stdin?.on("error", () => undefined).end(input);
       }),
     askSync: (request) => {
@@ -60,18 +64,20 @@ export function lockHost(
 }
 
 /**
- * Returns the hosts that the API depends on, and that are not in maintenance. Workers are not asked: a control plane node reads their
- * unfinished turns from their Node objects.
+ * Returns the control plane nodes, etcd hosts and load balancers that are not in maintenance. Workers need not be asked: if a worker's turn
+ * is unfinished, its Node object says so, and a control plane node reads that.
  *
  * @param privateKey the text of the SSH key. Default: the contents of `ssh.privateKeyFile`.
  */
 export function lockHostsOf(settings: AccessSettings, privateKey: string | undefined): LockHost[] {
   const { spec } = settings;
   const hosts = [...spec.controlPlanes, ...etcdMembersOf(spec), ...loadBalancerHostsOf(spec)];
+  // A control plane node can be in all three lists.
   const names = new Set(hosts.flatMap(({ name, maintenance }) => (maintenance ? [] : name)));
   return [...names].map((name) => {
     const isControlPlane = spec.controlPlanes.some((node) => node.name === name);
-    // A copy of the key exists only during one request, because Ctrl-C ends the Pulumi program before it can delete anything.
+    // `StackAccess` writes the SSH key to a temporary file. The file exists only during one request, because Ctrl-C ends the Pulumi program
+    // before the program can delete anything.
     return lockHost({ name, isControlPlane }, loginOf(settings, name).user, () => {
       const access = new StackAccess(settings, privateKey);
       return { args: access.arguments(name), remove: () => access.remove() };

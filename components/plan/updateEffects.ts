@@ -1,11 +1,13 @@
-// Works out what a node's new settings mean for its pods: whether the node must be drained, and whether its kubelet admits other pods.
+// Works out what a node's new settings mean for its pods. Either the node must be drained, or its kubelet is only restarted. A restarted
+// kubelet checks the running pods against its limits again, such as `maxPods`, and ends those that no longer fit. So changed limits are
+// returned, and the node's update can check its pods against them before the restart.
 import { isDeepStrictEqual } from "node:util";
 
 import type { Tree } from "../../config/common/tree";
 import type { NodeUpdate } from "../state/state";
 import { kubeletSettings } from "./nodeSettings";
 
-/** What a KubeletConfiguration says about the pods that its kubelet admits. */
+/** The settings of a KubeletConfiguration that decide which pods the kubelet admits. `limitSettings` lists them. */
 export interface KubeletLimits {
   readonly [setting: string]: unknown;
   /** The entries of `allowedUnsafeSysctls` that the kubelet has now, and will no longer have. */
@@ -28,11 +30,11 @@ const limitSettings = [
   "allowedUnsafeSysctls",
 ];
 
-/** Matches the kubelet's arguments that override those settings, or the policies of its CPU and memory managers. */
+/** Matches the kubelet's command-line arguments that override `limitSettings`, or the policies of its CPU and memory managers. */
 const limitingArguments =
   /--(max-pods|pods-per-core|(kube|system)-reserved|reserved-(cpus|memory)|eviction-hard|allowed-unsafe-sysctls|(cpu|memory)-manager-policy)=\S*/g;
 
-/** Compares the settings of a node's last update with those of its next one. */
+/** Compares the parameters of a node's last step `update` with those of its next one. */
 export function updateEffects(before: NodeUpdate, after: NodeUpdate): UpdateEffects {
   // Replacing containerd's package needs a drain. If an earlier release has not recorded the package, it counts as unchanged.
   const { CONTAINERD_PACKAGE: previousPackage = after.CONTAINERD_PACKAGE } = before;
@@ -58,8 +60,8 @@ export function updateEffects(before: NodeUpdate, after: NodeUpdate): UpdateEffe
  *
  * - The CPU or memory manager would refuse its checkpoint, the file in which it records what it has assigned to pods. That happens when its
  *   policy changes to or from `static`, or when the reservations change under that policy.
- * - The kubelet has arguments that decide which pods it admits, and these arguments or its limits change. The check before a restart only
- *   reads the KubeletConfiguration, so it could not predict which pods the kubelet would reject.
+ * - The kubelet's command line has `limitingArguments`, and either these arguments or the `limitSettings` change. The check of the pods
+ *   before a restart only reads the KubeletConfiguration, so it could not predict which pods the kubelet would reject.
  */
 export function kubeletNeedsDrain(before: NodeUpdate, after: NodeUpdate): boolean {
   const oldSettings = kubeletSettings(before);
@@ -67,6 +69,7 @@ export function kubeletNeedsDrain(before: NodeUpdate, after: NodeUpdate): boolea
   // The CPU manager spells the policy `static`, and the memory manager `Static`.
   const isStatic = (settings: Tree, policy: string): boolean =>
     /^static$/i.test(String(settings[policy]));
+  // `policy` is the name of a manager's setting. `settings` names the reservations on which that manager's checkpoint depends.
   const refusesCheckpoint = (policy: string, settings: readonly string[]): boolean =>
     isStatic(oldSettings, policy) !== isStatic(newSettings, policy) ||
     (isStatic(newSettings, policy) && differ(oldSettings, newSettings, settings));

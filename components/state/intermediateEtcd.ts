@@ -1,6 +1,8 @@
 // Some minor versions of etcd can only be reached from a late patch release of the version before. This file finds the members that must
 // run such an intermediate release first (docs/develop/design.md#etcd-between-minor-versions). For example, a member with 3.5.21 must run
-// 3.5.32 before it gets 3.6. `state.applied(name)` gives the parameters with which a step has last succeeded.
+// 3.5.32 before it gets 3.6. The step `intermediate-etcd` installs that release on a member.
+//
+// What a member runs is read from Pulumi's state: `state.applied(name)` gives the parameters with which a step has last succeeded.
 import { isTree } from "../../config/common/tree";
 import { loadYamlDocuments } from "../../config/common/yaml";
 import { requiredIntermediateEtcd, intermediateBetween } from "../../config/facts/etcdReleases";
@@ -14,7 +16,10 @@ export interface IntermediateEtcd {
   readonly release: string;
   /** The members that still need the release. */
   readonly waiting: readonly string[];
-  /** All members with the step `intermediate-etcd`. They keep it after it has run, so that the run after an upgrade has no changes. */
+  /**
+   * The members that get the step `intermediate-etcd`: the waiting ones, and those that have run it. The latter keep the step, because
+   * Pulumi would otherwise show its deletion as a change in the run after the upgrade.
+   */
   readonly hosts: readonly string[];
 }
 
@@ -34,6 +39,7 @@ export function intermediateEtcd(state: StackState, spec: Spec): IntermediateEtc
   if (wanted === undefined || release === undefined) return undefined;
   const hasRun = (host: string): boolean =>
     state.applied(`${host}-intermediate-etcd`)?.INTERMEDIATE_ETCD === release;
+  // A member is behind if its release is too old to go to the wanted one directly.
   const isBehind = (host: string): boolean => {
     const applied = appliedRelease(state, spec, host);
     return applied !== undefined && intermediateBetween(applied, wanted) !== undefined;
@@ -56,8 +62,9 @@ export function appliedRelease(
   { etcd }: Spec,
   host: string,
 ): string | undefined {
-  // An external member is updated by its step `join`. A stacked member's release follows from kubeadm's version and configuration.
+  // An external member is installed and also updated by its step `join`.
   if (etcd.topology === "external") return state.applied(`${host}-join`)?.ETCD_VERSION;
+  // A stacked member has the release that kubeadm chooses for the Kubernetes version, unless the ClusterConfiguration names another.
   const { KUBERNETES_VERSION: version, KUBEADM_CONFIG = "" } =
     state.applied(`${host}-update`) ?? {};
   if (version === undefined) return undefined;

@@ -1,5 +1,5 @@
-// The add-ons' manifests can be large and secret, so they are not parameters of the step `apply-manifests`, which Pulumi's state would
-// keep. This file packs them into a separate delivery for that step.
+// The step `apply-manifests` applies the add-ons. Their manifests can be large and secret, so they are not among the step's parameters,
+// which Pulumi's state would keep. This file packs them into a text that the step gets separately, the "delivery".
 import { gzipSync } from "node:zlib";
 
 import { sha256Of } from "../../../config/common/sha256";
@@ -7,15 +7,18 @@ import type { Addon } from "../../../config/sources/addons";
 import type { AddonSummary } from "../../state/addonSummaries";
 import { removedReleases } from "./due";
 
-/** What decides which add-ons the step applies. The step also applies those that a failed run has touched, which only the cluster knows. */
+/**
+ * What decides which add-ons the step applies. An add-on is "due" if this run must apply it, for example because it has changed. The step
+ * also applies the add-ons that a failed run has touched, which only the cluster knows.
+ */
 export interface DeliveryFacts {
-  /** The summaries of the wanted add-ons, in the same order as the add-ons. */
+  /** The summaries of the stack file's add-ons, in the same order as the add-ons. A summary has a digest in place of the manifest. */
   readonly wanted: readonly AddonSummary[];
   /** The add-ons of the last run. */
   readonly former: readonly AddonSummary[];
-  /** The add-ons that are applied in any case. */
+  /** The add-ons that are due. */
   readonly due: readonly AddonSummary[];
-  /** Whether metrics-server is applied in any case. */
+  /** Whether metrics-server is due. It is not among the add-ons, but the same step applies it. */
   readonly isMetricsDue: boolean;
   /** The manifest of metrics-server in the last run. */
   readonly formerMetrics: string;
@@ -31,7 +34,7 @@ export function deliveryOf(
 ): string {
   const lines = addons.map(({ manifest, ...addon }, index) => {
     // An add-on with `bootstrap: true` is only installed if it is missing, and then left to another owner, such as a GitOps program. That
-    // owner also gets the objects and hooks of the add-on's previous manifest, so the step must not prune them.
+    // owner also gets the objects and Helm hooks of the add-on's previous manifest. `formerObjects` lists them, so the step keeps them.
     const previous = addon.bootstrap ? former.find(({ name }) => name === addon.name) : undefined;
     const previousHooks = Object.values(previous?.release?.hooks ?? {}).flat();
     return {
@@ -46,7 +49,8 @@ export function deliveryOf(
   const uninstalls = removedReleases(former, wanted).flatMap(({ namespace, release }) =>
     release?.uninstallHooks ? `${namespace ?? ""} ${release.name}` : [],
   );
-  // The cluster records a digest (a "mark") of each manifest that was applied. If metrics-server has none yet, the step uses this digest.
+  // The cluster records a digest (a "mark") of each manifest that was applied. If the cluster has no mark for metrics-server yet, the step
+  // takes the digest of the last run's manifest for it.
   const formerMetricsMark = sha256Of(formerMetrics);
   return [{ isMetricsDue, formerMetricsMark, uninstalls }, ...lines]
     .map((line) => JSON.stringify(line))

@@ -10,20 +10,25 @@ const table = "inet kubeadm-ha-firewall";
 const standardSshPort = 22;
 
 /**
- * Builds a host's nftables table for the setting `firewall`. Its policy accepts, and its rules only drop packets for the cluster's own
- * ports. The step adds the hosts' addresses to the sets `hosts_ip` and `hosts_ip6`, and gives those of leaving hosts a timeout.
+ * Builds a host's nftables table for the setting `firewall`. The rules first accept the allowed sources, and then drop all other packets
+ * for the cluster's own ports. Packets for any other port pass.
  *
- * The chain runs before DNAT, because afterwards a packet for a node port or a host port has a pod's address. Cilium does not track its
- * tunnel's packets, so the rules drop every packet that is not accepted, and not only those of new connections.
+ * The sets `hosts_ip` and `hosts_ip6` are empty here. The step that loads the table fills them with the addresses of the cluster's hosts.
+ * The address of a host that is leaving the cluster gets a timeout.
  *
- * The sets have `typeof`, because the nft of older kube-proxy images crashes at a set with `type` that a newer nft has written
- * (kubernetes/kubernetes#136786).
+ * Three details:
+ *
+ * - The chain runs before DNAT, because afterwards a packet for a node port or a host port has a pod's address.
+ * - The rules that drop do not ask for `ct state new`, because the packets of Cilium's tunnel are not tracked, and would get through.
+ * - The sets are declared with `typeof` instead of `type`. The nft in older kube-proxy images crashes at a set with `type` that a newer nft
+ *   has written (kubernetes/kubernetes#136786).
  *
  * @param sshPort the port of the host's login. It and port 22 stay open even if they are in the range of node ports.
  */
 export function firewallRules(role: Role, spec: Spec, sshPort: number): string {
   const { trustedNetworks = [], apiFrom, nodePortsFrom } = spec.firewall ?? {};
   const ports = rolePortsOf(role, spec);
+  // These are the ports of the Kubernetes API, those that a load balancer forwards to applications, and those that Prometheus reads.
   const { api, forwarded, metrics } = ports;
   const isNode = isKubernetesNode(role);
   const { podInterfaces } = podNetworkOf(spec);
@@ -31,11 +36,11 @@ export function firewallRules(role: Role, spec: Spec, sshPort: number): string {
     (family) => `set hosts_${family} { typeof ${family} saddr; flags timeout; }`,
   );
   const rules = [
-    // Packets of open connections pass. Only nodes track connections: on other hosts, a full table of connections would drop packets of SSH
-    // too. Those hosts accept every TCP packet that does not open a connection.
+    // Packets of open connections pass. Only nodes use connection tracking for that. On other hosts, tracking would add the risk that its
+    // table fills up, which drops packets of SSH too. Those hosts accept every TCP packet that does not open a connection.
     isNode ? "ct state established,related accept" : "tcp flags & (syn | ack) != syn accept",
     "iif lo accept",
-    // Packets that the host only forwards pass.
+    // A packet passes if it is not addressed to this host, which only routes it.
     "fib daddr type != local accept",
     "ip saddr @hosts_ip accept",
     "ip6 saddr @hosts_ip6 accept",
@@ -65,16 +70,18 @@ export function firewallRules(role: Role, spec: Spec, sshPort: number): string {
   if (api.length > 0 && apiFrom !== undefined) admit("api", apiFrom, `tcp dport ${listOf(api)} `);
   const open = apiFrom === undefined ? [...api, ...forwarded] : forwarded;
   if (open.length > 0) rules.push(`tcp dport ${listOf(open)} accept`);
-  // Whoever has not been admitted above cannot reach the cluster's other ports. Neither of the first two lists contains the other:
-  // `listening` has the ports of the host's own programs, and `inner` the ports that other hosts use, including the ingress's host ports.
+  // Whoever has not been admitted above cannot reach the cluster's other ports. `listening` has the ports of the host's own programs.
+  // `inner` has the ports that only the cluster's hosts use. It is needed too, because the ingress's host ports are only in `inner`.
   const clusterPorts = [...ports.listening, ...api, ...ports.inner, ...metrics];
   // The user's settings for kube-proxy can open its metrics even without `monitoring`.
   if (isNode) clusterPorts.push(metricsPorts.kubeProxy);
   const closed = clusterPorts.filter((port) => !open.includes(port));
   rules.push(`tcp dport ${listOf(closed)} drop`);
+  // The pod network's tunnel between the nodes uses UDP.
   const tunnelPorts = ports.overlay;
   if (tunnelPorts.length > 0) rules.push(`udp dport ${listOf(tunnelPorts)} drop`);
 
+  // Node ports are open to all, unless `nodePortsFrom` limits them.
   if (isNode && nodePortsFrom !== undefined) {
     // 6, 17 and 132 are TCP, UDP and SCTP. nft only knows their names if the host has /etc/protocols.
     const toNodePorts = `meta l4proto { 6, 17, 132 } th dport ${nodePortRangeOf(spec)} `;
@@ -105,6 +112,7 @@ function listOf(items: readonly (string | number)[]): string {
 function nodePortRangeOf({ kubernetes }: Spec): string {
   const given = argumentValues(kubernetes.cluster["apiServer"], "service-node-port-range").at(-1);
   const [, first, sign, second] = /^\s*(\d+)(?:([-+])(\d+))?\s*$/.exec(String(given)) ?? [];
+  // This is Kubernetes' default.
   if (first === undefined) return "30000-32767";
   const last = sign === "+" ? Number(first) + Number(second) : Number(second ?? first);
   return last === Number(first) ? String(last) : `${Number(first)}-${last}`;

@@ -13,6 +13,9 @@ import { smokeTestParameters } from "./smokeTest";
 /**
  * Builds the parameters of the step `addons`, which installs kube-proxy, CoreDNS and the pod network. The run and the plan both use them.
  *
+ * The first argument has the settings: `effective` is the stack file with what `profile` and `failover` add, and `kubeadm` is what all
+ * kubeadm configurations share. The second has the pod network, if the user supplies it: as a manifest, or as the chart `charts.network`.
+ *
  * @param host the control plane node that runs the step.
  */
 export function addonParameters(
@@ -23,11 +26,12 @@ export function addonParameters(
   }: { readonly cniManifest: string | undefined; readonly charts?: RenderedCharts },
   host: HostAddress,
 ): BuiltParameters<"addons"> {
+  // The step shares four parameters with the smoke test. POD_NETWORK_HELP is the advice to print if pods do not reach each other.
   const { DNS_ADDRESS, DNS_DOMAIN, POD_NETWORK_HELP, DUAL_STACK } = smokeTestParameters(spec);
   const chart = charts?.network;
   return {
     CNI_MANIFEST: podNetworkOf(spec).manifest(cniManifest) ?? "",
-    // The chart's release and hooks go here. Its manifest is left out, because it is in CNI_MANIFEST already.
+    // `applied` describes the rendered chart, with its release and its hooks. Its manifest is left out, because CNI_MANIFEST has it.
     CNI_CHART: chart && JSON.stringify({ ...chart.applied, manifest: undefined }),
     KUBEADM_CONFIG: initConfiguration(kubeadm, host),
     KUBE_PROXY_CONFIG: yamlDocument(kubeProxyConfiguration(kubeadm)),
@@ -36,6 +40,7 @@ export function addonParameters(
     DNS_DOMAIN,
     POD_NETWORK_HELP,
     DUAL_STACK,
+    // These two come from `failover: fast`: variables that make a client give up a dead connection sooner, and a DNS server on each node.
     CLIENT_ENVIRONMENT: clientEnvironmentLines(spec),
     NODE_DNS: yesIf(hasNodeDns(spec)),
   };
@@ -45,7 +50,8 @@ const rbacGroup = "rbac.authorization.k8s.io";
 const drainRoleName = "kubeadm-ha:drain";
 
 /**
- * Builds the role that lets kubelets list PodDisruptionBudgets. A node that drains itself needs it to say which one prevents an eviction.
+ * Builds the role that lets kubelets list PodDisruptionBudgets. A node drains itself with its kubelet's credential. If an eviction is
+ * refused, the node needs this role to name the budget that prevents it.
  */
 export function drainRbac(): string {
   return yamlDocuments([

@@ -22,7 +22,7 @@ import { encryptionArguments } from "./encryption";
 
 /** The settings that all kubeadm configurations of a cluster have in common. */
 export interface KubeadmCluster {
-  /** kubeadm's configuration API. */
+  /** The version of kubeadm's configuration format: v1beta3 or v1beta4. */
   readonly api: KubeadmApi;
   readonly clusterName: string;
   /** The version without a leading v. */
@@ -42,9 +42,9 @@ export interface KubeadmCluster {
   readonly etcdEndpoints?: readonly string[];
   /** Whether other hosts can read the components' metrics. */
   readonly isMonitored: boolean;
-  /** Whether the API servers use the generated key for Secrets. That depends on Pulumi's state too, so `clusterSettings` sets it. */
+  /** Whether the API servers encrypt Secrets with the generated key. That depends on Pulumi's state too, so clusterSettings.ts sets it. */
   readonly encryptsSecrets?: boolean;
-  /** Whether the cluster's CA is being rotated, so that its file has two certificates. */
+  /** Whether the cluster's CA is being rotated, so that ca.crt has both the old and the new certificate. */
   readonly hasTwoCas?: boolean;
   /** Whether the kubelets request serving certificates, and the API servers verify them. */
   readonly verifiesKubelets?: boolean;
@@ -52,7 +52,7 @@ export interface KubeadmCluster {
   readonly ignorePreflightErrors: readonly string[];
   /** The directory on the host that has kubeadm's patches; `undefined` without patches. */
   readonly patchesDirectory?: string;
-  /** The user's settings, merged over the generated ones. */
+  /** The user's parts of the ClusterConfiguration and of the kubelet's and kube-proxy's configurations. They win over generated values. */
   readonly fragments: {
     readonly cluster: Tree;
     readonly kubelet: Tree;
@@ -92,7 +92,10 @@ export function kubeadmCluster(spec: NamedSpec): KubeadmCluster {
   };
 }
 
-/** A rotation of keys includes the CA unless `only` leaves it out. The old CA stays in the file until the last phase, `drop`. */
+/**
+ * Whether ca.crt has two certificates. `keys.replace` asks for a rotation of keys, which includes the CA unless its list `only` leaves the
+ * CA out. The old CA stays in the file until the last phase, `drop`.
+ */
 function hasTwoCas({ keys }: NamedSpec): boolean {
   const rotation = keys?.replace;
   if (rotation === undefined || rotation.phase === "drop") return false;
@@ -125,7 +128,7 @@ export function clusterConfiguration(cluster: KubeadmCluster): Tree {
           },
         },
       }),
-      // The generated CAs have ECDSA keys too, and a user's CA with RSA can sign such keys. v1beta3 does not have this setting.
+      // The certificates get ECDSA keys, like the CAs that we generate. That also works with a user's RSA CA. v1beta3 lacks this setting.
       ...(api === "v1beta4" && { encryptionAlgorithm: "ECDSA-P256" }),
       ...(certificateValidityHours !== kubeadmValidityHours && {
         certificateValidityPeriod: `${certificateValidityHours}h0m0s`,
@@ -135,6 +138,7 @@ export function clusterConfiguration(cluster: KubeadmCluster): Tree {
   );
   // The sections below are built after the merge, because they add to the user's lists of arguments and names, which a merge would replace.
   const { apiServer } = configuration;
+  // `withControlPlaneFilesVolume` mounts the user's files, such as an audit policy, into each component whose arguments name one.
   return withControlPlaneFilesVolume({
     ...configuration,
     // These two are set again, because the user may have pasted kubeadm's placeholders for them, such as `clusterName: kubernetes`.
@@ -157,6 +161,7 @@ export function apiServerNames(cluster: KubeadmCluster): readonly string[] {
   return [...new Set([...cluster.certificateNames, ...userNames])];
 }
 
+/** Returns the API server's `extraArgs`: the user's, and our defaults. */
 function apiServerArguments(cluster: KubeadmCluster): unknown {
   return withDefaultArguments(cluster.api, userApiServer(cluster)["extraArgs"], {
     // Without this argument an API server takes a minute to end, because it waits for its watches.
@@ -187,7 +192,10 @@ function componentsWithOpenMetrics({ api }: KubeadmCluster, configuration: Tree)
   };
 }
 
-/** Gives the controller manager's signer a file with only the signing CA, because it refuses a file with two certificates. */
+/**
+ * Returns the user's settings, with an argument that makes the controller manager sign with signer.crt. That file has only the CA that
+ * signs. The controller manager would refuse ca.crt, which has two certificates during a rotation.
+ */
 function userSettingsWithSignerFile({ api, fragments: { cluster } }: KubeadmCluster): Tree {
   const settings = isTree(cluster["controllerManager"]) ? cluster["controllerManager"] : {};
   const signer = { "cluster-signing-cert-file": "/etc/kubernetes/pki/signer.crt" };
@@ -196,8 +204,9 @@ function userSettingsWithSignerFile({ api, fragments: { cluster } }: KubeadmClus
 }
 
 /**
- * Builds the section `etcd` for stacked etcd. With the cluster state `existing`, a member can only join, and never start a second cluster.
- * Our step `init` creates the first member's data (docs/develop/design.md#etcd-never-starts-a-second-cluster).
+ * Builds the section `etcd` for stacked etcd. With `initial-cluster-state: existing`, a member without data can only join, and never starts
+ * a second cluster. The very first member needs no exception, because our step `init` creates its data
+ * (docs/develop/design.md#etcd-never-starts-a-second-cluster).
  */
 function stackedEtcd({ api, isMonitored }: KubeadmCluster, configuration: Tree): Tree {
   const etcd = isTree(configuration["etcd"]) ? configuration["etcd"] : {};

@@ -27,12 +27,12 @@ export function balancerOf(spec: Spec): ManagedLoadBalancerSpec | undefined {
   );
 }
 
-/** What a load balancer needs of the cluster's keys. `T` is a Pulumi input, or in the plan a string. */
+/** What a load balancer needs of the cluster's keys. `T` is the certificate's type: a Pulumi input in a run, and a string in the plan. */
 export interface BalancerKeys<T> {
   readonly caCertificate: T;
   /** Whether the user has provided the cluster's CA. */
   readonly hasOwnCa: boolean;
-  /** The parameter with the digests of the keys that a rotation has dropped. */
+  /** A ready-made parameter of the step, with the digests of the old public keys that rotations have removed. */
   readonly droppedKeys: ValuesOf<typeof droppedKeys>;
 }
 
@@ -50,20 +50,23 @@ export function balancerParameters<T>(
     CA_CERTIFICATE: keys.caCertificate,
     ...keys.droppedKeys,
     BALANCER_CONFIG: balancerConfig(balancer, spec, host, keys.hasOwnCa),
+    // This is the health check that decides whether the host may hold the virtual IP.
     BALANCER_CHECK: loadBalancerCheck(balancer, networkToCheck(balancer, spec, host)),
     ...virtualIpParameters(balancer, spec),
     KEEPALIVED_CONFIG: keepalivedConfigOf(balancer, spec, host),
+    // Each port has a line such as `https 443 w1 w2`.
     FORWARDED_PORTS: forwardedPortsOf(spec)
       .map(({ name, port, nodes }) => [name, port, ...nodes.map((node) => node.name)].join(" "))
       .join("\n"),
+    // The two guards are services that reset the connections to a sick API server, and to a dead node behind a forwarded port.
     GUARD_PROGRAM: hasApiGuard(spec, balancer) ? apiGuard(spec, balancer) : "",
     NODE_GUARD_PROGRAM: nodeGuard(spec, balancer),
   };
 }
 
 /**
- * Returns the addresses with which a load balancer's health check finds out that its host is cut off, and gives the virtual IP up. The
- * result is `undefined` if no other load balancer could take the virtual IP.
+ * Returns the addresses that a load balancer's health check tries. They show whether its host is cut off from the network, and must give
+ * the virtual IP up. The result is `undefined` without a virtual IP, or if no other load balancer could take it.
  */
 function networkToCheck(
   { virtualIp, port }: ManagedLoadBalancerSpec,
@@ -83,6 +86,7 @@ function networkToCheck(
   };
 }
 
+/** Builds keepalived's configuration for the host `own`. It is empty without a virtual IP. */
 function keepalivedConfigOf(
   { virtualIp, vrrp }: ManagedLoadBalancerSpec,
   spec: Spec,
@@ -93,7 +97,7 @@ function keepalivedConfigOf(
   return keepalivedConfig({
     ...vrrp,
     virtualIp,
-    // While the cluster moves to a new endpoint on the same hosts, they keep the former virtual IP, too.
+    // While the cluster moves to a new endpoint on the same load balancer hosts, these hosts keep the former virtual IP too.
     formerVirtualIp: sharedFormerBalancerOf(spec)?.virtualIp,
     own,
     peers: hosts.filter(({ name }) => name !== own.name),
@@ -109,6 +113,7 @@ function balancerConfig(
   hasOwnCa: boolean,
 ): string {
   const { controlPlanes, etcd, monitoring } = spec;
+  // During such a move of the endpoint, the load balancer also listens at its former port.
   const formerPort = sharedFormerBalancerOf(spec)?.port;
   const forwarded = forwardedPortsOf(spec);
   if (balancer.kind !== "haproxy")
@@ -122,7 +127,7 @@ function balancerConfig(
   });
 }
 
-/** Builds the parameters about the virtual IP, which both steps get. */
+/** Builds the parameters about the virtual IP, for the step that configures a load balancer and for the step that verifies it. */
 function virtualIpParameters(
   { virtualIp, vrrp }: ManagedLoadBalancerSpec,
   spec: Spec,
@@ -131,7 +136,7 @@ function virtualIpParameters(
   return {
     VIRTUAL_IP: virtualIp,
     VRRP_HOSTS: hostLines(loadBalancerHostsOf(spec)),
-    // keepalived takes the address when almost four advertisements were missed.
+    // Another keepalived takes the virtual IP over after the holder has been silent for almost four of its VRRP advertisement intervals.
     TAKEOVER_SECONDS: String(Math.floor((4 * vrrp.advertIntervalMs) / 1000)),
   };
 }

@@ -1,4 +1,9 @@
-// The first part of a restore from a snapshot, which a stacked and an external etcd share. The caller registers the step that restores.
+// The first part of a restore of etcd from a snapshot, for both a stacked and an external etcd. One member is restored, and the others
+// join it later. Three steps prepare that, and the caller then registers the step that restores:
+//
+// 1. `inspect-etcd-data` reports which data each of the other members has.
+// 2. `fetch-snapshot` gets the source on the one member, and checks it against those reports. If it succeeds, the source is "accepted".
+// 3. `stop-etcd` stops the other members.
 import type { remote } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 
@@ -17,13 +22,16 @@ export interface PreparedRestore {
   readonly from: string;
   /** The host whose etcd member is restored. The other members then join this member. */
   readonly member: HostWithSecrets;
-  /** After these Commands, the source is known to be intact, and etcd is stopped on all other hosts. */
+  /** After these steps, the source is known to be intact, and etcd is stopped on all other hosts. */
   readonly prepared: readonly remote.Command[];
 }
 
 interface RestoreOptions {
   readonly parent: pulumi.Resource;
-  /** The cluster's initialization, and all steps that must not fail while etcd is stopped: Pulumi starts no step after a failure. */
+  /**
+   * What the restore waits for: the cluster's initialization, and all steps that must not fail while etcd is stopped. Pulumi starts no step
+   * after a failure, so such a failure would leave etcd stopped.
+   */
   readonly after: readonly pulumi.Resource[];
   readonly state: StackState;
 }
@@ -50,15 +58,17 @@ export function prepareRestore(
   const id = restoreId(restore);
   const memberLines = hostLines(members.map(({ host }) => host));
   const others = available.filter((other) => other !== member).map(({ host }) => host);
+  // `secretsInstalled` is the step that puts the cluster's keys on a host.
   const ready = [...after, ...members.map(({ secretsInstalled }) => secretsInstalled)];
-  // The source is accepted once `fetch-snapshot` has succeeded for this restore, perhaps in an earlier run that failed later.
+  // The source is accepted if the last successful `fetch-snapshot` had this restore's id. That was in an earlier run, which may have failed
+  // later.
   const lastFetch = lastSnapshotParameters(state);
   const isAccepted = lastFetch.RESTORE === id;
   const inspections = inspectData(others, isAccepted, { parent, after: ready, state });
-  // `fetch-snapshot` compares the source with what the other members have reported. Once the source is accepted, that parameter stays as it
-  // is, or the step would run again in the middle of the restore.
+  // The parameter INSPECTED has the other members' reports. Once the source is accepted, the parameter keeps its last value. A new value
+  // would run `fetch-snapshot` again in the middle of the restore.
   const inspected = isAccepted ? lastFetch.INSPECTED : joinedOutputOf(inspections);
-  // The Command runs on the member's host, but is named after the cluster.
+  // The step runs on the member's host, but its resource is named after the cluster.
   const fetched = runStep({ resourceName: name, target: member.host.target }, "fetch-snapshot", {
     parameters: {
       MEMBERS: memberLines,
@@ -91,8 +101,10 @@ function inspectData(
 ): remote.Command[] {
   const inspections: remote.Command[] = [];
   for (const host of hosts) {
+    // The state has the number of this step's last attempt, if the host has had the step.
     const lastAttempt = state.registered(`${host.name}-inspect-etcd-data`)?.ATTEMPT;
-    // A higher number makes Pulumi run the step again. Once the source is accepted, the number stays, and no host gets a new step.
+    // A higher number makes Pulumi run the step again. Once the source is accepted, the number stays. A host without a number then gets no
+    // step at all.
     const attempt = isAccepted ? lastAttempt : String(Number(lastAttempt ?? 0) + 1);
     if (attempt === undefined) continue;
     inspections.push(

@@ -11,24 +11,32 @@ import { firstPatches, patchesParameter, withPatches } from "../../render/kubern
 import { yesIf } from "../../steps/definition";
 import type { Cluster } from "./cluster";
 
-/** Runs `kubeadm init` on the first control plane node. After a takeover, the step finds that the host is a member, and does nothing. */
+/**
+ * Registers the step `init`, which runs `kubeadm init` on the first control plane node. For an adopted cluster, the step `take-over` comes
+ * first. `init` then finds that the host has joined already, and does nothing.
+ */
 export function initializeCluster(cluster: Cluster): remote.Command {
+  // The steps here wait for the host's keys (`secretsInstalled`), for the API's endpoint to accept connections (`endpointReady`), and for
+  // the members of an external etcd (`etcd.joined`). `beforeJoins` only groups the steps in Pulumi's tree of resources.
   const { spec, state, kubeadm, pki, etcd, endpointReady, beforeJoins } = cluster;
   const { host, secretsInstalled } = cluster.first;
   const takenOver = takeClusterOver(cluster);
   // These are kubeadm's patches for the static pods and the kubelet.
   const patches = firstPatches(spec, host);
-  // `forCluster` names the Command after the cluster and not after the host, so another first node does not initialize a second cluster.
+  // `forCluster` names the resource after the cluster instead of the host. So the step does not run again, and initialize a second cluster,
+  // when another node becomes the first.
   return runStep(host.forCluster, "init", {
     parameters: {
       ADDRESS: host.address,
       CLUSTER_ID: pki.clusterId,
       ENDPOINT: kubeadm.endpoint,
+      // These are the settings that can never change, which go into the cluster's record.
       SETTINGS: fixedSettings(kubeadm, spec.etcd.topology),
       KUBEADM_CONFIG: initConfiguration(withPatches(kubeadm, patches), host),
       ...patchesParameter(patches),
+      // These are the RBAC bindings of the join credential. `credentials` is a counter that the user raises to revoke that credential.
       JOIN_RBAC: joinRbac(pki.keys.credentials),
-      // The load balancer is `built` if this stack sets it up, on the hosts that the section lists.
+      // Only a load balancer that this stack sets up has the key `hosts`. The script calls such a load balancer `built`.
       BALANCER: "hosts" in spec.loadBalancer ? "built" : "existing",
       // With EXISTS, the step requires a running cluster, and creates none. That protects against `pulumi up --replace` of this step.
       EXISTS: state.has("init") || takenOver ? "yes" : "",
@@ -42,7 +50,7 @@ export function initializeCluster(cluster: Cluster): remote.Command {
   });
 }
 
-/** Returns the parameters with which a step creates kubeadm-ha's ConfigMap and RBAC roles in a cluster that `init` has not created. */
+/** Returns the parameters for creating the cluster's record and the join credential's RBAC bindings, where `init` has not created them. */
 export function recordParameters({
   spec,
   kubeadm,
@@ -55,13 +63,14 @@ export function recordParameters({
   };
 }
 
-/** With the setting `adopt`, takes a backup of the running cluster and records it as this stack's. */
+/** With the setting `adopt`, registers the step `take-over`. It backs the running cluster up, and records the cluster as this stack's. */
 function takeClusterOver(cluster: Cluster): remote.Command | undefined {
   const { spec, state, etcd, endpointReady, beforeJoins } = cluster;
   const { host, secretsInstalled } = cluster.first;
-  // The step stays in the state, so that the removal of the section `adopt` is no change.
+  // Once the state has the step, it is registered in every run. So Pulumi shows no change when the user removes the section `adopt`.
   if (spec.adopt === undefined && !state.has("take-over")) return undefined;
-  // `adopt.hosts` has no digest for a host that kubeadm-ha already managed, in a stack whose state was lost.
+  // `kubeadm-ha adopt` writes a digest of each foreign host into `adopt.hosts`. A host has no digest if kubeadm-ha has set it up, and it is
+  // only adopted because the stack's state was lost.
   const wasManagedByKubeadmHa = adoptionDigestOf(spec, host.name) === undefined;
   return runStep(host.forCluster, "take-over", {
     parameters: {
@@ -69,12 +78,13 @@ function takeClusterOver(cluster: Cluster): remote.Command | undefined {
       ...recordParameters(cluster),
       CREDENTIALS: String(cluster.pki.keys.credentials),
       ETCD_TOPOLOGY: spec.etcd.topology,
+      // With an existing etcd, the backup needs to know how to reach it.
       ...(spec.backup.enabled && existingEtcdParameters(spec)),
       RESTORE_FOLLOWS: yesIf(wasManagedByKubeadmHa && spec.restore !== undefined),
     },
     parent: beforeJoins,
     dependsOn: [secretsInstalled, ...endpointReady, ...(etcd?.joined ?? [])],
-    // The step warns if an existing etcd gives no snapshot.
+    // The step warns if an existing etcd gives no snapshot, and warnings are only shown from an output that is not secret.
     publicOutput: spec.etcd.topology === "existing",
     // A cluster is taken over once, whatever changes later.
     options: { ignoreChanges: ["*"] },

@@ -1,5 +1,8 @@
 // The key record says which version of each key the cluster uses, and how far a rotation has come (`KeyState`). It is an output of
 // `ClusterPki` in Pulumi's state. This file writes the record, reads it in the next run, and refuses runs that would corrupt it.
+//
+// The record's `stage` is a counter. It is 0 while the cluster has its first keys, and grows with each change that the hosts must follow.
+// The steps that carry a change to the hosts have the stage as their parameter KEYS_STAGE.
 import * as pulumi from "@pulumi/pulumi";
 import * as random from "@pulumi/random";
 
@@ -19,7 +22,7 @@ import {
 import type { StackState } from "../../state/state";
 import { checkedGivenKeys } from "./identity";
 
-/** Returns the record as an Output. It is secret, because it has the keys of the secret `pki`. */
+/** Returns the record as JSON in an Output. It is secret, because it contains the private keys that the user supplies in `pki`. */
 export function keyRecordOf(state: KeyState): pulumi.Output<string> {
   return pulumi.secret(pulumi.output(state as object).apply((known) => JSON.stringify(known)));
 }
@@ -28,21 +31,24 @@ export function keyRecordOf(state: KeyState): pulumi.Output<string> {
  * Compares the record with the stack file, and returns what this run does to the cluster's keys.
  *
  * @param encryptsSecrets whether the API servers encrypt Secrets in etcd.
- * @throws RunError if the record of changed keys is lost, or if a stack without a record has other keys than its cluster was created with.
+ * @throws RunError if the keys have changed and the record is lost. Also if there is no record, and the user's keys in `pki` are not those
+ *   with which the cluster was created.
  */
 export function keyChangeIn(
   stack: StackState,
   config: Pick<ClusterConfig, "spec" | "pki">,
   encryptsSecrets: boolean,
 ): KeyChange {
+  // `given` has the keys that the user supplies, by name: CAs, and the key of the service accounts.
   const { spec, pki: given = new Map<OwnKeyName, never>() } = config;
-  // The cluster gets its id and its keys early in the first run.
+  // The stack gets its identity, with the cluster id and the first keys, early in the first run.
   const hasFirstKeys = stack.identity !== undefined;
   const recorded = hasFirstKeys ? recordedState(stack) : undefined;
   refuseLostRecord(stack, recorded);
   const keyState = recorded ?? initialKeyState(stack, config, hasFirstKeys);
-  // Each change of keys has a number, its stage. `keys-changed` is the last step of a change, so it has the stage that all hosts have.
+  // `keys-changed` is the last step of a change of keys, so its stage is the one that all hosts have reached.
   const endedStage = Number(stack.registered("keys-changed")?.KEYS_STAGE ?? 0);
+  // Looks up the certificate or public key of a version of a key that we have generated, by the name of its resource in the state.
   const generatedPublicPart: FormerKeys["generated"] = (name, version) =>
     stack.publicPart(generatedNames[name] + certificateSuffix(version));
   const former = {
@@ -56,6 +62,7 @@ export function keyChangeIn(
     const refusals = [{ problem, fix: "remove keys.replace until `pulumi up` has succeeded" }];
     return { former: keyState, next: keyState, hasEnded: true, refusals };
   }
+  // A new cluster simply gets its first keys. There is nothing to change yet.
   if (!hasFirstKeys) return { former: keyState, next: keyState, hasEnded: true, refusals: [] };
   return keyChangeOf(former, { spec, given, encryptsSecrets });
 }
@@ -69,8 +76,9 @@ function recordedState({ keyRecord: text }: StackState): KeyState | undefined {
 }
 
 /**
- * A run of kubeadm-ha 0.7.0 or earlier drops the record, and 0.8.0 and 0.9.0 then write a record of the first keys. The loss shows if the
- * state still has a step with a later stage than the record's. Going on would generate the first keys anew, and delete the present keys.
+ * Refuses the run if the keys have changed and the record does not say so. A run of kubeadm-ha 0.7.0 or earlier drops the record. A run of
+ * 0.8.0 or 0.9.0 after that writes a new record at stage 0. In both cases, the state still has a step with a later stage than the record's.
+ * Going on would generate the first keys anew, and delete the present keys.
  */
 function refuseLostRecord(stack: StackState, recorded: KeyState | undefined): void {
   const stages = (["publish-keys", "keys-changed"] as const).map((step) =>
@@ -94,7 +102,8 @@ function initialKeyState(
     const given = givenKeys.get(name);
     return { generation: 1, ...(given && { given }) };
   };
-  // A new cluster begins with the stack file's counters. An existing one begins with what it has, so that a higher counter is a change.
+  // A new cluster begins with the stack file's counters `keys.credentials` and `keys.extensions`. An existing cluster ignores them here, so
+  // that a higher counter in the stack file is seen as a change.
   const settings = hasFirstKeys ? undefined : spec.keys;
   return {
     stage: 0,
@@ -104,20 +113,22 @@ function initialKeyState(
       "etcd/ca": firstVersionOf("etcd/ca"),
       sa: firstVersionOf("sa"),
     },
+    // No rotation has added a key for encrypting Secrets yet, so the first key encrypts.
     secretKeys: { added: 0, writer: 0 },
     credentials: settings?.credentials ?? stack.credentials ?? 1,
     extensions: settings?.extensions ?? 0,
-    // A cluster from before version 0.8.0 has no separate kubeconfig for the user.
+    // In a cluster from before version 0.8.0, the user's kubeconfig has the same certificate as the hosts' steps. Such a stack is
+    // initialized, but its state has no counter of credentials.
     sharesKubeconfig: stack.has("init") && stack.credentials === undefined,
     dropped: [],
   };
 }
 
 /**
- * Stops a change of keys in a run that leaves the cluster's resources out.
+ * Stops a change of keys in a run that leaves the cluster's resources out, such as `refresh --run-program`, or `up` with a `--target` that
+ * names something else. Pulumi would save the new key record even in such a run, and the record cannot be taken back.
  *
- * The key record is saved before any host gets the keys, and cannot be taken back. Pulumi also saves it in `refresh --run-program`, and
- * if `--target` names something else. So each change first registers a new resource, the gate, and checks that Pulumi has created it.
+ * To detect such a run, each change first registers a new dummy resource, the gate, and checks that Pulumi has really created it.
  *
  * @throws RunError if Pulumi has left that resource out.
  */
@@ -135,8 +146,9 @@ export async function passKeyGate(
     { byteLength: 4 },
     { parent, protect: false },
   );
-  // The gate's random value only serves as a sign: it stays unknown if Pulumi has not created the resource.
+  // The gate's random value stays unknown if Pulumi has not created the resource. A preview creates nothing, so it is not checked.
   if (pulumi.runtime.isDryRun()) return;
+  // `settle` waits for the Output. Its `known` is only set if the Output has a value.
   const wasCreated = (await settle(gate.hex)).known !== undefined;
   if (wasCreated) return;
   throw new pulumi.RunError(

@@ -11,9 +11,9 @@ import type { StackState } from "../../state/state";
 export interface SecretKeysArgs {
   /** Whether the API servers need a key for Secrets. */
   readonly encryptsSecrets: boolean;
-  /** `keys.secretKeys` says how many keys rotations have added, and with which key the API servers write. */
+  /** The key record. Its `secretKeys` says how many keys rotations have `added`, and which key encrypts new data (`writer`). */
   readonly keys: KeyState;
-  /** The first key, if the user supplies it in the secret `pki`. */
+  /** The initial key, if the user supplies it in the secret `pki`. Its text may also have several keys, separated by spaces. */
   readonly encryptionKey?: GivenEncryptionKey | undefined;
   readonly state: StackState;
 }
@@ -38,21 +38,24 @@ export function secretKeysOf(
   options: pulumi.CustomResourceOptions,
 ): SecretKeys | undefined {
   const firstName = `${cluster}-encryption-key`;
+  // A key that the state has is kept even if encryption is off now, because backups may need it.
   const needsKeys = given !== undefined || encryptsSecrets || state.has("encryption-key");
   if (!needsKeys) return undefined;
   const { added, writer } = keys.secretKeys;
   // The keys that rotations have added are called `…-encryption-key-2`, `…-encryption-key-3`, and so on.
   const laterNames = Array.from({ length: added }, (_, i) => `${firstName}-${i + 2}`);
   const generatedNames = given ? laterNames : [firstName, ...laterNames];
-  // RandomBytes would not do: its resource id may be its value, and ids are never secret.
+  // The keys are made from passwords. RandomBytes would not do: its resource id may be its value, and Pulumi never encrypts ids.
   const resources = generatedNames.map(
     (name) => new random.RandomPassword(name, { length: 64, special: false }, options),
   );
+  // `encryptionKeyOf` hashes a password into a key.
   const generated = resources.map(({ result }) => result.apply(encryptionKeyOf));
   const configuration = pulumi.all(given ? [given.key, ...generated] : generated).apply((texts) => {
     // The given text may have several keys, separated by spaces.
     const allKeys = texts.flatMap((text) => text.split(" "));
-    // `writer` counts from the last initial key. With the given keys A and B and the added key C, 0 selects B, and 1 selects C.
+    // The initial keys are those that the cluster had before any rotation. `writer` is 0 for the last of them, and counts on from there.
+    // With the given keys A and B and the added key C, 0 selects B, and 1 selects C.
     const lastInitialIndex = allKeys.length - 1 - added;
     return encryptionConfiguration(allKeys, lastInitialIndex + writer);
   });
