@@ -68,8 +68,9 @@ function prefixProblems(text: StackText): Problem[] {
       return [{ path: name, message: `${ignored}; write ${name} or ${text.project}:${name}` }];
     }
     // Or the prefix is a section that has a key of this name, as in `backup:repository`. Any other key does belong to another project.
-    const sections = settingNames.includes(prefix) ? childSchemasOf(specSchema, prefix) : [];
-    if (!sections.some((section) => Object.hasOwn(schemaKeysOf(section) ?? {}, name))) return [];
+    const sectionSchemas = settingNames.includes(prefix) ? childSchemasOf(specSchema, prefix) : [];
+    if (!sectionSchemas.some((section) => Object.hasOwn(schemaKeysOf(section) ?? {}, name)))
+      return [];
     return [{ path: `${prefix}.${name}`, message: `${ignored}; write ${name} below ${prefix}:` }];
   });
 }
