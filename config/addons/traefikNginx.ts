@@ -11,23 +11,28 @@ import type { IngressSpec } from "../schema/spec";
 /** The IngressClass of ingress-nginx. */
 export const nginxClass = "nginx";
 
-/** The controller that this class names, unless the user has changed ingress-nginx's chart. */
+/** The value of `spec.controller` in ingress-nginx's IngressClass, unless the user has changed it in the chart. */
 export const nginxController = "k8s.io/ingress-nginx";
 
-/** The first release of Traefik that serves no route without its login if the login's Secret is missing. */
+/** The first safe release of Traefik. If the Secret with an Ingress's passwords is missing, older releases serve it without a login. */
 export const firstSafeRelease = "3.7.5";
 
-/** The provider's options, by their names without its prefix. `statusAddress` is published in the status of Ingresses. */
+/**
+ * Returns the options of Traefik's provider for the class `nginx`. The caller adds the provider's prefix to their names.
+ *
+ * @param statusAddress the address that Traefik writes into the status of Ingresses.
+ */
 export function nginxProviderOptions(
   settings: IngressSpec,
   statusAddress: string,
 ): Record<string, string | number | boolean> {
   return {
-    // A second class of ingress-nginx may be for an internal network. So the provider selects by class name, and matches no controller.
+    // A cluster may have a second class with ingress-nginx's controller, for an internal network, which Traefik must not serve. So the
+    // provider selects by the class's name, and gets a controller name that no class has.
     ingressclass: nginxClass,
     ingressclassbyname: true,
     controllerclass: "kubeadm-ha/none",
-    // Otherwise the provider would also put routes on the port of the health check.
+    // Routes go on the entry points for HTTP and HTTPS only. By default, the provider would also put them on the port of the health check.
     httpentrypoint: "web",
     httpsentrypoint: "websecure",
     // These timeouts are in whole seconds.
@@ -35,25 +40,28 @@ export function nginxProviderOptions(
     proxyreadtimeout: idleSecondsOf(settings),
     proxysendtimeout: idleSecondsOf(settings),
     upstreamkeepalivetimeout: 2,
-    // The provider's three tries would replace the ten of our retry middleware (traefik.ts), and can all meet a pod that has just gone.
+    // The provider's own retries are off. Its three tries would replace the ten of our retry middleware (traefik.ts), and all three can hit
+    // a pod that has just gone.
     proxynextupstream: "off",
+    // A Service of the type ExternalName gets no requests.
     disablesvcexternalname: true,
-    // Strict validation would skip an Ingress with a dot in a path, and a shorter path without that Ingress's login would get the requests.
+    // Strict validation would skip an Ingress that has a dot in a path. Its requests would then go to an Ingress with a shorter path, which
+    // may ask for no login.
     strictvalidatepathtype: false,
-    // With `nginxClass: beside`, ingress-nginx still runs, and writes the Ingresses' status itself.
+    // With `instead`, Traefik has replaced ingress-nginx. With `beside`, ingress-nginx still runs, and writes the Ingresses' status itself.
     ...(settings.nginxClass === "instead" && { publishstatusaddress: statusAddress }),
   };
 }
 
-/** What Traefik makes of an annotation, as the end of a sentence; `undefined` if it does as ingress-nginx documents. */
+/** Says how Traefik treats an annotation differently, in words that follow its name, such as "is ignored"; `undefined` if it does not. */
 type AnnotationCheck = (value: string, ingress: NginxIngress) => string | undefined;
 
 /** What the check of an annotation needs to know about its Ingress. */
 export interface NginxIngress {
   readonly namespace: string;
-  /** The annotations of ingress-nginx, by their names without `nginxAnnotationPrefix`. */
+  /** The annotations of ingress-nginx, by their names without the prefix `nginx.ingress.kubernetes.io/`. */
   readonly annotations: ReadonlyMap<string, string>;
-  /** Whether the stack file has `trustedProxies`. */
+  /** Whether the stack file has `trustedProxies`, which means that requests come through a proxy in front of the cluster. */
   readonly isBehindProxies: boolean;
 }
 
@@ -90,6 +98,7 @@ const checksByAnnotation = new Map<string, AnnotationCheck>([
     "allowlist-source-range": allowList,
     "whitelist-source-range": allowList,
     "auth-secret": secretInSameNamespace,
+    // Unlike `auth-secret`, this annotation must name the namespace.
     "proxy-ssl-secret": (value, { namespace }) =>
       value.startsWith(`${namespace}/`)
         ? undefined

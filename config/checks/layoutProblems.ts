@@ -1,5 +1,8 @@
 // Finds mistakes in the text of `Pulumi.<stack>.yaml` that make Pulumi silently drop a setting, such as a key that is not indented below
 // `config:`. kubeadm-ha never gets such a setting, so the schema cannot report it.
+//
+// `StackText` is the parsed file: `top` has the keys in column 0, and `config` has the keys directly below `config:`. A key there may have
+// the name of the Pulumi project as a prefix. `settingOf` removes that prefix, and returns `undefined` for a key of another project.
 import type { Problem } from "../common/problem";
 import { specSchema } from "../schema/spec";
 import { invisibleIn, madeVisible, retype, withoutInvisible } from "../sources/invisibleCharacters";
@@ -28,7 +31,7 @@ export function layoutProblems(text: StackText): Problem[] {
   ];
 }
 
-/** Warns of other keys in column 0: they may be notes, keys of a newer Pulumi, or parts of a setting. */
+/** Warns of each key in column 0 that Pulumi ignores. That need not be an error: it may be a note, or a key of a newer Pulumi. */
 export function layoutWarnings(text: StackText): string[] {
   return ignoredKeys(text).map(
     (key) =>
@@ -36,7 +39,7 @@ export function layoutWarnings(text: StackText): string[] {
   );
 }
 
-/** Reports a setting that is written in two ways, such as `workers` and `PROJECT:workers`. `settingOf` removes the project's prefix. */
+/** Reports a setting that is written in two ways, such as `workers` and `PROJECT:workers`. */
 function duplicateProblems(text: StackText): Problem[] {
   return settingNames.flatMap((path) => {
     const keys = Object.keys(text.config).filter((key) => settingOf(key, text.project) === path);
@@ -47,6 +50,7 @@ function duplicateProblems(text: StackText): Problem[] {
   });
 }
 
+/** Reports the settings of kubeadm-ha that stand in column 0 instead of below `config:`. */
 function columnZeroProblems(text: StackText): Problem[] {
   return ignoredKeys(text).flatMap((key) => {
     const path = settingOf(key, text.project) ?? "";
@@ -67,7 +71,8 @@ function prefixProblems(text: StackText): Problem[] {
     if (normalized(prefix) === normalized(text.project)) {
       return [{ path: name, message: `${ignored}; write ${name} or ${text.project}:${name}` }];
     }
-    // Or the prefix is a section that has a key of this name, as in `backup:repository`. Any other key does belong to another project.
+    // Or the prefix is one of our sections, and the name is a key in it, as in `backup:repository`. A section has several schemas if it is
+    // a union. Any other key does belong to another project.
     const sectionSchemas = settingNames.includes(prefix) ? childSchemasOf(specSchema, prefix) : [];
     if (!sectionSchemas.some((section) => Object.hasOwn(schemaKeysOf(section) ?? {}, name)))
       return [];
@@ -76,18 +81,21 @@ function prefixProblems(text: StackText): Problem[] {
 }
 
 /**
- * Reports keys that an invisible character hides from kubeadm-ha. As indentation, the character leaves a setting in column 0. After a
- * colon, it makes the next word a part of the key, which Pulumi then takes for a key of another project.
+ * Reports keys that an invisible character, such as a no-break space, hides from kubeadm-ha. YAML does not take it for a space. So a
+ * setting that is indented with it is still in column 0. And after a colon, it makes the next word a part of the key, as in `a:b`, which
+ * Pulumi takes for a key of another project.
  */
 function invisibleKeyProblems(text: StackText): Problem[] {
   const keysOfOtherProjects = Object.keys(text.config).filter(
     (key) => !settingOf(key, text.project),
   );
   return [...ignoredKeys(text), ...keysOfOtherProjects].flatMap((key) => {
+    // `character` describes the invisible character for the message. It is `undefined` if the key has none.
     const character = invisibleIn(key);
     // `path` is the setting that the user meant: the key without the character, the project's prefix, and anything after a colon.
     const [path = ""] = withoutInvisible(key).replace(`${text.project}:`, "").trim().split(":");
     if (character === undefined || ![...settingNames, "config"].includes(path)) return [];
+    // The line's number is 0 if no line has the key.
     const line = text.lines.findIndex((lineText) => lineText.includes(key)) + 1;
     const place = line === 0 ? "its key" : `line ${line}`;
     return [{ path, message: `Pulumi ignores it, because ${place} has ${character}; ${retype}` }];

@@ -11,19 +11,20 @@ export const profileFiles = {
   authentication: "hardened-authentication.yaml",
 } as const;
 
-/** The directory of the audit log. It is below our own logs, so that a teardown deletes it without touching a directory of the user's. */
+/** The directory of the audit log. It is inside kubeadm-ha's log directory, so a teardown can delete it without touching the user's logs. */
 export const auditDirectory = "/var/log/kubeadm-ha/audit";
 
-/** What load balancers and the kubelet's probes ask for without a credential. */
+/** The paths of the API server that load balancers and the kubelet's probes request without a credential. */
 export const healthPaths: readonly string[] = ["/healthz", "/livez", "/readyz"];
 
-/** The first minor version of Kubernetes that can limit anonymous access to some paths. */
+/** The first minor version of Kubernetes (1.32) that can limit anonymous access to some paths. */
 export const limitsAnonymousFrom = 32;
 
 /** The namespaces of the cluster's own pods, to which Pod Security does not apply. */
 export function exemptNamespaces({ network }: Pick<Spec, "network">): readonly string[] {
   const { cni } = network;
   if (cni.plugin === "flannel") return ["kube-system", "kube-flannel"];
+  // A pod network from the user's Helm chart may have a namespace of its own.
   const hasOwnNamespace = cni.plugin === "chart" && cni.namespace !== "kube-system";
   return hasOwnNamespace ? ["kube-system", cni.namespace] : ["kube-system"];
 }
@@ -37,7 +38,10 @@ export function profileFileContents(spec: Spec): Readonly<Record<string, Tree>> 
   };
 }
 
-/** The first rule that matches decides. Only changes of RBAC are logged with their contents: any other object may have a password. */
+/**
+ * Builds the audit policy, in which the first rule that matches a request decides. The level `Metadata` logs who has done what, and
+ * `Request` adds the contents. Only changes of RBAC are logged with their contents, because any other object may have a password.
+ */
 function auditPolicy(): Tree {
   const components = [
     { users: ["system:apiserver", "system:kube-controller-manager", "system:kube-scheduler"] },
@@ -48,11 +52,12 @@ function auditPolicy(): Tree {
     kind: "Policy",
     omitStages: ["RequestReceived"],
     rules: [
+      // This rule comes first, so that access to Secrets and tokens is logged even for the components, whose reads are left out below.
       {
         level: "Metadata",
         resources: [{ group: "", resources: ["secrets", "serviceaccounts/token"] }],
       },
-      // Health checks, heartbeats and what the components read would soon push everything else out of the log.
+      // These are not logged: health checks, the components' reads, and their Leases. They would soon push everything else out of the log.
       { level: "None", nonResourceURLs: healthPaths },
       ...components.flatMap((requester) => [
         { level: "None", ...requester, verbs: ["get", "list", "watch"] },
@@ -68,7 +73,10 @@ function auditPolicy(): Tree {
   };
 }
 
-/** `enforce` only refuses pods. With `warn`, whoever applies a Deployment learns at once that its pods will be refused. */
+/**
+ * Applies the Pod Security level `restricted` to all but these namespaces. `enforce` only refuses pods, and not the Deployments that create
+ * them. With `warn` in addition, whoever applies a Deployment learns at once that its pods will be refused.
+ */
 function admissionConfiguration(namespaces: readonly string[]): Tree {
   const configuration = {
     apiVersion: "pod-security.admission.config.k8s.io/v1",
@@ -83,6 +91,7 @@ function admissionConfiguration(namespaces: readonly string[]): Tree {
   };
 }
 
+/** Allows requests without a credential only for the health paths. This file's format is `v1` since Kubernetes 1.34. */
 function authenticationConfiguration(version: string): Tree {
   return {
     apiVersion: `apiserver.config.k8s.io/${minorOf(version) < 34 ? "v1beta1" : "v1"}`,

@@ -3,7 +3,7 @@ import { z } from "zod";
 
 import { dottedName } from "./values";
 
-/** Hours between two snapshots that divide a day, so that they are created at the same times every day. */
+/** The allowed hours between two snapshots. Each number divides 24, so that snapshots are created at the same times every day. */
 const intervals = [1, 2, 3, 4, 6, 8, 12, 24] as const;
 
 /** Snapshots of etcd, and copies of them outside of the cluster. */
@@ -59,12 +59,14 @@ export const backup = z
         "How many days the repository keeps snapshots. Days without a backup do not count.",
       ),
   })
+  // A stack file without this section is read like an empty section, and so gets all the defaults above.
   .prefault({});
 
 /** A restore of etcd. */
 export const restore = z.strictObject({
   from: z
     .string()
+    // A snapshot's name has its time, its host and etcd's revision, as in 20270301T060000Z-cp1-r4711.db.
     .regex(
       /^(latest|member|\d{8}T\d{6}Z-[a-z0-9.-]+-r\d+\.db|\/[A-Za-z0-9._/+-]+)$/,
       "must be latest, member, the name of a snapshot that `kubeadm-ha backup list` shows, or an absolute path",
@@ -92,14 +94,19 @@ export const restore = z.strictObject({
     .describe("Restore although etcd works. All changes since the snapshot are undone."),
 });
 
-/** For each kind of store, the form that restic accepts after the colon, and advice. Other tools' forms, such as gs://bucket, fail. */
+/**
+ * For each kind of repository: the pattern of what restic accepts after `KIND:`, and the words that follow "must name" in the error. The
+ * examples in those words show what each pattern wants. The forms of other tools, such as gs://bucket, do not match.
+ */
 const repositoryForms: Readonly<Record<string, readonly [form: RegExp, advice: string]>> = {
   s3: [
-    // After `s3://` restic expects the server, where other tools have the bucket. So it needs a dot or a port there.
+    // The three alternatives are `https://SERVER`, `//SERVER` and `SERVER`, each followed by /BUCKET. Other tools have the bucket after
+    // `s3://`, where restic expects the server. To catch that mistake, `//SERVER` must have a dot or a port.
     /^(https?:\/\/[^/]+|\/\/[^/]*[.:][^/]*|[^/]+)\/[^/]/,
     "the server and then the bucket, such as s3:https://s3.eu-central-1.amazonaws.com/bucket/folder or s3:https://minio:9000/bucket",
   ],
   sftp: [
+    // The alternatives are `//HOST/DIRECTORY` and `HOST:DIRECTORY`. The lookahead refuses a `~`, and a `user:password@`.
     /^(\/\/[^/]+\/.|[^/:]+:(?!~|[^/]*@).)/,
     "the server and then a directory without ~, such as sftp:user@host:/folder or sftp://user@host:2222//folder",
   ],
@@ -113,6 +120,7 @@ const repositoryForms: Readonly<Record<string, readonly [form: RegExp, advice: s
 /** Why restic would refuse the address of a repository, or take it for another place; `undefined` if it would not. */
 function repositoryMistake(repository: string): string | undefined {
   const [, kind = "", place = ""] = /^(\w+):(.*)$/.exec(repository) ?? [];
+  // A local path has no kind, and so no form. `hasOwn` keeps a kind such as `constructor` from finding a property of every object.
   const [form, advice] =
     (Object.hasOwn(repositoryForms, kind) ? repositoryForms[kind] : undefined) ?? [];
   return form === undefined || form.test(place) ? undefined : `must name ${advice}`;

@@ -2,7 +2,10 @@ import { z } from "zod";
 
 import { fragment, localPath } from "./values";
 
-/** A Helm chart with its values, as an add-on or as the pod network. */
+/**
+ * The schema of a Helm chart with its values, as an add-on or as the pod network. The chart comes either from a repository (`repository`,
+ * `name` and `version`) or from a local archive (`file`). The `refine` at the end checks that.
+ */
 export const chart = z
   .strictObject({
     repository: z
@@ -51,6 +54,7 @@ export const chart = z
         "The release name, after which most charts name their objects. Default: the add-on's `name`, or `pod-network`.",
       )
       .meta({ examples: ["cert-manager"] }),
+    // `fragment` accepts a map with any contents.
     values: fragment
       .optional()
       .describe(

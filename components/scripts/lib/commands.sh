@@ -1,12 +1,14 @@
-# Runs commands with their output in the step's log, and turns their failures into messages for the user.
+# Runs commands with their output in the step's log (the file LOG), and turns their failures into messages for the user.
+# A message says what is wrong, and then gives a fix: what the user should do. `die WHAT FIX` prints both, and ends the step.
 # Uses lib/lib.sh (die, note), os/debian-repositories.sh (package_advice).
 
-# Most fixes in messages end with these words. A kubeadm-ha command that runs a step replaces them with its own name.
+# Most fixes end with these words. When a kubeadm-ha command runs the step instead of Pulumi, it sets RUN_AGAIN to name that command.
 RUN_AGAIN=${RUN_AGAIN:-"run \`pulumi up\` again"}
 ETCD_IS_FULL="etcd is out of space (alarm NOSPACE): follow \"No space left\" in kubeadm-ha/docs/operate/etcd.md (delete what fills it,\
  and run \`kubeadm-ha etcd defragment\`), then $RUN_AGAIN"
 
-# repair_advice HOST...: prints the fix for members of the cluster that `pulumi up` cannot bring back by itself.
+# repair_advice HOST...: prints the fix for hosts that `pulumi up` cannot bring back by itself, such as
+# "run `kubeadm-ha repair cp1`, `kubeadm-ha repair cp2`, then run `pulumi up` again".
 repair_advice() {
   printf 'run %sthen %s' "$(printf "\`kubeadm-ha repair %s\`, " "$@")" "$RUN_AGAIN"
 }
@@ -22,18 +24,20 @@ attempt() {
 }
 
 # cannot_check WHAT FIX: ends the step, because a check that protects data or the API could not run. Do not call this inside wait_until,
-# which would hide the message, or inside a command substitution whose exit code is not tested.
+# which would hide the message. Inside $(…) it only ends the subshell, so the caller must test the exit code.
 cannot_check() {
   die "not checked: $1" "$2, then $RUN_AGAIN"
 }
 
 # unmask UNIT: undoes `systemctl mask`, after which a unit can neither be enabled nor started.
 unmask() {
+  # A masked unit is a link to /dev/null: in /etc, or in /run if it is only masked until the next boot.
   [[ ! /etc/systemd/system/$1 -ef /dev/null ]] || run_logged systemctl unmask "$1"
   [[ ! /run/systemd/system/$1 -ef /dev/null ]] || run_logged systemctl unmask --runtime "$1"
 }
 
-# run_or_die WHAT FIX COMMAND...: works like run_logged, with a message that explains the failure.
+# run_or_die WHAT FIX COMMAND...: runs the command. If it fails, the step ends with WHAT, the errors from the command's output, and FIX.
+# Both texts may be empty. WHAT then names the command.
 run_or_die() {
   local what=$1 advice=$2 lines said cause
   shift 2
@@ -42,6 +46,7 @@ run_or_die() {
   if "$@" >>"$LOG" 2>&1; then return; fi
   what=${what:-"\`$(cut -c 1-120 <<<"$*")\` failed"}
   said=$(tail -n "+$((lines + 1))" "$LOG" | error_lines | cut -c 1-400 | sed 's/^/    /')
+  # Any command that writes to the API fails if etcd is full. The caller's fix would not help then.
   if [[ $said =~ "database space exceeded"|NOSPACE ]]; then advice=$ETCD_IS_FULL; fi
   # package_advice prints a cause if it recognizes an error of the package manager.
   cause=$(tail -n "+$((lines + 1))" "$LOG" | package_advice)
@@ -50,13 +55,15 @@ run_or_die() {
 $said" "${advice:+$advice; }the whole output is in $LOG on the host"
 }
 
-# error_lines < OUTPUT: picks at most 15 lines of a command's output for a message. It prefers the last lines that are marked as errors,
-# then the end of the output, then the lines around the errors. kubeadm's table of system features and the package manager's noise are left
-# out.
+# error_lines < OUTPUT: picks at most 15 lines of a command's output for a message, and prints them in their original order. It chooses:
+#   1. the last line
+#   2. the lines that look like errors, from the last one backward
+#   3. the last 3 lines, or the last 15 if there is no error
+#   4. up to four lines on each side of each error
 error_lines() {
-  # sed removes colors, empty lines, that table and the noise. In awk, take(i) chooses line i while fewer than 15 are chosen. The order is:
-  # the last line, the errors from the last one backward, the last 3 lines (15 without errors), and up to four lines on each side of an
-  # error.
+  # sed removes colors, empty lines, kubeadm's table of system features, and apt's lines that explain nothing (PACKAGE_NOISE).
+  # PACKAGE_ERROR matches the errors of apt and dpkg. In awk, take(i) chooses line i while fewer than 15 are chosen, and `errors` has the
+  # numbers of the n lines with errors.
   sed -E 's/\x1b\[[0-9;]*[A-Za-z]//g; /^$|^(OS|KERNEL_VERSION|(CGROUPS|CONFIG)_\w+): /d' | sed -E "/$PACKAGE_NOISE/d" |
     awk -v package_error="^[ \t]*($PACKAGE_ERROR)" '
     function take(i) { if (i in line && !(i in taken) && count++ < 15) taken[i] }

@@ -1,6 +1,9 @@
 # The smoke test of a node after a change: its kubelet and containerd stay up, a new pod starts on it and has a network, and an API server
 # reaches its kubelet. The node runs the test by itself, with a static pod, because a worker's credential may create no other pod.
 # A check that fails returns 1 and sets FAULT to the reason. It does not end the step, because its caller may have something to undo first.
+#
+# Callers run remember_pods before the change, and then check_restarted_kubelet and smoke_test_node. In names, "probe" and "new pod" both
+# mean the test pod. A node's "room" is the number of pods that it can have. `kube` is kubectl.
 # Uses host/containerd-version.sh (toml_settings), lib/commands.sh (run_logged), lib/files.sh (is_ours, write_if_changed).
 # Uses lib/lib.sh (as_number, not_checked, note), lib/ports.sh (is_silent), lib/records.sh (among, pick), lib/wait.sh (wait_until).
 # Uses node/leases.sh (node_ready, own_lease, wait_for_own_lease), node/node.sh (kube), node/serving-requests.sh (missing_certificate).
@@ -8,11 +11,13 @@
 
 NODE_PROBE=kubeadm-ha-probe
 NODE_PROBE_FILE=/etc/kubernetes/manifests/$NODE_PROBE.yaml
-# A kubelet looks for a shortage of memory or disk every ten seconds, and reports what it found up to ten seconds later.
+# This is how long the services are watched. It outlasts the kubelet's report of a shortage of memory or disk: the kubelet looks every ten
+# seconds, and reports up to ten seconds later.
 STAYS_UP_SECONDS=25
-# By this time a new kubelet has admitted its pods again and reported its room, so the test pod can run during the rest of STAYS_UP_SECONDS.
+# Callers pass this to check_restarted_kubelet, so that the test pod starts after so many seconds. By then a new kubelet has admitted its
+# pods again and reported its room. The test pod runs during the rest of STAYS_UP_SECONDS.
 TEST_POD_SECONDS=15
-# The kubelet's errors count from this time on, in seconds since 1970.
+# Errors in the journal only count from the start of this step on. The time is in seconds since 1970.
 printf -v WATCHED_SINCE '%(%s)T' -1
 FAULT=''
 # remember_pods sets these two variables before the change.
@@ -37,12 +42,13 @@ remember_pods() {
 check_restarted_kubelet() {
   local lease patience=180
   watch_services
+  # A kubelet that reaches the API renews its Lease. own_lease prints the Lease as it is now, or `unknown` if the API does not answer.
   lease=$(own_lease)
-  # With `failover: fast`, the change must be taken back before Kubernetes evicts the node's pods, so the wait is short. An upgrade, or an
-  # API that does not answer, keeps the long wait.
+  # `patience` is how many seconds to wait for the renewal. With `failover: fast`, Kubernetes soon evicts the pods of a silent node, and a
+  # bad change must be rolled back before that. So the wait is short, except in an upgrade, or if the API does not answer.
   if [[ $lease != unknown && ${UPGRADE:-no} == no ]] && kubelet_has_fast_failover; then patience=15; fi
   services_stay_up "$1" || return 1
-  # A new kubelet may restart all containers, as the kubelet 1.31 does. On a control plane node these include the API server.
+  # The long wait allows for a new kubelet that restarts all containers, as 1.31 does. On a control plane node these include the API server.
   wait_for_own_lease "$patience" "$lease" || fault "the kubelet does not reach the API: $(kubelet_error)" || return 1
   has_kept_pods
 }
@@ -52,16 +58,18 @@ kubelet_has_fast_failover() {
   grep -qs ^HTTP2_PING_TIMEOUT_SECONDS= "$KUBELET_ARGUMENTS_FILE"
 }
 
-# has_kept_pods: sets PODS_NOW, and fails if the kubelet has ended a pod that ran at remember_pods.
+# has_kept_pods: sets PODS_NOW, and fails if the kubelet has ended a pod that was running when remember_pods was called.
 has_kept_pods() {
   local ran_before ended
   PODS_NOW=$(own_pods 2>>"$LOG") || fault "the API does not list the node's pods" || return 1
-  # This selects the UIDs of the node's pods that were running.
+  # `pick` and `among` filter the lines of own_pods by their columns. This selects the UIDs of the pods that were running.
   ran_before=$(pick own-pod uid phase=Running <<<"$PODS_BEFORE")
-  # A failed pod only has a reason if the kubelet has ended the pod. The pod's own deadline does not count.
+  # This finds the first of those pods that has failed with a reason. A failed pod only has a reason if the kubelet has ended it. A pod that
+  # has reached its own deadline does not count.
   ended=$(among own-pod uid "$ran_before" <<<"$PODS_NOW" |
     pick own-pod 'name reason' phase=Failed reason!= reason!=DeadlineExceeded | sed -n 1p)
-  # In an emergency, nobody has moved the pods that the new kubelet rejects, so their end is no fault. The record of the turn says so.
+  # The record of the node's turn may mark it as an emergency. Then nobody has moved the pods that the new kubelet rejects, so their end is
+  # no fault.
   [[ -z $ended || $(read_turn "$HOST_NAME" 2>>"$LOG") == *'"emergency":true'* ]] || fault "the kubelet has ended a pod that ran before: $ended"
 }
 
@@ -70,7 +78,7 @@ smoke_test_node() {
   local new_pod_works=yes
   has_no_pressure || return 1
   check_room_and_new_pod || new_pod_works=no
-  # These checks also run if the test pod has failed, because their fault is the likely cause, and so replaces the test pod's fault.
+  # These checks also run if the test pod has failed. If one of them fails too, that is the likely cause, so its FAULT replaces the pod's.
   services_stay_up "$STAYS_UP_SECONDS" && has_kept_pods && has_no_pressure || return 1
   [[ $new_pod_works == yes ]] || return 1
   # NODE_CONDITIONS only has a line for Ready if the node is not Ready. Without a pod network, it cannot become Ready.
@@ -87,7 +95,8 @@ becomes_ready() {
   wait_until 60 "the node to be Ready" node_ready "$HOST_NAME" || fault "the node is not Ready: $(bad_conditions)"
 }
 
-# has_pod_network: fails until the pod network is installed, which happens after the first control plane node's update, or by the user.
+# has_pod_network: succeeds if the node has a CNI configuration. A new cluster has none during the first control plane node's update, or
+# until the user installs a pod network.
 has_pod_network() {
   [[ $(ls /etc/cni/net.d 2>>"$LOG") =~ \.(conf|json) ]]
 }
@@ -95,7 +104,7 @@ has_pod_network() {
 # check_room_and_new_pod: starts a test pod if the node has room. A full node only fails if the change has made it full.
 check_room_and_new_pod() {
   local room
-  # The kubelet would end one of the user's pods to make room for a static one.
+  # A full node gets no test pod, because the kubelet would end one of the user's pods to make room for a static pod.
   room=$(room_for_pods) || fault "not checked: the node's room for a test pod, because the API does not answer" || return 1
   if ! is_full "$PODS_NOW" "$room"; then
     check_and_remove_new_pod
@@ -139,7 +148,9 @@ check_and_remove_new_pod() {
   return "$result"
 }
 
-# start_new_pod limits|defaults HAS-NETWORK: writes the test pod's manifest (see probe_pod), and sets NEW_POD_RUN to the pod's label `run`.
+# start_new_pod limits|defaults HAS-NETWORK: writes the test pod's manifest, and sets NEW_POD_RUN to the pod's label `run`, a new id.
+# With `limits`, the pod has its own resource limits. With `defaults`, it leaves them to a LimitRange. If HAS-NETWORK is false, the pod uses
+# the host's network. probe_pod prints the pod's spec. The label `app` is removed, because it marks the objects of the cluster's smoke test.
 start_new_pod() {
   NEW_POD_RUN=$(date +%s%N)
   # The kubelet ignores a file whose name begins with a dot, and so never reads half of this one.
@@ -152,8 +163,8 @@ start_new_pod() {
 # check_new_pod true|false: starts the test pod, and checks that an API server gets its logs. With `true`, it also checks the pod's network.
 check_new_pod() {
   local has_network=$1
-  # NEW_POD_ADDRESS stays empty until the API shows a running test pod.
   start_new_pod limits "$has_network"
+  # This wait sets NEW_POD_ADDRESS, which stays empty unless the API shows a running test pod.
   wait_until 120 "a new pod" new_pod_runs_or_is_refused || true
   # If a LimitRange refuses the pod's limits, a second pod leaves its resources to that LimitRange.
   if [[ -z $NEW_POD_ADDRESS && $(mirror_refusal) =~ $LIMIT_RANGE_REFUSES ]]; then
@@ -173,8 +184,8 @@ check_new_pod() {
     fault "an API server does not reach the kubelet: $(probe_logs 2>&1 | tail -n 1 | cut -c 1-400)$(missing_certificate "$HOST_NAME")"
 }
 
-# check_refused_pod_runs: is for a test pod that the API does not show. It succeeds if admission keeps the pod out of the API, and the pod
-# has a process all the same. It warns of the checks that are then impossible.
+# check_refused_pod_runs: handles a test pod that the API does not show. An admission policy or a broken webhook may keep the pod out of the
+# API while the kubelet runs it. If so, and the pod has a process, this succeeds, with a warning about the checks that are impossible.
 check_refused_pod_runs() {
   local refusal
   refusal=$(mirror_refusal "$ADMISSION_REFUSES|failed calling webhook") && wait_until 120 "a new pod" new_pod_has_process ||
@@ -194,11 +205,11 @@ new_pod_runs_or_is_refused() {
   new_pod_runs || mirror_refusal
 }
 
-# mirror_refusal [PATTERN]: prints why admission refuses the mirror pod, the API's copy of the test pod, and fails if admission does not.
-# The kubelet runs a static pod all the same, so then only containerd knows of the pod.
+# mirror_refusal [PATTERN]: prints why admission refuses the mirror pod, which is the API's copy of the static test pod. It fails if the
+# kubelet's journal has no such refusal. PATTERN says which errors count as refusals, by default those of ADMISSION_REFUSES.
 mirror_refusal() {
   local line
-  # The kubelet writes a long error over several lines, and only the first has its level and the date.
+  # The kubelet writes a long error over several lines, and only the first begins with a level and a date, as in E0104. awk joins the lines.
   line=$(journalctl -u kubelet --since "@$WATCHED_SINCE" -n 2000 -o cat --no-pager 2>>"$LOG" |
     awk '{ printf "%s%s", /^[IWEF][0-9][0-9][0-9][0-9] / ? "\n" : " ", $0 }' | grep -E "Failed creating a mirror pod.*$NODE_PROBE-" | tail -n 1) || return 1
   # The error is quoted in the kubelet's line, so its \n and \" are unescaped.
@@ -220,8 +231,9 @@ pod_process() {
   awk 'NR == FNR { own[$1]; next } $1 in own && $3 == "RUNNING" { print $2; exit }' <(echo "$containers") - <<<"$tasks"
 }
 
-# probe_logs: gets the test pod's logs, for which an API server must reach the kubelet. A control plane node also asks its own API server,
-# because the others may still demand a serving certificate that its kubelet has just given up.
+# probe_logs: gets the test pod's logs, for which an API server must reach the kubelet. If that fails, the API server at this node's own
+# address is asked. When serving certificates are being turned off, the other API servers may still demand one that this kubelet no longer
+# has.
 probe_logs() {
   local logs=(-n kube-system logs "$NODE_PROBE-$HOST_NAME")
   kube "${logs[@]}" || { [[ -n ${ADMIN_CONF:-} ]] && kube "--server=https://$ADDRESS:6443" "${logs[@]}"; }
@@ -234,16 +246,16 @@ answers_connection() {
   ! is_silent "$1" 9
 }
 
-# sandbox_image: prints containerd's pause image, the one image that every node has. It is read from containerd's present configuration,
-# which may be the previous one after a failed update. A node that is being adopted still has the user's configuration, which need not name
-# the image.
+# sandbox_image: prints containerd's pause image. The test pod uses it, because every node has it. The name is read from containerd's present
+# configuration, which may be the previous one after a failed update. A node that is being adopted still has the user's configuration,
+# which need not name the image. There the name is read from the configuration that waits for the node's update.
 sandbox_image() {
   local file=$CONTAINERD_TOML
   if [[ -f $WANTED_CONTAINERD_TOML ]] && ! is_ours "$file"; then file=$WANTED_CONTAINERD_TOML; fi
   toml_settings <"$file" | sed -nE 's/^[^=]*\b(sandbox_image|pinned_images\.sandbox)="([^"]*)".*/\2/p'
 }
 
-# own_pods: prints a line of the layout `own-pod` for each pod of this node.
+# own_pods: prints a line `PHASE NAMESPACE/NAME UID REASON` for each pod of this node. lib/records.sh calls this layout `own-pod`.
 own_pods() {
   kube get pods -A --field-selector "spec.nodeName=$HOST_NAME" \
     -o 'jsonpath={range .items[*]}{.status.phase} {.metadata.namespace}/{.metadata.name} {.metadata.uid} {.status.reason}{"\n"}{end}'
@@ -253,7 +265,7 @@ room_for_pods() {
   kube get node "$HOST_NAME" -o 'jsonpath={.status.allocatable.pods}' 2>>"$LOG"
 }
 
-# is_full PODS ROOM: succeeds if the node has no room beside these pods, which own_pods has listed.
+# is_full PODS ROOM: succeeds if the Running and Pending pods among these lines of own_pods fill the node's room. A test pod does not count.
 is_full() {
   local room=$2 used
   used=$(grep -v "/$NODE_PROBE-" <<<"$1" | grep -cE '^(Running|Pending) ') || true
@@ -267,7 +279,7 @@ bad_conditions() {
     sed -nE '/^(Ready=(False|Unknown)|(Memory|Disk|PID)Pressure=True)/p'
 }
 
-# kubelet_error [ABOUT]: prints why the kubelet has ended, or else its last error. Errors that contain the text are preferred.
+# kubelet_error [ABOUT]: prints why the kubelet has ended, or else its last error. An error that contains ABOUT counts like such a reason.
 kubelet_error() {
   # klog begins an error with E and the date, as in E0104, and a fatal error with F.
   last_line kubelet "${1:+^E.*$1|}command failed|Failed to start |^panic|^F[0-9]{4} " '^E[0-9]{4} '
