@@ -14,7 +14,7 @@ type LockRequest = Values<"lock-cluster">;
 /** A host that the holder of the lock can ask. */
 export interface LockHost {
   readonly name: string;
-  /** Only control plane nodes can take the lock. Other hosts are only asked whether a previous holder's step or reboot is still going on. */
+  /** Only control plane nodes can take the lock. Other hosts are only asked whether a previous holder's step or reboot still runs. */
   readonly isControlPlane: boolean;
   /** Runs the step, and returns the fields of each line that it has printed. Rejects with the reason if the step fails. */
   ask(request: LockRequest): Promise<readonly (readonly string[])[]>;
@@ -22,7 +22,7 @@ export interface LockHost {
   askSync(request: LockRequest): boolean;
 }
 
-/** How long a request may take, in milliseconds. If one control plane node hangs, the holder must reach another before the Lease expires. */
+/** How long a request may take, in milliseconds. If a control plane node hangs, the holder must reach another before the Lease ends. */
 const timeout = 15_000;
 
 /** Returns the arguments of `ssh` that precede the remote command, and a function that deletes the temporary files they name. */

@@ -35,7 +35,7 @@ export function nginxProviderOptions(
     // Routes go on the entry points for HTTP and HTTPS only. By default, the provider would also put them on the port of the health check.
     httpentrypoint: "web",
     httpsentrypoint: "websecure",
-    // These timeouts are in whole seconds.
+    // These timeouts are in whole seconds. The two short ones are for pods that have died, like `deadPodTimeouts` in traefik.ts.
     proxyconnecttimeout: 1,
     proxyreadtimeout: idleSecondsOf(settings),
     proxysendtimeout: idleSecondsOf(settings),

@@ -11,7 +11,7 @@ export const profileFiles = {
   authentication: "hardened-authentication.yaml",
 } as const;
 
-/** The directory of the audit log. It is inside kubeadm-ha's log directory, so a teardown can delete it without touching the user's logs. */
+/** The directory of the audit log. It is inside kubeadm-ha's log directory, so a teardown deletes it without touching the user's logs. */
 export const auditDirectory = "/var/log/kubeadm-ha/audit";
 
 /** The paths of the API server that load balancers and the kubelet's probes request without a credential. */

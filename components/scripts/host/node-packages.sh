@@ -18,6 +18,9 @@ CNI_PACKAGE=kubernetes-cni
 # On a worker that is held back, only the kubelet is older than the cluster. kubeadm needs the cluster's version to join and to read the
 # cluster's ConfigMaps. kubectl may lag by only one minor version, so it gets the cluster's version too. It is installed here, because that
 # worker has no new kubelet to wait for.
+#
+# Such a worker still runs its update in every upgrade, because kubeadm converts the kubelet's files then. Later releases rely on that: 1.37
+# needs the file `instance-config.yaml`, which 1.34 introduces.
 install_kubernetes() {
   # KUBERNETES_VERSION is the version of this node's kubelet. CLUSTER_VERSION is only given to a worker that is held back.
   local tools_version=${CLUSTER_VERSION:-$KUBERNETES_VERSION} runtime install_now package

@@ -246,9 +246,9 @@ answers_connection() {
   ! is_silent "$1" 9
 }
 
-# sandbox_image: prints containerd's pause image. The test pod uses it, because every node has it. The name is read from containerd's present
-# configuration, which may be the previous one after a failed update. A node that is being adopted still has the user's configuration,
-# which need not name the image. There the name is read from the configuration that waits for the node's update.
+# sandbox_image: prints containerd's pause image. The test pod uses it, because every node has it. The name is read from containerd's
+# present configuration, which may be the previous one after a failed update. A node that is being adopted still has the user's
+# configuration, which need not name the image. There the name is read from the configuration that waits for the node's update.
 sandbox_image() {
   local file=$CONTAINERD_TOML
   if [[ -f $WANTED_CONTAINERD_TOML ]] && ! is_ours "$file"; then file=$WANTED_CONTAINERD_TOML; fi
