@@ -1,6 +1,6 @@
 // Works out what a node's new settings mean for its pods. Either the node must be drained, or its kubelet is only restarted. A restarted
 // kubelet checks the running pods against its limits again, such as `maxPods`, and ends those that no longer fit. So changed limits are
-// returned, and the node's update can check its pods against them before the restart.
+// returned, with which the node's pods can be checked before the restart.
 import { isDeepStrictEqual } from "node:util";
 
 import type { Tree } from "../../config/common/tree";
