@@ -47,8 +47,8 @@ export function expectedImages(
 ): readonly string[] {
   const images = kubeadmImages(version, cluster, withEtcd);
   if (knownMinorOf(version) !== undefined) return images;
-  const [, ...guessed] = tagsOf(version);
-  return images.filter((image) => !guessed.some((tag) => image.endsWith(`:${tag}`)));
+  const [, ...guessedTags] = tagsOf(version);
+  return images.filter((image) => !guessedTags.some((tag) => image.endsWith(`:${tag}`)));
 }
 
 function tagsOf(version: string): Tags {

@@ -43,19 +43,19 @@ export function stackFileText(
         ssh: logins.loginOf(host),
         ...(Object.hasOwn(entries, host.name) && entries[host.name]),
       }));
-  const members = listOf("etcd");
+  const etcdHosts = listOf("etcd");
   const etcd = isTree(settings["etcd"]) ? settings["etcd"] : {};
   const described = {
     ...settings,
     // What the hosts' logins have in common goes into the section `ssh`.
     ssh: commonLogin(hosts.map((host) => logins.loginOf(host))),
-    ...(members.length > 0 && { etcd: { ...etcd, hosts: members } }),
+    ...(etcdHosts.length > 0 && { etcd: { ...etcd, hosts: etcdHosts } }),
     controlPlanes: listOf("control-plane"),
     workers: listOf("worker"),
   };
   // `withAccess` adds the SSH key and the jump host with which we have logged in.
-  const all = withAccess(overrides.applyTo(described), logins.access);
-  return stackText(inOrder(withConflictsAllowed(all)), docsDirectory(), comments);
+  const finalSettings = withAccess(overrides.applyTo(described), logins.access);
+  return stackText(inOrder(withConflictsAllowed(finalSettings)), docsDirectory(), comments);
 }
 
 /** The losses that the user has accepted, as comments for the end of the stack file. */

@@ -41,20 +41,20 @@ async function checkMembers(first: FoundHost, hosts: readonly FoundHost[]): Prom
   // This command is not run. The fixes print it for the user.
   const etcdctl = `kubectl -n kube-system exec etcd-${first.name} -- etcdctl --cacert ${pkiDirectory}/ca.crt --cert ${pkiDirectory}/healthcheck-client.crt --key ${pkiDirectory}/healthcheck-client.key member`;
   // `matched` has each host's member, found by its peer URL or else by its name, or `undefined`.
-  const matched = hosts.map(
+  const memberOfEachHost = hosts.map(
     (host) =>
       members.find(({ peerURLs }) => peerURLs.includes(peerUrlOf(host))) ??
       members.find(({ name }) => name === host.name),
   );
-  const unmatchedMembers = members.filter((member) => !matched.includes(member));
+  const unmatchedMembers = members.filter((member) => !memberOfEachHost.includes(member));
   return [
-    ...hosts.flatMap((host, i) => memberFindings(host, matched[i], etcdctl)),
+    ...hosts.flatMap((host, i) => memberFindings(host, memberOfEachHost[i], etcdctl)),
     ...unmatchedMembers.map((member) => {
       const removal = `${etcdctl} remove ${idOf(member)}`;
       return obstacle(
         `etcd's member ${member.name || idOf(member)} at ${member.peerURLs.join(", ")} is no control plane`,
         // If some node has no member, this may be that node's member under another name and URL, which must not be removed.
-        matched.includes(undefined)
+        memberOfEachHost.includes(undefined)
           ? `if it runs on one, run \`${etcdctl} update ${idOf(member)} --peer-urls=https://ADDRESS:${etcdPorts.peers}\`; if its host is gone, \`${removal}\``
           : removal,
       );
@@ -63,11 +63,11 @@ async function checkMembers(first: FoundHost, hosts: readonly FoundHost[]): Prom
 }
 
 function memberFindings(host: FoundHost, member: Member | undefined, etcdctl: string): Finding[] {
-  const refusal = (what: string, fix: string): Finding => obstacle(what, fix, [host.name]);
+  const hostObstacle = (what: string, fix: string): Finding => obstacle(what, fix, [host.name]);
   const url = peerUrlOf(host);
   if (member === undefined) {
     return [
-      refusal(
+      hostObstacle(
         `etcd has no member with this name or the peer URL ${url}`,
         `correct its member, if it has one; otherwise ${removeNode}; then ${joinControlPlane}`,
       ),
@@ -76,7 +76,7 @@ function memberFindings(host: FoundHost, member: Member | undefined, etcdctl: st
   const findings: Finding[] = [];
   if (member.peerURLs.join() !== url) {
     const what = `its etcd member has the peer URL ${member.peerURLs.join(", ")}, and not ${url}`;
-    findings.push(refusal(what, `${etcdctl} update ${idOf(member)} --peer-urls=${url}`));
+    findings.push(hostObstacle(what, `${etcdctl} update ${idOf(member)} --peer-urls=${url}`));
   }
   if (member.name !== host.name) {
     const what =
@@ -84,11 +84,16 @@ function memberFindings(host: FoundHost, member: Member | undefined, etcdctl: st
         ? "its etcd member has never started"
         : `its etcd member is ${member.name}`;
     findings.push(
-      refusal(what, `let it run with --name=${host.name} in /etc/kubernetes/manifests/etcd.yaml`),
+      hostObstacle(
+        what,
+        `let it run with --name=${host.name} in /etc/kubernetes/manifests/etcd.yaml`,
+      ),
     );
   }
   if (member.isLearner)
-    findings.push(refusal("its etcd member is a learner", `${etcdctl} promote ${idOf(member)}`));
+    findings.push(
+      hostObstacle("its etcd member is a learner", `${etcdctl} promote ${idOf(member)}`),
+    );
   return findings;
 }
 

@@ -38,11 +38,11 @@ export function turnsOf(
   const stepRunnerFor = (node: ReachedNode): ReachedNode["run"] =>
     (otherControlPlanes(node)[0] ?? node).run;
   // The scripts wait until the API_SERVERS are ready. Before a turn, these are the other nodes' servers. After a turn, they are all.
-  const end: ConversionTurns["end"] = async (node, kind) => {
+  const endTurn: ConversionTurns["end"] = async (node, kind) => {
     const turn = { NODE: node.name, KIND: kind, ...rules, API_SERVERS: addresses(controlPlanes) };
     await withProgress(`${node.name}: returning`, stepRunnerFor(node)("end-conversion-turn", turn));
   };
-  const take: ConversionTurns["take"] = async (node, kind, what, work) => {
+  const takeTurn: ConversionTurns["take"] = async (node, kind, what, work) => {
     const turn = {
       NODE: node.name,
       KIND: kind,
@@ -58,9 +58,9 @@ export function turnsOf(
     );
     for (const warning of warningsIn(printed)) say(`warning: ${warning}`);
     await withProgress(`${node.name}: ${what}`, work());
-    await end(node, kind);
+    await endTurn(node, kind);
   };
-  return { take, end };
+  return { take: takeTurn, end: endTurn };
 }
 
 /** Whether ordinary pods can run on a node. Kubernetes' own taints do not count, because they come and go with the node's state. */

@@ -54,7 +54,7 @@ export function showPlan(settings: StackSettings, { hosts, access }: Survey): vo
   // Without an `endpoint` or a virtual IP, clients use the address of the load balancer's host.
   const isEndpointTiedToHost =
     spec.endpoint === undefined && managedLoadBalancerOf(spec)?.virtualIp === undefined;
-  const unfit = unfitForCilium(hosts).map(({ login }) => login.host);
+  const hostsUnfitForCilium = unfitForCilium(hosts).map(({ login }) => login.host);
   const advice: string[] = [];
   if (etcdMembersOf(spec).length === 1) {
     advice.push("The cluster is not highly available: that takes three control planes.");
@@ -64,9 +64,9 @@ export function showPlan(settings: StackSettings, { hosts, access }: Survey): vo
       `The API's address is that of ${balancers.join()}, and changing it later takes two runs.\n  fix: use --virtual-ip if other hosts should be able to take it over`,
     );
   }
-  if (network.cni.plugin === "flannel" && unfit.length > 0) {
+  if (network.cni.plugin === "flannel" && hostsUnfitForCilium.length > 0) {
     advice.push(
-      `flannel does not enforce NetworkPolicy, and Cilium needs Linux ${ciliumKernel} or later with BTF, unlike that of ${unfit.join(", ")}.\n  fix: if you need policies, install another kernel before you create the cluster`,
+      `flannel does not enforce NetworkPolicy, and Cilium needs Linux ${ciliumKernel} or later with BTF, unlike that of ${hostsUnfitForCilium.join(", ")}.\n  fix: if you need policies, install another kernel before you create the cluster`,
     );
   }
   advice.push(

@@ -19,7 +19,7 @@ export function hostsInDoubt(status: Status, answers: Answers): readonly string[
   const reachedHosts = [...answers.keys()].filter((name) => !isFailedHost(answers.get(name)));
   // If no host has answered, all of them have already had the longest time limit.
   if (reachedHosts.length === 0) return [];
-  const isDoubtful = hasDoubtfulProblem(status);
+  const isProblemInDoubt = hasDoubtfulProblem(status);
 
   const isKnownDown = (host: string): boolean => {
     if (hasProblem(status, "EtcdNoMajority")) return true;
@@ -28,14 +28,14 @@ export function hostsInDoubt(status: Status, answers: Answers): readonly string[
       (name) => factsOf(answers, name).kubelets?.[host] ?? [],
     );
     const nobodyReachesKubelet = httpStatuses.length > 0 && !httpStatuses.includes(200);
-    return nobodyReachesKubelet && !isDoubtful;
+    return nobodyReachesKubelet && !isProblemInDoubt;
   };
   // A silent host has not accepted the login in time.
   const silentHosts = [...answers].flatMap(([name, answer]) =>
     answer instanceof Failure && answer.code === "silent" ? [name] : [],
   );
   const maybeAlive = silentHosts.filter((name) => !isKnownDown(name));
-  return isDoubtful ? [...reachedHosts, ...maybeAlive] : maybeAlive;
+  return isProblemInDoubt ? [...reachedHosts, ...maybeAlive] : maybeAlive;
 }
 
 function hasDoubtfulProblem(status: Status): boolean {

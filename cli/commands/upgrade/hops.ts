@@ -59,14 +59,14 @@ function specWith(file: StackFile, version: string, previous: string | undefined
   const given = file.values["kubernetes"];
   const values = { ...file.values, kubernetes: { ...(isTree(given) && given), version } };
   const refusal = (problems: readonly string[]): Failure => {
-    const stop =
+    const stopEarlierAdvice =
       previous === undefined
         ? ""
         : `; if the cluster needs such a setting until then, first run \`kubeadm-ha upgrade ${previous}\``;
     const lines = problems.map((problem) => `\n  ${problem}`).join("");
     return new Failure(
       `${file.fileName} does not fit Kubernetes ${version}; nothing was changed:${lines}`,
-      `correct the file${stop}`,
+      `correct the file${stopEarlierAdvice}`,
     );
   };
   let spec: Spec;

@@ -23,7 +23,7 @@ export function withRenewals(state: KeyState, former: FormerKeys, asked: AskedKe
   // The user raises the counter `keys.extensions` to get new certificates for the generated CAs.
   const extensions = spec.keys?.extensions ?? 0;
   if (extensions < state.extensions) return [loweredCounterRefusal("extensions", state.extensions)];
-  const isExtended = extensions > state.extensions;
+  const isCounterRaised = extensions > state.extensions;
   // Each change of keys has a number, its stage. A CA with a new certificate records the stage of this change.
   const nextStage = former.state.stage + 1;
   const refusals: Objection[] = [];
@@ -42,14 +42,14 @@ export function withRenewals(state: KeyState, former: FormerKeys, asked: AskedKe
     if (name === "sa") continue;
     // A generated CA gets a certificate with an extension. A CA of the user's gets one if the secret has another certificate for it.
     const getsCertificate =
-      givenKey === undefined ? isExtended : isRenewed(givenKey, presentPublicPart);
+      givenKey === undefined ? isCounterRaised : isRenewed(givenKey, presentPublicPart);
     if (getsCertificate)
       versions[name] = { ...newest, renewal: nextStage, ...(givenKey && { given: givenKey }) };
   }
   if (refusals.length > 0) return refusals;
   const renewsNoCa = ownKeyNames.every((name) => versions[name] === state.versions[name]);
   if (renewsNoCa) {
-    if (!isExtended) return state;
+    if (!isCounterRaised) return state;
     const problem = "keys.extensions only extends generated CAs, and all CAs are in the secret pki";
     const fix = `revert keys.extensions to ${state.extensions}, and set renewed certificates in pki (kubeadm-ha/docs/operate/replacing-keys.md)`;
     return [{ problem, fix }];
