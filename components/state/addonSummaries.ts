@@ -1,4 +1,5 @@
 // Pulumi's state keeps only a summary of each add-on: enough for a plan, but not the manifest's text (docs/develop/design.md#add-ons).
+// An add-on is a manifest or a Helm chart that the stack installs. The state keeps the summaries as a parameter of a step.
 // The CLI reads these summaries too, so this file must not load Pulumi's library.
 import type { RenderedCharts } from "../../config/charts/renderCharts";
 import {
@@ -15,6 +16,7 @@ export interface AddonSummary extends Pick<Addon, "name" | "namespace" | "bootst
   /** Add-ons with the same digest do the same to a cluster, whatever their names. Never show it: secret values could be guessed from it. */
   readonly digest: string;
   readonly objects: readonly ListedObject[];
+  /** Only for a Helm chart: its release, with a list of each event's hooks in place of their texts. */
   readonly release?: Omit<Release, "hooks"> & Pick<AddonContents, "hooks">;
 }
 
@@ -25,7 +27,7 @@ export interface WantedAddons {
   readonly charts?: RenderedCharts;
 }
 
-/** Returns the objects of an add-on. A manifest is parsed only once, and a chart's manifest only when the chart is rendered. */
+/** Returns the objects and hooks of an add-on. A rendered chart has them already. Any other manifest is parsed here, and only once. */
 export function contentsOf(addon: Addon, charts?: RenderedCharts): AddonContents {
   return charts?.addons.get(addon.name)?.contents ?? cachedContents(addon);
 }
@@ -35,11 +37,12 @@ export function summariesOf({ addons, charts }: WantedAddons): AddonSummary[] {
   return addons.map((addon) => {
     const { name, namespace, bootstrap, wait, release } = addon;
     const { objects, hooks } = contentsOf(addon, charts);
-    // With `uninstallHooks`, the cluster stores those hooks for the removal, so a change of them must change the digest.
+    // With `uninstallHooks`, the hooks for the chart's removal and their time limit are stored in the cluster. So they count for the digest.
     const removalHooks = uninstallEvents.map((event) => hooks[event]);
     const storedHooks = release?.uninstallHooks && [removalHooks, addon.timeoutSeconds];
     const settings = [namespace, wait, release?.name, release?.revision, storedHooks];
-    // The first five fields are apiVersion, kind, namespace, name and digest. The sixth follows from the object's content, like the digest.
+    // An object's first five fields are apiVersion, kind, namespace, name and the digest of its content. The sixth, `traits`, is left out:
+    // it follows from the content, which the digest covers.
     const identities = objects.map((object) => object.slice(0, 5));
     return {
       name,
@@ -55,13 +58,13 @@ export function summariesOf({ addons, charts }: WantedAddons): AddonSummary[] {
 /** The add-ons of the last run in which the step `apply-manifests` succeeded. */
 export interface AppliedAddons {
   readonly summaries: readonly AddonSummary[];
-  /** The complete add-ons, if an older release (`storedFormat` up to 12) has kept their texts in Pulumi's state. Otherwise empty. */
+  /** The add-ons with their full texts, if an older kubeadm-ha (up to version 12 of the stored format) has kept them. Otherwise empty. */
   readonly inState: readonly Addon[];
 }
 
 const cache = new WeakMap<StackState, AppliedAddons>();
 
-/** Reads the add-ons from the parameter `ADDONS` with which `apply-manifests` last succeeded, whichever release has written it. */
+/** Reads the add-ons from the parameter `ADDONS` with which `apply-manifests` last succeeded, in its old or its present format. */
 export function appliedAddons(state: StackState): AppliedAddons {
   const addons = cache.get(state) ?? addonsIn(state.applied("apply-manifests")?.ADDONS);
   cache.set(state, addons);
@@ -70,7 +73,7 @@ export function appliedAddons(state: StackState): AppliedAddons {
 
 function addonsIn(parameter = "[]"): AppliedAddons {
   const stored = JSON.parse(parameter) as readonly (Addon | AddonSummary)[];
-  // Older releases have stored whole add-ons, which are summarized here. Later releases store summaries.
+  // Older versions of kubeadm-ha stored whole add-ons, which have a `manifest` and are summarized here. Newer versions store summaries.
   const inState = stored.filter((addon) => "manifest" in addon);
   const summaries = stored.filter((addon) => "digest" in addon);
   return { summaries: [...summaries, ...summariesOf({ addons: inState })], inState };

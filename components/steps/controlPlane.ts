@@ -1,6 +1,12 @@
-// Defines the steps that only control plane nodes run. `parameters` are the variables of a step's script, `resources` the endings of its
-// names in Pulumi, and `turns` the endings that run in a node's turn. No script reads a value in `runsAgainFor`: its change only makes the
-// step run again. For example, `JOINED_AS` is the Node's UID, which changes when the node joins anew. definition.ts has the other fields.
+// Defines the steps that only control plane nodes run. definition.ts explains the fields of a step in full. In short:
+// - `parameters` are the variables of the step's script. `harmless` marks one whose change restarts nothing, and `readByPlan` one whose
+//   change the plan examines. Spreads such as `...patches` add shared parameters from common.ts.
+// - `runsAgainFor` has values that no script reads. A change of one makes the step run again. For example, `JOINED_AS` is the Node's UID,
+//   which changes when the node joins anew.
+// - `resources` are the endings of the step's names in Pulumi, such as `static-pods` in `cluster-cp1-static-pods`. Default: the step's name.
+// - `turns` are the endings under which the step runs inside the node's turn.
+// - `isLong` allows the step an hour. `isStartedOnHost` means that systemd starts the step, and not a run.
+// - `isRepeatedWith: "its host"` repeats the step after an unfinished run that was to change its host.
 import type { ReplacementPhase } from "../../config/constants/keys";
 import type { EtcdTopology } from "../../config/schema/spec";
 import { afterRestore, controlPlanes, existingEtcd, keysStage, newTokens, patches } from "./common";
@@ -30,7 +36,7 @@ export const controlPlaneSteps = defineSteps({
       JOIN_RBAC: required(),
       /** Whether this stack sets up the load balancer. */
       BALANCER: required<"built" | "existing">(),
-      /** Not empty if the step is repeated (`pulumi up --replace`). The cluster must answer then. */
+      /** `yes` if the cluster was created or adopted earlier, else empty. With `yes`, the step fails rather than create another cluster. */
       EXISTS: required(),
       ETCD_TOPOLOGY: required<EtcdTopology>(),
       ...existingEtcd,
@@ -48,7 +54,7 @@ export const controlPlaneSteps = defineSteps({
       /** The etcd release that the member must run before the next minor version, and that release's image. */
       INTERMEDIATE_ETCD: required(),
       IMAGE: required(),
-      /** The next two parameters are as in `prepare-node`. */
+      /** containerd's hosts.toml for the mirror, and the addresses that bypass the HTTP proxy. Both are as in the step `prepare-node`. */
       REGISTRY_MIRROR: required(),
       PROXY_EXCEPTIONS: required(),
     },
@@ -89,15 +95,18 @@ export const controlPlaneSteps = defineSteps({
     parameters: {
       ADDRESS: required(),
       KUBERNETES_VERSION: required(),
-      /** The wanted nodes' names, separated by spaces. A removed node still has its Node, but the load balancer no longer leads there. */
+      /**
+       * The names of the control plane nodes in the stack file, separated by spaces. The cluster's list of Nodes would not do: a node that
+       * is being removed is still in it, although the load balancer no longer leads there.
+       */
       CONTROL_PLANES: required(),
-      /** The `host:port` that the two components use. Only given with `failover: fast`. */
+      /** The `host:port` at which the kubelet and the controller manager reach the API. Only given with `failover: fast`. */
       FAILOVER_SERVER: optional(),
     },
     /** `IN_MAINTENANCE` has the names of the control plane nodes in maintenance. */
     runsAgainFor: { JOINED_AS: required(), ...afterRestore, IN_MAINTENANCE: optional() },
   },
-  /** Stores the Secrets again that are not encrypted yet. */
+  /** Writes the Secrets that are not encrypted yet once more, so that the API server encrypts them. */
   "encrypt-secrets": {
     roles: controlPlanes,
     isLong: true,
@@ -105,7 +114,7 @@ export const controlPlaneSteps = defineSteps({
     /** `WAITING` names the nodes in maintenance that have not run `encrypt`. `KEY` is the number of the key in use, after a rotation. */
     runsAgainFor: { ...afterRestore, WAITING: required(), KEY: optional() },
   },
-  /** Renews the control plane node's certificates that are due. systemd starts this step, and the next one. */
+  /** Renews the control plane node's certificates that are due. */
   "renew-certificates": { roles: controlPlanes, isStartedOnHost: true, parameters: {} },
   /** Watches for the kubelets' requests for serving certificates, and approves those that it can verify. */
   "approve-kubelets": { roles: controlPlanes, isStartedOnHost: true, parameters: {} },

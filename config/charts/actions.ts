@@ -1,19 +1,21 @@
-// Finds and rewrites the "actions" in a Helm chart's templates, which is Go's word for the parts between `{{` and `}}`. Other files of this
-// directory use that to see whether a chart really calls a function such as `lookup`, or only has the word in a comment or in plain text.
+// Finds and rewrites the "actions" in a Helm chart's templates, which is Go's word for the parts between `{{` and `}}`. The checks of a
+// chart use this to see whether it really calls a function such as `lookup`, or only has the word in a comment or in plain text. They
+// also rewrite such calls in a copy of the chart, for example to send `lookup` to a stub.
 
 /**
- * Matches an escaped character, a text in double quotes, or a text in backticks. An escaped quote does not begin a text, so that an action
- * can also be read inside a quoted YAML value.
+ * Matches an escaped character, a text in double quotes, or a text in backticks. The first alternative keeps `\"` from beginning a text.
+ * That is needed for an action inside a quoted YAML value, where all quotes are escaped.
  */
 const quoted = /\\.|"(?:\\.|[^"\\\n])*"|`[^`]*`/.source;
 // A template's comment is written `{{/* ... */}}`. As in any action, `{{- ` and ` -}}` may stand for the braces.
 const comment = /\{\{(?:-\s)?\/\*[^]*?\*\/(?:\s-)?\}\}/.source;
-// This matches a comment, without groups, or an action, with three: its opening braces, its text, and its closing braces. A `}}` inside
-// quotes does not end the action.
+// This matches a comment or an action. An action fills three capture groups: its opening braces, its text, and its closing braces.
+// A comment fills none. A `}}` inside quotes does not end the action.
 const actionPattern = new RegExp(
   `${comment}|(\\{\\{(?:-\\s)?)((?:${quoted}|[^\\\\"\`])*?)((?:\\s-)?\\}\\})`,
   "g",
 );
+// This matches a quoted text, a word, or else one character. `[^]` is any character, including a line break.
 const tokenPattern = new RegExp(`${quoted}|[\\w$.]+|[^]`, "g");
 
 /** The texts of a template's actions, without their braces. */
@@ -26,9 +28,9 @@ export function tokensOf(text: string): string[] {
   return text.match(tokenPattern) ?? [];
 }
 
-/** Whether an action of one of the templates has a word that matches. */
+/** Whether `word` matches a word in any action of these templates. */
 export function usesWord(templates: Iterable<string>, word: RegExp): boolean {
-  // A quoted text is not a word. Testing the whole template first only saves parsing a template that cannot match.
+  // A quoted text does not count as a word. The test of the whole template, below, only saves parsing a template that cannot match.
   const isMatchingWord = (token: string): boolean => /^[\w$.]/.test(token) && word.test(token);
   return [...templates].some(
     (text) =>
@@ -46,7 +48,7 @@ export function withActions(template: string, rewrite: (text: string) => string)
     close: string,
     at: number,
   ): string => {
-    // A template's comment has no text.
+    // The match is a template's comment, which fills no capture group.
     if (text === undefined) return wholeAction;
     const lineBeforeAction = template.slice(template.lastIndexOf("\n", at) + 1, at);
     const isInYamlComment = /^\s*#/.test(lineBeforeAction);

@@ -1,14 +1,15 @@
 // Predicts which images a release of kubeadm uses, without running kubeadm. It also pins etcd's image tag during a rollback.
+// In all functions, `version` is a version of Kubernetes, and `cluster` is the user's part of kubeadm's ClusterConfiguration.
 import { gte, lte, minor } from "semver";
 
 import { valueAt, without, withValue, type Tree } from "../common/tree";
 import { knownMinorOf } from "../constants/knownMinors";
 import type { Spec } from "../schema/spec";
 
-/** The tags that are built into a release of kubeadm, from this release on until the next row. */
+/** The image tags that are built into kubeadm, from the release `since` until the release of the next row. */
 type Tags = readonly [since: string, etcd: string, coredns: string, pause: string];
 
-/** From `cmd/kubeadm/app/constants` of the first and the newest release of each minor version, and of those around each change. */
+/** The tags come from `cmd/kubeadm/app/constants`, as of each minor version's first and newest release, and those around each change. */
 const tagsByRelease: readonly [Tags, ...Tags[]] = [
   ["1.30.0", "3.5.12-0", "v1.11.1", "3.9"],
   ["1.30.5", "3.5.15-0", "v1.11.3", "3.9"],
@@ -33,6 +34,7 @@ const etcdTagSetting = "etcd.local.imageTag";
 /** Whether {@link kubeadmImages} is certain for a version. A later patch release may have another etcd, CoreDNS or pause image. */
 export function areImagesKnown(version: string): boolean {
   const known = knownMinorOf(version);
+  // `compared` is the newest patch release whose source code was compared with the table above.
   return known !== undefined && lte(version, known.compared);
 }
 
@@ -65,19 +67,22 @@ function stackedEtcdImage(version: string, cluster: Tree): string {
   return kubeadmImages(version, cluster, true).at(-1) ?? "";
 }
 
-/** Returns the settings with etcd's image tag pinned, so that a stacked etcd keeps its release in a rollback, also on nodes that join. */
+/**
+ * Returns the settings with etcd's image tag pinned during a rollback, in which Kubernetes goes back from the version `rollback.from`.
+ * A stacked etcd does not go back: it keeps the release of that newer version, also on nodes that join.
+ */
 export function withEtcdPinned(spec: Spec): Spec {
   const { rollback, cluster } = spec.kubernetes;
   const hasUsersTag = Boolean(valueAt(cluster, etcdTagSetting));
   if (rollback === undefined || spec.etcd.topology !== "stacked" || hasUsersTag) return spec;
-  // The pinned tag is the newer version's. It follows from `rollback.from`, and not from Pulumi's state, so that code without that state
-  // (`kubeadm-ha images`, offline bundles, a rebuilt state) agrees with the run.
+  // The tag is derived from `rollback.from`, and not read from Pulumi's state. So code that lacks the state gets the same tag as a run:
+  // `kubeadm-ha images`, offline bundles, and a run after the state was rebuilt.
   const [, tag] = tagsOf(rollback.from);
   const pinnedCluster = withValue(cluster, etcdTagSetting.split("."), tag);
   return { ...spec, kubernetes: { ...spec.kubernetes, cluster: pinnedCluster } };
 }
 
-/** Returns the settings for a later version. Reaching the minor version of `rollback.from` again undoes {@link withEtcdPinned}. */
+/** Returns the settings as they would be after an upgrade to `version`. From the minor version of `rollback.from` on, etcd is unpinned. */
 export function withVersionUpgraded(spec: Spec, version: string): Spec {
   const kubernetes = { ...spec.kubernetes, version };
   const { rollback, cluster } = kubernetes;
@@ -96,8 +101,8 @@ export function sandboxImageOf(version: string, cluster: Tree): string {
 }
 
 /**
- * The image of another release of etcd, in the same repository as the cluster's image. etcd's own repositories have tags like v3.6.8,
- * and Kubernetes' repository has tags like 3.6.8-0.
+ * Returns the image of another `release` of etcd, in the same repository as the cluster's etcd image. The tag follows that repository's
+ * style: etcd's own repositories have tags like v3.6.8, and Kubernetes' repository has tags like 3.6.8-0.
  */
 export function etcdImageOf(release: string, version: string, cluster: Tree): string {
   const image = stackedEtcdImage(version, cluster);
@@ -108,7 +113,6 @@ export function etcdImageOf(release: string, version: string, cluster: Tree): st
 /**
  * The images that `kubeadm config images list` prints. Hosts ask their kubeadm; this function is for a machine without kubeadm.
  *
- * @param cluster the user's part of the ClusterConfiguration.
  * @param withEtcd whether the control plane nodes need etcd's image: for a member, or for its etcdctl. That image comes last.
  */
 export function kubeadmImages(

@@ -1,4 +1,5 @@
 // The schema of a host's entry in the stack file: a load balancer or etcd host, a worker, or a control plane node.
+// The texts in `describe`, and the examples in `meta`, become the reference manual and the editor's help.
 import { z } from "zod";
 
 import { ipv6Address } from "./ipv6";
@@ -35,6 +36,7 @@ const hostSsh = z.strictObject({
     .meta({ examples: ["ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAI…"] }),
 });
 
+/** The keys that the entry of every host has. */
 const hostShape = {
   name: dottedName
     .describe("The host's name. For a control plane node or a worker, also the name of its Node.")
@@ -98,6 +100,7 @@ const taint = z.strictObject(
       .describe("What happens to pods that do not tolerate the taint."),
   },
   {
+    // A taint in kubectl's notation has been turned into an object before the schema sees it (config/checks/shortForms.ts).
     error: ({ code }) =>
       code === "invalid_type"
         ? "must be a taint such as dedicated=database:NoSchedule, or { key: dedicated, value: database, effect: NoSchedule }"
@@ -126,7 +129,7 @@ export const node = z.strictObject({
       for (const [i, identity] of identities.entries()) {
         const first = identities.indexOf(identity);
         if (first === i) continue;
-        // kubectl refuses it too, but only after all nodes have joined.
+        // kubectl would refuse the duplicate too, but only late in the run, after all nodes have joined.
         const message = `${identity} is already in taints[${first}]; a Node can have only one taint with the same key and effect`;
         issues.push({ code: "custom", path: [i], message, input: taints });
       }
@@ -136,6 +139,7 @@ export const node = z.strictObject({
       "Taints of the Node, in addition to kubeadm's. A stack file may also write them as kubectl does: `dedicated=database:NoSchedule`.",
     )
     .meta({ examples: [[{ key: "dedicated", value: "database", effect: "NoSchedule" }]] }),
+  // These are a node's own settings, such as `kubelet`, which are merged over those of all nodes.
   ...nodeSettings,
 });
 

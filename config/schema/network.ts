@@ -6,7 +6,7 @@ import { chart } from "./chart";
 import { ipv6Cidr } from "./ipv6";
 import { cidr, dnsLabel, dnsName, imageReference, localPath } from "./values";
 
-/** The key `plugin`, whose value selects the form of `network.cni`. */
+/** Returns the schema of the key `plugin` for one form of `network.cni`. All forms share one description, which lists every value. */
 function plugin<P extends string>(name: P): z.ZodLiteral<P> {
   return z
     .literal(name)
@@ -48,7 +48,7 @@ const flannel = z
 
 const ciliumMinor = ciliumVersion.replace(/\.\d+$/, "");
 
-/** Our manifest of Cilium only fits images of its own minor version. A tag that is not a version cannot be checked, and passes. */
+/** Returns the schema of a Cilium image. Our manifest only fits images of one minor version. A tag that is not a version passes unchecked. */
 function ciliumImage(name: string): z.ZodDefault<z.ZodString> {
   return imageReference
     .refine(
@@ -171,7 +171,8 @@ export const network = z
           { podSubnet: "fd12:3456:789a::/56", serviceSubnet: "fd12:3456:789a:ffff::/112" },
         ],
       }),
-    // This is a setting, because the section `adopt` is removed after the takeover, and `kubeadm-ha validate` has no state to ask.
+    // This setting is not in the section `adopt`, because the user removes that section after the takeover. It cannot be read from
+    // Pulumi's state either, because `kubeadm-ha validate` works without the state.
     allowConflicts: z
       .boolean()
       .optional()

@@ -1,5 +1,6 @@
 // Each run saves a record of the cluster's settings in Pulumi's state. A later run reads the record to recognize replaced machines, and to
-// pin their SSH host keys. The CLI reads it if a user's own Pulumi program has created the cluster, because no stack file has the settings.
+// pin SSH host keys: with `ssh.trustOnFirstUse`, a machine must keep the key that it showed first. The CLI reads the record if the user's
+// own Pulumi program has created the cluster, because then no stack file has the settings.
 import { expandShortForms } from "../checks/shortForms";
 import { validate } from "../checks/validate";
 import { separateLostHosts } from "../facts/lostHosts";
@@ -11,8 +12,8 @@ import type { StackSettings } from "./stackSettings";
 export const settingsType = "kubeadm-ha:index:Settings";
 
 /**
- * The ending of a record's resource name. Every cluster has `settings`. With `ssh.trustOnFirstUse` it also has `trusted-keys`, which
- * records the same machines once all their host keys are known.
+ * The ending of a record's resource name. Every cluster has the record `settings`. With `ssh.trustOnFirstUse` it has a second record,
+ * `trusted-keys`, which lists the same machines and is written once all their host keys are known.
  */
 export type RecordKind = "settings" | "trusted-keys";
 
@@ -21,6 +22,7 @@ export interface RecordedMachine {
   readonly name: string;
   readonly address: string;
   readonly machineId?: string | undefined;
+  /** The entry's `generation`, which the user raises after a reinstallation. */
   readonly generation: number;
   readonly hasEtcd: boolean;
   readonly login: SshLogin;
@@ -29,10 +31,14 @@ export interface RecordedMachine {
 /** What the state keeps of a cluster's settings. No secret is in it. */
 export interface SettingsRecord {
   readonly name: string;
-  /** A program's arguments without defaults, so that a later release adds its own. A cluster from a stack file has none. */
+  /**
+   * The arguments that the user's own program has passed to the cluster; `undefined` for a cluster from a stack file. Defaults are not
+   * filled in, so that a later version of kubeadm-ha can apply its own.
+   */
   readonly args?: Readonly<Record<string, unknown>> | undefined;
   /** All machines except the lost ones (`gone: true`). */
   readonly machines: readonly RecordedMachine[];
+  /** The login of the jump host. */
   readonly bastion?: SshLogin | undefined;
   /** The setting `restore.reason`. */
   readonly restore?: string | undefined;
@@ -67,17 +73,18 @@ export function recordIn(
   return typeof text === "string" ? (JSON.parse(text) as SettingsRecord) : undefined;
 }
 
-/** The record with the pinned host keys. A cluster that has just got `ssh.trustOnFirstUse` only has them in `settings`. */
+/** Returns the record with the pinned host keys. Right after `ssh.trustOnFirstUse` is turned on, only the record `settings` exists. */
 export function pinsIn(outputs: RecordOutputs): SettingsRecord | undefined {
   return recordIn(outputs, "trusted-keys") ?? recordIn(outputs);
 }
 
-/** Rebuilds the settings from the record of a cluster that a program has created; `undefined` if this release refuses its arguments. */
+/** Rebuilds the settings from the record's `args`, for a cluster of the user's own program; `undefined` if they are no longer valid. */
 export function settingsIn(record: SettingsRecord): StackSettings | undefined {
   const { name, args, machines, bastion } = record;
   const validation = validate(expandShortForms({ name, ...args }));
   if (!validation.ok) return undefined;
   const logins = new Map(machines.map((machine) => [machine.name, machine.login]));
+  // Hosts with `gone: true` are moved out of the settings, into a list of their own.
   return { ...separateLostHosts({ ...validation.spec, name }), logins, bastion };
 }
 
@@ -106,7 +113,7 @@ export function isReplaced(before: RecordedMachine, now: RecordedMachine): boole
   return haveIds ? before.machineId !== now.machineId : before.address !== now.address;
 }
 
-/** A key in the stack file wins. The recorded key only counts while the SSH server has the same host and port. */
+/** Adds the recorded host key to a login that has none in the stack file, but only if the SSH server still has the same host and port. */
 function withPinnedKey(login: SshLogin, before: SshLogin | undefined): SshLogin {
   const isSameServer = before?.host === login.host && before.port === login.port;
   return { ...login, hostKey: login.hostKey ?? (isSameServer ? before.hostKey : undefined) };

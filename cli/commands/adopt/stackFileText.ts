@@ -27,7 +27,12 @@ const comments = {
     "What the first `pulumi up` takes over. Remove this section afterwards: docs/start/adopting.md.",
 };
 
-/** The text of the stack file without its secrets: the cluster as it is, with the user's settings over it. @throws Failure */
+/**
+ * Returns the text of the stack file without its secrets: the cluster as it runs now, with the user's `--set` options applied over it.
+ *
+ * @param description what `adopt` has read from the cluster. Its `entries` has further keys for each host's entry, by host name.
+ * @throws Failure
+ */
 export function stackFileText(
   description: WholeDescription,
   logins: Logins,
@@ -58,7 +63,7 @@ export function stackFileText(
   return stackText(inOrder(withConflictsAllowed(finalSettings)), docsDirectory(), comments);
 }
 
-/** The losses that the user has accepted, as comments for the end of the stack file. */
+/** Returns comments for the end of the stack file that list the accepted losses. A loss is a trait of the cluster that no setting keeps. */
 export function lossesText(losses: readonly Finding[]): string {
   if (losses.length === 0) return "";
   const lines = [
@@ -68,7 +73,10 @@ export function lossesText(losses: readonly Finding[]): string {
   return `\n${lines.map((line) => `# ${line}\n`).join("")}`;
 }
 
-/** Sets `network.allowConflicts` if needed. A running cluster must keep its networks, even if a new cluster would be refused with them. */
+/**
+ * Sets `network.allowConflicts` if the cluster's networks have a conflict, such as subnets that overlap. A new cluster would be refused
+ * with such networks, but a running cluster cannot change them. Only the sections that pass the schema (`validPartOf`) are examined.
+ */
 function withConflictsAllowed(settings: Tree): Tree {
   const { network } = settings;
   if (!isTree(network) || conflictWarnings(validPartOf(settings)).length === 0) return settings;
@@ -78,7 +86,7 @@ function withConflictsAllowed(settings: Tree): Tree {
   };
 }
 
-/** Sorts the sections as in the schema, and puts `adopt` last, because the user removes it afterwards. */
+/** Sorts the sections as in the schema, and puts `adopt` last, because the user removes that section after the takeover. */
 function inOrder(settings: Tree): Tree {
   const keys = [...Object.keys(specSchema.shape).filter((key) => key !== "adopt"), "adopt"];
   return Object.fromEntries(

@@ -1,5 +1,5 @@
 // A check of `kubeadm-ha adopt`: the members of a stacked etcd must be exactly the control plane nodes, with their names and addresses,
-// because our scripts on the hosts assume that.
+// because our scripts on the hosts assume that. Each difference becomes an `obstacle`: a finding that prevents the takeover, with a fix.
 import { z } from "zod";
 
 import { jsonIn } from "../../../config/common/json";
@@ -10,7 +10,7 @@ import { joinControlPlane, removeNode } from "./fixes";
 import type { FoundHost } from "./foundCluster";
 import { isStacked } from "./record";
 
-/** etcd's gateway leaves out what is empty or false, and prints ids in decimal. */
+/** A member as etcd's HTTP API prints it. That API leaves out fields that are empty or false, and prints ids in decimal. */
 const memberSchema = z.object({
   ID: z.string().regex(/^\d+$/),
   name: z.string().default(""),
@@ -22,7 +22,7 @@ const memberListSchema = z.object({ members: z.array(memberSchema).min(1) });
 
 const pkiDirectory = "/etc/kubernetes/pki/etcd";
 
-/** Compares etcd's member list with the control plane nodes. The result has only findings, and no settings. */
+/** Compares etcd's member list with the control plane nodes. Other describers also read settings, but this one only has findings. */
 export const describeStackedMembers: Describer = async ({ configuration, controlPlanes }) => {
   const [first] = controlPlanes;
   if (first === undefined || !isStacked(configuration)) return { settings: {}, findings: [] };
@@ -32,15 +32,16 @@ export const describeStackedMembers: Describer = async ({ configuration, control
   return { settings: {}, findings };
 };
 
+/** What the user is told is "not checked" if the member list cannot be read. That note does not prevent the takeover. */
 const subject = "whether etcd's members are the control planes, with their names and addresses";
 
 async function checkMembers(first: FoundHost, hosts: readonly FoundHost[]): Promise<Finding[]> {
   const printed = await first.inspect("list-stacked-members", { ADDRESS: first.address });
   const members = memberListSchema.safeParse(jsonIn(printed)).data?.members;
   if (members === undefined) return [unchecked(subject, "etcd's answer has no members")];
-  // This command is not run. The fixes print it for the user.
+  // This is the start of a command that the fixes print for the user. It is never run here.
   const etcdctl = `kubectl -n kube-system exec etcd-${first.name} -- etcdctl --cacert ${pkiDirectory}/ca.crt --cert ${pkiDirectory}/healthcheck-client.crt --key ${pkiDirectory}/healthcheck-client.key member`;
-  // `matched` has each host's member, found by its peer URL or else by its name, or `undefined`.
+  // A host's member is found by its peer URL, or else by its name. A host without a member gets `undefined`.
   const memberOfEachHost = hosts.map(
     (host) =>
       members.find(({ peerURLs }) => peerURLs.includes(peerUrlOf(host))) ??
@@ -62,6 +63,7 @@ async function checkMembers(first: FoundHost, hosts: readonly FoundHost[]): Prom
   ];
 }
 
+/** Returns what is wrong with one host's member. @param etcdctl the start of the command `etcdctl member`, for the fixes. */
 function memberFindings(host: FoundHost, member: Member | undefined, etcdctl: string): Finding[] {
   const hostObstacle = (what: string, fix: string): Finding => obstacle(what, fix, [host.name]);
   const url = peerUrlOf(host);

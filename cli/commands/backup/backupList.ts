@@ -1,5 +1,5 @@
-// Builds the list that `kubeadm-ha backup list` prints. A backup is a snapshot of etcd, whose name begins with its time and ends with
-// `-rREVISION.db`, or a copy of Pulumi's state or of the stack file, whose name has no revision.
+// Builds the list that `kubeadm-ha backup list` prints. A backup is a snapshot of etcd, or a copy of Pulumi's state or of the stack file.
+// Every name begins with the backup's time, such as 20270301T120000Z. Only a snapshot's name ends with etcd's revision: `-rREVISION.db`.
 import { jsonText } from "../../../config/common/json";
 import { duration } from "../../shared/terminal/duration";
 import { table } from "../../shared/terminal/table";
@@ -11,15 +11,15 @@ export interface Backup {
   readonly bytes: number;
   /** The names of the hosts that have a copy, and `repository` if the backup repository has one. */
   readonly places: readonly string[];
-  /** The minor version, such as `1.34`, if the snapshot is kept from before the upgrade to it. */
+  /** Set for a snapshot that is kept from before an upgrade: the minor version that the upgrade led to, such as `1.34`. */
   readonly beforeUpgrade?: string;
 }
 
 /**
- * Combines what the step `list-backups` has printed on several hosts: a line `place name bytes [upgrade]` for each backup.
+ * Combines the outputs of the step `list-backups` on several hosts. Each line is one copy of a backup: `PLACE NAME BYTES [UPGRADE]`.
  *
- * @returns the backups, the newest first. A date in the future counts as the oldest. Among snapshots, the revision decides, as it does for
- * `restore.from: latest`.
+ * @returns the backups, the newest first. A backup that is dated in the future counts as the oldest. Among snapshots, the highest revision
+ * is the newest, as it is for the setting `restore.from: latest`.
  */
 export function backupsIn(printed: readonly string[], now: Date): readonly Backup[] {
   const byDate = sortedByDate(mergedBackupsIn(printed), now);
@@ -28,7 +28,7 @@ export function backupsIn(printed: readonly string[], now: Date): readonly Backu
   const byRevision = byDate
     .filter(isSnapshot)
     .sort((a, b) => Number(revisionOf(b.name)) - Number(revisionOf(a.name)));
-  // The snapshots change places among each other. The copies of the stack stay where their dates put them.
+  // Each position that a snapshot has in `byDate` is refilled with the next snapshot of `byRevision`. Other backups keep their positions.
   return byDate.map((backup) => (isSnapshot(backup) ? (byRevision.shift() ?? backup) : backup));
 }
 

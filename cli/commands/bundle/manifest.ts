@@ -14,13 +14,13 @@ import { isReference } from "../../shared/downloads/reference";
 /** The files and directories of a bundle. */
 export const layout = {
   manifest: "manifest.json",
-  /** The manifest for people. */
+  /** The manifest's contents in a form that people can read. */
   contents: "CONTENTS.md",
   /** The digests of all other files, for `sha256sum --check`. */
   sums: "SHA256SUMS",
-  /** For `init --settings`. Only a bundle for a cluster without a stack file has it. */
+  /** The settings to pass to `kubeadm-ha init --settings`. A bundle only has this file if it was made without a stack file. */
   settings: "settings.yaml",
-  /** What a web server serves. A later bundle only adds files to it. */
+  /** The directory that a web server at the site serves to the hosts. A later bundle only adds files to it. */
   web: "web",
   apt: "web/apt",
   files: "web/files",
@@ -29,7 +29,7 @@ export const layout = {
   pulumi: "pulumi",
 } as const;
 
-// A manifest comes from another machine, so each of its texts is checked according to how we use it.
+// A manifest comes from another machine, so its texts are not trusted. Each text gets the schema below that fits how we use it.
 
 /** A path in the bundle, which must not lead out of its directory. */
 const pathInBundle = z
@@ -58,17 +58,17 @@ const aptPackage = z.object({
 });
 
 const repository = z.object({
-  /** The directory below `web/apt` with this bundle's signed index and its key.asc. With a slash after it, it is `mirror.apt.suite`. */
+  /** The directory below `web/apt` with this bundle's signed index and key.asc. The setting `mirror.apt.suite` is this name and a slash. */
   suite: word,
-  /** The fingerprint of the key that has signed the index, and nothing else. */
+  /** The fingerprint of the key that has signed the index. That key signs nothing else. */
   fingerprint: line,
   packages: z.array(aptPackage),
 });
 
 const image = z.object({
-  /** The reference as the stack file or a manifest has it. */
+  /** The image's original reference, as the stack file or a Kubernetes manifest names it. */
   source: reference,
-  /** The digest of the copy. If only one platform was copied, the origin has it as a part of its index. */
+  /** The digest of the bundled copy. If only one platform was copied, this is that platform's digest in the original image's index. */
   digest,
   /** The architectures for Linux that the copy has. */
   architectures: z.array(line),
@@ -81,10 +81,10 @@ const schema = z.object({
   version: z.literal(1),
   /** The version of kubeadm-ha. */
   createdBy: line,
-  /** `ID` and `VERSION_ID` of /etc/os-release, such as ubuntu-24.04. */
+  /** The hosts' operating system, such as ubuntu-24.04: `ID` and `VERSION_ID` of /etc/os-release. */
   system: line,
   architectures: z.array(architecture),
-  /** The stack's version of Kubernetes, and then those of an upgrade's route. */
+  /** The stack's version of Kubernetes, followed by each version that a planned upgrade goes through. */
   kubernetes: z.array(release).min(1),
   /** The values of `--image` and `--package`. A later `bundle create` in the same directory keeps them, unless it is given others. */
   further: z.object({ images: z.array(reference), packages: z.array(word) }),
@@ -97,13 +97,13 @@ const schema = z.object({
   pulumi: z.object({
     /** The platform of the machine that has made the bundle, such as linux-x64. The plugins only run on that platform. */
     platform: line,
-    /** The archive with package.json and node_modules. */
+    /** The archive with the Pulumi project's package.json and node_modules. */
     project: pathInBundle,
-    /** A digest of the project's package.json and lock files, which tells whether that archive is out of date. */
+    /** A digest of the project's package.json and lock files. It tells whether the archive in `project` is out of date. */
     installation: sha256,
     packages: z.array(z.object({ name: line, version: line })),
     plugins: z.array(z.object({ name: word, version: word, file: pathInBundle })),
-    /** The programs that Pulumi's machine needs beside these. */
+    /** What the machine that runs Pulumi needs besides the bundle, in words for the user, such as "Node.js 22 or later". */
     needs: z.array(line),
   }),
   /** Every file but the manifest, CONTENTS.md and SHA256SUMS. */
@@ -143,6 +143,7 @@ export function readManifest(directory: string): Manifest {
     new Failure(`${file} is damaged: ${why}`, "copy the file again");
   const value = jsonIn(text);
   if (value === undefined) throw damaged("it is not JSON");
+  // The format's version is checked before the schema, so that a newer bundle is not reported as damaged.
   if (z.object({ version: z.number().gt(1) }).safeParse(value).success) {
     throw new Failure(`a newer kubeadm-ha has made the bundle ${directory}`, {
       fix: `use the kubeadm-ha in the bundle, as its ${layout.contents} says`,

@@ -1,5 +1,5 @@
-// Wraps the work of `kubeadm-ha convert` on one node in a "turn". Before the work, the node is drained, or for a mere restart its pods are
-// checked. After the work, the node takes pods again, and we wait for its applications. Only one node has its turn at a time.
+// Wraps the work of `kubeadm-ha convert` on one node in a turn. Before the work, the node is drained. If the work only restarts services,
+// the node's pods are checked instead. After the work, the node takes pods again, and we wait for its applications. Turns never overlap.
 import { warningsIn } from "../../../components/programs/warnings";
 import { rulesParameter } from "../../../components/render/turns/rules";
 import { valueAt } from "../../../config/common/tree";
@@ -11,16 +11,16 @@ import type { ConversionPlan } from "./plan";
 
 /** The turns of the nodes that are converted. */
 export interface ConversionTurns {
-  /** Does some work in the turn of a node. @param what the words for the progress line, such as "converting". @throws Failure */
+  /** Begins a node's turn, does the work, and ends the turn. @param what the progress line's words, such as "converting". @throws Failure */
   take(node: ReachedNode, kind: Kind, what: string, work: () => Promise<string>): Promise<void>;
-  /** Lets a node take pods again, and waits for its applications. @throws Failure */
+  /** Only ends a turn: lets the node take pods again, and waits for its applications. `take` does this itself. @throws Failure */
   end(node: ReachedNode, kind: Kind): Promise<void>;
 }
 
 /** A turn either drains the node, or leaves its pods there while services restart. */
 type Kind = "drain" | "restart";
 
-/** Sets up the turns. There is no stack file yet, so their rules come from the options. */
+/** Sets up the turns. A turn's rules say what it may interrupt. There is no stack file yet, so they come from the command's options. */
 export function turnsOf(
   { nodes, controlPlanes }: ConversionPlan,
   options: ConvertOptions,
@@ -37,7 +37,8 @@ export function turnsOf(
   // Another control plane node runs the turn's steps if possible, because after an interruption the node's own API server may be down.
   const stepRunnerFor = (node: ReachedNode): ReachedNode["run"] =>
     (otherControlPlanes(node)[0] ?? node).run;
-  // The scripts wait until the API_SERVERS are ready. Before a turn, these are the other nodes' servers. After a turn, they are all.
+  // Both steps wait until the API servers in API_SERVERS are ready. The end of a turn waits for all of them. The beginning of a turn only
+  // waits for those of the other nodes.
   const endTurn: ConversionTurns["end"] = async (node, kind) => {
     const turn = { NODE: node.name, KIND: kind, ...rules, API_SERVERS: addresses(controlPlanes) };
     await withProgress(`${node.name}: returning`, stepRunnerFor(node)("end-conversion-turn", turn));

@@ -1,3 +1,4 @@
+// The summary that `kubeadm-ha init` prints of the cluster in the new stack file: its hosts, its main settings, and warnings.
 import { hasFirewall } from "../../../components/render/hosts/firewall";
 import { adviceOf } from "../../../config/checks/advice";
 import { podNetworkWarnings, versionWarnings } from "../../../config/checks/versionWarnings";
@@ -21,7 +22,7 @@ import { indentedTable } from "../../shared/terminal/table";
 import { containerdDeadEnd } from "./containerd";
 import { unfitForCilium } from "./podNetwork";
 
-/** Prints, for `kubeadm-ha init`, the cluster that the new stack file describes, and advice on what could be better. */
+/** Prints the summary. The `Survey` has what `init` has learned from the hosts, and the SSH key and jump host (`access`) that it used. */
 export function showPlan(settings: StackSettings, { hosts, access }: Survey): void {
   const { spec } = settings;
   const { name, kubernetes, network, loadBalancer } = spec;
@@ -41,6 +42,7 @@ export function showPlan(settings: StackSettings, { hosts, access }: Survey): vo
     "",
     ...indentedTable([
       ["API", `https://${endpointText(spec)} (load balancer: ${loadBalancer.kind})`],
+      // There is one row for IPv4, whose subnets are in the section `network`, and with dual stack another row for IPv6.
       ...familiesOf(network).map(({ section, podSubnet, serviceSubnet }) => [
         section === "network" ? "networks" : "IPv6 networks",
         `pods ${podSubnet}, Services ${serviceSubnet}`,
@@ -73,7 +75,8 @@ export function showPlan(settings: StackSettings, { hosts, access }: Survey): vo
     ...adviceOf(spec),
     ...[...versionWarnings(spec, new Date()), ...podNetworkWarnings(spec)].map(objectionText),
   );
-  // A dead end is a coming version of Kubernetes that the distribution's containerd cannot run.
+  // The "dead end" is the first version of Kubernetes, from the chosen one on, for which some nodes' distribution has too old a containerd.
+  // It only matters with the distribution's package, `containerd`, and not with the package `containerd.io`.
   const deadEnd = containerdDeadEnd(hosts, kubernetes.version);
   if (deadEnd !== undefined && spec.containerd.package === "containerd") {
     const nodes = deadEnd.nodes.map(({ login }) => login.host).join(", ");

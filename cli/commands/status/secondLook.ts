@@ -14,7 +14,13 @@ const doubtfulProblems: readonly ClusterProblem[] = [
   "PodsUnreachable",
 ];
 
-/** The hosts to ask again after a first look. There are none if the cluster is healthy, or if its problems are certain. */
+/**
+ * Returns the hosts to ask again. A host that did not answer is asked again unless it is known to be down. The hosts that did answer are
+ * only asked again if a problem is doubtful, which means that slowness alone may have caused it.
+ *
+ * @param status the cluster's status after the first round of questions.
+ * @param answers each host's facts from that round, or the Failure that says why there are none.
+ */
 export function hostsInDoubt(status: Status, answers: Answers): readonly string[] {
   const reachedHosts = [...answers.keys()].filter((name) => !isFailedHost(answers.get(name)));
   // If no host has answered, all of them have already had the longest time limit.
@@ -22,12 +28,15 @@ export function hostsInDoubt(status: Status, answers: Answers): readonly string[
   const isProblemInDoubt = hasDoubtfulProblem(status);
 
   const isKnownDown = (host: string): boolean => {
+    // The loss of etcd's quorum counts as certain, and then no silent host gets a second chance.
     if (hasProblem(status, "EtcdNoMajority")) return true;
     if (status.nodes.some(({ name, state }) => name === host && state === "down")) return true;
+    // Each API server has tried to reach the host's kubelet, and `kubelets` has the HTTP status that it got.
     const httpStatuses = reachedHosts.flatMap(
       (name) => factsOf(answers, name).kubelets?.[host] ?? [],
     );
     const nobodyReachesKubelet = httpStatuses.length > 0 && !httpStatuses.includes(200);
+    // While a problem is doubtful, these requests may have failed from slowness too.
     return nobodyReachesKubelet && !isProblemInDoubt;
   };
   // A silent host has not accepted the login in time.
@@ -53,12 +62,12 @@ function hasProblem({ problems }: Status, problem: ClusterProblem): boolean {
 }
 
 /**
- * A guard is our service that keeps requests away from a server that hangs. This is how many milliseconds a guard may need to take back a
- * server that has recovered: two good answers, a second apart, and a margin.
+ * How many milliseconds a guard may need to let requests through again to a server that has recovered. The guard waits for two good
+ * answers, a second apart, and the rest is a margin.
  */
 export const guardRecoveryTime = 3000;
 
-/** Returns the hosts whose guard has taken out a server that works. The server may just have recovered, so they are asked again later. */
+/** Returns the hosts whose guard blocks a server although that server works. It may just have recovered, so these hosts are asked again. */
 export function guardsInDoubt(cluster: Cluster, answers: Answers): readonly string[] {
   const working = serversOutIn(answers, cluster).filter(({ server }) => isUp(server));
   return [...new Set(working.flatMap(({ reports }) => reports.map(({ name }) => name)))];

@@ -24,7 +24,7 @@ export interface Hop {
   readonly spec: Spec;
   /** The release of etcd afterwards; `undefined` if it is not known. */
   readonly etcd: string | undefined;
-  /** A patch release of etcd's old minor version that must run before the new one; `undefined` if none is needed. */
+  /** The patch release that etcd must run first, before it can go to its next minor version; `undefined` if none is needed. */
   readonly intermediate: string | undefined;
 }
 
@@ -38,7 +38,8 @@ export function hopsOf(file: StackFile, state: StackState, versions: readonly st
   for (const version of versions) {
     const previous = hops.at(-1);
     const spec = specWith(file, version, previous?.spec.kubernetes.version);
-    // For a version that is newer than kubeadm-ha, only kubeadm can tell which release a stacked etcd gets, unless the user has set it.
+    // `unknownMinor` is the minor version after the last one that kubeadm-ha supports. There, only kubeadm knows a stacked etcd's release,
+    // unless the user has set the image's tag.
     const isEtcdUnknown =
       minor(version) === unknownMinor &&
       spec.etcd.topology === "stacked" &&
@@ -71,7 +72,8 @@ function specWith(file: StackFile, version: string, previous: string | undefined
   };
   let spec: Spec;
   try {
-    // `false` skips the checks of local files: etcd's checksums are checked later, for all hops at once. The secret `pki` is skipped too.
+    // `false` skips the checks of local files, because etcd's checksums are checked later, for all hops at once. `unreadSecrets` skips
+    // the check of the contents of the secret `pki`.
     spec = resolveSettings({ ...file, values, unreadSecrets: ["pki"] }, false).spec;
   } catch (error) {
     if (!(error instanceof InvalidStackFile)) throw error;
@@ -84,13 +86,14 @@ function specWith(file: StackFile, version: string, previous: string | undefined
   return spec;
 }
 
-/** Warnings about a route: what does not follow the upgrade, and what may make a run fail. @param from the cluster's version. */
+/** Returns warnings about a route: which parts keep their old version, and what may make a run fail. @param from the cluster's version. */
 export function remarksOn(from: string, hops: readonly Hop[]): string[] {
   const specs = hops.map(({ spec }) => spec);
   const last = specs.at(-1);
   return last === undefined ? [] : [...pinnedVersionRemarks(last), ...riskRemarks(from, specs)];
 }
 
+/** Names the settings that keep a pool's kubelets, or etcd, at a fixed version while Kubernetes is upgraded. */
 function pinnedVersionRemarks(spec: Spec): string[] {
   const remarks = heldPoolsOf(spec).map(
     ({ pool, kubeletVersion }) =>
@@ -112,6 +115,7 @@ function pinnedVersionRemarks(spec: Spec): string[] {
   return remarks;
 }
 
+/** Names the risks that depend on the hosts or the images. Each risk is reported once, for the first hop that has it. */
 function riskRemarks(from: string, specs: readonly Spec[]): string[] {
   const remarks: string[] = [];
   const remarkOnFirst = (
@@ -121,13 +125,14 @@ function riskRemarks(from: string, specs: readonly Spec[]): string[] {
     const spec = specs.find(applies);
     if (spec !== undefined) remarks.push(text(spec.kubernetes.version));
   };
-  // From 1.35 on, the kubelet refuses cgroup v1 by default.
+  // From 1.35 on, the kubelet refuses cgroup v1, unless the settings allow it. A cluster that has 1.35 already has passed that point.
   if (minor(from) < 35) {
     remarkOnFirst(
       (spec) => !startsOnCgroupV1(spec),
       (version) => `the run for ${version} is refused if a node has cgroup v1`,
     );
   }
+  // `lowestContainerdFor` is `undefined` for a version of Kubernetes that works with any containerd.
   const needsContainerd2 = (version: string): boolean => lowestContainerdFor(version) !== undefined;
   // Only the distribution's package "containerd" may still be containerd 1.
   if (!needsContainerd2(from) && specs[0]?.containerd.package === "containerd") {

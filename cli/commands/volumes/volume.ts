@@ -1,4 +1,5 @@
-// Reads and rewrites PersistentVolumes for `kubeadm-ha volumes`: what a local volume is, and which local volumes can be moved.
+// `kubeadm-ha volumes` moves local volumes, which are directories on one node, to another node or path. This file reads their
+// PersistentVolumes, decides which can be moved, and builds the new PersistentVolume. "The provisioner" is local-path-provisioner.
 import { posix } from "node:path";
 
 import { localPathProvisioner } from "../../../config/constants/builtInAddons";
@@ -39,7 +40,7 @@ export interface PersistentVolume {
   };
 }
 
-/** A volume that has a claim, and that only one node can use. */
+/** A volume that is bound to a PersistentVolumeClaim, and that only one node can use. */
 export interface LocalVolume {
   /** The PersistentVolumeClaim, as `namespace/name`. */
   readonly claim: string;
@@ -78,7 +79,7 @@ export function whyUnmovable({ object, path }: LocalVolume): string | undefined 
   return `its directory ${path} does not have the name that the provisioner usually gives`;
 }
 
-/** Returns where a volume is kept after a move: in the current `localStorage.directory`, or at the same path without that setting. */
+/** Returns a volume's path after a move. It is in the directory of the setting `localStorage`. Without that setting, the path stays. */
 export function targetPathOf(spec: Spec, { path }: LocalVolume): string {
   return posix.join(volumesDirectoryOf(spec) ?? posix.dirname(path), posix.basename(path));
 }

@@ -1,4 +1,6 @@
-// For commands that take hosts down one at a time, such as `kubeadm-ha maintenance`: which hosts, in which order, and at what cost.
+// For commands that take hosts down one at a time, such as `kubeadm-ha maintenance`: which hosts they handle, in which order, and whether
+// the Kubernetes API goes down with a host. To "maintain" a host here means to take it down with such a command. That is not the same as
+// `maintenance: true` in the stack file, which makes these commands skip the host.
 import type { Values } from "../../../components/steps/steps";
 import { hostLines } from "../../../components/text/records";
 import { Failure } from "../../../config/common/failure";
@@ -47,8 +49,9 @@ export function chosenHosts(
 }
 
 /**
- * Returns the parameters that the steps of a host's maintenance share. `MEMBERS` lists etcd's members, and is empty if this host has none.
- * `VIRTUAL_IP` is empty unless this host is a load balancer from which another one can take the address over.
+ * Returns the parameters that all steps of a host's maintenance get. The step `verify-host` takes exactly these, and so lends its type.
+ * `MEMBERS` lists all of etcd's members, but only if this host is one of them.
+ * `VIRTUAL_IP` is only set if this host is a load balancer, and another load balancer can take the virtual IP over.
  */
 export function maintenanceParametersOf(
   spec: Spec,
@@ -72,7 +75,7 @@ export function outageOf(spec: Spec, { name }: MaintainedHost): string | undefin
   const controlPlanes = spec.controlPlanes.filter(isAvailable);
   if (controlPlanes.length === 1 && controlPlanes[0]?.name === name)
     return "no other control plane is in service";
-  // An etcd with one or two members has no quorum while a member restarts.
+  // An etcd with one or two members has no quorum while a member restarts. `size` counts all members, and `hosts` are those in the stack.
   if (etcd.size <= 2 && etcd.hosts.some((member) => member.name === name))
     return `etcd has only ${etcd.size === 1 ? "this member" : "two members"}`;
   if (balancers.length === 1 && balancers[0] === name) return "it is the only load balancer";

@@ -50,6 +50,7 @@ export function stackText(settings: Tree, docs: string, extraComments: Comments 
   // Pulumi reads words such as `no` and numbers such as `1_000` as YAML 1.1 does, so `compat` puts such texts into quotes.
   const options = { compat: "yaml-1.1", aliasDuplicateObjects: false };
   const document = new Document({ config: settings }, options);
+  // Puts the comments above the keys of a map, and of all maps inside it. `prefix` is the map's path with a dot, and empty at the top.
   const annotate = (node: unknown, prefix: string): void => {
     if (!isMap(node)) return;
     for (const [i, { key, value }] of node.items.entries()) {
@@ -58,6 +59,7 @@ export function stackText(settings: Tree, docs: string, extraComments: Comments 
       const comment = Object.hasOwn(comments, path) ? comments[path] : undefined;
       // Each line gets a space after its `#`, and `docs/` becomes the path at which the user finds the manual.
       key.commentBefore = comment?.replace(/^/gm, " ").replace("docs/", `${docs}/`) ?? null;
+      // An empty line separates the top-level sections.
       key.spaceBefore = prefix === "" && i > 0;
       annotate(value, `${path}.`);
     }
@@ -70,18 +72,24 @@ export function stackText(settings: Tree, docs: string, extraComments: Comments 
   );
 }
 
-/** Parses the text of a stack file that is not written yet, so that it can be validated first. */
+/**
+ * Returns the stack file that a text would become, as the program would get it from Pulumi. So the text can be validated before it is
+ * written.
+ *
+ * @param secrets the secret settings, which are not in the text.
+ */
 export function plannedStackFile(
   yamlText: string,
   { fileName, name }: Pick<NewStack, "fileName" | "name">,
   secrets: Secrets = {},
 ): StackFile {
+  // The second argument is the name of the Pulumi project.
   const parsed = parseStackText(yamlText, "kubeadm-ha");
   // Pulumi passes every setting to the program as a string, and a list or a map as JSON.
   const passedValues = Object.entries({ ...parsed?.config, ...secrets }).map(
     ([key, value]) => [key, typeof value === "string" ? value : JSON.stringify(value)] as const,
   );
-  // Problems get no line numbers, because nobody can look at this file.
+  // Messages about problems get no line numbers, because the file does not exist yet.
   const withoutLineNumbers = parsed && { ...parsed, lines: [] };
   const file = {
     fileName,

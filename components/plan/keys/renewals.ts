@@ -1,5 +1,6 @@
-// Works out which CAs get a new certificate for their present key. Outside a rotation, every other change of the secret `pki`, in which
-// the user can provide keys, is refused.
+// Works out which CAs are renewed: they keep their key, and get a new certificate. The user asks for that in one of two ways. For the CAs
+// that the stack has generated, the user raises the counter `keys.extensions`. For a CA that the user provides ("gives") in the secret
+// `pki`, the user puts a new certificate there. Any other change of `pki` needs a key rotation, and is refused here.
 import { X509Certificate } from "node:crypto";
 
 import type { GivenKey } from "../../../config/clusterConfig";
@@ -17,10 +18,15 @@ import {
 } from "./inputs";
 import { certificateDigest, publicKeyDigest } from "./keyDigests";
 
-/** Compares the secret `pki` with the cluster's newest keys, accepts renewed certificates in it, and applies `keys.extensions`. */
+/**
+ * Returns the state of the keys with the renewals applied, or else the reasons why the run is refused.
+ *
+ * @param state the keys as this run wants them so far.
+ * @param former the keys that the cluster had before this run.
+ * @param asked the stack file's settings, and the keys in the secret `pki` (`given`).
+ */
 export function withRenewals(state: KeyState, former: FormerKeys, asked: AskedKeys): KeyOutcome {
   const { spec, given } = asked;
-  // The user raises the counter `keys.extensions` to get new certificates for the generated CAs.
   const extensions = spec.keys?.extensions ?? 0;
   if (extensions < state.extensions) return [loweredCounterRefusal("extensions", state.extensions)];
   const isCounterRaised = extensions > state.extensions;
@@ -28,6 +34,7 @@ export function withRenewals(state: KeyState, former: FormerKeys, asked: AskedKe
   const nextStage = former.state.stage + 1;
   const refusals: Objection[] = [];
   const versions = { ...state.versions };
+  // `ownKeyNames` are the three CAs and `sa`, the key of the service accounts. The CA of an existing etcd is not managed by the stack.
   for (const name of ownKeyNames.filter((keyName) => isManaged(keyName, asked))) {
     // During a rotation (`replacement`), the secret `pki` must have the new key.
     const newest = state.replacement?.next[name] ?? state.versions[name];
@@ -40,7 +47,7 @@ export function withRenewals(state: KeyState, former: FormerKeys, asked: AskedKe
     }
     // The service accounts' key has no certificate.
     if (name === "sa") continue;
-    // A generated CA gets a certificate with an extension. A CA of the user's gets one if the secret has another certificate for it.
+    // A generated CA is renewed if the counter was raised. A given CA is renewed if the secret has another certificate than the cluster.
     const getsCertificate =
       givenKey === undefined ? isCounterRaised : isRenewed(givenKey, presentPublicPart);
     if (getsCertificate)
@@ -66,7 +73,13 @@ function isRenewed({ publicPart }: GivenKey, current: string | undefined): boole
   return certificateDigest(publicPart) !== certificateDigest(current);
 }
 
-/** Checks a key of the secret `pki` against `current`, which is the certificate or the public key that the cluster has. */
+/**
+ * Checks that the secret `pki` has neither added, removed nor changed a key, and that a new certificate can stand in for the old one.
+ *
+ * @param key the key in the secret; `undefined` if the secret has none of this name.
+ * @param version the cluster's newest version of this key.
+ * @param current the certificate of that version, or for `sa` its public key.
+ */
 function mistakeIn(
   name: OwnKeyName,
   key: GivenKey | undefined,
@@ -80,7 +93,7 @@ function mistakeIn(
   // `version.given` is set if the cluster's key has come from the secret, which must then keep it.
   if (key === undefined) return version.given ? aboutFile("key", keyMistakes.removed) : undefined;
   const { publicPart } = key;
-  // The public part is no text if a preview does not know it.
+  // In a preview, the public part may be a Pulumi Output whose value is not known yet.
   if (typeof publicPart !== "string") return aboutFile("key", keyMistakes.unknown);
   if (current === undefined || publicKeyDigest(current) !== publicKeyDigest(publicPart)) {
     return aboutFile("key", version.given ? keyMistakes.changed : keyMistakes.added);
@@ -94,10 +107,11 @@ function mistakeIn(
   });
 }
 
-/** Returns a CA's subject and key identifier, by which its certificates name it. Node.js has no field for the identifier. */
+/** Returns a CA's subject and key identifier. The certificates that the CA has issued refer to it by these two values. */
 function subjectAndKeyIdOf(certificate: string): string {
   const { subject, raw: der } = new X509Certificate(certificate);
-  // These bytes are the OID of the extension with the identifier, 2.5.29.14, and the tag of its value. The value's length follows.
+  // Node.js has no field for the identifier, so it is searched for in the DER bytes. `prefix` is the OID of its extension, 2.5.29.14, and
+  // the tag of the value. One byte with the value's length follows, and then the value.
   const prefix = Buffer.from("0603551d0e04", "hex");
   const prefixAt = der.indexOf(prefix);
   if (prefixAt === -1) return `${subject} `;

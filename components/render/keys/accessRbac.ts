@@ -1,5 +1,6 @@
-// Builds the role bindings of the stack's kubeconfig and of the credential with which nodes join. Certificates cannot be revoked, so each
-// has a numbered group, such as `kubeadm-ha:admins:2`. Moving the bindings to the next number takes all rights from the old certificate.
+// Builds the role bindings for two client certificates: the one in the stack's kubeconfig, and the join credential. Kubernetes cannot
+// revoke a certificate, so each names a numbered group, such as `kubeadm-ha:admins:2`. When the user raises the setting `keys.credentials`,
+// the bindings move to the group with the new number, and the old certificates lose all rights.
 import { yamlDocuments } from "../../text/yaml";
 
 /**
@@ -20,16 +21,16 @@ export function adminGroup(credentials: number): string {
 const rbac = "rbac.authorization.k8s.io";
 
 /**
- * Builds the bindings that `kubeadm join` needs with a discovery file. kubeadm grants the same permissions to bootstrap tokens
- * (kubernetes/cmd/kubeadm/app/phases/bootstraptoken, and the kubelet and kubeconfig phases of `kubeadm init`).
+ * Builds the bindings that a new cluster gets, so that `kubeadm join` works with the join credential. kubeadm grants the same permissions
+ * to bootstrap tokens (kubernetes/cmd/kubeadm/app/phases/bootstraptoken, and the kubelet and kubeconfig phases of `kubeadm init`).
  */
 export function joinRbac(credentials = 1): string {
   return yamlDocuments(joinBindings(credentials));
 }
 
 /**
- * Builds the bindings that the step `check-members` applies each time. Those of the first join credential are left out: they were created
- * with the cluster, and a user who has deleted them has revoked that credential.
+ * Builds the bindings that the step `check-members` applies whenever it runs. The bindings of the first join credential are left out.
+ * They were created with the cluster, and if the user has deleted them to revoke that credential, they must not come back.
  */
 export function accessRbac(credentials: number): string {
   const name = "kubeadm-ha:admins";
@@ -42,7 +43,8 @@ export function accessRbac(credentials: number): string {
 type BindingKind = "RoleBinding" | "ClusterRoleBinding";
 
 function joinBindings(credentials: number): object[] {
-  // A binding is named after the last part of its role, without the number. So a new number replaces the group in the same binding.
+  // A binding's name ends with the last part of its role's name, such as `get-nodes`, and does not contain the group's number. So after
+  // the number is raised, the same binding is overwritten, and the old group is gone from it.
   const bindingTo = (kind: BindingKind, role: string): object =>
     binding(kind, `kubeadm-ha:joiners:${role.replace(/^.*:/, "")}`, role, joinGroup(credentials));
   return [

@@ -1,5 +1,7 @@
-// Builds the parameters of a node's update, the step that applies new versions and settings to a node that has joined. The step gets them,
-// and the plan compares them with those of the last run. components/steps/node.ts explains each parameter.
+// Builds the parameters of a node's update, the step that applies new versions and settings to a node that has joined. A run passes them to
+// the step, and the plan compares them with those of the last run. components/steps/node.ts explains each parameter.
+// The settings come in three forms (`ClusterSettings`). `spec` is the stack file as it is written. `effective` also has the values that
+// `profile` and `failover` add. `kubeadm` is what all of the cluster's kubeadm configurations share.
 import { failoverServerOf } from "../../../config/facts/failover";
 import { specWithOverrides } from "../../../config/facts/ownSettings";
 import type { NodeSpec, Spec } from "../../../config/schema/spec";
@@ -30,7 +32,7 @@ export interface ControlPlaneValues<T> {
   readonly certificatesUntil: T;
   /** The user whose ~/.kube/config is written; empty for none. */
   readonly kubeconfigUser: T;
-  /** The user's files on the node, with fingerprints in place of secret files. */
+  /** The user's files on the node, as a preview may show them: a secret file has a fingerprint in place of its text. */
   readonly shownFiles: T;
   /** A value that changes when members of an external etcd are removed; empty with another topology. */
   readonly membersRemoved: T;
@@ -42,6 +44,7 @@ export interface ControlPlaneValues<T> {
 
 /** The inputs of a control plane node's update. */
 export interface ControlPlaneUpdate<T> {
+  /** The script's variables. The three that are named here have the type `T`. */
   readonly parameters: BuiltParameters<
     "update-control-plane",
     T,
@@ -65,7 +68,7 @@ export function controlPlaneUpdate<T>(
   keys: KeyState,
   values: ControlPlaneValues<T>,
 ): ControlPlaneUpdate<T> {
-  // `spec` is the stack file as it is written, and `effective` also has the values that `profile` and `failover` add.
+  // `specWithOverrides` merges the node's own settings over those of all nodes.
   const { containerd } = specWithOverrides(effective, node);
   return {
     parameters: {
@@ -79,16 +82,17 @@ export function controlPlaneUpdate<T>(
       ETCD_TOPOLOGY: spec.etcd.topology,
       ...nodeUpdateParameters(effective, node),
       ...keysParameters(keys),
-      // This takes `spec`, so that the node's own arguments can override the profile's.
+      // These parameters carry the node's own settings. They take `spec`, not `effective`, so that the node can override the profile.
       ...ownParameters(kubeadm, spec, node),
       FAILOVER_SERVER: failoverServerOf(spec, node),
-      // Kubelets only get their serving certificates later in the run, so an API server that does not verify them yet must not begin now.
+      // `later` keeps the API server from beginning to verify kubelets, which only get their serving certificates later in the run. At its
+      // end, the run repeats this step with `now`.
       VERIFY_KUBELETS: kubeadm.verifiesKubelets ? "later" : undefined,
     },
     runsAgainFor: {
       FILES: values.shownFiles,
       CONTAINERD_CONFIG: containerdConfig(containerd.settings),
-      // If etcd members joined in a failed run and have left the stack file again, no other value here changes.
+      // Etcd members may have joined in a failed run, and then been removed from the stack file. Only this value shows that removal.
       REMOVED: values.membersRemoved,
       // A restored snapshot may have other settings for kubelets.
       RESTORED: values.restoreId,
@@ -112,7 +116,7 @@ export function workerUpdate(
       ...keysParameters(keys),
       ...tokenParameters(keys),
     },
-    // The script reads none of these: the kubelets' shared settings are in the cluster, and the step `prepare` has delivered containerd's.
+    // The script needs none of these as input. The kubelets' shared settings come from the cluster, and `prepare` has delivered containerd's.
     runsAgainFor: {
       KUBELET_CONFIG: yamlDocument(
         kubeletConfiguration(kubeadm.fragments.kubelet, kubeadm.verifiesKubelets),
@@ -123,7 +127,7 @@ export function workerUpdate(
   };
 }
 
-/** Builds the parameters that all updates share. `spec` must include the profile's values. */
+/** Builds the parameters that both kinds of update share. `spec` must be the `effective` settings. */
 function nodeUpdateParameters(spec: Spec, node: NodeSpec): ValuesOf<typeof nodeUpdate> {
   const { kubernetes } = specWithOverrides(spec, node);
   return {

@@ -1,5 +1,7 @@
-// The steps that a rotation of the cluster's keys needs besides the updates of the nodes (docs/develop/design.md#replacing-keys). Each
-// change of keys raises `keys.stage`. A cluster that still has its first keys is at stage 0, and has none of these steps.
+// Registers the steps that a change of the cluster's keys needs besides the updates of the nodes (docs/develop/design.md#replacing-keys).
+// Each change raises the counter `keys.stage`. A cluster that still has its first keys is at stage 0, and has none of these steps.
+// A rotation takes three runs, its phases. In `trust`, hosts accept both keys. In `switch`, the new key signs. `drop` removes the old key.
+// `runStep` returns a Command, the Pulumi resource of a step. The step runs again whenever a value in `runsAgainFor` changes.
 import type { remote } from "@pulumi/command";
 
 import { runStep } from "../../engine/command";
@@ -9,7 +11,7 @@ import type { Cluster } from "./cluster";
 import type { JoinedNode } from "./join";
 
 /**
- * Tells the cluster's objects which CAs are trusted now.
+ * Writes the CAs that are trusted now into the cluster's ConfigMaps.
  *
  * @param updated the update of the last control plane node.
  * @returns the Command that joins must wait for.
@@ -19,7 +21,7 @@ export function publishKeys(
   updated: remote.Command,
 ): remote.Command {
   if (pki.keys.stage === 0) return updated;
-  // `forCluster` names the Command after the cluster, so that another control plane node can take the step over.
+  // `first` is the first control plane node. `forCluster` names the Command after the cluster, so that another node can take the step over.
   return runStep(first.host.forCluster, "publish-keys", {
     parameters: {},
     parent: beforeJoins,
@@ -32,7 +34,7 @@ export function publishKeys(
  * Gives the kubelets of the control plane nodes the new keys, one node at a time, and ends the change of keys. A worker's kubelet gets the
  * keys in the worker's update.
  *
- * @param reconciled a Command that follows the joins and updates of all nodes.
+ * @param reconciled a Command that runs after all nodes have joined and are updated.
  * @returns the last Command.
  */
 export function endKeyChange(
@@ -43,7 +45,7 @@ export function endKeyChange(
   if (keys.stage === 0) return reconciled;
   let last = reconciled;
   for (const { host, uid } of controlPlanes) {
-    // A kubelet may restart, so `turns.take` puts the checks of the node's applications around the step.
+    // The step may restart the kubelet, so it runs in a turn of the node. `uid` is the Node's UID, which changes if the node joins anew.
     last = turns.take(host, "kubelet-keys", [last], (dependsOn) =>
       runStep(host, "kubelet-keys", {
         parameters: { ...tokenParameters(keys), ...keysParameters(keys) },
@@ -68,13 +70,13 @@ export function endKeyChange(
   });
 }
 
-/** Returns the old key that running pods may still depend on, so that the step `end-key-change` can look for such pods. */
+/** Returns which old key running pods may still depend on: the CA, or `sa`, the key that signs tokens. `end-key-change` looks for such pods. */
 function oldKeyThatPodsMayUse(keys: KeyState): "ca" | "sa" | undefined {
   const { replacement: rotation } = keys;
-  // A rotation is under way in its phases `trust` and `switch`.
   if (!isRotationUnderWay(rotation)) return undefined;
+  // The new `sa` key has signed tokens in the phase `switch`, and also if the user has gone back from there to `trust`.
   const hasNewTokens = tokenParameters(keys).NEW_TOKENS !== undefined;
-  // Pods read the CA when they start. And once a new key of the service accounts (`sa`) signs, some pods never read their token again.
+  // At first the CA matters, because pods only read it when they start. Later `sa` matters, because some pods never reread their token.
   const key = rotation.phase === "trust" && !hasNewTokens ? "ca" : "sa";
   return rotation.keys.includes(key) ? key : undefined;
 }

@@ -1,8 +1,9 @@
 # Installs etcd, etcdctl and etcdutl on a control plane node during its preparation, so that steps can use them outside etcd's container.
+# They go into LIBRARY, which is /usr/local/lib/kubeadm-ha.
 # Uses backup/snapshots.sh (can_restore), host/image-files.sh (unpack_from_image), host/images.sh (fetch_image).
 # Uses lib/commands.sh (run_logged, run_or_die), node/node.sh (kubeadm_images).
 
-# An image of etcd is unpacked here for a while.
+# The temporary directory into which an image of etcd is unpacked.
 ETCD_IMAGE=$STATE/etcd-image
 
 # install_etcd_programs: copies the programs out of kubeadm's etcd image. Steps need them to manage etcd's members, and for snapshots.
@@ -11,13 +12,14 @@ install_etcd_programs() {
   image=$(kubeadm_images | grep '/etcd:')
   unpack_etcd "$image"
   for name in etcd etcdctl; do run_logged install -C -m 0755 "$folder/usr/local/bin/$name" "$LIBRARY/$name"; done
-  # Older images have no etcdutl. Before etcd 3.6, etcdctl has the same commands and takes its place.
+  # Older images have no etcdutl. Before etcd 3.6, etcdctl has the same commands, and is installed under that name instead.
+  # `can_restore [PROGRAM]` tests whether a program in LIBRARY, by default etcdutl, has `snapshot restore --bump-revision`.
   etcdutl=$folder/usr/local/bin/etcdutl
   if [[ ! -e $etcdutl ]] && can_restore etcdctl; then etcdutl=$LIBRARY/etcdctl; fi
   if [[ -e $etcdutl ]]; then
     run_logged install -C -m 0755 "$etcdutl" "$LIBRARY/etcdutl"
   elif ! can_restore; then
-    # An etcdutl that the user has put here only stays if it can restore.
+    # The image has no program that can restore. An etcdutl that the user has put here is kept if it can restore, and else removed.
     rm -f "$LIBRARY/etcdutl"
   fi
   rm -rf "$folder"
@@ -25,26 +27,27 @@ install_etcd_programs() {
 
 # unpack_etcd IMAGE: unpacks the image's programs below ETCD_IMAGE, and pulls the image again if that fails.
 unpack_etcd() {
-  # An interrupted run of an earlier release may have left the image mounted.
+  # Earlier releases of kubeadm-ha mounted the image here, and an interrupted run may have left it mounted.
   ! mountpoint -q "$ETCD_IMAGE" || run_logged umount "$ETCD_IMAGE"
   rm -rf "$ETCD_IMAGE"
   mkdir "$ETCD_IMAGE"
-  # With discard_unpacked_layers, containerd has deleted the layers of an image that the kubelet has pulled.
+  # The first attempt fails if the kubelet has pulled the image, and containerd has then deleted its layers (discard_unpacked_layers).
   if ! unpack_from_image "$1" usr/local/bin "$ETCD_IMAGE" 2>>"$LOG"; then
     fetch_image "$1"
     run_or_die "etcd's programs cannot be read from the image $1" "" unpack_from_image "$1" usr/local/bin "$ETCD_IMAGE"
   fi
 }
 
-# find_own_etcd: sets OWN_ETCD to a program with the minor version of this host's stopped member. Our own copy is newer if the run also
-# upgrades etcd.
+# find_own_etcd: sets OWN_ETCD to the path of an etcd binary with the same minor version as this host's member, which a restore has
+# stopped. The binary in LIBRARY may be too new, because the same run may also upgrade etcd. The caller removes ETCD_IMAGE afterwards.
 # shellcheck disable=SC2034 # the caller reads it
 find_own_etcd() {
   local image minor
   OWN_ETCD=$LIBRARY/etcd
-  # The stopped member's manifest names its image. Without a manifest, or with an image of the same minor version, our copy will do.
+  # The stopped member's manifest names its image. If there is no manifest, the binary in LIBRARY is used.
   image=$(sed -n 's/^ *image: //p' "$STOPPED_MANIFESTS/etcd.yaml" 2>>"$LOG") || return 0
   minor=$("$OWN_ETCD" --version | grep -oP '^etcd Version: \K\d+\.\d+\.')
+  # That binary will also do if the image's tag begins with its minor version, as in `:3.6.` or `:v3.6.`.
   [[ $image != *:?(v)"$minor"* ]] || return 0
   unpack_etcd "$image"
   OWN_ETCD=$ETCD_IMAGE/usr/local/bin/etcd

@@ -1,15 +1,17 @@
-# Checks that an etcd that the user runs keeps its quorum while hosts restart, or fail on purpose in `kubeadm-ha drill`. That matters where
-# its members are on the stack's hosts, as with kubespray. Like existing-etcd.sh, this file only reads from etcd.
-# etcd itself says where its members are: ETCD_ENDPOINTS may name only some of them, or a load balancer.
+# Checks that an existing etcd, which the user manages, keeps its quorum while hosts restart, or fail on purpose in `kubeadm-ha drill`.
+# That matters if its members run on the stack's hosts, as with kubespray. This file only reads from etcd.
+# The members are taken from etcd's own list, because ETCD_ENDPOINTS may name only some of them, or a load balancer.
+# A "voter" is a member that is not a learner. A member "serves" if it answers a read (first_key_at). ADDRESSES are separated by spaces.
 # Uses etcd/etcdctl.sh (etcd_members, host_of), etcd/existing-etcd.sh (find_existing_member, first_key_at, last_etcd_error).
 # Uses lib/lib.sh (die), lib/ports.sh (has_address), lib/records.sh (pick), lib/wait.sh (wait_until).
 
-# existing_voters: prints a line `NAME CLIENT-URL PEER-HOST` for each voter, and fails if etcd does not serve. A client URL that is only
-# local gets the peer's host instead. If etcd does not show its members to the API servers' user, each endpoint counts as one.
+# existing_voters: prints a line `NAME CLIENT-URL PEER-HOST` for each voter, and fails if no member serves.
 existing_voters() {
   local HEALTHY_MEMBER list name peer client
+  # This sets HEALTHY_MEMBER to the member that etcd_members then asks.
   find_existing_member || return 1
   if ! list=$(etcd_members 2>>"$LOG"); then
+    # We log in as the API servers do, and etcd may refuse the list to that user. Then each endpoint counts as one voter.
     [[ $(last_etcd_error) =~ "permission denied"|"user name is empty" ]] || return 1
     for client in $ETCD_ENDPOINTS; do echo "$(host_of "$client") $client $(host_of "$client")"; done
     return
@@ -17,13 +19,14 @@ existing_voters() {
   # The loop reads the name, the peer URLs and the client URLs of each member that is not a learner.
   while read -r name peer client; do
     peer=$(host_of "https://${peer#*://}") client=${client%%,*}
+    # A client URL such as https://127.0.0.1:2379 is useless from another host, so it gets the host of the peer URL instead.
     [[ $client != *://@(127.*|localhost|0.0.0.0):* ]] || client=https://$peer:${client##*:}
     echo "$name $client $peer"
   done < <(pick etcd 'name peer client' learner=false <<<"$list")
 }
 
-# is_among ADDRESSES HOST...: succeeds if one of these names or addresses leads to a host with one of the ADDRESSES. If this host is among
-# them, its other addresses count, too: etcd may have a network of its own.
+# is_among ADDRESSES HOST...: succeeds if one of the HOSTs, each a name or an address, resolves to one of the ADDRESSES. If the ADDRESSES
+# include the machine that runs this script, all other addresses of this machine match too, because etcd may have a network of its own.
 is_among() {
   local host address includes_this_host=no
   for address in $1; do
@@ -42,8 +45,13 @@ is_address_of_this_host() {
   [[ $1 == 127.* ]] || has_address "$1" 2>/dev/null
 }
 
-# count_existing_voters ADDRESSES: sets VOTERS, NEEDED (the quorum), and THERE to the client URLs of the voters on these hosts. If there are
-# any, LEFT is how many other voters serve, and SILENT names the rest. If etcd does not answer, it fails, and VOTERS is 0.
+# count_existing_voters ADDRESSES: counts what remains of etcd without the hosts at these addresses. It fails if etcd does not answer.
+# It sets these variables, the last two only if THERE is not empty:
+#   VOTERS  the number of all voters; 0 if etcd does not answer
+#   NEEDED  the quorum
+#   THERE   the client URLs of the voters on these hosts
+#   LEFT    how many of the other voters serve
+#   SILENT  the names and URLs of the other voters that do not serve
 count_existing_voters() {
   local voters name client peer other others=()
   VOTERS=0 NEEDED=1 LEFT=0 THERE='' SILENT=''
@@ -60,14 +68,15 @@ count_existing_voters() {
   done
 }
 
-# existing_etcd_survives ADDRESSES MAY-PAUSE: succeeds if a quorum serves without these hosts. An etcd of one or two members cannot restart
-# a member without a pause. With MAY-PAUSE=yes it passes if its other member, if any, serves.
+# existing_etcd_survives ADDRESSES MAY-PAUSE: succeeds if these hosts have no voter, or if a quorum serves without them. An etcd of one or
+# two members always pauses while a member restarts. MAY-PAUSE=yes accepts that pause, provided that the other member, if any, serves.
 existing_etcd_survives() {
   count_existing_voters "$1" || return 1
   [[ -z $THERE ]] || ((LEFT >= NEEDED)) || [[ $2 == yes && $VOTERS -le 2 && -z $SILENT ]]
 }
 
-# require_existing_majority NAMES ADDRESSES MAY-PAUSE: ends the step unless existing_etcd_survives succeeds in time.
+# require_existing_majority NAMES ADDRESSES MAY-PAUSE: ends the step unless existing_etcd_survives succeeds within 120 s. NAMES are the
+# hosts' names, for the message.
 require_existing_majority() {
   local advice="first move your etcd's members to other hosts, or add members there"
   wait_until 120 "the members of your etcd" existing_etcd_survives "$2" "$3" && return
@@ -77,7 +86,7 @@ require_existing_majority() {
   die "your etcd has $VOTERS voting members and needs $NEEDED; without $1 only $LEFT would be healthy" "$advice; then $RUN_AGAIN"
 }
 
-# existing_members_serve ADDRESS: succeeds if each voter on that host answers a read, for which it must have caught up.
+# existing_members_serve ADDRESS: succeeds if each voter on that host answers a read. A member only does so once it has caught up.
 existing_members_serve() {
   local client
   count_existing_voters "$1" || return 1

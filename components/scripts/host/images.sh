@@ -3,6 +3,7 @@
 # Uses host/registry-client.sh (ask_registry, token_in_answer, token_service), host/registry-files.sh (is_of_registries).
 # Uses lib/commands.sh (run_or_die), lib/flush.sh (flush_to_disk), node/node.sh (kubeadm_images).
 
+# pull_images: pulls each wanted image that containerd does not have yet.
 pull_images() {
   local image have
   have=$(ctr -n k8s.io images ls -q)
@@ -13,16 +14,19 @@ pull_images() {
 
 # fetch_image IMAGE: pulls the image and flushes it to the disk, or ends the step.
 fetch_image() {
+  # `from` and `more_advice` are only for the error message. It names the place from which this host pulls.
   local from="its registry" more_advice=''
   if [[ -n ${REGISTRY_MIRROR:-} ]]; then from="the mirror (mirror.images)" more_advice=$MIRROR_ADVICE; fi
-  # The baseline of the step configure-registries only lists a file if the setting `registries` is used.
+  # The step configure-registries records the files that it writes in this baseline. A line `file` means the setting `registries` is used.
   if grep -qs file "$BASELINES/registries/list"; then from="its registry or its mirror (registries)" more_advice=$MIRROR_ADVICE; fi
   run_or_die "the image $1 cannot be pulled" "check that $from answers and has the whole image, then $RUN_AGAIN$more_advice" pull_image "$1"
-  # containerd has flushed its record of the image, but not the unpacked files. After a power failure no run would pull the image again.
+  # containerd flushes its record of the image, but not the unpacked files. After a power failure, the image could be listed but damaged,
+  # and no run would pull it again.
   flush_to_disk "$(containerd_root)"
 }
 
-# pull_image IMAGE: tries three times, because a registry may fail now and then.
+# pull_image IMAGE: pulls with containerd's registry settings in CERTS_D, or else with a token. It tries three times, because a registry
+# may fail now and then.
 pull_image() {
   local tries=1
   until pull_with "$CERTS_D" "$1" || pull_with_token "$1"; do
@@ -39,31 +43,35 @@ pull_with() {
   ctr -n k8s.io images pull "${options[@]}" --hosts-dir "$1" "$2"
 }
 
-# pull_with_token IMAGE: pulls from a registry that only takes tokens, with the kubelet's login. ctr would need that login in its arguments,
-# where `ps` shows it. So this function fetches a token, and gives it to ctr in a temporary copy of the registry's hosts.toml.
+# pull_with_token IMAGE: pulls from a registry that only accepts tokens. ctr could fetch a token itself, but would need the login in its
+# arguments, where `ps` shows it. So this function fetches the token with the kubelet's login, and gives it to ctr in a temporary copy of
+# the registry's hosts.toml.
 pull_with_token() {
   local registry=${1%%/*} path=${1#*/} copy=/run/kubeadm-ha/certs.d folder login ca hosts service token code=0
-  # KUBELET_LOGINS is the kubelet's file of logins. It is only used if the setting `registries` has written it.
+  # KUBELET_LOGINS is the kubelet's file of registry logins. is_of_registries checks that we have written it, for the setting `registries`.
   is_of_registries "$KUBELET_LOGINS" || return 1
   login=$(jq -er --arg registry "$registry" '.auths[$registry].auth' "$KUBELET_LOGINS") || return 1
   # containerd's directory for `host:5000` is called `host_5000_`.
   folder=$CERTS_D/$(sed -E 's/:(.*)/_\1_/' <<<"$registry")
   hosts=$(<"$folder/hosts.toml")
   ca=$(cat "$folder/kubeadm-ha-ca.crt" 2>/dev/null) || true
-  # The first request learns the address of the token service, and the second gets the token. ask_registry leaves each response in a global.
+  # The first request learns the address of the token service, and the second gets the token. ask_registry leaves each response in the
+  # variable ANSWER, from which token_service and token_in_answer read.
   ask_registry "$(sed -nE 's/^server = "(.*)"$/\1/p' <<<"$hosts")/v2/" "$ca"
   service=$(token_service)
   [[ $service == https://* ]] || return 1
   ask_registry "$service&scope=repository:${path%%[:@]*}:pull" "$ca" "Basic $login"
   token=$(token_in_answer)
   [[ -n $token ]] || return 1
+  # In the copy, the token takes the place of the login. ctr uses the directory `_default` for any registry.
   install -D -m 0600 /dev/stdin "$copy/_default/hosts.toml" <<<"${hosts//"Basic $login"/Bearer $token}"
   pull_with "$copy" "$1" || code=$?
   rm -rf "$copy"
   return "$code"
 }
 
-# wanted_images: prints the images of kubeadm that this role runs (KUBEADM_IMAGES is a pattern of names), and the step's further images.
+# wanted_images: prints the images that this node needs. KUBEADM_IMAGES selects among kubeadm's images: it has their names, joined by `|`.
+# SANDBOX_IMAGE is the pause image of a worker that stays at another minor version. IMAGES has further images, one per line.
 wanted_images() {
   kubeadm_images | grep -E "/($KUBEADM_IMAGES):"
   [[ -z ${SANDBOX_IMAGE:-} ]] || printf '%s\n' "$SANDBOX_IMAGE"

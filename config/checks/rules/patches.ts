@@ -16,10 +16,11 @@ export function sharedPatchProblems({
 }
 
 /**
- * Checks that patches name static pods that exist, and leave alone what other settings decide.
+ * Checks that each patch is for one of kubeadm's static pods, and changes nothing that other settings decide, such as the image.
  *
- * @param parent the path of the section that has the patches.
- * @param earlier the patches that are applied before these: for one node's patches, the shared patches.
+ * @param parent the path of the section that has the patches: `kubernetes`, or a node's entry.
+ * @param patches the patches, by the name of their pod, such as `kube-apiserver`.
+ * @param earlier the patches that are applied before these. For one node's patches, those are the shared patches.
  */
 export function patchProblems(
   parent: string,
@@ -52,7 +53,7 @@ export function patchProblems(
   );
 }
 
-/** Checks a patch's top level. The steps on hosts find a static pod by its name, and reach it at the host's address. */
+/** Checks a patch's top-level keys and the fixed values. Our scripts find a static pod by its name, and reach it at the host's address. */
 function podProblems(pod: string, patch: Tree): PatchProblem[] {
   const fixedValues = {
     apiVersion: "v1",
@@ -77,7 +78,12 @@ function podProblems(pod: string, patch: Tree): PatchProblem[] {
   return problems;
 }
 
-/** Checks a patch's containers. A patched image would outlast an upgrade, and a patched command would replace all other arguments. */
+/**
+ * Checks a patch's containers. A patched image would outlast an upgrade, and a patched command would replace all other arguments.
+ *
+ * @param earlierContainers the names of the containers in the earlier patch of this pod.
+ * @param extraArgsPath the setting that the messages recommend for arguments.
+ */
 function containerProblems(
   pod: string,
   patch: Tree,

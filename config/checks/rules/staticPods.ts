@@ -1,5 +1,6 @@
-// Validation rules for the user's `staticPods`. Their texts can have placeholders, such as `{{host.address}}` and `{{values.NAME}}`
-// (config/facts/staticPods.ts). The pods are checked as each control plane node gets them, with all placeholders but the secrets filled.
+// Validation rules for the user's `staticPods`. Their manifests and files can have placeholders, such as `{{host.address}}`,
+// `{{values.NAME}}` and `{{secret.NAME}}` (config/facts/staticPods.ts). The pods are checked once for each control plane node, after
+// `podFor` has filled in all placeholders but the secrets for that node. A `path` in a problem is a setting's place in the stack file.
 import { YAMLException } from "js-yaml";
 
 import type { Problem } from "../../common/problem";
@@ -25,6 +26,7 @@ import type { Settings } from "./rule";
 
 type StaticPodSettings = Settings<"staticPods" | "hosts" | "loadBalancer">;
 
+/** The files that our own load balancer writes. With `loadBalancer.onControlPlanes`, they are on the same hosts as the user's pods. */
 const loadBalancerConfigPath =
   /^\/etc\/(haproxy\/haproxy\.cfg|nginx\/nginx\.conf|keepalived\/keepalived\.conf)$/;
 
@@ -33,6 +35,7 @@ function isReserved(name: string): boolean {
   return Object.hasOwn(kubeadmStaticPods, name) || name.startsWith("kubeadm-ha-");
 }
 
+/** Returns the control plane nodes that are not lost (`gone`), each with the path of its entry, such as `controlPlanes[0]`. */
 function controlPlanesIn({ hosts }: Settings<"hosts">): (PodHost & { readonly path: string })[] {
   return hosts
     .filter(({ role, host }) => role === "control-plane" && !host.gone)
@@ -98,13 +101,14 @@ export function staticPodSecretProblems(
   );
 }
 
-/** Checks that a pod's name, virtual IP and files belong to nothing else. */
+/** Checks that the name, virtual IP and files of `staticPods[i]` are not taken by another pod, a host, the load balancer or the system. */
 function ownershipProblems(settings: StaticPodSettings, pod: StaticPodSpec, i: number): Problem[] {
   const { staticPods = [] } = settings;
   const problems: Problem[] = [];
   const add = (key: string, message: string): void =>
     void problems.push({ path: `staticPods[${i}].${key}`, message });
 
+  // Names are compared by the manifest files that they lead to, because a name may be written with or without a file extension.
   const first = staticPods.findIndex(
     ({ name }) => manifestPathOf(name) === manifestPathOf(pod.name),
   );
@@ -149,7 +153,8 @@ function placeholderProblems(
   path: string,
   text: string,
 ): Problem[] {
-  // `{{values.zone}}` has the kind `values` and the name `zone`. The kinds `host`, `each` and `peer` stand for control plane nodes.
+  // `{{values.zone}}` has the kind `values` and the name `zone`. The kind `host` stands for this node. A line with `each` is repeated for
+  // every control plane node, and a line with `peer` for every other one.
   return [...text.matchAll(placeholders)].flatMap(([placeholder, kind, name = ""]) => {
     if (kind === "secret") return [];
     const message =
@@ -176,6 +181,7 @@ function unusedValueProblems(
     }));
 }
 
+/** Checks the manifests of one node: each must be a valid Pod, and no two may have the same namespace and name. */
 function manifestProblems(pods: readonly HostPod[]): Problem[] {
   const names: string[] = [];
   return pods.flatMap(({ manifest }, i) => {

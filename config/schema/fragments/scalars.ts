@@ -3,10 +3,10 @@
 /** A converted value, or the reason why it cannot be converted. */
 export type Reading = { readonly value: unknown } | { readonly problem: string };
 
-/** In `{ a: x,y }`, YAML ends the value at the comma, and `y` becomes a key without a value. */
+/** Advice for a key without a value. In `{ a: x,y }`, YAML ends the value at the comma, and `y` becomes such a key. */
 export const commaAdvice = "if it belongs to a value with a comma, put the value in quotes";
 
-/** kubeadm's YAML has these words for true and false. Pulumi passes most of them as text. */
+/** kubeadm reads these words in YAML as true and false. Pulumi passes most of them to us as text, so we convert them. */
 const booleans = { true: /^(true|yes|on|y)$/i, false: /^(false|no|off|n)$/i };
 
 const secondsOfUnit: Readonly<Record<string, number>> = {
@@ -42,18 +42,21 @@ export function readText(value: unknown): Reading {
   if (typeof value === "string") return { value };
   if (value === null) return { problem: `has no value; ${commaAdvice}` };
   if (typeof value !== "number" && typeof value !== "boolean") return wrongType("text", value);
-  // Such a number has already lost digits, or would be written with an exponent.
+  // A huge number has already lost digits, and a tiny one would be written with an exponent, such as 1e-7. Neither is what the user wrote.
   const isInexact =
     typeof value === "number" &&
     (Math.abs(value) > Number.MAX_SAFE_INTEGER || /e/.test(`${value}`));
   return isInexact ? { problem: "put the value in quotes" } : { value: String(value) };
 }
 
-/** Reads a value of a type from keyTable.ts. Another spelling of the same value is converted, such as "yes" to true. */
+/**
+ * Converts a value to the type that its key has in keyTable.ts, such as "yes" to true for a `boolean`. A value of a type that is not
+ * named here passes unchanged.
+ */
 export function readScalar(type: string, value: unknown): Reading {
   switch (type) {
     case "text":
-      // YAML reads 3.10 as 3.1, and True as true, so the user's spelling is lost.
+      // YAML has read 3.10 as 3.1, and True as true. The user's spelling is lost, so such a value cannot be turned back into text.
       if (typeof value === "boolean" || (typeof value === "number" && !Number.isInteger(value))) {
         return { problem: "must be text; put the value in quotes" };
       }
@@ -83,7 +86,7 @@ export function readScalar(type: string, value: unknown): Reading {
   }
 }
 
-/** The problem of a value that has another type. */
+/** Returns the problem for a value of the wrong type. @param wanted the right type in words, such as "a number". */
 export function wrongType(wanted: string, value: unknown): { readonly problem: string } {
   if (value === null) return { problem: `has no value; must be ${wanted}` };
   if (typeof value !== "object") return { problem: `must be ${wanted}` };

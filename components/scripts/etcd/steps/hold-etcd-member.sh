@@ -1,15 +1,15 @@
 # shellcheck disable=SC2034 # shared scripts use what seems unused here
 # Keeps the requests of this host's API server away from a member of an external etcd, for `kubeadm-ha etcd defragment`. It uses the etcd
 # guard, the service on this host that blocks the API server's connections to a member that is out of service. ACTION is one of these:
-#   hold     has the guard take the member out, and prints `connections NUMBER`: how many connections the API server had to the member
-#   release  ends the hold, and waits until the API server has its CONNECTIONS again
+#   hold     makes the guard block the member, and prints `connections NUMBER`: how many connections the API server had to the member
+#   release  ends the block, and waits until the API server has reconnected; CONNECTIONS is the number that `hold` has printed
 # The defragmentation does not depend on either action, so they only warn if they do not succeed.
 # Uses guard/guards.sh (taken_out), lib/lib.sh (as_number, warn), lib/wait.sh (wait_until).
 : "${HOST_NAME:?}" "${ACTION:?}" "${MEMBER_NAME:?}" "${MEMBER_ADDRESS:?}" "${CONNECTIONS:=}"
 
 # The step does not take the host's lock, because the action `release` must not wait for another step.
 WITHOUT_LOCK=yes
-# The hold of a command that was killed ends by itself. This time covers the 620 s that a defragmentation may take.
+# A hold expires after this time, in case the command is killed before `release`. It outlasts the 620 s that a defragmentation may take.
 HOLD_SECONDS=900
 
 main() {
@@ -26,14 +26,14 @@ hold_member() {
     return
   fi
   count_etcd_connections
-  # The guard only knows that another member is healthy, and not whether the API server has returned to it.
+  # The API server must keep a connection to some other member. The guard cannot ensure that: it only knows which members are healthy.
   if ((to_member > 0 && to_others == 0)); then
     warn_not_held "the API server is connected to no other member" "see \`kubeadm-ha status\`"
     return
   fi
   uptime=$(cut -d. -f1 /proc/uptime | as_number)
   install -d -m 0700 "${GUARD_HOLD%/*}"
-  # The guard keeps the member that this file names out, until the host's uptime has reached the number.
+  # The guard reads the file GUARD_HOLD. It blocks the member that is named there until the host's uptime reaches the given seconds.
   printf '%s %s\n' "$MEMBER_NAME" $((uptime + HOLD_SECONDS)) >"$GUARD_HOLD"
   printf 'connections %s\n' "$to_member"
   wait_until 15 "the guard to take $MEMBER_NAME out" member_is_out ||
@@ -53,20 +53,22 @@ release_hold() {
     warn "the API server has not returned to $MEMBER_NAME within 180 s" "see \`kubeadm-ha status\`"
 }
 
+# member_is_out: succeeds if the etcd guard blocks the member. taken_out prints a line `GUARD SERVER REASON` for each blocked server.
 member_is_out() {
   [[ $'\n'$(taken_out) == *$'\n'"etcd $MEMBER_NAME "* ]]
 }
 
-# member_is_used: succeeds once the API server's connections are back. It has a client for each kind of object, and each returns in its own
-# time. If the API server has stopped or has fewer clients now, the other members show how many connections to expect.
+# member_is_used: succeeds once the API server's connections are back. The API server has an etcd client for each kind of object, and each
+# client reconnects in its own time. The number CONNECTIONS may never be reached, because the API server may have stopped or have fewer
+# clients now. So it is also enough if the member has as many connections as any other member.
 member_is_used() {
   local to_member to_others
   count_etcd_connections
   ! member_is_out && ((to_member >= CONNECTIONS || to_member >= to_others))
 }
 
-# count_etcd_connections: sets to_member to the number of the API server's connections to the member, and to_others to the highest such
-# number among the other members.
+# count_etcd_connections: sets two local variables of its caller. to_member is the number of the API server's connections to the member.
+# to_others is the highest such number among the other members.
 count_etcd_connections() {
   local peers
   peers=$(ss -Htnp state established 'dport = :2379' | awk '/"kube-apiserver"/ { print $4 }')
