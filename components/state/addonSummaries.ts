@@ -37,7 +37,7 @@ export function summariesOf({ addons, charts }: WantedAddons): AddonSummary[] {
   return addons.map((addon) => {
     const { name, namespace, bootstrap, wait, release } = addon;
     const { objects, hooks } = contentsOf(addon, charts);
-    // With `uninstallHooks`, the hooks for the chart's removal and their time limit are stored in the cluster. So they count for the digest.
+    // With `uninstallHooks`, the cluster stores the hooks for the chart's removal, and their time limit. So both go into the digest.
     const removalHooks = uninstallEvents.map((event) => hooks[event]);
     const storedHooks = release?.uninstallHooks && [removalHooks, addon.timeoutSeconds];
     const settings = [namespace, wait, release?.name, release?.revision, storedHooks];

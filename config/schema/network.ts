@@ -48,7 +48,7 @@ const flannel = z
 
 const ciliumMinor = ciliumVersion.replace(/\.\d+$/, "");
 
-/** Returns the schema of a Cilium image. Our manifest only fits images of one minor version. A tag that is not a version passes unchecked. */
+/** Returns the schema of a Cilium image. Our manifest only fits images of one minor version. A tag that is not a version passes. */
 function ciliumImage(name: string): z.ZodDefault<z.ZodString> {
   return imageReference
     .refine(

@@ -11,7 +11,7 @@ import type { ConversionPlan } from "./plan";
 
 /** The turns of the nodes that are converted. */
 export interface ConversionTurns {
-  /** Begins a node's turn, does the work, and ends the turn. @param what the progress line's words, such as "converting". @throws Failure */
+  /** Begins a node's turn, does the work, and ends the turn. @param what the progress text, such as "converting". @throws Failure */
   take(node: ReachedNode, kind: Kind, what: string, work: () => Promise<string>): Promise<void>;
   /** Only ends a turn: lets the node take pods again, and waits for its applications. `take` does this itself. @throws Failure */
   end(node: ReachedNode, kind: Kind): Promise<void>;

@@ -21,7 +21,7 @@ export function adminGroup(credentials: number): string {
 const rbac = "rbac.authorization.k8s.io";
 
 /**
- * Builds the bindings that a new cluster gets, so that `kubeadm join` works with the join credential. kubeadm grants the same permissions
+ * Builds the bindings with which a new or adopted cluster lets `kubeadm join` use the join credential. kubeadm grants the same permissions
  * to bootstrap tokens (kubernetes/cmd/kubeadm/app/phases/bootstraptoken, and the kubelet and kubeconfig phases of `kubeadm init`).
  */
 export function joinRbac(credentials = 1): string {

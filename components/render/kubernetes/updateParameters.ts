@@ -116,7 +116,8 @@ export function workerUpdate(
       ...keysParameters(keys),
       ...tokenParameters(keys),
     },
-    // The script needs none of these as input. The kubelets' shared settings come from the cluster, and `prepare` has delivered containerd's.
+    // The script reads none of these. It takes the kubelets' shared settings from the cluster, and the step `prepare` has already
+    // delivered containerd's settings.
     runsAgainFor: {
       KUBELET_CONFIG: yamlDocument(
         kubeletConfiguration(kubeadm.fragments.kubelet, kubeadm.verifiesKubelets),

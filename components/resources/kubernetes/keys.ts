@@ -70,7 +70,10 @@ export function endKeyChange(
   });
 }
 
-/** Returns which old key running pods may still depend on: the CA, or `sa`, the key that signs tokens. `end-key-change` looks for such pods. */
+/**
+ * Returns which old key running pods may still depend on: the CA, or `sa`, the key that signs the tokens of service accounts. The step
+ * `end-key-change` looks for such pods.
+ */
 function oldKeyThatPodsMayUse(keys: KeyState): "ca" | "sa" | undefined {
   const { replacement: rotation } = keys;
   if (!isRotationUnderWay(rotation)) return undefined;

@@ -14,7 +14,7 @@ parse_user_commands() {
   mapfile -t commands <<<"$1"
   for command in "${commands[@]}"; do
     script=$(jq -r .run <<<"$command") extglob=+O
-    # A script may turn extglob on with `shopt`, but `bash -n` runs nothing. So the option is on (-O) if the script mentions it, else off (+O).
+    # A script may turn extglob on with `shopt`, but `bash -n` runs nothing. So extglob is on (-O) if the script mentions it, else off (+O).
     [[ $script != *extglob* ]] || extglob=-O
     # bash's messages decide, because its exit code is 0 after an error inside [[ ]]. Warnings and unprintable characters are dropped.
     complaint=$(LC_ALL=C bash --norc "$extglob" extglob -n <<<"$script" 2>&1 | sed -n '/warning: /d; s/^bash: //p' | tr -cd '\n -~') || true
