@@ -15,7 +15,7 @@ const doubtfulProblems: readonly ClusterProblem[] = [
 ];
 
 /**
- * Returns the hosts to ask again. A host that did not answer is asked again unless it is known to be down. The hosts that did answer are
+ * Returns the hosts to ask again. A host whose login timed out is asked again unless it is known to be down. The hosts that did answer are
  * only asked again if a problem is doubtful, which means that slowness alone may have caused it.
  *
  * @param status the cluster's status after the first round of questions.

@@ -14,7 +14,7 @@ pull_images() {
 
 # fetch_image IMAGE: pulls the image and flushes it to the disk, or ends the step.
 fetch_image() {
-  # `from` and `more_advice` are only for the error message. It names the place from which this host pulls.
+  # `from` and `more_advice` are only for the error message, which names the place from which this host pulls.
   local from="its registry" more_advice=''
   if [[ -n ${REGISTRY_MIRROR:-} ]]; then from="the mirror (mirror.images)" more_advice=$MIRROR_ADVICE; fi
   # The step configure-registries records the files that it writes in this baseline. A line `file` means the setting `registries` is used.
