@@ -16,10 +16,11 @@ export function timersOf(spec: Pick<Spec, "failover" | "kubernetes">): Timers {
   };
   // If the user has set any time of the leader election, the preset sets none, so the lease falls back to Kubernetes' default.
   const electionTimers = hasUsersElectionTimes(spec) ? defaultTimers : preset;
-  const usersLease = spec.kubernetes.kubelet["nodeLeaseDurationSeconds"];
+  const usersNodeLease = spec.kubernetes.kubelet["nodeLeaseDurationSeconds"];
   return {
     // The kubelet takes 0, like an empty value, for its default.
-    lease: usersLease === undefined ? preset.lease : Number(usersLease) || defaultTimers.lease,
+    lease:
+      usersNodeLease === undefined ? preset.lease : Number(usersNodeLease) || defaultTimers.lease,
     grace: usersSeconds("controllerManager", "node-monitor-grace-period") ?? preset.grace,
     toleration:
       usersSeconds("apiServer", "default-unreachable-toleration-seconds") ?? preset.toleration,

@@ -30,12 +30,15 @@ export function groupOf(inventory: Inventory, claim: string): readonly LocalVolu
   let group = [first];
   // Each round adds the other claims of the group's pods, until the group stops growing.
   for (;;) {
-    const tied = new Set([claim, ...podsOf(inventory, group).flatMap(({ claims }) => claims)]);
-    const wider = inventory.volumes.filter(
-      (volume) => volume.node === first.node && tied.has(volume.claim),
+    const claimsOfGroup = new Set([
+      claim,
+      ...podsOf(inventory, group).flatMap(({ claims }) => claims),
+    ]);
+    const grownGroup = inventory.volumes.filter(
+      (volume) => volume.node === first.node && claimsOfGroup.has(volume.claim),
     );
-    if (wider.length === group.length) return wider;
-    group = wider;
+    if (grownGroup.length === group.length) return grownGroup;
+    group = grownGroup;
   }
 }
 

@@ -68,11 +68,11 @@ interface ChangedChart {
 function changedCharts({ state, wanted: { addons, charts } }: Situation): ChangedChart[] {
   // The pod network can be a chart too. The step `addons` installs it, and records it in `CNI_CHART`.
   const network = JSON.parse(state.applied("addons")?.CNI_CHART ?? "{}") as Partial<Addon>;
-  const applied = [network, ...appliedAddons(state).summaries];
+  const previousAddons = [network, ...appliedAddons(state).summaries];
   const wantedCharts = [charts?.network ?? [], [...(charts?.addons.values() ?? [])]].flat();
   return wantedCharts.flatMap((chart): ChangedChart[] => {
     const { name, namespace, release } = chart.applied;
-    const before = applied.find(
+    const before = previousAddons.find(
       (addon) => addon.release?.name === release?.name && addon.namespace === namespace,
     );
     if (before === undefined) return [{ name, chart, change: "install" }];

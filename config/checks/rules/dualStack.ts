@@ -34,9 +34,9 @@ export function ipv6SizeProblems({
   const { podSubnet, serviceSubnet } = ipv6;
   const problems: Problem[] = [];
   // kubeadm lets a node's prefix be at most 16 bits longer than the pod subnet's. With a /64 for each node, the largest subnet is a /48.
-  const largest = ipv6NodeMaskOf(kubernetes) - 16;
-  if (new Netmask(podSubnet).bitmask < largest) {
-    const message = `${podSubnet} is too large; kubeadm accepts at most a /${largest}`;
+  const shortestPrefix = ipv6NodeMaskOf(kubernetes) - 16;
+  if (new Netmask(podSubnet).bitmask < shortestPrefix) {
+    const message = `${podSubnet} is too large; kubeadm accepts at most a /${shortestPrefix}`;
     problems.push({ path: "network.ipv6.podSubnet", message });
   }
   const { bitmask } = new Netmask(serviceSubnet);

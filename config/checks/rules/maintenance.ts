@@ -20,10 +20,10 @@ function existingEtcdProblems({ hosts, etcd }: Settings<"hosts" | "etcd">): Prob
     .filter(({ host }) => host.gone || host.maintenance);
   // The problem is reported at the first node in maintenance. If all unavailable nodes are gone instead, this rule has nothing to say.
   const first = unavailable.find(({ host }) => host.maintenance);
-  const { length } = etcd.endpoints;
-  if (first === undefined || length - unavailable.length >= quorumOf(length)) return [];
+  const { length: memberCount } = etcd.endpoints;
+  if (first === undefined || memberCount - unavailable.length >= quorumOf(memberCount)) return [];
   const names = unavailable.map(({ host }) => host.name).join(", ");
-  const message = `without ${names}, only ${length - unavailable.length} of the ${length} members in etcd.endpoints would be available, but etcd needs quorum; end the maintenance of a host first, or move its member`;
+  const message = `without ${names}, only ${memberCount - unavailable.length} of the ${memberCount} members in etcd.endpoints would be available, but etcd needs quorum; end the maintenance of a host first, or move its member`;
   return [{ path: `${first.path}.maintenance`, message }];
 }
 
