@@ -15,7 +15,7 @@ export interface ControlPlaneNodeArgs {
   readonly spec: NodeSpec;
   /** The node's machine, with its packages and images installed. */
   readonly host: Host;
-  /** The step that has put the cluster's keys on the host. `kubeadm init` needs the same keys, so that step comes much earlier. */
+  /** The step that has put the cluster's keys on the host. It is created outside this component, because `kubeadm init` needs it too. */
   readonly secretsInstalled: remote.Command;
 }
 
@@ -23,12 +23,12 @@ export interface ControlPlaneNodeArgs {
  * A member of the control plane: an API server, a controller manager, a scheduler and, with stacked etcd, an etcd member.
  *
  * The component runs `kubeadm join` after the resources of `opts.dependsOn`. The join does nothing on a host that is a member already,
- * such as the host that has run `kubeadm init`. resources/kubernetes/controlPlaneUpdates.ts updates running nodes before any join.
+ * such as the host that has run `kubeadm init`. This component does not update a running node: controlPlaneUpdates.ts does that.
  */
 export class ControlPlaneNode extends pulumi.ComponentResource implements JoinedNode {
   readonly spec: NodeSpec;
   readonly host: Host;
-  /** The join. Whatever needs this node depends on this Command. */
+  /** The Command that runs `kubeadm join`. Resources that need this node depend on this Command. */
   readonly joined: remote.Command;
   /** The UID of the node's Node object. */
   readonly uid: pulumi.Output<string>;

@@ -1,8 +1,8 @@
-// Builds the shell text of the preflight, the step that checks a host before anything is installed there. Pulumi's state has this text
-// twice for each host, so whatever cannot run on that host is cut out.
+// Builds the shell text of the preflight, the step that checks a host before anything is installed there. Pulumi's state stores this text
+// twice for each host. To keep the state small, the code that would never run on a host is cut out of that host's text.
 import { withoutComments } from "./compact";
 
-/** The files of every preflight, in the order in which they are read. */
+/** The scripts of every preflight, in the order in which they are joined. "lib" stands for lib.sh below components/scripts/. */
 const preflightFiles = [
   "lib",
   "peers",
@@ -15,11 +15,11 @@ const preflightFiles = [
   "preflight-warnings",
   "preflight",
 ];
-/** Files that only run on a host with the parameter `ADOPT`. */
+/** The scripts that only a host with the parameter `ADOPT` needs: a host of an existing cluster that the stack takes over. */
 const adoptionFiles = ["etcd-service", "settings-digest", "adoptee"];
-/** On every other host, these two functions take the place of those files. */
+/** On every other host, these stubs replace the two functions of `adoptionFiles` that the other scripts call. */
 const withoutAdoption = "is_adoptee() { false; }\nhas_changed_since_adopt() { false; }\n";
-/** Of these files, a preflight only gets the functions, and none of the other lines. */
+/** From these scripts, a preflight only gets the function definitions, without the lines between them. */
 const libraries = ["versions", "debian", "local-volumes"];
 
 /** Matches a function of several lines, as shfmt writes it. */
@@ -34,8 +34,8 @@ const guardedCall = /^ +\[\[ (?:-z \$(\w+)|\$(\w+) == (\w+)) \]\] \|\| \w+(?: (?
  * Returns the shell text of a preflight, without the calls that it would skip with these parameters, and without the functions that
  * nothing calls. For example, `[[ $ROLE == worker ]] || check_ports` becomes `:` on a worker.
  *
- * @param script reads a script by its name.
- * @param parameters all parameters that the preflight gets. A value that is not known yet leaves nothing out.
+ * @param script returns the text of the script with this name.
+ * @param parameters all parameters that the preflight gets. A call stays if its parameter is a Pulumi output, whose value is not known yet.
  */
 export function preflightText(
   script: (name: string) => string,
@@ -47,13 +47,14 @@ export function preflightText(
     parameters["ADOPT"] === undefined ? withoutAdoption : adoptionFiles.map(read).join(""),
     ...preflightFiles.map(read),
   ].join("");
-  // A script declares an optional parameter as "${NAME:=}", so such a parameter is empty if it is missing. The value of any other variable
-  // is unknown, because the script may set it.
+  // A script declares an optional parameter as "${NAME:=}", so such a parameter is empty if it is not given. Any other variable that is not
+  // in `parameters` has an unknown value, because the script itself may set it.
   const isOptional = (name: string): boolean => wholeText.includes(`"\${${name}:=}"`);
   const knownValueOf = (name: string): unknown =>
     parameters[name] ?? (isOptional(name) ? "" : undefined);
   const withoutSkippedCalls = wholeText.replace(
     guardedCall,
+    // A line of the form `-z $NAME` sets `testedIfEmpty`. A line of the form `$NAME == word` sets `compared` and `word`.
     (line, testedIfEmpty: string | undefined, compared: string, word: string) => {
       const isSkipped =
         testedIfEmpty === undefined
@@ -65,7 +66,7 @@ export function preflightText(
   return withoutUnusedFunctions(withoutSkippedCalls);
 }
 
-/** Removes the functions that neither `run_step` nor the lines outside of functions name, directly or through other functions. */
+/** Removes the functions that are never reached from `run_step`, the entry point (lib.sh), or from the lines outside of functions. */
 function withoutUnusedFunctions(text: string): string {
   const functions = new Map(
     [...text.matchAll(functionDefinition)].map(([all, name]) => [name, all]),

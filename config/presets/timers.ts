@@ -1,4 +1,5 @@
-// Works out how soon a cluster reacts to a dead node, from the setting `failover` and the user's own arguments.
+// Works out how soon a cluster reacts to a dead node. The setting `failover` chooses a preset of timers: Kubernetes' defaults, or shorter
+// ones with `fast`. The user's own arguments for the control plane, and settings for the kubelet, override the preset.
 import { defaultTimers, fastTimers, hasFastFailover, type Timers } from "../facts/failover";
 import type { Spec } from "../schema/spec";
 import { usersArgumentsOf } from "./arguments";
@@ -6,7 +7,7 @@ import type { Component } from "./controls";
 
 const secondsPerUnit: Readonly<Record<string, number>> = { h: 3600, m: 60, s: 1, ms: 0.001 };
 
-/** The timers that hold with these settings: the user's values where there are any, and otherwise the values of `failover`. */
+/** Returns the timers that are in effect, in seconds. The type {@link Timers} explains each. */
 export function timersOf(spec: Pick<Spec, "failover" | "kubernetes">): Timers {
   const preset = hasFastFailover(spec) ? fastTimers : defaultTimers;
   const usersSeconds = (component: Component, name: string): number | undefined => {
@@ -14,11 +15,11 @@ export function timersOf(spec: Pick<Spec, "failover" | "kubernetes">): Timers {
       usersArgumentsOf(spec, component).findLast(([argumentName]) => argumentName === name) ?? [];
     return value === undefined ? undefined : secondsIn(value);
   };
-  // If the user has set any time of the leader election, the preset sets none, so the lease falls back to Kubernetes' default.
+  // If the user has set any of the leader election's three times, the preset is not applied to them. Kubernetes' default then holds.
   const electionTimers = hasUsersElectionTimes(spec) ? defaultTimers : preset;
   const usersNodeLease = spec.kubernetes.kubelet["nodeLeaseDurationSeconds"];
   return {
-    // The kubelet takes 0, like an empty value, for its default.
+    // `lease` is the duration of a node's Lease. The kubelet treats 0 and an empty value as "use the default".
     lease:
       usersNodeLease === undefined ? preset.lease : Number(usersNodeLease) || defaultTimers.lease,
     grace: usersSeconds("controllerManager", "node-monitor-grace-period") ?? preset.grace,
@@ -32,7 +33,7 @@ export function timersOf(spec: Pick<Spec, "failover" | "kubernetes">): Timers {
   };
 }
 
-/** Whether the user has set one of the three times of the leader election. They must fit each other, so we then set none of them. */
+/** Whether the user has set one of the leader election's three times. The three must fit each other, so kubeadm-ha then sets none. */
 export function hasUsersElectionTimes(spec: Pick<Spec, "kubernetes">): boolean {
   return usersArgumentsOf(spec, "controllerManager").some(([name]) =>
     /^leader-elect-(lease-duration|renew-deadline|retry-period)$/.test(name),

@@ -7,7 +7,7 @@ type File = readonly [path: string, text: string];
 
 /** Reads one host as root over SSH, for `kubeadm-ha adopt`. It caches the files that it has read, in memory only. */
 export class HostReader {
-  /** The files that match each pattern. Promises are cached, so that checks which run at the same time share one read. */
+  /** The files that match each shell pattern, such as `/etc/*.conf`. Promises are cached, so that concurrent checks share one read. */
   private readonly files = new Map<string, Promise<readonly File[]>>();
 
   /** @param run runs a script as the login user. */
@@ -16,7 +16,10 @@ export class HostReader {
     private readonly run: (script: string) => Promise<SshResult>,
   ) {}
 
-  /** Returns the host under a name, which error messages use. The name is only known once the cluster's Nodes have been read. */
+  /**
+   * Returns the object through which adopt's checks read this host's files, and run read-only steps there (`inspect`). Error messages use
+   * the name. The constructor cannot take the name, which is only known once the cluster's Nodes have been read.
+   */
   as({ name, address, role }: Pick<FoundHost, "name" | "address" | "role">): FoundHost {
     const shell = { name, user: this.login.user, run: this.run };
     return {
@@ -32,7 +35,7 @@ export class HostReader {
     shell: HostShell,
     patterns: readonly string[],
   ): Promise<Map<string, string>> {
-    // Only absolute paths are read, so a caller may pass "". A line break would make two patterns of one.
+    // Anything but an absolute path is skipped, so a caller may pass "". So is a pattern with a line break, which would count as two.
     const wanted = [...new Set(patterns)].filter((pattern) => /^\/[^\n\0]*$/.test(pattern));
     const missing = wanted.filter((pattern) => !this.files.has(pattern));
     if (missing.length > 0) {

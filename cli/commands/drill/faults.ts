@@ -25,7 +25,7 @@ export const faults = {
   node: "takes a node away until Kubernetes has replaced its pods",
 } as const;
 
-/** In seconds: long enough for elections and health checks, and too short for Kubernetes to evict a pod. */
+/** The usual seconds of a fault: long enough for elections and health checks, and too short for Kubernetes to evict a pod. */
 export const shortFault = 30;
 
 /** In seconds. A step on a host is ended after an hour, so a fault must be shorter. */
@@ -38,8 +38,10 @@ export type Fault = keyof typeof faults;
 export interface PlannedFault {
   readonly host: string;
   /**
-   * The parameters of the step `begin-drill`. `TARGET` is the service or static pod that is stopped or killed. `PEERS` has the addresses
-   * from which the actions `isolate` and `remove` disconnect the host. `remove` also cuts off the host's pods, as a loss of power would.
+   * The parameters of the step `begin-drill`. `ACTION` is one of:
+   * - `stop` or `kill`: ends the service or static pod `TARGET`.
+   * - `isolate`: disconnects the host from the addresses in `PEERS`, and stops the service `TARGET` if there is one.
+   * - `remove`: like `isolate`, but also cuts off the host's pods, as a loss of power would.
    */
   readonly parameters: Pick<Values<"begin-drill">, "ACTION" | "TARGET" | "PEERS">;
   /** After how many seconds the host ends the fault. */
@@ -50,7 +52,7 @@ export interface PlannedFault {
  * Chooses the host for a fault.
  *
  * @param node the node that the fault `node` takes away.
- * @throws Failure if the cluster is not healthy, does not have this part, or could not do without it.
+ * @throws Failure if the cluster is not healthy, lacks the component that is to fail, or could not do without that component.
  */
 export function planFault(fault: Fault, spec: Spec, status: Status, node = ""): PlannedFault {
   requireHealth(status);
@@ -63,6 +65,7 @@ export function planFault(fault: Fault, spec: Spec, status: Status, node = ""): 
     seconds: faultSecondsOf(fault, spec),
   });
   const disconnect = (host: string, action: Action): PlannedFault => {
+    // A `Part` is one load balancer, API server or etcd member in the status. It has the name of its host.
     const runsOneOf = (parts: readonly Part[]): boolean => parts.some(({ name }) => name === host);
     if (runsOneOf(apiServers)) requireSurvivors(apiServers, 1, "API server");
     if (runsOneOf(etcd)) requireSurvivors(etcd, quorum, "etcd member");
@@ -79,6 +82,7 @@ export function planFault(fault: Fault, spec: Spec, status: Status, node = ""): 
           "this stack has no virtual IP, which another load balancer could take over",
         );
       requireSurvivors(loadBalancers, 1, "load balancer");
+      // `balancer.kind`, haproxy or nginx, is also the name of the service.
       return plan(holder.name, "stop", fault === "virtual-ip" ? "keepalived" : balancer.kind);
     }
     case "api-server":
@@ -131,7 +135,7 @@ function requireHealth({ state, problems, changing }: Status): void {
   );
 }
 
-/** Requires that enough parts work without the one that will fail. Parts in maintenance are no health problem, but cannot take over. */
+/** Throws unless `needed` parts still work after one more has failed. A part in maintenance cannot take over, so it does not count. */
 function requireSurvivors(parts: readonly Part[], needed: number, what: string): void {
   const others = parts.filter(isUp).length - 1;
   if (others >= needed) return;

@@ -1,6 +1,6 @@
-// What `kubeadm-ha plan --live` adds to a plan: the answers of the running cluster and of its hosts. During `pulumi preview`, our Pulumi
-// component has stored the questions in the plan's field `run`. This file asks them, and formats the answers. A "turn" is the time in which
-// a run takes a node out of service, as for a drain or a restart of its kubelet.
+// `kubeadm-ha plan --live` asks the running cluster and its hosts what a run would do to them. During `pulumi preview`, our Pulumi component
+// stores the questions in the plan's field `run`. This file asks these questions, and formats the answers.
+// A "turn" is the time in which a run takes a node out of service, for example to drain the node or to restart its kubelet.
 import type { Plan } from "../../../components/plan/plan";
 import type { Rollout, WrittenPlan } from "../../../components/plan/rollout";
 import type { Spec } from "../../../config/schema/spec";
@@ -29,8 +29,8 @@ export interface LiveAnswers {
   /** The objects that are newer than the snapshot. Only there if the run restores a snapshot. */
   readonly restore?: RestorePreview | undefined;
   /**
-   * The Ingresses that Traefik would treat differently than ingress-nginx does. Only there if Traefik serves their class `nginx`: always
-   * with `ingress.nginxClass: beside`, and with `ingress.nginxClass: instead` only if the run changes Traefik.
+   * The Ingresses of the class `nginx` that Traefik would treat differently than ingress-nginx does. The setting `ingress.nginxClass` lets
+   * Traefik serve that class. With its value `beside`, this field is always there. With `instead`, it is there if the run changes Traefik.
    */
   readonly ingresses?: readonly IngressFinding[] | undefined;
   /** The packages, images and archives that the hosts cannot get (gaps). Only there if the run downloads from a mirror, or rolls back. */
@@ -65,7 +65,7 @@ export async function answersFor(
   return { ...answers, downloads: await withProgress("asking the hosts", gapsOf(run, options)) };
 }
 
-/** Whether the run would not reach its end. */
+/** Whether an answer shows an obstacle at which `pulumi up` would stop. */
 export function stopsTheRun({
   live,
   rollback = [],
@@ -83,7 +83,7 @@ export function sectionsOf(
 ): [string, string[]][] {
   const { live, rollback, restore, ingresses, downloads, actions = [] } = plan;
   const sections: [string, string[]][] = [];
-  // A restore stops pods without any turn. The text for an empty preview would wrongly say that no application is interrupted.
+  // A restore stops pods without any turn. An empty preview is then left out, because its text says "no application is interrupted".
   const restores = actions.some(({ kind }) => kind === "restore");
   const wouldMislead = restores && live !== undefined && isEmptyPreview(live);
   if (live && !wouldMislead) sections.push(["In the running cluster", turnLines(live)]);
@@ -105,15 +105,14 @@ async function askAboutTurns(
   const emptyPreview: TurnPreview = { turns: [], volumes: [], unfinished: [] };
   if (rollout.turns.length + leaving.length + lost.length === 0) return emptyPreview;
   const { spec, hosts } = await connect();
-  // Several steps may restart the same kubelet. The map keeps such equal turns only once.
+  // Several steps may give a node the same turn, for example to restart its kubelet. The map removes these duplicates.
   const uniqueTurns = new Map(
     rollout.turns.map(({ node, kind, kubelet }) => [
       JSON.stringify([node, kind, kubelet]),
       { nodes: [node], kind, kubelet },
     ]),
   );
-  // The cluster is asked twice, because the nodes that stay (`rules.turns`) and the nodes that leave (`rules.removal`) have different
-  // rules.
+  // The cluster is asked twice, because different rules apply: `rules.turns` to the nodes that stay, and `rules.removal` to those that leave.
   const answerAboutUpdates =
     uniqueTurns.size === 0
       ? emptyPreview
@@ -130,6 +129,7 @@ async function askAboutTurns(
 }
 
 function turnLines(preview: TurnPreview): string[] {
+  // The callback words the advice on how to allow the interruption of the named applications.
   return previewLines(
     preview,
     (names) => `set kubernetes.rollout.mayInterrupt: [${names.join(", ")}]`,

@@ -6,14 +6,19 @@ import type { StackHosts } from "../../shared/hosts/stackHosts";
 
 /** Something in the cluster that the previous minor version does not support. */
 export interface RollbackFinding {
-  /** An object as `kubernetes.rollback.accept` names it, or what was not checked. */
+  /** The affected object, spelled as in the setting `kubernetes.rollback.accept`. For `unchecked`, the things that were not checked. */
   readonly name: string;
-  /** A finding that `blocks` stops the rollback. It is `accepted` instead if `kubernetes.rollback.accept` names it. */
+  /**
+   * - `blocks`: the object stops the rollback.
+   * - `accepted`: the object would stop the rollback, but `kubernetes.rollback.accept` lists it.
+   * - `restarts`: the rollback may replace the object's pods. This is only a warning.
+   * - `unchecked`: a check could not run. This is only a warning.
+   */
   readonly effect: "blocks" | "accepted" | "restarts" | "unchecked";
   readonly why: string;
 }
 
-/** Runs the check with which the rollback will begin. @throws Failure */
+/** Runs the step with which a rollback begins, on the host and with the parameters that the plan has stored. @throws Failure */
 export async function askAboutRollback(
   hosts: Pick<StackHosts, "run">,
   { host, values }: Question<"check-rollback">,

@@ -14,8 +14,9 @@ export interface EtcdAlarm {
   readonly host: string | undefined;
 }
 
-/** The alarms that etcd's members report, each once. */
+/** Returns the alarms that etcd's members report, without duplicates. @param answers what each host has reported, by the host's name. */
 export function etcdAlarmsOf(answers: Answers): readonly EtcdAlarm[] {
+  // `etcd` has the `id` and the `errors` of the host's member. Both are missing if the host has no member, or has not answered.
   const members = [...answers.keys()].map((host) => ({ host, ...factsOf(answers, host).etcd }));
   const alarms = new Map<string, EtcdAlarm>();
   for (const error of members.flatMap(({ errors = [] }) => errors)) {
@@ -27,7 +28,7 @@ export function etcdAlarmsOf(answers: Answers): readonly EtcdAlarm[] {
   return [...alarms.values()];
 }
 
-/** Returns the messages of the problem EtcdAlarm. The alarm NOSPACE is left to the problem EtcdSpaceLow. */
+/** Returns a message for each alarm, which `status` lists under the code EtcdAlarm. NOSPACE is skipped: the code EtcdSpaceLow covers it. */
 export function etcdAlarmProblems({ answers }: Observations): readonly string[] {
   return etcdAlarmsOf(answers)
     .filter(({ alarm }) => alarm !== "NOSPACE")
@@ -39,6 +40,7 @@ export function etcdAlarmProblems({ answers }: Observations): readonly string[] 
           `see what \`kubeadm-ha logs ${raised.host ?? "HOST"} etcd\` says about the alarm`,
         );
       }
+      // `failureText` joins a problem and its fix. The fix here says how to find the damaged member, so it is only given for an unknown host.
       return failureText(
         `etcd refuses all writes, because the data of ${member} differ from those of the other members (alarm CORRUPT)`,
         raised.host === undefined

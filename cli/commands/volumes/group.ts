@@ -1,4 +1,5 @@
-// Finds the local volumes that `kubeadm-ha volumes` must move together: a pod can only run on a node that has all its volumes.
+// Finds the groups of local volumes that `kubeadm-ha volumes` must move together: a pod can only run on a node that has all its volumes.
+// A claim is a PersistentVolumeClaim, written `NAMESPACE/NAME`. The `Inventory` has the cluster's local volumes, pods and unfinished moves.
 import { Failure } from "../../../config/common/failure";
 import { claimsOf, type Inventory, type Move, type PodWithClaims } from "./claims";
 import type { LocalVolume } from "./volume";
@@ -15,8 +16,8 @@ export function podsOf({ pods }: Inventory, volumes: readonly LocalVolume[]): Po
 }
 
 /**
- * Returns a claim's volume, and all volumes on its node that pods tie to that volume. For example, a pod with the claims a and b, and
- * another pod with b and c, make a group of all three.
+ * Returns the group of a claim: its volume, and the volumes on the same node that must move with it. For example, if one pod uses the
+ * claims a and b, and another pod uses b and c, all three are one group.
  *
  * @throws Failure if the claim has no local volume.
  */
@@ -42,7 +43,7 @@ export function groupOf(inventory: Inventory, claim: string): readonly LocalVolu
   }
 }
 
-/** Returns one claim of each group on a node. Groups whose move away from that node is unfinished come first. */
+/** Returns one claim of each group on a node, to stand for its group. Groups with an unfinished move away from that node come first. */
 export function oneClaimPerGroupOn(inventory: Inventory, node: string): string[] {
   const groups = inventory.moves
     .filter(({ from }) => from === node)
@@ -54,12 +55,13 @@ export function oneClaimPerGroupOn(inventory: Inventory, node: string): string[]
   return groups.flatMap(([claim]) => claim ?? []);
 }
 
-/** Whether the PersistentVolume of a moving claim names this node. */
+/** Whether the claim's PersistentVolume is on this node. During a move, this tells whether the claim points to the source or the target. */
 export function isBoundTo({ volumes }: Inventory, node: string, claim: string): boolean {
   return volumes.some((volume) => volume.claim === claim && volume.node === node);
 }
 
-/** The claims of a move that the user has deleted meanwhile. */
+/** Returns the claims of a move that the user has deleted since the move began. */
 export function deletedClaimsOf({ claims }: Inventory, { volumes }: Move): string[] {
+  // `claims` has the UIDs of the existing claims. `object` is the PersistentVolume, whose `claimRef` has the UID of its claim.
   return claimsOf(volumes.filter(({ object }) => !claims.has(object.spec.claimRef?.uid ?? "")));
 }

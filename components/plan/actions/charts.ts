@@ -1,5 +1,6 @@
-// Writes the lines and warnings of a plan about Helm charts: which hooks run, and where Helm itself could give another result. addons.ts
-// has the lines about the charts' objects.
+// Writes the lines ("actions") and warnings of a plan about Helm charts: which hooks run, and where Helm itself could give another result.
+// kubeadm-ha renders and applies charts without Helm. addons.ts has the lines about the charts' objects.
+// A `Situation` has what earlier runs have applied (`state`), and what the stack file asks for (`wanted`).
 import type { KnownChart } from "../../../config/charts/renderCharts";
 import { splitFix, type Objection } from "../../../config/common/failure";
 import type { ListedObject } from "../../../config/sources/addonContents";
@@ -20,6 +21,7 @@ export function hookActions(situation: Situation): Action[] {
   );
   const removalActions = removedCharts(situation).flatMap(({ name, titles, runs }) => {
     const text = `RUN THE UNINSTALL HOOKS of the chart ${name}, which may delete data: ${titles}`;
+    // The empty list says that the action concerns no particular host.
     return runs ? action("delete", text, [], { erases: true }) : [];
   });
   return [...changeActions, ...removalActions];
@@ -34,7 +36,7 @@ function changeHookActions({ name, chart, change }: ChangedChart, hasCluster: bo
   const texts: string[] = [];
   if (hooks.length > 0)
     texts.push(`run the ${change} hooks of the chart ${name}: ${hookTitlesOf(hooks)}`);
-  // In a running cluster, Helm may already have installed a chart that is new to the stack. The step then upgrades Helm's release.
+  // A chart that is new to the stack may already be in the cluster, installed with Helm. The run then upgrades that release.
   const mayTakeOver = change === "install" && hasCluster;
   const upgradeHooks = hooksOf("upgrade");
   if (mayTakeOver && upgradeHooks.length > 0) {
@@ -47,6 +49,7 @@ function changeHookActions({ name, chart, change }: ChangedChart, hasCluster: bo
 
 /** Warns of the uninstall hooks that a removal skips, and of what Helm could render differently in a new or changed chart. */
 export function chartWarnings(situation: Situation): Objection[] {
+  // A caution is a text about such a difference from Helm. `splitFix` separates its problem from its advice.
   const cautions = changedCharts(situation).flatMap(({ chart }) => chart.cautions);
   const skipped = removedCharts(situation).filter(({ runs }) => !runs);
   return [
@@ -66,11 +69,12 @@ interface ChangedChart {
 
 /** Finds the charts that this run installs or upgrades. A chart is recognized by the name and the namespace of its release. */
 function changedCharts({ state, wanted: { addons, charts } }: Situation): ChangedChart[] {
-  // The pod network can be a chart too. The step `addons` installs it, and records it in `CNI_CHART`.
+  // The pod network can be a chart too. The state has the chart that was last applied in the parameter `CNI_CHART` of the step `addons`.
   const network = JSON.parse(state.applied("addons")?.CNI_CHART ?? "{}") as Partial<Addon>;
   const previousAddons = [network, ...appliedAddons(state).summaries];
   const wantedCharts = [charts?.network ?? [], [...(charts?.addons.values() ?? [])]].flat();
   return wantedCharts.flatMap((chart): ChangedChart[] => {
+    // `chart.applied` is the wanted add-on, in the form in which this run sends it to the hosts.
     const { name, namespace, release } = chart.applied;
     const before = previousAddons.find(
       (addon) => addon.release?.name === release?.name && addon.namespace === namespace,
@@ -78,7 +82,7 @@ function changedCharts({ state, wanted: { addons, charts } }: Situation): Change
     if (before === undefined) return [{ name, chart, change: "install" }];
     // An add-on with `bootstrap: true` is only installed once, and never upgraded.
     const isLeftAlone = addons.some((addon) => addon.bootstrap && addon.release === release);
-    // If the chart was a bootstrap until now, the state does not know which revision the cluster has.
+    // If the add-on had `bootstrap: true` until now, the state does not know which revision the cluster has, so it counts as changed.
     const isSame = !before.bootstrap && before.release?.revision === release?.revision;
     return isSame || isLeftAlone ? [] : [{ name, chart, change: "upgrade" }];
   });

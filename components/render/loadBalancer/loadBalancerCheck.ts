@@ -1,7 +1,7 @@
 // Builds the health check of a load balancer. keepalived runs it every second, and gives the virtual IP up when it fails.
 import { apiServerPort, nginxHealthPort } from "../../../config/facts/ports";
 
-/** The path of the health check on a load balancer host. Only root can write it, because keepalived runs it. */
+/** The path of the health check on a load balancer host. Only root may write the file, because keepalived executes it. */
 export const loadBalancerCheckFile = "/usr/local/lib/kubeadm-ha/check-load-balancer";
 
 /** The settings that the check depends on. */
@@ -25,8 +25,9 @@ export interface BalancerNetwork {
  * Builds a script that succeeds if HAProxy or nginx answers on its host. It does not need the API servers behind the load balancer,
  * because there are none before the cluster is initialized.
  *
- * The script calls itself with the argument `once` for each attempt, so that `timeout` can end the attempt after 2 s (exit code 124), which
- * fails the check. If the connection is refused, it retries for half a second, in which the service may restart.
+ * The script makes up to three attempts within half a second, so that a quick restart of the service does not fail the check. For each
+ * attempt, the script calls itself with the argument `once` under `timeout`. An attempt that hangs for 2 s (exit code 124) fails the check
+ * without a retry.
  *
  * @param network only given if another load balancer can take the virtual IP. The script then also checks the host's network.
  */
@@ -59,12 +60,13 @@ exit 1
 }
 
 /**
- * Builds the shell function `check_network`, which ends the script (docs/develop/design.md#the-virtual-ip). It runs two tests at once:
+ * Builds the shell function `check_network`, which exits the script with its result (docs/develop/design.md#the-virtual-ip). It runs two
+ * tests at the same time:
  *
- * 1. In the background, it fails if the host has the virtual IP, and is cut off from the API servers while a peer is not.
- * 2. In a loop, it fails if the host has lost its own address. A standby would then no longer hear the master, and take the virtual IP
- *    after three missed advertisements. keepalived's `track_src_ip` does not prevent that (keepalived#1847). The loop looks four times a
- *    second, which is in time unless `advertIntervalMs` is below 150.
+ * 1. The test in the background fails if this host has the virtual IP and reaches no API server, while another load balancer reaches one.
+ * 2. The test in the loop fails if this host has lost its own address. A standby without its address no longer hears the master, and would
+ *    take the virtual IP after three missed VRRP advertisements. keepalived's `track_src_ip` does not prevent that (keepalived#1847).
+ *    The loop tests four times a second. That is soon enough unless the setting `advertIntervalMs` is below 150.
  */
 function networkCheck({ virtualIp, port, own, peers, apiServers }: BalancerNetwork): string {
   // curl expands `{a,b}` in a URL into one request for each address.

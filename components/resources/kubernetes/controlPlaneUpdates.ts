@@ -1,5 +1,6 @@
 // Brings running control plane nodes to the Kubernetes version and the settings of the stack file. The nodes change one after the other,
-// and each Command ends only when its node serves again.
+// and each update ends only when its node serves again. `runStep` creates a Command, the Pulumi resource that runs one step on a host.
+// Its `parent` only groups the resource in Pulumi's tree. Its `runsAgainFor` has values whose change makes the step run again.
 import type { remote } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 
@@ -27,7 +28,8 @@ export interface ControlPlaneUpdates {
 /**
  * Updates each control plane node, and renews its certificates. The step does nothing on a host that is not a member yet.
  *
- * @param workersUpdated the workers' updates, which come first in a rollback.
+ * @param previous the Command after which the updates begin.
+ * @param workersUpdated the workers' updates, if they must come first, as in a rollback.
  */
 export function updateControlPlanes(
   cluster: Cluster,
@@ -38,17 +40,18 @@ export function updateControlPlanes(
   // The first update waits for the secrets of all nodes, so that a failure there ends the run before any node has changed.
   const prepared = [...controlPlanes.map((node) => node.secretsInstalled), ...workersUpdated];
   const byNode = new Map<string, remote.Command>();
-  // Some upgrades need a patch release of etcd first. Otherwise `last` is `previous`.
+  // Some upgrades first need a newer patch release of etcd on all nodes. If this one does not, the call returns `previous`.
   let last = installIntermediateEtcd(cluster, previous, prepared);
   for (const node of controlPlanes) {
     const turnAfter = [last, ...prepared, ...(etcd?.joined ?? [])];
-    // `turns.take` puts the checks of the node's applications around the update, and returns the last Command. `byNode` needs the update.
+    // `turns.take` surrounds the update with the checks of the node's applications, and returns the last Command of them all. So the
+    // update itself is stored in `byNode` from within the callback.
     last = turns.take(node.host, "update", turnAfter, (dependsOn) => {
       const updated = runStep(node.host, "update-control-plane", {
         ...updateInputsOf(cluster, node),
         parent: cluster.beforeJoins,
         dependsOn,
-        // The output says whether the update has postponed the verification of kubelets: see `verifyKubelets`.
+        // `verifyKubelets` reads this step's output, which says whether the update has postponed the verification of kubelets.
         publicOutput: kubeadm.verifiesKubelets,
       });
       byNode.set(node.host.name, updated);
@@ -63,8 +66,8 @@ export function updateControlPlanes(
 }
 
 /**
- * Runs the update once more on each node whose entry has its own `cluster` or `patches`, because `kubeadm join` only knows the settings
- * that all nodes share.
+ * Runs the update once more on each node whose entry in the stack file has the settings `cluster` or `patches`. A node that has just joined
+ * lacks them, because `kubeadm join` only knows the settings that all nodes share.
  *
  * @param joined the control plane nodes, in the order of the stack file.
  * @param nodesUpdated a Command that follows the joins and updates of all nodes.
@@ -82,7 +85,7 @@ export function applyOwnSettings(
       resource: "own-settings",
       parameters: updateInputsOf(cluster, node).parameters,
       parent: cluster.afterJoins,
-      // A new UID means that the node has joined again, and so has only the shared settings.
+      // A new UID of the Node object means that the node has joined again, and so has only the shared settings.
       runsAgainFor: { JOINED_AS: joined[index]?.uid ?? "" },
       dependsOn: [last],
     });
@@ -91,8 +94,8 @@ export function applyOwnSettings(
 }
 
 /**
- * Lets each API server verify the kubelets' serving certificates (docs/develop/design.md#api-servers-verify-kubelets-last). An update
- * postpones that setting while kubelets have no such certificates yet, so the update runs once more here.
+ * Lets each API server verify the kubelets' serving certificates (docs/develop/design.md#api-servers-verify-kubelets-last). The first update
+ * postpones that setting while the kubelets lack such certificates. So the update runs once more here, after all nodes are updated.
  *
  * @param nodesUpdated a Command that follows the updates of all nodes.
  * @returns the last Command; `undefined` if kubelets request no serving certificates.
@@ -111,7 +114,7 @@ export function verifyKubelets(
         resource: "verify-kubelets",
         parameters: { ...updateInputsOf(cluster, node).parameters, VERIFY_KUBELETS: "now" },
         parent: cluster.afterJoins,
-        // The step runs again whenever the first update reports anew that it has postponed the setting.
+        // When the first update postpones the setting again, its output changes, and so this step runs again.
         runsAgainFor: { POSTPONED: updated ? outputOf(updated) : "" },
         dependsOn,
       }),
@@ -133,7 +136,7 @@ export function updateInputsOf(
     shownFiles: cluster.shownFiles,
     membersRemoved: cluster.etcd?.membersRemoved ?? "",
     restoreId: cluster.restoreId,
-    // The CAs of an existing etcd are a secret setting. Their digest is not, and a secret would hide all parameters in a preview.
+    // The CAs of an existing etcd are a secret setting. Their digest is marked as public, or a preview would hide all parameters as secret.
     etcdCas: etcdCas && pulumi.unsecret(etcdCas.apply((text) => digestOf(text))),
   });
 }

@@ -10,10 +10,11 @@ import type { JoinedNode } from "./join";
 
 /**
  * Points each control plane node's kubelet and controller manager at the load balancer instead of the node's own API server, one node at
- * a time (docs/develop/design.md#failover). A cluster gets these steps if it has `failover: fast`, or if it had the setting and must switch
- * back.
+ * a time (docs/develop/design.md#failover). The setting `failover: fast` asks for this. Once a node has this step, it keeps the step without
+ * that setting too. The step then points the components back at the node's own API server.
  *
- * @returns the last Command, which is `controlPlanesUpdated` without such steps.
+ * @param controlPlanesUpdated the Command (Pulumi's resource for a step) after which these steps begin.
+ * @returns the last Command, or `controlPlanesUpdated` if no node needs the step.
  */
 export function useLoadBalancer(
   { spec, state, turns, restoreId, afterJoins: parent }: Cluster,
@@ -23,6 +24,7 @@ export function useLoadBalancer(
   let last = controlPlanesUpdated;
   for (const { host, uid, joined } of controlPlanes) {
     const parameters = failoverParameters(spec, host);
+    // FAILOVER_SERVER, the address that the components are to use, is only set with `failover: fast`.
     const isFast = Boolean(parameters.FAILOVER_SERVER);
     const hadStep = state.has(`${host.name}-use-load-balancer`);
     if (!isFast && !hadStep) continue;
@@ -31,8 +33,8 @@ export function useLoadBalancer(
       runStep(host, "use-load-balancer", {
         parameters,
         parent,
-        // The step runs again after a new join and after a restore. It also does when a control plane node begins or ends a maintenance:
-        // that node may miss an upgrade, so the others use their own API servers until it is back.
+        // The step runs again when one of these values changes: after a new join, after a restore of etcd, and when a maintenance begins
+        // or ends. A control plane node in maintenance may miss an upgrade, so the others use their own API servers until it is back.
         runsAgainFor: {
           JOINED_AS: uid,
           RESTORED: restoreId,

@@ -9,7 +9,7 @@ import { hooksOption } from "../../engine/hooks";
 export interface Authority {
   readonly key: pulumi.Output<string>;
   readonly certificate: pulumi.Output<string>;
-  /** The last resource that generates the CA; `undefined` if the user has supplied the CA. */
+  /** The resource of the CA's certificate, for `dependsOn`; `undefined` if the user has supplied the CA. */
   readonly resource?: pulumi.Resource;
 }
 
@@ -23,8 +23,8 @@ export interface LeafArgs {
   readonly use: "client" | "both";
   readonly validityHours: number;
   /**
-   * How long before its end a run renews the certificate. Without this value, the certificate is never replaced, not even when another
-   * argument changes.
+   * How many hours before its expiry a run renews the certificate. Without this value, the certificate is never replaced, not even when
+   * another argument changes.
    */
   readonly earlyRenewalHours?: number;
 }
@@ -45,7 +45,7 @@ export interface CertificatesArgs {
   readonly prefix: string;
   /** The resources that must exist before a certificate is issued. Default: none. */
   readonly after?: readonly pulumi.Resource[];
-  /** Whether a later run may delete them. They then do not inherit a component's protection. Default: false. */
+  /** Whether a later run may delete them, even if the parent has Pulumi's option `protect`. Default: false. */
   readonly isDeletable?: boolean;
 }
 
@@ -58,7 +58,10 @@ export class Certificates {
     return new Certificates({ ...this.args, isDeletable: true });
   }
 
-  /** Returns the options of a resource that must never be replaced: Pulumi ignores its new inputs, and a hook refuses `--replace`. */
+  /**
+   * Returns the options of a resource that must never be replaced. Pulumi ignores changes of its inputs. A resource hook refuses
+   * `pulumi up --replace`, and gives the cluster's identity as the reason. `deletable().permanent()` still allows a run to delete the resource.
+   */
   permanent(): pulumi.CustomResourceOptions {
     const { parent, isDeletable } = this.args;
     return {
@@ -78,7 +81,7 @@ export class Certificates {
     );
   }
 
-  /** An RSA key of 2048 bits, which is never replaced: a stack that has an ECDSA key under this name keeps it. */
+  /** An RSA key of 2048 bits, which is never replaced. If the state already has an ECDSA key under this name, that key stays. */
   rsaKey(name: string): tls.PrivateKey {
     return new tls.PrivateKey(
       this.resourceNameOf(name),
@@ -105,7 +108,7 @@ export class Certificates {
         allowedUses: ["cert_signing", "crl_signing", "digital_signature", "key_encipherment"],
         validityPeriodHours: caValidityHours,
       },
-      // The certificate is never replaced, but an extension of the CA creates another one, and deletes this one.
+      // To extend the CA's validity, a run creates a certificate under a new `certificateName`, and deletes this one.
       this.deletable().permanent(),
     );
     return { key: key.privateKeyPem, certificate: certificate.certPem, resource: certificate };
@@ -159,8 +162,9 @@ export class Certificates {
 }
 
 /**
- * Registers a certificate that only serves as a timer. Pulumi does not know the certificates that kubeadm issues on the control plane
- * nodes, so this one has the same lifetime. When it is due, `pulumi preview` shows its replacement, and the nodes renew their certificates.
+ * Registers a certificate that only serves as a timer for the certificates that kubeadm issues on the control plane nodes, which Pulumi
+ * cannot see. The timer has the same lifetime as those. When it is due, Pulumi replaces it, and so the returned time changes. That change
+ * makes the nodes' updates run again, and they renew their certificates.
  *
  * @param name the prefix of the logical names.
  * @returns the time of the next renewal, in ISO 8601. The nodes renew each certificate that would expire before that time.

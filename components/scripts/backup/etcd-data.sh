@@ -1,5 +1,6 @@
 # shellcheck disable=SC2153 # lib.sh sets STATE
 # Finds out, before a restore, which copies of etcd's data this host has, whether they are intact, and how new they are. It changes no copy.
+# There are three kinds: the member's database, the databases that earlier restores have replaced and put aside, and snapshots.
 # Uses backup/restore.sh (databases_aside, has_space, has_whole_pages).
 # Uses backup/snapshots.sh (can_restore, has_valid_checksum, snapshot_names, snapshot_revision).
 # Uses etcd/etcdctl.sh (etcdctl_at, has_data, serves), lib/lib.sh (as_number), lib/records.sh (pick), lib/wait.sh (wait_until).
@@ -8,9 +9,9 @@ MEMBER_DATABASE=$ETCD_DATA/member/snap/db
 # A running etcd locks its database, so a copy is checked in its place.
 DATABASE_COPY=$STATE/inspected.db
 
-# inspect_etcd_data ADDRESS: prints a line `HOST FROM STATE REVISION` (the layout `etcd-data`) for the member on this host, and for the
-# newest intact snapshot if that is newer. FROM is the value of restore.from for these data. STATE is intact, damaged, empty or unchecked.
-# An unknown REVISION is 0.
+# inspect_etcd_data ADDRESS: prints a line `HOST FROM STATE REVISION` for the member on this host, which listens at ADDRESS. It adds a line
+# for the newest intact snapshot if that is newer. FROM is what the setting restore.from must say to choose these data: `member`, a
+# database's path, or a snapshot's name. STATE is intact, damaged, empty or unchecked. An unknown REVISION is 0.
 inspect_etcd_data() {
   local databases database from result state revision=0 source_revision
   databases=$(member_databases)
@@ -21,18 +22,19 @@ inspect_etcd_data() {
     [[ $database != "${databases%%$'\n'*}" ]] || from=member
     result=$(inspect_database "$database" "$1")
     read -r state revision <<<"$result"
-    # Restored data without any later write are only as new as their source.
+    # A restore raises the revision. If nothing was written since, the data are only as new as the restore's source.
     source_revision=$(revision_before_restore "$database" "$revision")
     revision=${source_revision:-$revision}
     echo "$HOST_NAME $from $state $revision"
-    # The data that such a restore has replaced may be newer, so only then is the next database inspected too.
+    # The next database is the one that this restore has replaced. It is only inspected if nothing was written since, as it may then be newer.
     [[ -n $source_revision ]] || break
   done
   inspect_snapshots "$revision"
 }
 
 # revision_before_restore DATABASE REVISION: prints the revision of the restore's source if the database is restored and unchanged, and
-# otherwise nothing. A restore leaves the file RESTORED_FROM beside the data, with the line `FIRST-REVISION SOURCE-REVISION`.
+# otherwise nothing. A restore leaves the file RESTORED_FROM beside the data, with the line `FIRST-REVISION SOURCE-REVISION`. The database
+# is unchanged if its REVISION is still the first one.
 revision_before_restore() {
   sed -n "s/^$2 //p" "${1%/snap/db}/$RESTORED_FROM" 2>/dev/null || true
 }
@@ -59,8 +61,8 @@ inspect_database() (
     return
   fi
   exec 8<"$file"
-  # The shared lock keeps an etcd that restarts again and again from writing to the file during the check. If etcd has the lock, a copy is
-  # checked instead.
+  # A shared lock keeps a crash-looping etcd from writing to the file during the check. If a running etcd holds the lock, flock fails, and
+  # a copy is checked instead.
   flock -ns 8 || is_open=yes file=$DATABASE_COPY
   if ! can_restore; then
     # This host has no etcdutl.
@@ -82,7 +84,7 @@ copy_open_database() {
 }
 
 # copy_between_writes FILE ADDRESS: tries once to write a consistent DATABASE_COPY. An etcd with quorum keeps writing, so it is asked for a
-# snapshot. Without quorum it may not answer, but it commits what it has applied within 100 ms, and then the file can be copied.
+# snapshot. An etcd without quorum may not answer, but its file stops changing within 100 ms. So the file is copied, and cmp confirms that.
 copy_between_writes() {
   if serves "$2" && ETCDCTL_SECONDS=600 etcdctl_at "$2" --command-timeout=10m snapshot save "$DATABASE_COPY"; then return; fi
   install -m 0600 "$1" "$DATABASE_COPY" && cmp -s "$1" "$DATABASE_COPY"
@@ -92,6 +94,7 @@ copy_between_writes() {
 inspect_snapshots() {
   local name revision
   for name in $(snapshot_names | tac); do
+    # A snapshot's name ends in its revision, as in `-r1234.db`, so older snapshots are skipped without being read.
     [[ $name =~ -r([0-9]+)\.db$ && $(as_number "${BASH_REMATCH[1]}") -gt $(as_number "$1") ]] || continue
     if has_valid_checksum "$SNAPSHOTS/$name" && revision=$(snapshot_revision "$SNAPSHOTS/$name"); then
       echo "$HOST_NAME $name intact $revision"
@@ -103,7 +106,7 @@ inspect_snapshots() {
 # newest_etcd_data < LINES: prints the line of the newest data that are not known to be damaged, or nothing. Among equally new data, it
 # prefers checked data, and then a member's data.
 newest_etcd_data() {
-  # sort takes the highest revision first, then `intact` before `unchecked`, then `member` before a snapshot's name or a path. Damaged data
-  # have the revision 0.
+  # pick (lib/records.sh) drops the lines with the revision 0, which includes all damaged data. sort takes the highest revision first, then
+  # `intact` before `unchecked`, then `member` before a snapshot's name or a path.
   pick etcd-data line revision!=0 | sort -s -k 4,4nr -k 3,3 -k 2,2r | sed -n 1p
 }

@@ -2,11 +2,11 @@
 # Uses endpoint/servers.sh (server_in), host/host-readings.sh (certificate_dates), keys/control-plane-keys.sh (certificate_in).
 # Uses lib/dates.sh (epoch_seconds), lib/lib.sh (as_number, die), lib/schedule.sh (clock_state), node/node.sh (kubelet_certificate_expired).
 
-# future_certificates: prints kubeadm's names for the certificates that are not valid yet, and whose CA's key is on this host. kubeadm
-# itself only lists when certificates end.
+# future_certificates: prints kubeadm's names for the certificates that are not valid yet. kubeadm cannot tell, because it only lists
+# expiry dates. A certificate is left out if this host lacks its CA's key, and so cannot renew it.
 future_certificates() {
   local name file ca
-  # One call of openssl for all certificates shows whether they must be read one by one.
+  # This is a shortcut for the usual case. certificate_dates reads all certificates at once, and its first column is the start of validity.
   [[ -n $(certificate_dates | awk -v now="$EPOCHSECONDS" '$1 > now') ]] || return 0
   # Each line of KUBEADM_CERTIFICATES (keys/control-plane-keys.sh) has a certificate's name, its file, and its CA.
   while read -r name file ca; do
@@ -30,7 +30,7 @@ refuse_wrong_clock() {
     ((server_time > EPOCHSECONDS + day || server_time < EPOCHSECONDS - day)) || return 0
     problem="differs by more than a day from the API servers' clocks"
   fi
-  # If NTP has synchronized this host's clock, the wrong time is not this host's, and the step goes on.
+  # If NTP has synchronized this host's clock, the other clock is the wrong one, and the step goes on.
   [[ $(clock_state) == *NTPSynchronized=yes* ]] || die "this host's clock $problem: it shows $(date -u '+%F %R') UTC; no certificate was renewed" \
     "correct the clock that is wrong (\`kubeadm-ha status\` names it), for example with \`timedatectl set-ntp true\`, then try again"
 }
@@ -45,8 +45,8 @@ api_time() {
     sed -n 's/^date: \([^\r]*\).*/\1/Ip' | epoch_seconds | sort -n | sed -n 2p || true
 }
 
-# stale_components: prints the controller manager and the scheduler if they started before their certificates were renewed. containerd
-# writes config.json when it starts a container, and deletes it when the container has ended.
+# stale_components: prints kube-controller-manager and kube-scheduler, each if it started before its certificate was renewed. A container's
+# start time is the date of its config.json: containerd writes that file at the start, and deletes it when the container has ended.
 stale_components() {
   local name kubeconfig container_file
   for name in controller-manager scheduler; do
@@ -58,15 +58,16 @@ stale_components() {
   done
 }
 
-# was_issued_after KUBECONFIG TIME: succeeds if the kubeconfig's certificate was issued after TIME, and the file not just edited or copied.
+# was_issued_after KUBECONFIG TIME: succeeds if the kubeconfig's certificate was issued after TIME, in seconds since 1970. The file's date
+# alone cannot tell, because an edit or a copy changes it too.
 was_issued_after() {
   local begin end since
   read -r begin end < <(validity_of "$1") && since=$(as_number "$2") || return 1
-  # A file that is dated in the future does not count, because no restart would help.
+  # A file that is dated in the future does not count: it would still seem newer than its component after every restart.
   (($(stat -c %Y "$1") <= EPOCHSECONDS)) || return 1
   # kubeadm dates a certificate's start five minutes before its issue.
   if (($(as_number "$begin") + 300 >= since)); then return 0; fi
-  # kubeadm 1.30 takes the CA's start instead. There only the end tells the time, because it is a year after the issue.
+  # kubeadm 1.30 gives a certificate the start date of its CA. The time of issue then follows from the expiry, which is one year later.
   (($(as_number "${end:-0}") - 365 * 24 * 3600 >= since))
 }
 

@@ -1,5 +1,6 @@
-# Adds a control plane node's static pods, the files that they read, and the cluster's keys to the baseline `update`: the record of what the
-# last update has written (lib/baseline.sh). With the baseline's copies, an update can also undo manual edits that have broken the API.
+# Adds a control plane node's static pods, the files that they read, and the cluster's keys to the baseline of the step `update`. A baseline
+# (lib/baseline.sh) records what a step has written, for `kubeadm-ha drift`, and keeps copies of some files below BASELINE_COPIES.
+# With these copies, an update can also undo manual edits that have broken the API.
 # Uses cluster/cluster.sh (cluster_record, key_copies), control-plane/control-plane-files.sh (reads_changed_files).
 # Uses control-plane/static-pods.sh (add_wanted_files_to_rendered, replace_static_pods, static_pods, without_kubelet, works).
 # Uses keys/control-plane-keys.sh (is_as_installed), lib/baseline.sh (diff_from, to_baseline), lib/commands.sh (run_logged).
@@ -9,11 +10,12 @@
 # This directory has the baseline's copies of the manifests.
 BASELINE_MANIFESTS=$BASELINE_COPIES$MANIFESTS
 
+# control_plane_to_baseline: records the manifests, the files that the static pods read, and the keys. It also repairs kubeadm's keys.
 control_plane_to_baseline() {
   local name wanted used original copy
   for name in $(static_pods); do settings_to_baseline "$MANIFESTS/$name.yaml"; done
-  # WANTED_FILES has the files of the stack file, and USED_FILES the copies that the static pods read. The entry `copy` records that the
-  # first path must equal the second.
+  # The stack file can supply files for the static pods, such as an audit policy. The directory WANTED_FILES has them as supplied, and
+  # USED_FILES has the copies that the pods read. `to_baseline copy A B` records that the file A must equal the file B.
   for wanted in "$WANTED_FILES"/*; do
     used=$USED_FILES/${wanted##*/}
     [[ -f $used ]] || continue
@@ -23,7 +25,7 @@ control_plane_to_baseline() {
   # Each key has an original in our directory, and a copy in kubeadm's. The copy is written again, unless somebody has changed the original.
   while read -r original copy; do
     if is_as_installed "$original"; then
-      # With an empty DRAFT, write_file adds no entry of its own to the baseline.
+      # DRAFT is the baseline that is being written. It is emptied for this call, so that only the entry `copy` below records the file.
       DRAFT='' write_file "$copy" "$(mode_of_copy "$copy")" <"$original" || true
     fi
     to_baseline copy "$copy" "$original"
@@ -37,8 +39,8 @@ refresh_baseline_manifests() {
   for name in $(static_pods); do refresh_baseline_copies "$MANIFESTS/$name.yaml"; done
 }
 
-# undo_manifest_edits: puts back the manifests that somebody has changed or deleted, if no API server answers, because an update needs the
-# API. While the API works, the update replaces the manifests itself, with all its precautions.
+# undo_manifest_edits: if no API server answers, puts back the manifests that somebody has changed or deleted, because an update needs the
+# API. While the API works, this function changes nothing: the update then replaces the manifests itself, with all its precautions.
 undo_manifest_edits() {
   local name file edited=() readers=()
   for name in $(static_pods); do
@@ -48,12 +50,13 @@ undo_manifest_edits() {
     if ! diff_from "$BASELINE_COPIES$file" "$file" &>/dev/null; then
       edited+=("$name")
     elif reads_changed_files "$file"; then
-      # The files that this pod reads are replaced below, too. The pod must restart now, because nothing would show the change afterwards.
+      # This manifest is unchanged, but the pod's files in USED_FILES are outdated, and replace_static_pods replaces them below. The pod must
+      # restart along with the edited ones, because no later check could see that it has read the old files.
       readers+=("$name")
     fi
   done
   ((${#edited[@]} > 0)) || return 0
-  # Reading the cluster's record shows whether any API server answers at the endpoint.
+  # `works` tests this host's API server. Reading the cluster's record, a ConfigMap, tests whether any API server answers at the endpoint.
   if works kube-apiserver || wait_until 30 "the API" cluster_record clusterId; then return; fi
   note "the API does not answer: undoing manual changes of ${edited[*]}"
   # RENDERED is the directory from which new manifests are installed. Here it gets the baseline's manifests.

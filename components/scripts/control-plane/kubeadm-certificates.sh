@@ -14,8 +14,8 @@ OWN_CERTIFICATES="apiserver apiserver-kubelet-client front-proxy-client admin.co
 # This file names the certificates that are being renewed, until the components that use them have been restarted.
 RENEWING_FILE=$STATE/renewing-certificates
 
-# add_certificate_names KUBEADM-CONFIG-FILE: gives the API server a new certificate if the present one lacks a name of CERTIFICATE_NAMES. A
-# name that is no longer wanted is no reason for a new certificate.
+# add_certificate_names KUBEADM-CONFIG-FILE: gives the API server a new certificate if the present one lacks one of the DNS names and
+# addresses in the step's parameter CERTIFICATE_NAMES. A name that is no longer wanted is no reason for a new certificate.
 add_certificate_names() {
   local name names missing=()
   # An array keeps the shell from expanding a name with an asterisk.
@@ -32,9 +32,9 @@ await_api_server_certificate() {
     die "the API server does not use its new certificate" "see /var/log/pods/kube-system_kube-apiserver-$HOST_NAME* on this host, then $RUN_AGAIN"
 }
 
-# issue_component_certificate NAME KUBEADM-CONFIG-FILE: replaces a certificate and its key. kubeadm issues them in another directory,
-# because it does not replace an existing certificate, and an API server cannot start without one. The key is moved first: after an
-# interruption the certificate still lacks the names, so the next run issues both again.
+# issue_component_certificate NAME KUBEADM-CONFIG-FILE: replaces a certificate and its key. kubeadm does not overwrite a certificate, and
+# deleting the old one first could leave the API server unable to start. So kubeadm issues the new pair in another directory.
+# The key is moved into place first. If the step is interrupted then, the old certificate still lacks the names, and the next run starts over.
 issue_component_certificate() {
   rm -rf "$NEW_CERTIFICATES"
   install -d -m 0700 "$NEW_CERTIFICATES"
@@ -76,6 +76,7 @@ renew_kubelet_certificate() {
 # certificates_due END: prints the names of the certificates that are not valid yet, or expire before END (seconds since 1970).
 certificates_due() {
   local name names
+  # `externallyManaged` means that this host lacks the key of the certificate's CA, so kubeadm cannot renew the certificate.
   names=$(kubeadm certs check-expiration -o json 2>>"$LOG" | jq -r --argjson limit "$1" '.certificates[]
     | select((.missing or .externallyManaged) | not) | select((.expirationDate | fromdateiso8601) < $limit) | .name') || names=$OWN_CERTIFICATES
   for name in $(future_certificates); do names+=$'\n'$name; done
@@ -94,15 +95,15 @@ renew_certificates() {
   write_if_changed "$RENEWING_FILE" 0600 "$names"
   note "renewing certificates: ${names//$'\n'/ }"
   for name in $names; do run_logged kubeadm certs renew "$name" "${@:2}"; done
-  # SIGNER_CERTIFICATE exists while the CA is rotated. The kubeconfigs must then trust both CAs, but kubeadm leaves only the signing CA
-  # there.
+  # During a rotation of the CA, which the file SIGNER_CERTIFICATE shows, the kubeconfigs must trust both CAs. kubeadm's renewal leaves only
+  # the signing CA in them, so trust_in_kubeconfigs puts both back.
   if [[ -f $SIGNER_CERTIFICATE ]]; then trust_in_kubeconfigs; fi
 }
 
-# api_server_must_restart: succeeds if the API server needs a restart to get a new loopback certificate. An API server creates that
-# certificate when it starts, for one year up to 1.32 and for three years since. Only from 1.36 on does it restart by itself when the
-# certificate ends. So an older API server is restarted when its serving certificate is renewed, and when the loopback certificate ends
-# within 30 days.
+# api_server_must_restart: succeeds if the API server needs a restart to get a new loopback certificate, which it uses to call itself.
+# An API server creates that certificate at its start, valid for one year (three years since Kubernetes 1.33). From 1.36 on, it restarts by
+# itself when the certificate expires. An older API server is restarted in two cases: its serving certificate is being renewed, or its
+# loopback certificate expires within 30 days.
 api_server_must_restart() {
   { api_server_is_before_1_36 && grep -qsE '^apiserver( |$)' "$RENEWING_FILE"; } || loopback_certificate_ends 30
 }
@@ -122,9 +123,9 @@ loopback_certificate_ends() {
     openssl x509 -noout -checkend $(($(as_number "$1") * 24 * 3600)) 2>>"$LOG") == *"will expire"* ]]
 }
 
-# restart_with_renewed_certificates [NAME...]: ends the controller manager and the scheduler if their certificates were renewed, also by
-# hand. They only read their certificates when they start, and the kubelet starts them again. NAME is a pod that the caller has already
-# restarted.
+# restart_with_renewed_certificates [NAME...]: restarts the controller manager and the scheduler if this step or a user has renewed their
+# certificates, which they only read at their start. It ends their containers, and the kubelet starts new ones. Each NAME is a static pod to
+# skip, because the caller has already restarted it.
 restart_with_renewed_certificates() {
   local name names='' stale
   # The user's static pods may read admin.conf too, as kube-vip does.
@@ -141,5 +142,6 @@ restart_with_renewed_certificates() {
     KUBECONFIG_USER=$(<"$KUBECONFIG_USER_FILE")
     login_user_kubeconfig
   fi
+  # The renewal is complete. end_work flushes the disk, and then deletes the file.
   end_work "$RENEWING_FILE"
 }

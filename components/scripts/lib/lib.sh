@@ -4,19 +4,21 @@
 
 set -Eeuo pipefail
 
+# STATE is the directory of kubeadm-ha's data on this host, and LIBRARY that of its programs.
 STATE=/var/lib/kubeadm-ha
 LIBRARY=/usr/local/lib/kubeadm-ha
 SCRIPTS=$LIBRARY/scripts
 LOG_DIRECTORY=/var/log/kubeadm-ha
+# take_lock points LOG at the step's log file. A step without the lock has no log.
 LOG=/dev/null
 # This file says which cluster owns the host, and under which name and role.
 MARKER=$STATE/marker
 PKI=$STATE/pki
 export LC_ALL=C
 
-# run_step STEP: takes the host's lock and opens the step's log, unless WITHOUT_LOCK is `yes`, and runs main. main gets no standard input,
-# on which the rest of this script may still be arriving. A step that holds the host's lock only succeeds when its work is on the disk:
-# take_lock sets FLUSH_AT_END. A step with the parameter BASELINE also records what it writes, for `kubeadm-ha drift` (baseline.sh).
+# run_step STEP: runs the step's function main. Unless WITHOUT_LOCK is `yes`, it first calls take_lock. That takes the host's lock, opens the
+# step's log, and sets FLUSH_AT_END, so that the step only succeeds once its work is on the disk.
+# A step with the parameter BASELINE also records what it writes, under that name, for `kubeadm-ha drift` (baseline.sh).
 run_step() {
   STEP=$1
   trap 'unexpected "$LINENO" "$BASH_COMMAND"' ERR
@@ -25,14 +27,16 @@ run_step() {
   [[ ${WITHOUT_LOCK:-no} == yes ]] || take_lock
   note "begin"
   [[ -z ${BASELINE:-} ]] || begin_baseline
+  # Bash may be reading this script from standard input, so main must not consume that input.
   main </dev/null
   [[ -z ${BASELINE:-} ]] || save_baseline "$BASELINE"
   [[ ${FLUSH_AT_END:-no} == no ]] || flush_to_disk
   note "end"
 }
 
-# print_text TEXT: prints a message that may quote the cluster, another program or a user's command. A `?` replaces each control character
-# but tabs and line breaks, also in UTF-8, and breaks the tags `<{%…%}>`, which Pulumi would turn into colors.
+# print_text TEXT: safely prints a message that may quote the cluster, another program or a user's command. Control characters become `?`,
+# except tabs and line breaks. The bytes C2 80 to C2 9F are the further control characters of UTF-8. Pulumi would turn a tag `<{%…%}>` into
+# a color, so such tags are broken too.
 print_text() {
   local text=${1//$'\r\n'/$'\n'}
   text=${text//[$'\x01'-$'\x08\x0b'-$'\x1f\x7f']/?}
@@ -61,7 +65,8 @@ note() {
   { printf '%(%T)T ' -1 && print_text "$*"; } >>"$LOG"
 }
 
-# warn WHAT FIX: prints a line that Pulumi shows as a warning where the step's output is public (`warningHook`).
+# warn WHAT FIX: prints a warning as one line, with a tab before the fix. `warningHook` finds such lines in the step's output, and shows them
+# in Pulumi, unless that output is secret.
 warn() {
   print_text "warning $HOST_NAME: $STEP: ${1//[$'\t\n']/ }"$'\t'"${2//[$'\t\n']/ }"
 }
@@ -71,8 +76,8 @@ not_checked() {
   warn "not checked: $1" "$2"
 }
 
-# die WHAT [FIX]: ends the step with a message that names the host. A full file system is reported first, whatever else has failed:
-# programs that cannot write often cannot say so either. A step may name a function in AFTER_FAILURE, which then runs.
+# die WHAT [FIX]: ends the step with a message that names the host. The message also names any full file system, whatever has failed, because
+# a program that cannot write often cannot say so either. If the step has set AFTER_FAILURE to a function's name, that function runs last.
 die() {
   trap - ERR TERM INT HUP
   local full
@@ -110,15 +115,15 @@ unexpected() {
   local line start place="in ${FUNCNAME[1]}"
   line=$(as_number "$1")
   [[ ${BASH_SOURCE[1]:-} != *.sh ]] || place="at ${BASH_SOURCE[1]##*/}:$line"
-  # If several files were joined into one script, FILE_STARTS has `LINE FILE` for each of them (components/programs/bundle.ts), and the last
-  # file that begins before the line is the right one. A script that was compacted has no such list, so there the function's name must do.
+  # If several files were joined into one script, FILE_STARTS has `LINE FILE` for each of them (components/programs/bundle.ts). The loop finds
+  # the last file that begins before the failed line. A minified script has no such list, so its message only names the function.
   for start in "${FILE_STARTS[@]}"; do
     ((line <= $(as_number "${start% *}"))) || place="at ${start#* }:$((line - $(as_number "${start% *}")))"
   done
   die "failed $place: ${2%%$'\n'*} (${FUNCNAME[*]:1})"
 }
 
-# owner: prints `cluster name role` from the host's marker, or nothing if there is no marker.
+# owner: prints `CLUSTER-ID NAME ROLE` from the file MARKER, which has a line KEY=VALUE for each. It prints nothing without that file.
 owner() {
   [[ ! -f $MARKER ]] || sed 's/.*=//' "$MARKER" | xargs
 }

@@ -1,7 +1,7 @@
 # Removes the firewall rules of Kubernetes and of pod networks from a node, for its teardown. Chains, IP sets and tables are deleted by
-# name; the arrays NETWORK_* have the names of all known pod networks (pod-networks.sh). The rules of other programs are never saved and
-# restored, because iptables may not understand the rules of another version, and would restore them with another meaning. The teardown does
-# not run a pod network's own cleanup, because its image may be gone, or may be another image with the same name.
+# name. The arrays NETWORK_* (pod-networks.sh) have the names that the known pod networks use.
+# Two simpler ways are not safe. Saving, filtering and restoring all rules could change the rules of other programs, because iptables may
+# misread what another version has written. And a pod network's own cleanup needs its image, which may be gone or replaced by another.
 # Uses lib/commands.sh (attempt), network/pod-networks.sh (any_of).
 
 # remove_chains: cleans every table of both back ends of iptables. Pods bring their own iptables, which may have chosen another back end
@@ -17,12 +17,12 @@ remove_chains() {
   done
 }
 
-# clean_table PROGRAM TABLE PREFIXES: deletes the chains whose names begin with this regular expression, and the rules that lead to them or
-# have a pod network's comment.
+# clean_table PROGRAM TABLE PREFIXES: deletes the chains whose names begin with the regular expression PREFIXES. From the remaining chains,
+# it deletes the rules that jump to those chains or have a pod network's comment. PROGRAM is a variant of iptables, such as iptables-nft.
 clean_table() {
   local saved chains rules rule
   saved=$("$1-save" -t "$2" 2>>"$LOG") || return 0
-  # In the saved text, `:NAME` declares a chain, and `-A NAME` adds a rule to it. `rules` only has rules of other chains.
+  # In the saved text, `:NAME` declares a chain, and `-A NAME` adds a rule to it. `rules` gets the rules to delete from the remaining chains.
   chains=$(sed -nE "s/^:($3\S*) .*/\1/p" <<<"$saved")
   rules=$(grep -vE "^-A $3" <<<"$saved" |
     grep -E "^-A .*( -[jg] $3[^ \"]*$| --comment \"?$(any_of "${NETWORK_COMMENT_PREFIXES[@]}"))" || true)
@@ -31,20 +31,20 @@ clean_table() {
     [[ -z $rule ]] || change_table "$1" "$2" "-D${rule#-A}"
   done <<<"$rules"
   if [[ -n $chains ]]; then
-    # A node may have thousands of chains, so there is one call for all. They are emptied even if one cannot be deleted.
+    # A node may have thousands of chains, so one call flushes (-F) all, and another deletes (-X) all. If the deletion fails, they stay empty.
     change_table "$1" "$2" "-F ${chains//$'\n'/$'\n'-F }"
     change_table "$1" "$2" "-X ${chains//$'\n'/$'\n'-X }"
   fi
   [[ $1 == *-legacy ]] || remove_unused_hooks "$1" "$2"
 }
 
-# change_table PROGRAM TABLE COMMANDS: runs these lines of iptables commands in one transaction.
+# change_table PROGRAM TABLE COMMANDS: runs these lines of iptables commands in one transaction. `attempt` logs a failure, and goes on.
 change_table() {
   printf '*%s\n%s\nCOMMIT\n' "$2" "$3" | attempt "$1-restore" --wait --noflush
 }
 
-# remove_unused_hooks PROGRAM TABLE: deletes the built-in chains that are empty, or the whole table. nftables creates them with their first
-# rule, and keeps them after their last.
+# remove_unused_hooks PROGRAM TABLE: deletes the empty built-in chains, such as INPUT, which nftables calls hooks. The nftables back end
+# creates such a chain with its first rule, but does not delete it with its last. If nothing else is left, the whole table goes.
 remove_unused_hooks() {
   local saved chain
   saved=$("$1-save" -t "$2" 2>>"$LOG") || return 0
@@ -54,13 +54,13 @@ remove_unused_hooks() {
     return
   fi
   while read -r chain; do
-    # iptables before 1.8.8 cannot do this.
+    # A chain without rules is deleted. Errors are ignored, because iptables before 1.8.8 cannot delete a built-in chain.
     grep -q "^-A $chain " <<<"$saved" || "$1" -t "$2" -X "$chain" 2>>"$LOG" || true
   done < <(sed -nE 's/^:(\S+) ACCEPT .*/\1/p' <<<"$saved")
 }
 
-# remove_sets: destroys the IP sets, except those that a rule still uses, which the kernel keeps. Nodes do not have the program ipset, which
-# the pods brought along, so Perl sends ipset's two netlink requests: see linux/netfilter/ipset/ip_set.h.
+# remove_sets: destroys the IP sets of Kubernetes and of pod networks. The kernel keeps a set that a rule still uses. The program ipset was
+# only in the pods' images, not on the node. So Perl sends the two netlink requests that ipset would send (linux/netfilter/ipset/ip_set.h).
 remove_sets() {
   # The socket is AF_NETLINK (16), SOCK_RAW (3), NETLINK_NETFILTER (12). The 6 in `6 << 8` is the subsystem of IP sets, and "\6" the version
   # of its protocol. The first request lists the sets' names, each at byte 32 of its message. Then each set with one of the prefixes gets a

@@ -1,5 +1,10 @@
 # The part of the cluster's smoke test (cluster-smoke-test.sh) that checks that the control plane does its work: a DaemonSet of test pods
-# ("probes") is accepted, its pods are created and placed, and they start. A check that fails sets FAULT.
+# ("probes") is accepted, its pods are created and placed, and they start. PROBE is the DaemonSet's name. The functions report through globals:
+# - FAULT and FIX: the message of a failed check, and its advice. fail_check sets both, and returns 1.
+# - FAILED: the control plane component that is to blame.
+# - REFUSAL: the reason that admission (a webhook, a quota or another policy) has given for refusing the test pods; otherwise empty.
+# - PROBES: the table of the test pods (see read_probes). `pick`, `among` and `except` filter such tables by column (lib/records.sh).
+# - STILL_FAILING: the nodes that have not passed the present check yet, one per line.
 # Uses lib/commands.sh (attempt), lib/lib.sh (warn), lib/records.sh (among, except, pick), lib/wait.sh (wait_until).
 # Uses node/node-smoke-test.sh (sandbox_image), node/node.sh (kube).
 # Uses smoke-test/cluster-smoke-test.sh (drop_down_nodes, fail_check, fail_with_write_error, kube_at_tested_server).
@@ -9,14 +14,14 @@
 # The nodes that have no room for a test pod.
 FULL=''
 
-# check_pods_are_placed ADDRESS [NODE]: creates the test pods in the first form that admission accepts, and waits until they are
-# placed. If ADDRESS is not empty, the pods try to reach the DNS there, and PROBE_TARGET says whether admission has allowed that.
-# After a failure, FAILED is the component that does not do its part, and REFUSAL is set if the reason is a policy.
+# check_pods_are_placed ADDRESS [NODE]: creates the test pods, on all nodes or only on NODE, and waits until the scheduler has placed them.
+# If ADDRESS is not empty, the pods try to reach the DNS there. If admission refuses such pods, pods without that test take their place.
+# PROBE_TARGET is then empty instead of ADDRESS, and TARGET_REFUSAL has the reason.
 check_pods_are_placed() {
   local size
   TARGET_REFUSAL=''
-  # The forms are each size of PROBE_SIZES (test-objects.sh), first with the address and then without. Only a refusal by admission leads to
-  # the next form. TARGET_REFUSAL keeps the reason against the pods with an address.
+  # A "size" is a way to set the pods' resource requests and limits, since policies differ in what they accept. The loops try each size with
+  # the address, and then each size without. Any failure but a refusal by admission (the pattern ADMISSION_REFUSES) ends the search.
   for PROBE_TARGET in ${1:+"$1"} ''; do
     for size in $PROBE_SIZES; do
       create_probes "$size" "${2:-}" && break 2
@@ -24,7 +29,7 @@ check_pods_are_placed() {
       [[ -z $PROBE_TARGET ]] || TARGET_REFUSAL=$REFUSAL
     done
   done
-  # If REFUSAL is still set, admission has refused every form.
+  # If REFUSAL is still set, admission has refused every attempt.
   [[ -z $REFUSAL ]] || return 1
   FAILED=kube-scheduler
   wait_until "$CHECK_SECONDS" "the scheduler" probes_are_placed ||
@@ -34,20 +39,21 @@ check_pods_are_placed() {
 # create_probes SIZE NODE: creates the DaemonSet, and succeeds when it has a pod. Admission checks the DaemonSet at once, and a pod when the
 # controller creates it. An empty NODE means all nodes.
 create_probes() {
-  # shellcheck disable=SC2034 # retry_api reads it, and would otherwise repeat each refused form for 20 s.
+  # shellcheck disable=SC2034 # retry_api reads FINAL_ERRORS, and would otherwise repeat a refused request for 20 s.
   local pod FINAL_ERRORS=$ADMISSION_REFUSES
   # PROBE_RUN is a label that tells these pods from those of an earlier test.
   PROBE_RUN=$(date +%s%N) FAILED=kube-apiserver REFUSAL='' PROBES=''
   pod=$(probe_pod "$(sandbox_image)" "$1" "$PROBE_TARGET" | jq --arg node "$2" 'if $node == "" then . else
     .affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms =
       [{matchFields: [{key: "metadata.name", operator: "In", values: [$node]}]}] end')
+  # The file ANSWER gets the API's error, from which fail_with_write_error makes the FAULT.
   {
     kube_at_tested_server -n kube-system delete daemonset "$PROBE" --ignore-not-found --wait=false &&
       probe_daemon "$PROBE_RUN" "$pod" | kube_at_tested_server -n kube-system apply -f -
   } >>"$LOG" 2>"$ANSWER" || fail_with_write_error "the test pods" || return 1
   wait_until "$CHECK_SECONDS" "the controller manager" probes_exist_or_are_refused || true
   [[ -z $PROBES ]] || return 0
-  # No pod exists. If admission is not the reason, the controller manager is. admission_fault sets FAULT itself.
+  # No pod exists. admission_fault succeeds, and sets FAULT, if the DaemonSet's events show a refusal. Otherwise the controller is to blame.
   if admission_fault "the test pods" "$(failed_creation "kube-system/$PROBE")"; then return 1; fi
   FAILED=kube-controller-manager
   fail_check "the controller manager creates no pod for a new DaemonSet" \
@@ -63,7 +69,8 @@ remove_probes() {
 }
 
 # read_probes: sets PROBES to a line `node state address pod obstacle` for each test pod. The address is `-` until the pod has one. The
-# state is `waiting` for the scheduler, `full` if the node has no room, `stuck`, `running` or `ready`.
+# state is `waiting` for the scheduler, `full` if the node has no room, `stuck`, `running` or `ready`. The obstacle is the pod's phase, with
+# Kubernetes' reasons and messages. JQ_COLUMNS defines as_line, which removes their line breaks.
 read_probes() {
   # The node comes from the pod's affinity, because a DaemonSet's pod has that before it is scheduled.
   PROBES=$(kube_at_tested_server -n kube-system get pods -l "run=$PROBE_RUN" -o json | jq -r "$JQ_COLUMNS"'.items[]
@@ -89,6 +96,7 @@ probes_are_placed() {
 }
 
 # probes_are STATES NAMES: succeeds if the test pod of each named node has one of these states, and lists the other nodes in STILL_FAILING.
+# Nodes that are down do not count.
 probes_are() {
   read_probes || return 1
   STILL_FAILING=$(except host name "$(among test-pod state "$1" <<<"$PROBES" | pick test-pod node)" <<<"$2")
@@ -100,7 +108,7 @@ probes_are() {
 check_pods_start() {
   STILL_FAILING=$1
   if ! wait_until "$CHECK_SECONDS" "a pod on every node" probes_are 'running ready full' "$1"; then
-    # A quota may admit the first pods, and refuse the others. A pod that exists and does not start is no matter of admission.
+    # Admission can only be the reason if the failing nodes have no pod at all, as when a quota has admitted only the first pods.
     if [[ -z $(among test-pod node "$STILL_FAILING" <<<"$PROBES") ]]; then
       if admission_fault "the test pods of ${STILL_FAILING//$'\n'/ }" "$(failed_creation "kube-system/$PROBE")"; then return 1; fi
     fi

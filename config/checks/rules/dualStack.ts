@@ -18,6 +18,7 @@ export function ipv6AddressProblems({ network, hosts }: Settings<"network" | "ho
   const message = isDual
     ? "is missing; with network.ipv6, every control plane and worker needs its IPv6 address"
     : "has no effect without network.ipv6; remove it, or give a new cluster that section (kubeadm-ha/docs/configure/pod-networks.md#dual-stack)";
+  // A host with `gone: true` is lost for good, and is not checked. `path` is the place of a host's entry, such as `workers[0]`.
   const nodes = hosts.filter(({ role, host }) => isKubernetesNode(role) && !host.gone);
   return nodes.flatMap(({ path, host }) => {
     const hasIpv6Address = ipv6AddressOf(host) !== undefined;
@@ -33,7 +34,8 @@ export function ipv6SizeProblems({
   if (ipv6 === undefined) return [];
   const { podSubnet, serviceSubnet } = ipv6;
   const problems: Problem[] = [];
-  // kubeadm lets a node's prefix be at most 16 bits longer than the pod subnet's. With a /64 for each node, the largest subnet is a /48.
+  // The controller manager gives each node a part of the pod subnet, by default a /64. kubeadm lets that prefix be at most 16 bits longer
+  // than the pod subnet's, so the pod subnet can then be at most a /48.
   const shortestPrefix = ipv6NodeMaskOf(kubernetes) - 16;
   if (new Netmask(podSubnet).bitmask < shortestPrefix) {
     const message = `${podSubnet} is too large; kubeadm accepts at most a /${shortestPrefix}`;
@@ -62,8 +64,8 @@ export function ipv6MtuProblems({ network: { ipv6, cni } }: Settings<"network">)
 }
 
 /**
- * The bytes that a pod network adds to a packet. flannel carries IPv6 in VXLAN over IPv6, which takes 70. Cilium carries both families over
- * IPv4, where VXLAN takes 50, and it reserves 95 for WireGuard.
+ * Returns the bytes that a pod network adds to a packet. flannel, the only other plugin with the setting `mtu`, tunnels IPv6 in VXLAN over
+ * IPv6, which adds 70. Cilium tunnels both families in VXLAN over IPv4, which adds 50, and it reserves 95 for WireGuard.
  */
 function overheadOf(cni: CniSpec): number {
   if (cni.plugin !== "cilium") return 70;

@@ -1,4 +1,5 @@
-// Validation rules for hosts with `maintenance: true`, which stay in the cluster, but may be down and are not contacted.
+// Validation rules for hosts with `maintenance: true`, which stay in the cluster, but may be down and are not contacted. A host with
+// `gone: true` is lost for good. `hosts` lists the hosts of all roles, each with the `path` of its entry, such as `workers[0]`.
 import type { Problem } from "../../common/problem";
 import { isOfFormerLoadBalancer } from "../../facts/formerLoadBalancer";
 import { etcdHostsOf, isEtcdEndpoint, loadBalancerHostsOf, quorumOf } from "../../facts/topology";
@@ -12,7 +13,7 @@ export function goneInMaintenanceProblems({ hosts }: Settings<"hosts">): Problem
   });
 }
 
-/** Checks that an existing etcd whose members run on nodes keeps its quorum without the nodes in maintenance. */
+/** Checks that an etcd which the user manages (`existing`) keeps its quorum, if some of its members run on nodes in maintenance. */
 function existingEtcdProblems({ hosts, etcd }: Settings<"hosts" | "etcd">): Problem[] {
   if (etcd.topology !== "existing") return [];
   const unavailable = hosts
@@ -48,6 +49,7 @@ export function maintenanceProblems(
     { role: "etcd", path: "etcd.hosts", count: etcdHostsOf(settings).length, needsQuorum: true },
   ];
   const problems = roles.flatMap(({ role, path, count, needsQuorum }) => {
+    // The hosts below `formerLoadBalancer` only serve the previous endpoint during a move to a new one, and are not part of `count`.
     const hostsOfRole = hosts
       .filter((entry) => entry.role === role && !isOfFormerLoadBalancer(entry))
       .map(({ host }) => host);

@@ -1,4 +1,5 @@
-// Validation rules for the subnets of the pods and the Services.
+// Validation rules for the subnets of the pods and the Services. `familiesOf` gives these two subnets for IPv4, and with dual stack also for
+// IPv6. Its `section` is where the stack file has them: `network` for IPv4, and `network.ipv6` for IPv6.
 import { Netmask } from "netmask";
 
 import { argumentValues } from "../../common/extraArgs";
@@ -9,7 +10,7 @@ import type { Settings } from "./rule";
 
 /** A problem that a new cluster should avoid, but that an adopted cluster must live with, because its networks cannot change. */
 export interface Conflict extends Problem {
-  /** The warning that replaces the problem with `network.allowConflicts`. It names no host, so that equal warnings can be merged. */
+  /** With the setting `network.allowConflicts`, this warning replaces the error. It names no host, so that equal warnings can be merged. */
   readonly warning: string;
 }
 
@@ -30,12 +31,12 @@ export function subnetSizeProblems({
   network: { podSubnet, serviceSubnet },
 }: Settings<"network">): Problem[] {
   const problems: Problem[] = [];
-  // kubeadm's constant PodSubnetNodeMaskMaxDiff: a node's /24 is at most 16 bits longer than the pod subnet.
+  // kubeadm lets a node's prefix, by default /24, be at most 16 bits longer than the pod subnet's (PodSubnetNodeMaskMaxDiff).
   if (new Netmask(podSubnet).bitmask < 8) {
     const message = `${podSubnet} is too large; kubeadm accepts at most a /8`;
     problems.push({ path: "network.podSubnet", message });
   }
-  // kubeadm's constants MaximumBitsForServiceSubnet, 20, and MinimumAddressesInServiceSubnet, 10.
+  // kubeadm allows at most 20 host bits (MaximumBitsForServiceSubnet), and needs at least 10 addresses (MinimumAddressesInServiceSubnet).
   const { bitmask } = new Netmask(serviceSubnet);
   if (bitmask < 12 || bitmask > 28) {
     const size = bitmask < 12 ? "large" : "small";
@@ -45,7 +46,7 @@ export function subnetSizeProblems({
   return problems;
 }
 
-/** Checks that the endpoint's address is in no subnet of the cluster: nodes would not send packets for it to the network. */
+/** Checks that the API's endpoint is in neither subnet, or the nodes would route its packets into the cluster. A DNS name is not checked. */
 export function endpointAddressProblems({
   endpoint,
   loadBalancer,
@@ -120,7 +121,7 @@ export function podSubnetCapacityProblems({
     if (nodes <= capacity) return [];
     const message = `${podSubnet} is too small: it has room for ${capacity} nodes (a /${mask} each), but the stack file has ${nodes}`;
     const warning = `${section}.podSubnet ${message}. The other nodes get no podCIDR.\n  fix: none if your pod network assigns addresses by itself, as Calico and Cilium usually do; flannel starts no pods on those nodes`;
-    // kubeadm itself refuses a pod subnet without room for one node, so `allowConflicts` cannot allow that.
+    // The `warning` makes this a `Conflict`, which the user can allow. A subnet without room for one node gets none: kubeadm refuses it.
     return [{ path: `${section}.podSubnet`, message, ...(capacity > 0 && { warning }) }];
   });
 }

@@ -1,5 +1,6 @@
-// Downloads container images from their registries ("origins") for `kubeadm-ha bundle create`. Each image's directory is named after its
-// digest. So an interrupted command resumes without a record of its progress, and one request shows whether a tag has moved.
+// Downloads container images from their registries ("origins") for `kubeadm-ha bundle create`. A bundle is a directory of downloads, from
+// which a registry without internet access (the "mirror") is filled later. Each image's directory is named after the image's digest.
+// So an interrupted command can resume without a record of its progress, and one request shows whether a tag points to a new image.
 import { mkdir, rename, rm } from "node:fs/promises";
 import path from "node:path";
 
@@ -20,7 +21,9 @@ import { Skopeo } from "./skopeo";
 /**
  * Copies the images that the bundle lacks from their origins.
  *
- * @param previous the images in the bundle's previous manifest. Such a copy stays if its origin cannot say whether the tag has moved.
+ * @param directory the bundle's directory.
+ * @param sources the images' references, such as `docker.io/team/app:1`.
+ * @param previous the images that the bundle had before. If an image's origin fails now, the earlier copy is kept.
  * @returns the images, and their files relative to the bundle's directory.
  * @throws Failure that names all images that failed, after the others are copied.
  */
@@ -38,6 +41,7 @@ export function gatherImages(
     const files = new Set<string>();
 
     const wanted = [...new Set(sources)].map((source) => ({ source }));
+    // `forEachImage` collects the failures. "downloaded" completes its error message: "2 of 9 images cannot be downloaded".
     const images = await forEachImage(wanted, "downloaded", async ({ source }) => {
       const digest = await digestToCopy(skopeo, source, architectures).catch((error: unknown) =>
         previousDigestOrThrow(directory, previous, source, error),
@@ -76,7 +80,12 @@ function previousDigestOrThrow(
   return digest;
 }
 
-/** In a mirror, docker.io/team/app:1 and quay.io/team/app:1 are both team/app:1. @throws Failure if two such images differ. */
+/**
+ * Records the name that an image will have in the mirror. That name lacks the registry, so docker.io/team/app:1 and quay.io/team/app:1 both
+ * become team/app:1.
+ *
+ * @throws Failure if a different image has that name already.
+ */
 function reserveMirrorName(
   imageByName: Map<string, SourceAndDigest>,
   image: SourceAndDigest,
@@ -93,7 +102,7 @@ function reserveMirrorName(
 }
 
 /**
- * Asks the origins for these images, and downloads none.
+ * Checks that the origins have these images, without downloading any.
  *
  * @throws Failure that names all images that are mistyped, missing, or not built for these architectures.
  */
@@ -105,7 +114,6 @@ export async function requireImages(
   if (sources.length === 0) return;
   const wanted = [...new Set(sources)].map((source) => ({ source }));
   await Skopeo.with(logins, "origin", (skopeo) =>
-    // The word "downloaded" only completes the error message: "2 of 9 images cannot be downloaded".
     forEachImage(wanted, "downloaded", async ({ source }) => {
       await digestToCopy(skopeo, source, architectures);
       // `digestToCopy` does not ask the registry about a reference that has a digest, so that is done here.
@@ -138,6 +146,7 @@ async function digestToCopy(
   if (digest !== undefined) return digest;
   const text = await skopeo.inspect({ host: registry, name: `${repository}:${tag}` });
   const found = parseManifest(text);
+  // Only an index has `manifests`. `ociDigestOf(text)` is the digest of whatever the tag points to, be it an image or an index.
   if (!("manifests" in found)) return ociDigestOf(text);
   requireArchitectures(platformsOf(found.manifests.map((entry) => entry.platform)), architectures);
   if (new Set(architectures).size > 1) return ociDigestOf(text);

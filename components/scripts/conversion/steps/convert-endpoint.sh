@@ -1,4 +1,5 @@
-# Moves a node from a proxy on localhost, or from any other address, to the new API endpoint, for `kubeadm-ha convert`. STAGE is one of:
+# `kubeadm-ha convert` prepares a cluster of another installer, such as kubespray, for adoption. This step moves a node from its previous
+# address of the API, such as a proxy on localhost, to the new ENDPOINT (host:port). STAGE is one of:
 # - `check`: tests that the node reaches the cluster at ENDPOINT, and changes nothing;
 # - `certify`: adds the endpoint to the API server's certificate;
 # - `use`: points the node's kubeconfigs at the endpoint.
@@ -17,8 +18,9 @@ main() {
   esac
 }
 
-# check_endpoint: asks the endpoint for this node. The certificates may still lack the endpoint, but all have the name `kubernetes`. A dry
-# run of the command installs nothing, so a worker may have no kubectl yet.
+# check_endpoint: reads this node's Node object through the endpoint. The API servers' certificates may still lack the endpoint's name, so
+# they are verified against the name `kubernetes`, which all have. curl is the fallback for a worker without kubectl, because a dry run of
+# `kubeadm-ha convert` installs nothing.
 check_endpoint() {
   if command -v kubectl >/dev/null; then
     try_endpoint ask_endpoint_with_kubectl --tls-server-name kubernetes
@@ -56,8 +58,8 @@ try_endpoint() {
   done
 }
 
-# add_endpoint_to_certificate: signs the API server's certificate again, with the same key, all its names, and the endpoint. kubeadm would
-# only give the certificate the names in its ConfigMap.
+# add_endpoint_to_certificate: signs the API server's certificate again, with the same key, all its names, and the endpoint. It uses openssl,
+# because kubeadm would drop the names that are not in kubeadm's ConfigMap.
 add_endpoint_to_certificate() {
   local name=${ENDPOINT%:*} kind=DNS names certificate
   if ! certificate_has "$name"; then
@@ -68,7 +70,7 @@ add_endpoint_to_certificate() {
       -addext extendedKeyUsage=serverAuth -addext keyUsage=critical,digitalSignature,keyEncipherment 2>>"$LOG") ||
       die "the API server's certificate cannot be signed with /etc/kubernetes/pki/ca.key" \
         "put the CA's key there, or issue a certificate with $name yourself; then $RUN_AGAIN"
-    # The certificate is valid from now on, and the clocks of clients may be a little behind.
+    # The new certificate's validity begins now. The pause keeps clients whose clocks are a little behind from rejecting it.
     sleep 5
     write_if_changed "$API_SERVER_CERTIFICATE.crt" "$(stat -c %a "$API_SERVER_CERTIFICATE.crt")" "$certificate"
   fi
@@ -78,6 +80,6 @@ add_endpoint_to_certificate() {
 switch_to_endpoint() {
   try_endpoint ask_endpoint_with_kubectl
   install -d -m 0700 "$STATE"
-  # move_node changes the kubeconfigs, and restarts their components. Its argument does the change on a control plane node.
+  # move_node changes the kubeconfigs, and restarts their components. On a control plane node, it calls the function move_control_plane.
   move_node move_control_plane
 }

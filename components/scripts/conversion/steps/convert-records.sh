@@ -1,5 +1,8 @@
-# The last step of `kubeadm-ha convert`, on a control plane node. It writes the keys' new directory and the new endpoint into the cluster's
-# ConfigMaps, and restarts the pods that read the endpoint there. KEYS_FOLDER and ENDPOINT are empty if they do not change.
+# The last step of `kubeadm-ha convert`, which prepares a cluster of another installer for adoption. It runs on a control plane node, updates
+# the cluster's ConfigMaps, and restarts the pods that read the API's endpoint from them. The parameters are:
+# - KEYS_FOLDER: the directory in which the other installer kept the keys; empty if that was /etc/kubernetes/pki already.
+# - ENDPOINT: the API's new host:port; empty if the endpoint stays.
+# - MOVES_CALICO: `yes` if Calico's ConfigMap must get the endpoint too, or else `no`.
 # Uses conversion/conversion.sh (with_usual_keys), endpoint/control-plane-servers.sh (move_kube_proxy, set_server_in_map).
 # Uses lib/commands.sh (run_logged, run_or_die), lib/lib.sh (note, warn), node/node.sh (kube).
 : "${HOST_NAME:?}" "${KEYS_FOLDER?}" "${ENDPOINT?}" "${MOVES_CALICO:?}"
@@ -9,11 +12,13 @@ ADMIN_CONF=/etc/kubernetes/admin.conf
 main() {
   install -d -m 0700 "$STATE"
   if [[ -n $KEYS_FOLDER ]]; then
+    # The filter with_usual_keys replaces KEYS_FOLDER with /etc/kubernetes/pki in all paths.
     edit_config_map kubelet-config kubelet with_usual_keys
-    # This ConfigMap is last, because the next run takes KEYS_FOLDER from it.
+    # kubeadm-config comes last, because a repeated `convert` finds KEYS_FOLDER there. So an interrupted command makes both edits again.
     edit_config_map kubeadm-config ClusterConfiguration with_usual_keys
   fi
   [[ -n $ENDPOINT ]] || return 0
+  # These two calls point the kubeconfigs of cluster-info and of kube-proxy at ENDPOINT. The '{}' adds no annotations.
   set_server_in_map kube-public cluster-info kubeconfig '{}'
   move_kube_proxy
   [[ -z $(kube -n kube-system get daemonset kube-proxy --ignore-not-found -o name) ]] ||
@@ -24,13 +29,13 @@ main() {
   edit_config_map kubeadm-config ClusterConfiguration sed -e '/^controlPlaneEndpoint:/d' -e "/^kind:/i controlPlaneEndpoint: $ENDPOINT"
 }
 
-# move_calico: writes the endpoint into Calico's ConfigMap, and restarts the pods, which only read it when they start. An annotation causes
-# that restart, so it happens once, however often this step runs.
+# move_calico: writes the endpoint into Calico's ConfigMap, and restarts the pods, which only read it when they start. The restart is caused
+# by an annotation with the endpoint in the pod template. Unlike `rollout restart`, that restarts nothing when this step runs again.
 move_calico() {
   local map=kubernetes-services-endpoint users user
   run_logged kube -n kube-system patch configmap "$map" --type merge \
     -p "{\"data\": {\"KUBERNETES_SERVICE_HOST\": \"${ENDPOINT%:*}\", \"KUBERNETES_SERVICE_PORT\": \"${ENDPOINT##*:}\"}}"
-  # `users` gets each DaemonSet and Deployment that takes environment variables from the ConfigMap.
+  # `users` gets KIND/NAME of each DaemonSet and Deployment that takes environment variables from the ConfigMap.
   users=$(kube -n kube-system get daemonsets,deployments -o json | jq -r --arg map "$map" '.items[]
     | select(any(.spec.template.spec | .. | objects | .configMapRef, .configMapKeyRef; .name == $map)) | "\(.kind)/\(.metadata.name)"')
   for user in $users; do
@@ -48,7 +53,8 @@ move_calico() {
   done
 }
 
-# edit_config_map NAME KEY FILTER...: pipes one key's text through the command. The API refuses the edit if somebody else was faster.
+# edit_config_map NAME KEY FILTER...: replaces the text of one key of a ConfigMap with what the command FILTER makes of it. The API refuses
+# the edit if somebody has changed the ConfigMap since it was read.
 edit_config_map() {
   local object text
   object=$(kube -n kube-system get configmap "$1" -o json)

@@ -1,5 +1,5 @@
-# Checks before a move to a new endpoint that this node reaches its cluster there. The step changes nothing, and no node moves before all
-# have passed.
+# When the stack file gives the API a new endpoint, each node must "move": its kubeconfigs are pointed at ENDPOINT (host:port). This step
+# checks beforehand that this node reaches its cluster there. It changes nothing, and no node moves before all have passed.
 # Uses endpoint/servers.sh (trusted_api_answers, uses_endpoint), lib/commands.sh (cannot_check), lib/lib.sh (die, note).
 # Uses lib/wait.sh (wait_until), node/node.sh (retry_api).
 : "${HOST_NAME:?}" "${CLUSTER_ID:?}" "${ROLE:?}" "${ADDRESS:?}" "${ENDPOINT:?}"
@@ -8,7 +8,8 @@ main() {
   # A node that has moved already, or has not joined yet, needs no check.
   if uses_endpoint; then return; fi
   if [[ $ROLE == control-plane ]] && ! wait_until 10 "this host's API server" trusted_api_answers "$ADDRESS:6443"; then
-    # A restore may follow. Otherwise the other nodes check the endpoint before this node moves.
+    # This is no failure, because the run may go on to a restore that repairs this API server. Without a restore, the other nodes' checks
+    # still test the endpoint before this node moves.
     note "the API server on this host is not ready: the later steps prove the endpoint"
     return
   fi
@@ -16,6 +17,7 @@ main() {
     die "the Kubernetes API does not answer this host at the new endpoint $ENDPOINT: $(endpoint_error)" \
       "check its DNS record, the load balancer, and the routes and firewalls to it, then $RUN_AGAIN; or revert the stack file.\
  This host has not moved"
+  # A worker lacks admin.conf, which this check needs.
   [[ $ROLE == worker ]] || refuse_other_cluster
 }
 
@@ -25,13 +27,14 @@ answers_steadily() {
   for ((i = 0; i < 7; i++)); do trusted_api_answers "$ENDPOINT" || return 1; done
 }
 
+# endpoint_error: prints curl's error for one more request to the endpoint. If that request succeeds, the endpoint fails only at times.
 endpoint_error() {
   local said
   said=$(curl -sSf -o /dev/null -m 3 --cacert /etc/kubernetes/pki/ca.crt "https://$ENDPOINT/readyz" 2>&1) && said="only some connections work"
   printf %s "${said%%$'\n'*}"
 }
 
-# refuse_other_cluster: ends the step if the endpoint leads to another cluster. The CA does not tell, because clusters may share a CA.
+# refuse_other_cluster: ends the step if the endpoint leads to another cluster. A valid certificate is no proof, as clusters may share a CA.
 refuse_other_cluster() {
   local own other
   { own=$(cluster_at "$ADDRESS:6443") && other=$(cluster_at "$ENDPOINT"); } ||

@@ -1,13 +1,14 @@
 # Finds out whether this host can get the packages and images that a run needs, for `kubeadm-ha plan --live` and `kubeadm-ha upgrade`
-# (cli/shared/gaps/). It changes nothing, and is sent with all the functions that it uses, so it also works on a host that no run has
-# prepared.
+# (cli/shared/gaps/). The step changes nothing. It is sent with all the functions that it uses, so it also works on a new host.
 # QUESTION is one of the following, and ITEMS has a line for each thing that is asked about:
-# - `host`: ITEMS are packages. Prints the `architecture`, the version of `containerd`, each image and etcd release that the host `has`, and
-#   what try_installation says of the packages. SOURCES has apt's entries for Kubernetes, unless APT_SOURCE has a mirror's entry.
-# - `packages`: ITEMS are names. Prints `name version` for each package that APT_SOURCE or SOURCES offer.
+# - `host`: ITEMS are packages. Prints the lines `architecture NAME` and `containerd VERSION`, a line `has NAME` for each image and etcd
+#   release on the host, and the result of a simulated installation of the packages.
+# - `packages`: ITEMS are names of packages. Prints `NAME VERSION` for each version that apt's sources offer.
 # - `http`: ITEMS are `URL CA AUTHORIZATION`, the last two in Base64 or `-`. Prints the number of each line, and the response in Base64.
-# - `images`: ITEMS are `IMAGE any|own`. Prints the images that containerd finds; with `own`, only through a hosts.toml of the user's.
+# - `images`: ITEMS are `IMAGE any` or `IMAGE own`. Prints the images that containerd finds in their registries. An image with `own` is only
+#   tried if the user has written a hosts.toml, containerd's configuration of a registry, for it.
 # - `apis`: ITEMS is a version of Kubernetes. Prints the APIs that clients have used and that this version lacks.
+# apt's sources are lines `deb …`: either APT_SOURCE for a mirror, whose key is APT_KEY, or SOURCES for the repositories of Kubernetes.
 # Uses cluster/check-upgrade.sh (removed_apis), cluster/cluster.sh (cluster_record), host/containerd-package.sh (present_containerd).
 # Uses host/containerd-version.sh (containerd_version), host/registry-client.sh (add_proxy_options, ask_registry), lib/lib.sh (die).
 # Uses lib/proxy.sh (use_proxy), os/debian-trial.sh (offered_packages, open_sources, try_installation).
@@ -41,11 +42,12 @@ describe_installed() {
   } 2>/dev/null | sed 's/^/has /'
 }
 
-# try_packages: simulates the installation of ITEMS, or prints `unchecked REASON`. Nothing is tried if all packages are installed and there
-# is no mirror. A change of containerd's package gets a second simulation, which may remove the packages that match the pattern.
+# try_packages: simulates the installation of ITEMS and of containerd, or prints `unchecked REASON`. Nothing is tried if all packages are
+# installed and there is no mirror.
 try_packages() {
   local runtime=''
   [[ -n $ITEMS ]] || return 0
+  # CONTAINERD_PACKAGE is the wanted package of containerd. `runtime` is the installed one, or the wanted one if none is installed.
   [[ -z $CONTAINERD_PACKAGE ]] || runtime=$(present_containerd)
   # shellcheck disable=SC2086 # lists of names
   if [[ -n $(unfinished_updates) ]]; then
@@ -53,7 +55,9 @@ try_packages() {
   elif [[ -z $APT_SOURCE && -n $SOURCES ]] && ! is_installed ca-certificates; then
     echo "unchecked the run first installs ca-certificates there"
   elif [[ -n $APT_SOURCE || -n $(missing_packages $ITEMS $CONTAINERD_PACKAGE) ]]; then
+    # open_sources downloads the package lists into SCRATCH. With `own`, it adds the host's own sources.
     open_sources "$SCRATCH" "$APT_SOURCE$SOURCES" own
+    # The first argument matches the packages that apt may remove. Only a switch to another package of containerd may remove any.
     try_installation '' $ITEMS $runtime
     [[ $runtime == "$CONTAINERD_PACKAGE" ]] || try_installation 'containerd(\.io)?|runc' "$CONTAINERD_PACKAGE"
   fi
@@ -72,9 +76,10 @@ for_each_item() {
   cat "$SCRATCH"/*
 }
 
-# answer_of NUMBER URL CA AUTHORIZATION: asks for a manifest or a token, or for the first byte of a package or an archive.
+# answer_of NUMBER URL CA AUTHORIZATION: requests a registry's manifest or token, or the first byte of a package or an archive. It prints
+# NUMBER and the response in Base64. curl is only the last resort, because a new host may lack it.
 answer_of() {
-  # ask_registry, like the other ways of asking, leaves the response in ANSWER.
+  # ANSWER gets the response or the error, also from ask_registry. Its initial text stays if an https URL cannot be tried at all.
   local number=$1 url=$2 ca='' authorization='' header ANSWER="openssl is not installed"
   [[ $3 == - ]] || ca=$(base64 -d <<<"$3")
   [[ $4 == - ]] || authorization=$(base64 -d <<<"$4")
@@ -109,7 +114,8 @@ ask_without_tls() {
   server=${server%%/*}
   target=${1#"http://$server"} address=$server
   [[ $address == *:* ]] || address+=:80
-  # This fills `options` for openssl: nothing without a proxy, else `-proxy ADDRESS`, and with a login also `-proxy_user USER …`.
+  # add_proxy_options fills `options` with openssl's arguments, from which the proxy is read here: nothing without a proxy, else
+  # `-proxy ADDRESS`. For a proxy with a login, it adds `-proxy_user USER …`, and sets PROXY_PASSWORD.
   https_proxy=${http_proxy:-} add_proxy_options "${address%:*}" "${address##*:}"
   local proxy=${options[1]:-} proxy_user=${options[3]:-}
   if [[ -n $proxy ]]; then target=$1 address=$proxy; fi
@@ -130,6 +136,7 @@ has_users_hosts_file() {
   [[ -n $(grep -sL 'Written by kubeadm-ha' "$CERTS_D"/{"$1","${1/:/_}_"}/hosts.toml || true) ]]
 }
 
+# used_apis: answers the question `apis`. `members` is the list of nodes in the cluster's record, a ConfigMap.
 used_apis() {
   local members
   members=$(cluster_record members 2>/dev/null || true)

@@ -1,12 +1,13 @@
 # shellcheck disable=SC2154 # find_etcd_service sets ETCD_PROCESS and ETCD_PROCESS_UNIT
-# Prints the etcd service of this host as it runs, for `kubeadm-ha adopt` (cli/commands/adopt/etcd/service.ts), or nothing if there is none.
+# Describes the etcd that runs as a systemd service on this host, for `kubeadm-ha adopt` (cli/commands/adopt/etcd/service.ts), which plans to
+# replace that service with ours. It prints nothing if there is none. ETCD_PROCESS is etcd's directory in /proc, and ETCD_PROCESS_UNIT its unit.
 # Uses inspection/etcd-service.sh (etcd_configuration_file, etcd_data_folder, etcd_variables, find_etcd_service).
 # Uses inspection/sections.sh (part), os/debian.sh (is_supported_system, supported_systems).
 : "${HOST_NAME:?}"
 
 main() {
   find_etcd_service || return 0
-  # `part NAME COMMAND...` prints each output under its name.
+  # `part NAME COMMAND...` prints a heading NAME, and then the command's output.
   part unit echo "$ETCD_PROCESS_UNIT"
   part definition systemctl cat "$ETCD_PROCESS_UNIT"
   part arguments tr '\0' '\n' <"$ETCD_PROCESS/cmdline"
@@ -18,7 +19,7 @@ main() {
   part hindrances list_hindrances
 }
 
-# list_hindrances: prints a line for each reason why our etcd service cannot replace the user's on this host.
+# list_hindrances: prints a line for each reason why our etcd service cannot replace the user's. Each line continues "this host …".
 list_hindrances() {
   local system path data mount target=/var/lib/etcd
   # shellcheck disable=SC1091
@@ -39,7 +40,7 @@ list_hindrances() {
   elif [[ ! $data -ef $target && -e $target/member ]]; then
     echo "has its data in $data, and other ones in $target"
   else
-    # The takeover renames the data to the target, which only works within one file system.
+    # The first run after `adopt` moves the data to /var/lib/etcd by a rename, which only works within one file system.
     [[ -e $target ]] || target=/var/lib
     if ! mount=$(findmnt -no TARGET -T "$data/member"); then
       echo "has its data in $data, whose file system findmnt cannot name"

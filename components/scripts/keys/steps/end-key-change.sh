@@ -1,9 +1,10 @@
-# Ends a phase of a key rotation, once all hosts have the phase's keys. The step restarts the pod network and the pods that kubeadm-ha has
-# installed, if they depend on an old key, and records the phase for `kubeadm-ha status`.
-# A pod network copies a token and the CA into its plugin's kubeconfig on each host, and may keep them for hours (Calico: 6 to 12) or for
-# good. With the old keys there, no pod would start after the next phase. So this step waits until the network's pods are new.
-# The phases are `trust` (both keys are accepted), `switch` (the new key signs) and `drop` (the old key goes). REPLACED names the keys that
-# are rotated. PODS_DEPEND_ON is the key whose old version running pods may still use: `ca`, `sa` (service accounts), or empty.
+# Ends a phase of a key rotation, once all hosts have the phase's keys. PHASE is `trust` (both keys are accepted), `switch` (the new key
+# signs) or `drop` (the old key goes). The step restarts the pod network and kubeadm-ha's own pods if they depend on an old key, and records
+# the phase for `kubeadm-ha status`.
+# It then waits until all pods of the pod network are new. These pods copy a token and the CA into a kubeconfig on each host, and may not
+# refresh it for hours (Calico: 6 to 12), or ever. With old keys in that kubeconfig, no pod could start after the next phase.
+# KEYS_STAGE counts the cluster's changes of keys. REPLACED names the keys that are rotated. PODS_DEPEND_ON is the key whose old version
+# running pods may still use: `ca`, `sa` (service accounts), or empty.
 # Uses cluster/cluster.sh (cluster_record, write_cluster_record), lib/commands.sh (run_logged), lib/lib.sh (die, not_checked, note, warn).
 # Uses lib/wait.sh (wait_until), lib/words.sh (in_one_line), network/pod-networks.sh (network_daemons), node/node.sh (kube).
 # Uses turns/survey.sh (ask_survey, survey), turns/turn.sh (pods_before).
@@ -13,14 +14,15 @@ main() {
   local networks='' network before
   if [[ $PODS_DEPEND_ON == sa && $PHASE == switch ]]; then warn_of_token_secrets; fi
   [[ -z $PODS_DEPEND_ON ]] || networks=$(cni_daemons)
-  # A step that runs again for the same phase restarts nothing. pods_before then prints the time that the first run has recorded.
+  # A step that runs again for the same phase restarts nothing. Either way, pods_before reads the time of the restart from the record.
   if ! is_recorded; then restart_and_record "$networks"; fi
   [[ -n $networks ]] || return 0
   before=$(pods_before)
   for network in $networks; do require_new_pods "$network" "$before"; done
 }
 
-# cni_daemons: prints the DaemonSets of all pod networks, as NAMESPACE/NAME.
+# cni_daemons: prints the DaemonSets of all pod networks, as NAMESPACE/NAME. INSTALLS_CNI defines the jq function installs_cni, which
+# recognizes them by their mount of /etc/cni or /opt/cni.
 cni_daemons() {
   kube get daemonsets -A -o json | jq -r "$INSTALLS_CNI"' .items[]
     | select(.spec.template.spec | installs_cni) | "\(.metadata.namespace)/\(.metadata.name)"'
@@ -37,10 +39,12 @@ require_new_pods() {
   done
 }
 
-# has_fewer_old_keys NAMESPACE/DAEMONSET TIME: sets the caller's `old` to the nodes with an older pod. It succeeds if these are fewer than
-# the caller's `left`, and lowers that number. Nodes that are down do not count.
+# has_fewer_old_keys NAMESPACE/DAEMONSET TIME: sets the caller's `old` to the Ready nodes whose pod is older than TIME. If they are fewer than
+# the caller's `left`, it lowers `left` and succeeds.
 has_fewer_old_keys() {
   local count
+  # `survey` reads the nodes and pods, and ask_survey runs a jq filter on them as $cluster. A pod's `tokenSince` is the start of its oldest
+  # container, or null if it has no token for the API. `ending` means that it is being deleted.
   # shellcheck disable=SC2016 # These variables are jq's.
   NAMESPACES=${1%/*} survey nodes pods && old=$(ask_survey '$cluster.ofApplication[$daemon][]?
     | select(.tokenSince and .tokenSince < $before and .created < $before and (.ending | not) and $cluster.nodes[.node].ready).node' \
@@ -54,10 +58,12 @@ has_fewer_old_keys() {
   return 1
 }
 
-# restart_and_record DAEMONSETS: restarts the pods that depend on an old key, and writes the phase and the time into the cluster's record.
+# restart_and_record DAEMONSETS: restarts the pods that depend on an old key, and writes the phase into the cluster's record. The record
+# also gets the time `podsBefore`: pods that started earlier may still depend on an old key.
 restart_and_record() {
   local before=''
   if [[ $PHASE == switch && " $REPLACED " == *" ca "* ]]; then
+    # The record still has the time of the phase `trust`.
     before=$(pods_before)
     warn_of_cut_off_pods "$before"
   fi
@@ -69,6 +75,7 @@ restart_and_record() {
     '{stage: $stage, phase: $phase, keys: ($keys | split(" "))} + if $before == "" then {} else {podsBefore: $before} end')"
 }
 
+# is_recorded: succeeds if the record already has this stage and phase. The pattern is the start of the JSON that restart_and_record writes.
 is_recorded() {
   [[ $(cluster_record keys) == "{\"stage\":\"$KEYS_STAGE\",\"phase\":\"$PHASE\","* ]]
 }
@@ -84,8 +91,8 @@ warn_of_cut_off_pods() {
     "run \`kubeadm-ha restart-pods\`, which restarts them in turn"
 }
 
-# restart_workloads DAEMONSETS: restarts these DaemonSets, and what kubeadm-ha has installed. A rollout that does not end is left to
-# require_new_pods and to the step `verify`, which knows the nodes in maintenance.
+# restart_workloads DAEMONSETS: restarts these DaemonSets, kube-proxy, and what kubeadm-ha has installed. A slow rollout only gives a warning
+# here, because require_new_pods and the step `verify` check the pods later, and allow for nodes that are down or in maintenance.
 restart_workloads() {
   local workloads workload
   # `workloads` gets a line `NAMESPACE KIND/NAME` for each. The loops skip the lines that lack a word, which come from empty lists.
@@ -102,8 +109,8 @@ restart_workloads() {
   done <<<"$workloads"
 }
 
-# own_workloads: prints CoreDNS with its pods on each node, and the Deployments in kube-system that belong to metrics-server or the pod
-# network.
+# own_workloads: prints KIND/NAME of what kubeadm-ha has installed in kube-system: the Deployments of CoreDNS, metrics-server and the pod
+# network, and CoreDNS's DaemonSet if there is one.
 own_workloads() {
   kube -n kube-system get deployments -o json | jq -r --arg owner "$OWNER_ANNOTATION" '.items[].metadata
     | select(.name == "coredns" or (.annotations[$owner] | IN("metrics-server", "pod-network"))) | "deployment/\(.name)"'
@@ -111,8 +118,8 @@ own_workloads() {
   [[ ! -f $CHOSEN_SERVER_FILE ]] || kube -n kube-system get daemonset "$NODE_DNS_NAME" --ignore-not-found -o name
 }
 
-# warn_of_token_secrets: names the Secrets with a service account's token, which Kubernetes never renews. The table has only names and
-# sizes.
+# warn_of_token_secrets: names the Secrets with a service account's token, which Kubernetes never renews. kubectl prints only a table of
+# the Secrets, so no token is read.
 warn_of_token_secrets() {
   local found
   found=$(kube get secrets -A --field-selector type=kubernetes.io/service-account-token --no-headers 2>>"$LOG" |

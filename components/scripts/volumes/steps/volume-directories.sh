@@ -4,21 +4,25 @@
 #   .pvc-1.sent-to-NODE   on the source, once NODE has an equal copy on its disk
 #   .pvc-1.incoming       on the target, while the data are copied
 #   .pvc-1.verified       on the target, once that copy is equal and on the disk, until the claim is bound there
-# For each path, the step runs the function volume_ACTION, which reads main's variables: `live` is the path, `parent` its directory, and
-# `aside` the stem of the names above. Each action can be repeated. TARGET is the node to which the volumes move.
-# A move calls put-aside and send on the source, and receive on the target. Both print a digest of their copy. If these are equal, approve
-# and hand-over follow, and later activate and drop-source. put-back and drop-copy call a move off.
+# For each path, main calls the function for ACTION, such as volume_put_aside for `put-aside`. These functions read main's variables: `live`
+# is the path, `parent` its directory, and `aside` the start of the names above, such as /srv/volumes/.pvc-1. Each action can be repeated.
+# TARGET is the node to which the volumes move. A move takes these actions in order:
+#   put-aside, send (source), receive (target)    copy the data from .outgoing to .incoming
+#   digest-source, digest-copy                    print a digest of each side, which the command compares
+#   approve (target), hand-over (source)          rename to .verified and .sent-to-NODE
+#   activate (target), drop-source (source)       make the copy the live directory, and delete the original
+# put-back (source) and drop-copy (target) cancel a move.
 # Uses host/local-volumes.sh (close_volumes, lacks_volume_disk), lib/flush.sh (flush_to_disk), lib/lib.sh (die, note).
 # Uses lib/wait.sh (awaiting), volumes/volume-archive.sh (pack_volume, unpack_volume, volume_digest).
 : "${HOST_NAME:?}" "${ACTION:?}" "${PATHS:?}" "${TARGET:=}"
 
 RUN_AGAIN="run the command again"
-# For `receive`, the archive follows this program on standard input. main gets no standard input, so it is kept as descriptor 7.
+# For `receive`, the archive follows this script on standard input. run_step closes that input for main, so descriptor 7 keeps it open.
 exec 7<&0
 # The actions that only read take no lock. The others take a lock of their own, and show the user what they wait for.
 case $ACTION in
   look | measure) export WITHOUT_LOCK=yes ;;
-  # A step that still holds this lock has lost its caller, so TAKE_OVER ends it.
+  # If another step still holds this lock, the command that started it is gone. TAKE_OVER ends that step instead of waiting for it.
   *) export LOCK=/run/kubeadm-ha/volume-directories-lock TAKE_OVER=yes SHOWS_PROGRESS=yes ;;
 esac
 
@@ -34,7 +38,8 @@ main() {
   done
 }
 
-# volume_look: prints which of the volume's directories this node has, and the room on their file system.
+# volume_look: prints as JSON which of the volume's directories this node has, and the room on their file system. isKubelets says that the
+# kubelet uses the same file system. isMissing says that the disk for the volumes is not mounted.
 volume_look() {
   local copies=() path disk=$parent size free inodes free_inodes is_kubelets=false is_missing=false
   [[ ! -d $live ]] || copies=('"live"')
@@ -91,6 +96,7 @@ volume_receive() {
   ! lacks_volume_disk "$parent" || die "the disk for $parent is not mounted" "mount it, then $RUN_AGAIN"
   volume_drop_copy
   mkdir -p "$parent"
+  # close_volumes keeps the host's other users out of the directory.
   close_volumes "$parent"
   mkdir -m 0700 "$aside.incoming"
   unpack_volume "$aside.incoming" <&7
@@ -100,7 +106,8 @@ volume_digest_source() {
   volume_digest "$aside.outgoing"
 }
 
-# volume_digest_copy: flushes the copy, and prints its digest. The digest may only read the page cache, so it does not replace the flush.
+# volume_digest_copy: prints the copy's digest, and flushes the copy meanwhile. The digest alone does not prove that the data are on the
+# disk, because it may read them from the page cache.
 volume_digest_copy() {
   flush_to_disk "$aside.incoming" &
   local flush=$!
@@ -128,7 +135,7 @@ volume_put_back() {
   fi
 }
 
-# volume_drop_copy: deletes the target's copy. A verified copy is renamed first, because half of it must not count as verified.
+# volume_drop_copy: deletes the target's copy. A verified copy is renamed first, so that an interruption leaves no partial copy as verified.
 volume_drop_copy() {
   rm -rf --one-file-system "$aside.incoming"
   [[ -d $aside.verified ]] || return 0
