@@ -1,4 +1,4 @@
-// `kubeadm-ha plan --live` asks the running cluster and its hosts what a run would do to them. During `pulumi preview`, our Pulumi component
+// `kubeadm-ha plan --live` asks the running cluster and its hosts what a run would do to them. During `pulumi preview`, our component
 // stores the questions in the plan's field `run`. This file asks these questions, and formats the answers.
 // A "turn" is the time in which a run takes a node out of service, for example to drain the node or to restart its kubelet.
 import type { Plan } from "../../../components/plan/plan";
@@ -112,7 +112,7 @@ async function askAboutTurns(
       { nodes: [node], kind, kubelet },
     ]),
   );
-  // The cluster is asked twice, because different rules apply: `rules.turns` to the nodes that stay, and `rules.removal` to those that leave.
+  // The cluster is asked twice, because the rules differ: `rules.turns` is for nodes that stay, and `rules.removal` for nodes that leave.
   const answerAboutUpdates =
     uniqueTurns.size === 0
       ? emptyPreview

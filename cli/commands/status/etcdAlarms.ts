@@ -40,7 +40,7 @@ export function etcdAlarmProblems({ answers }: Observations): readonly string[] 
           `see what \`kubeadm-ha logs ${raised.host ?? "HOST"} etcd\` says about the alarm`,
         );
       }
-      // `failureText` joins a problem and its fix. The fix here says how to find the damaged member, so it is only given for an unknown host.
+      // `failureText` joins a problem and its fix. This fix says how to find the damaged member, so only an unknown host gets it.
       return failureText(
         `etcd refuses all writes, because the data of ${member} differ from those of the other members (alarm CORRUPT)`,
         raised.host === undefined

@@ -94,8 +94,8 @@ export function applyOwnSettings(
 }
 
 /**
- * Lets each API server verify the kubelets' serving certificates (docs/develop/design.md#api-servers-verify-kubelets-last). The first update
- * postpones that setting while the kubelets lack such certificates. So the update runs once more here, after all nodes are updated.
+ * Lets each API server verify the kubelets' serving certificates (docs/develop/design.md#api-servers-verify-kubelets-last). The first
+ * update postpones that setting while the kubelets lack such certificates. So the update runs once more here, after all nodes' updates.
  *
  * @param nodesUpdated a Command that follows the updates of all nodes.
  * @returns the last Command; `undefined` if kubelets request no serving certificates.

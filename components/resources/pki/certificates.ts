@@ -60,7 +60,7 @@ export class Certificates {
 
   /**
    * Returns the options of a resource that must never be replaced. Pulumi ignores changes of its inputs. A resource hook refuses
-   * `pulumi up --replace`, and gives the cluster's identity as the reason. `deletable().permanent()` still allows a run to delete the resource.
+   * `pulumi up --replace`, and gives the cluster's identity as the reason. With `deletable().permanent()`, a run may still delete it.
    */
   permanent(): pulumi.CustomResourceOptions {
     const { parent, isDeletable } = this.args;

@@ -26,7 +26,7 @@ inspect_etcd_data() {
     source_revision=$(revision_before_restore "$database" "$revision")
     revision=${source_revision:-$revision}
     echo "$HOST_NAME $from $state $revision"
-    # The next database is the one that this restore has replaced. It is only inspected if nothing was written since, as it may then be newer.
+    # Only in that case is the next database inspected: the restore has replaced that database, which may be newer than the source.
     [[ -n $source_revision ]] || break
   done
   inspect_snapshots "$revision"

@@ -50,8 +50,8 @@ undo_manifest_edits() {
     if ! diff_from "$BASELINE_COPIES$file" "$file" &>/dev/null; then
       edited+=("$name")
     elif reads_changed_files "$file"; then
-      # This manifest is unchanged, but the pod's files in USED_FILES are outdated, and replace_static_pods replaces them below. The pod must
-      # restart along with the edited ones, because no later check could see that it has read the old files.
+      # This manifest is unchanged, but the pod's files in USED_FILES are outdated, and replace_static_pods replaces them below. The pod
+      # must restart along with the edited ones, because no later check could see that it has read the old files.
       readers+=("$name")
     fi
   done

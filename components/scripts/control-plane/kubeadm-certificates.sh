@@ -34,7 +34,7 @@ await_api_server_certificate() {
 
 # issue_component_certificate NAME KUBEADM-CONFIG-FILE: replaces a certificate and its key. kubeadm does not overwrite a certificate, and
 # deleting the old one first could leave the API server unable to start. So kubeadm issues the new pair in another directory.
-# The key is moved into place first. If the step is interrupted then, the old certificate still lacks the names, and the next run starts over.
+# The key is moved into place first. After an interruption there, the old certificate still lacks the names, so the next run starts over.
 issue_component_certificate() {
   rm -rf "$NEW_CERTIFICATES"
   install -d -m 0700 "$NEW_CERTIFICATES"

@@ -16,8 +16,8 @@ MARKER=$STATE/marker
 PKI=$STATE/pki
 export LC_ALL=C
 
-# run_step STEP: runs the step's function main. Unless WITHOUT_LOCK is `yes`, it first calls take_lock. That takes the host's lock, opens the
-# step's log, and sets FLUSH_AT_END, so that the step only succeeds once its work is on the disk.
+# run_step STEP: runs the step's function main. Unless WITHOUT_LOCK is `yes`, it first calls take_lock. That takes the host's lock, opens
+# the step's log, and sets FLUSH_AT_END, so that the step only succeeds once its work is on the disk.
 # A step with the parameter BASELINE also records what it writes, under that name, for `kubeadm-ha drift` (baseline.sh).
 run_step() {
   STEP=$1
@@ -35,8 +35,8 @@ run_step() {
 }
 
 # print_text TEXT: safely prints a message that may quote the cluster, another program or a user's command. Control characters become `?`,
-# except tabs and line breaks. The bytes C2 80 to C2 9F are the further control characters of UTF-8. Pulumi would turn a tag `<{%…%}>` into
-# a color, so such tags are broken too.
+# except tabs and line breaks. The bytes C2 80 to C2 9F are the further control characters of UTF-8. Pulumi would turn a tag `<{%…%}>`
+# into a color, so such tags are broken too.
 print_text() {
   local text=${1//$'\r\n'/$'\n'}
   text=${text//[$'\x01'-$'\x08\x0b'-$'\x1f\x7f']/?}
@@ -65,8 +65,8 @@ note() {
   { printf '%(%T)T ' -1 && print_text "$*"; } >>"$LOG"
 }
 
-# warn WHAT FIX: prints a warning as one line, with a tab before the fix. `warningHook` finds such lines in the step's output, and shows them
-# in Pulumi, unless that output is secret.
+# warn WHAT FIX: prints a warning as one line, with a tab before the fix. `warningHook` finds such lines in the step's output, and shows
+# them in Pulumi, unless that output is secret.
 warn() {
   print_text "warning $HOST_NAME: $STEP: ${1//[$'\t\n']/ }"$'\t'"${2//[$'\t\n']/ }"
 }
@@ -76,8 +76,8 @@ not_checked() {
   warn "not checked: $1" "$2"
 }
 
-# die WHAT [FIX]: ends the step with a message that names the host. The message also names any full file system, whatever has failed, because
-# a program that cannot write often cannot say so either. If the step has set AFTER_FAILURE to a function's name, that function runs last.
+# die WHAT [FIX]: ends the step with a message that names the host. The message also names any full file system, whatever has failed,
+# because a program that cannot write often cannot say so either. If AFTER_FAILURE names a function, that function runs last.
 die() {
   trap - ERR TERM INT HUP
   local full
@@ -115,8 +115,8 @@ unexpected() {
   local line start place="in ${FUNCNAME[1]}"
   line=$(as_number "$1")
   [[ ${BASH_SOURCE[1]:-} != *.sh ]] || place="at ${BASH_SOURCE[1]##*/}:$line"
-  # If several files were joined into one script, FILE_STARTS has `LINE FILE` for each of them (components/programs/bundle.ts). The loop finds
-  # the last file that begins before the failed line. A minified script has no such list, so its message only names the function.
+  # If several files were joined into one script, FILE_STARTS has `LINE FILE` for each of them (components/programs/bundle.ts). The loop
+  # finds the last file that begins before the failed line. A minified script has no such list, so its message only names the function.
   for start in "${FILE_STARTS[@]}"; do
     ((line <= $(as_number "${start% *}"))) || place="at ${start#* }:$((line - $(as_number "${start% *}")))"
   done

@@ -22,7 +22,7 @@ remove_chains() {
 clean_table() {
   local saved chains rules rule
   saved=$("$1-save" -t "$2" 2>>"$LOG") || return 0
-  # In the saved text, `:NAME` declares a chain, and `-A NAME` adds a rule to it. `rules` gets the rules to delete from the remaining chains.
+  # In the saved text, `:NAME` declares a chain, and `-A NAME` adds a rule to it. `rules` gets the rules to delete from other chains.
   chains=$(sed -nE "s/^:($3\S*) .*/\1/p" <<<"$saved")
   rules=$(grep -vE "^-A $3" <<<"$saved" |
     grep -E "^-A .*( -[jg] $3[^ \"]*$| --comment \"?$(any_of "${NETWORK_COMMENT_PREFIXES[@]}"))" || true)
@@ -31,7 +31,7 @@ clean_table() {
     [[ -z $rule ]] || change_table "$1" "$2" "-D${rule#-A}"
   done <<<"$rules"
   if [[ -n $chains ]]; then
-    # A node may have thousands of chains, so one call flushes (-F) all, and another deletes (-X) all. If the deletion fails, they stay empty.
+    # A node may have thousands of chains, so one call flushes (-F) all, and another deletes (-X) all. If that fails, they stay empty.
     change_table "$1" "$2" "-F ${chains//$'\n'/$'\n'-F }"
     change_table "$1" "$2" "-X ${chains//$'\n'/$'\n'-X }"
   fi

@@ -1,5 +1,6 @@
 # The part of the cluster's smoke test (cluster-smoke-test.sh) that checks that the control plane does its work: a DaemonSet of test pods
-# ("probes") is accepted, its pods are created and placed, and they start. PROBE is the DaemonSet's name. The functions report through globals:
+# ("probes") is accepted, its pods are created and placed, and they start. PROBE is the DaemonSet's name.
+# The functions report through these globals:
 # - FAULT and FIX: the message of a failed check, and its advice. fail_check sets both, and returns 1.
 # - FAILED: the control plane component that is to blame.
 # - REFUSAL: the reason that admission (a webhook, a quota or another policy) has given for refusing the test pods; otherwise empty.

@@ -1,5 +1,5 @@
-// Validation rules for the subnets of the pods and the Services. `familiesOf` gives these two subnets for IPv4, and with dual stack also for
-// IPv6. Its `section` is where the stack file has them: `network` for IPv4, and `network.ipv6` for IPv6.
+// Validation rules for the subnets of the pods and the Services. `familiesOf` gives these two subnets for IPv4, and with dual stack also
+// for IPv6. Its `section` is where the stack file has them: `network` for IPv4, and `network.ipv6` for IPv6.
 import { Netmask } from "netmask";
 
 import { argumentValues } from "../../common/extraArgs";
@@ -46,7 +46,7 @@ export function subnetSizeProblems({
   return problems;
 }
 
-/** Checks that the API's endpoint is in neither subnet, or the nodes would route its packets into the cluster. A DNS name is not checked. */
+/** Checks that the API's endpoint is in neither subnet, or nodes would route its packets into the cluster. A DNS name is not checked. */
 export function endpointAddressProblems({
   endpoint,
   loadBalancer,

@@ -58,8 +58,8 @@ try_endpoint() {
   done
 }
 
-# add_endpoint_to_certificate: signs the API server's certificate again, with the same key, all its names, and the endpoint. It uses openssl,
-# because kubeadm would drop the names that are not in kubeadm's ConfigMap.
+# add_endpoint_to_certificate: signs the API server's certificate again, with the same key, all its names, and the endpoint. It uses
+# openssl, because kubeadm would drop the names that are not in kubeadm's ConfigMap.
 add_endpoint_to_certificate() {
   local name=${ENDPOINT%:*} kind=DNS names certificate
   if ! certificate_has "$name"; then

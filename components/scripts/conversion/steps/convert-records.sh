@@ -1,5 +1,5 @@
-# The last step of `kubeadm-ha convert`, which prepares a cluster of another installer for adoption. It runs on a control plane node, updates
-# the cluster's ConfigMaps, and restarts the pods that read the API's endpoint from them. The parameters are:
+# The last step of `kubeadm-ha convert`, which prepares a cluster of another installer for adoption. It runs on a control plane node,
+# updates the cluster's ConfigMaps, and restarts the pods that read the API's endpoint from them. The parameters are:
 # - KEYS_FOLDER: the directory in which the other installer kept the keys; empty if that was /etc/kubernetes/pki already.
 # - ENDPOINT: the API's new host:port; empty if the endpoint stays.
 # - MOVES_CALICO: `yes` if Calico's ConfigMap must get the endpoint too, or else `no`.

@@ -1,6 +1,7 @@
 # shellcheck disable=SC2154 # find_etcd_service sets ETCD_PROCESS and ETCD_PROCESS_UNIT
-# Describes the etcd that runs as a systemd service on this host, for `kubeadm-ha adopt` (cli/commands/adopt/etcd/service.ts), which plans to
-# replace that service with ours. It prints nothing if there is none. ETCD_PROCESS is etcd's directory in /proc, and ETCD_PROCESS_UNIT its unit.
+# Describes the etcd that runs as a systemd service on this host, for `kubeadm-ha adopt` (cli/commands/adopt/etcd/service.ts), which plans
+# to replace that service with ours. The step prints nothing if there is no such service.
+# find_etcd_service sets ETCD_PROCESS to etcd's directory in /proc, and ETCD_PROCESS_UNIT to the name of its unit.
 # Uses inspection/etcd-service.sh (etcd_configuration_file, etcd_data_folder, etcd_variables, find_etcd_service).
 # Uses inspection/sections.sh (part), os/debian.sh (is_supported_system, supported_systems).
 : "${HOST_NAME:?}"

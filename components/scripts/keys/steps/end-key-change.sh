@@ -39,8 +39,8 @@ require_new_pods() {
   done
 }
 
-# has_fewer_old_keys NAMESPACE/DAEMONSET TIME: sets the caller's `old` to the Ready nodes whose pod is older than TIME. If they are fewer than
-# the caller's `left`, it lowers `left` and succeeds.
+# has_fewer_old_keys NAMESPACE/DAEMONSET TIME: sets the caller's `old` to the Ready nodes whose pod is older than TIME. If they are fewer
+# than the caller's `left`, it lowers `left` and succeeds.
 has_fewer_old_keys() {
   local count
   # `survey` reads the nodes and pods, and ask_survey runs a jq filter on them as $cluster. A pod's `tokenSince` is the start of its oldest
@@ -91,8 +91,8 @@ warn_of_cut_off_pods() {
     "run \`kubeadm-ha restart-pods\`, which restarts them in turn"
 }
 
-# restart_workloads DAEMONSETS: restarts these DaemonSets, kube-proxy, and what kubeadm-ha has installed. A slow rollout only gives a warning
-# here, because require_new_pods and the step `verify` check the pods later, and allow for nodes that are down or in maintenance.
+# restart_workloads DAEMONSETS: restarts these DaemonSets, kube-proxy, and what kubeadm-ha has installed. A slow rollout only gives a
+# warning here, because require_new_pods and the step `verify` check the pods later, and allow for nodes that are down or in maintenance.
 restart_workloads() {
   local workloads workload
   # `workloads` gets a line `NAMESPACE KIND/NAME` for each. The loops skip the lines that lack a word, which come from empty lists.
