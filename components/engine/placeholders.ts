@@ -59,9 +59,9 @@ function remember(text: string, unknown: pulumi.Output<unknown>): string {
 /** Returns the unknown Output of the first placeholder in a text. */
 function unknownIn(text: string): pulumi.Output<unknown> | undefined {
   if (!mayHavePlaceholders()) return undefined;
-  const known = placeholders();
+  const ofThisRun = placeholders();
   for (const [candidate] of text.matchAll(placeholderPattern)) {
-    if (known.has(candidate)) return known.get(candidate);
+    if (ofThisRun.has(candidate)) return ofThisRun.get(candidate);
   }
   return undefined;
 }
@@ -82,7 +82,9 @@ export function withPlaceholdersNamed(text: string): string {
 export function withoutPlaceholders<T>(value: pulumi.Input<T>): pulumi.Output<T> {
   return pulumi
     .output(value)
-    .apply((known) => unknownIn(JSON.stringify(known ?? null)) ?? known) as pulumi.Output<T>;
+    .apply(
+      (resolved) => unknownIn(JSON.stringify(resolved ?? null)) ?? resolved,
+    ) as pulumi.Output<T>;
 }
 
 /** Makes those inputs of a resource unknown that contain a placeholder. */
@@ -90,8 +92,8 @@ export const hidePlaceholders: pulumi.ResourceTransformation = ({ props, opts })
   if (!mayHavePlaceholders()) return undefined;
   const hidden = Object.entries(props).map(([key, value]: [string, unknown]) => {
     // An Asset is a file to upload, and is passed on as it is.
-    const isPlain = value === undefined || pulumi.asset.Asset.isInstance(value);
-    return [key, isPlain ? value : withoutPlaceholders(value)] as const;
+    const isLeftAlone = value === undefined || pulumi.asset.Asset.isInstance(value);
+    return [key, isLeftAlone ? value : withoutPlaceholders(value)] as const;
   });
   return { props: Object.fromEntries(hidden), opts };
 };

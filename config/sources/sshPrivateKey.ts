@@ -75,14 +75,14 @@ export function inOpenSshFormat(text: string): string {
   const pairAndEmptyComment = asFields(pair, "");
   // The private part's length must be a multiple of eight bytes.
   const padding = Buffer.of(1, 2, 3, 4, 5);
-  const privateKey = [passphraseCheck, publicKey, pairAndEmptyComment, padding];
+  const privatePart = [passphraseCheck, publicKey, pairAndEmptyComment, padding];
   const numberOfKeys = Buffer.of(0, 0, 0, 1);
   const blob = Buffer.concat([
     Buffer.from(magic),
     // The key has no cipher, no key derivation, and no options for that.
     asFields("none", "none", ""),
     numberOfKeys,
-    asFields(publicKey, Buffer.concat(privateKey)),
+    asFields(publicKey, Buffer.concat(privatePart)),
   ]);
   // ssh-keygen also writes lines of 70 characters.
   const lines = blob.toString("base64").replaceAll(/.{1,70}/g, "$&\n");
@@ -101,9 +101,9 @@ function asFields(...values: readonly (Buffer | string)[]): Buffer {
 }
 
 function openSshFault(base64: string): PrivateKeyFault | undefined {
-  const [cipher, , , , privateKey] = openSshFields(base64);
+  const [cipher, , , , privatePart] = openSshFields(base64);
   if (cipher !== undefined && cipher.toString() !== "none") return "encrypted";
-  return privateKey === undefined ? "damaged" : undefined;
+  return privatePart === undefined ? "damaged" : undefined;
 }
 
 /** The cipher, the key derivation and its options, the public key and the private key. A damaged key has fewer fields. */

@@ -79,7 +79,7 @@ async function fillBundle(
   source: BundleSettings,
   options: CreateOptions,
 ): Promise<Manifest> {
-  const begin = Date.now();
+  const startTime = Date.now();
   const { spec, passwords, planned } = source;
   const previous = openBundle(directory);
   // An option that is not given keeps its value from the previous bundle in this directory.
@@ -93,15 +93,15 @@ async function fillBundle(
   // New values of `--image` are checked first, so that a typo fails before the long downloads.
   const newExtraImages = extras.images.filter((image) => !previous?.further.images.includes(image));
   await requireImages(newExtraImages, architectures, logins);
-  const kubernetes = await kubernetesVersionsOf(spec.kubernetes.version, options);
-  const needs = bundleNeedsOf(source, kubernetes, architectures);
+  const kubernetesVersions = await kubernetesVersionsOf(spec.kubernetes.version, options);
+  const needs = bundleNeedsOf(source, kubernetesVersions, architectures);
 
   const { repository, files: packageFiles } = await gatherPackages(
     directory,
     {
       system: options.system,
       architectures,
-      kubernetes,
+      kubernetes: kubernetesVersions,
       kubelets: needs.kubelets,
       names: [...new Set([...needs.packages, ...servePackages, ...extras.packages])],
       ...(options.archive !== undefined && { archive: options.archive }),
@@ -111,7 +111,7 @@ async function fillBundle(
   );
   const imageReferences = new Set([...needs.images, ...extras.images]);
   // For a release whose images kubeadm-ha does not know, that release's own kubeadm is downloaded and asked.
-  for (const version of kubernetes.filter((release) => !areImagesKnown(release))) {
+  for (const version of kubernetesVersions.filter((release) => !areImagesKnown(release))) {
     for (const image of await kubeadmImagesOf(version, spec.kubernetes.cluster))
       imageReferences.add(image);
   }
@@ -131,7 +131,7 @@ async function fillBundle(
     createdBy: packageVersion(),
     system: options.system,
     architectures,
-    kubernetes,
+    kubernetes: kubernetesVersions,
     further: extras,
     apt: repository,
     images,
@@ -140,8 +140,8 @@ async function fillBundle(
     pulumi,
   };
   const otherFiles = [...archives, ...charts, ...pulumi.plugins].map(({ file }) => file);
-  const names = [...packageFiles, ...imageFiles, ...otherFiles, pulumi.project];
-  const listing = listFiles(directory, names, previous?.files ?? {}, begin);
+  const fileNames = [...packageFiles, ...imageFiles, ...otherFiles, pulumi.project];
+  const listing = listFiles(directory, fileNames, previous?.files ?? {}, startTime);
   const files = await withProgress("computing the digests", listing);
   const generatedFiles = {
     ...serveFiles(contents),
@@ -150,7 +150,7 @@ async function fillBundle(
   };
   const manifest = finishBundle(directory, { ...contents, files }, generatedFiles);
   // The warning about unknown images of a release no longer applies, because that release's kubeadm has listed them above.
-  const obsoleteWarnings = kubernetes.map(unknownReleaseWarning);
+  const obsoleteWarnings = kubernetesVersions.map(unknownReleaseWarning);
   for (const warning of needs.warnings) {
     if (!obsoleteWarnings.includes(warning)) warn(`${warning}, with --image`);
   }

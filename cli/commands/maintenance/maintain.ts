@@ -224,11 +224,11 @@ class Maintenance {
   /**
    * Waits until a host has rebooted, if it does, and works. Then returns the host to service, and waits for its applications.
    *
-   * @param hasLeft whether the host itself has left service, and not only its pods.
+   * @param hasLeftService whether the host itself has left service, and not only its pods.
    */
-  private async finish(host: MaintainedHost, hasLeft = true): Promise<void> {
+  private async finish(host: MaintainedHost, hasLeftService = true): Promise<void> {
     const { name, role } = host;
-    if (hasLeft) {
+    if (hasLeftService) {
       await withProgress(`${name}: waiting until it works`, this.waitFor(host));
       await this.hosts.run(name, "end-maintenance", { ROLE: role });
     }

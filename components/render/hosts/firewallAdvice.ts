@@ -54,9 +54,9 @@ export function firewallAdvice(
   const needs = needsOf(name, role, spec);
   const ports = new Set([...needs.open, ...needs.limited.flatMap((rule) => rule.ports)]);
   if (needs.hasVrrp) ports.add("vrrp");
-  const others = hasFirewall(spec) ? "" : ", and their firewalls must admit this host";
+  const otherHostsAdvice = hasFirewall(spec) ? "" : ", and their firewalls must admit this host";
   return failureText(
-    `${name}: preflight: ${finding}; other hosts must reach this one at ${[...ports].join(" ")}${others}`,
+    `${name}: preflight: ${finding}; other hosts must reach this one at ${[...ports].join(" ")}${otherHostsAdvice}`,
     `where that is not so yet: ${stepsFor(needs).join("; ")} (kubeadm-ha/docs/configure/firewall.md#a-firewall-of-your-own)`,
   );
 }

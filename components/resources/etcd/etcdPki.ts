@@ -44,11 +44,11 @@ export class EtcdPki extends pulumi.ComponentResource {
     const certificates = new Certificates({ parent: this, prefix: name, after: [hostsReady] });
     const { validityHours, earlyRenewalHours, serverNames } = etcd.certificates;
     const leaf = (
-      name: string,
+      leafName: string,
       leafArgs: Omit<LeafArgs, "validityHours" | "earlyRenewalHours">,
     ): Leaf =>
       // The suffix changes with the CA, so a rotation of the CA creates new resources, and with them new certificates.
-      certificates.leaf(name + trust.signer.suffix, trust.signer, {
+      certificates.leaf(leafName + trust.signer.suffix, trust.signer, {
         ...leafArgs,
         validityHours,
         earlyRenewalHours,

@@ -59,16 +59,16 @@ function lostModulesAndSysctls({ files }: Inventory): Finding[] {
   });
 }
 
-/** @param users who has an HTTP proxy: "host" (in /etc/environment), "containerd", both, or nobody. */
-function proxyRemarks(users: readonly string[]): Finding[] {
-  if (users.length === 0) return [];
-  if (users.length === 2) {
+/** @param proxyUsers who has an HTTP proxy: "host" (in /etc/environment), "containerd", both, or nobody. */
+function proxyRemarks(proxyUsers: readonly string[]): Finding[] {
+  if (proxyUsers.length === 0) return [];
+  if (proxyUsers.length === 2) {
     return [
       note("containerd also gets the HTTP proxy of /etc/environment, in lowercase variables"),
     ];
   }
   return [
-    users.includes("host")
+    proxyUsers.includes("host")
       ? loss(
           "containerd pulls without an HTTP proxy, and would get that of /etc/environment",
           "add the registries that it must reach directly to no_proxy there, or remove the proxy",

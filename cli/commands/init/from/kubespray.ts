@@ -120,8 +120,10 @@ function loginOf(name: string, host: Section): Target {
 
 /** Finds a jump host in Ansible's SSH arguments. The variables still count as not imported, because they may have other options too. */
 function jumpOf(host: Section): Target | string | undefined {
-  const all = ["ansible_ssh_common_args", "ansible_ssh_extra_args"].map((key) => host.peek(key));
-  return jumpInArguments(all.filter((value) => typeof value === "string").join(" "));
+  const sshArguments = ["ansible_ssh_common_args", "ansible_ssh_extra_args"].map((key) =>
+    host.peek(key),
+  );
+  return jumpInArguments(sshArguments.filter((value) => typeof value === "string").join(" "));
 }
 
 /** Resolves the simplest templates, such as `ip: "{{ ansible_host }}"`. @param builtIn Ansible's own variables. */
