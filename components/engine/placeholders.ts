@@ -12,11 +12,12 @@ type Placeholders = Map<string, pulumi.Output<unknown>>;
 const byRun = new WeakMap<object, Placeholders>();
 
 /**
- * Returns the placeholders of the calling run. One process may serve several runs, and one run's placeholder may be a real address in
- * another. The stack resource identifies a run. In kubeadm-ha's plugin and on mocks there is none, so the run's monitor, which is the SDK's
- * connection for registering resources, takes its place.
+ * Returns the placeholders of the current run. Each run has its own, because one process may serve several runs, and one run's placeholder
+ * may be a real address in another.
  */
 function placeholders(): Placeholders {
+  // The key is any object that exists once for each run, normally the stack resource. There is no such resource under Pulumi's test mocks,
+  // or when kubeadm-ha runs as a Pulumi plugin. Then the key is the monitor, the SDK's connection for registering resources.
   const run = pulumi.runtime.getStackResource() ?? pulumi.runtime.getMonitor() ?? {};
   const ofThisRun = byRun.get(run) ?? new Map<string, pulumi.Output<unknown>>();
   byRun.set(run, ofThisRun);
@@ -27,10 +28,10 @@ function mayHavePlaceholders(): boolean {
   return pulumi.runtime.isDryRun() && placeholders().size > 0;
 }
 
-/** Matches everything that may be a placeholder: an address, or a word of {@link placeholderWordFor}. */
+/** Matches everything that may be a placeholder. It also matches real IPv4 addresses, so each match must be looked up. */
 const placeholderPattern = /\d+\.\d+\.\d+\.\d+|fdff:ffff:ffff:ffff::[0-9a-f]+|NotKnownYet\d+x/g;
 
-/** A word that stands in for an unknown Output. It is also valid base64. */
+/** Returns a unique word that stands in for an unknown Output. The word can also stand in for a text in base64. */
 export function placeholderWordFor(unknown: pulumi.Output<unknown>): string {
   return remember(`NotKnownYet${placeholders().size}x`, unknown);
 }
@@ -38,7 +39,7 @@ export function placeholderWordFor(unknown: pulumi.Output<unknown>): string {
 /**
  * Returns a unique IPv4 address that stands in for an unknown Output.
  *
- * @param network the first two numbers of a /16 that the settings do not use.
+ * @param network the first two numbers of a /16 that the settings do not use, such as "198.19".
  */
 export function placeholderAddressFor(unknown: pulumi.Output<unknown>, network: string): string {
   // The last number runs from 1 to 250, so that no address ends in 0 or 255.
@@ -80,6 +81,7 @@ export function withPlaceholdersNamed(text: string): string {
 
 /** Returns a value as an Output, which is unknown if the value contains a placeholder. */
 export function withoutPlaceholders<T>(value: pulumi.Input<T>): pulumi.Output<T> {
+  // If the callback returns an unknown Output, the whole result is unknown. `?? null` is there because `undefined` has no JSON text.
   return pulumi
     .output(value)
     .apply(
@@ -99,7 +101,8 @@ export const hidePlaceholders: pulumi.ResourceTransformation = ({ props, opts })
 };
 
 /**
- * Returns the SHA-256 of a text, for an input of a resource. If the text has a placeholder, the result is a placeholder, too.
+ * Returns the SHA-256 of a text, for an input of a resource. If the text has a placeholder, its real digest is unknown too, so the result
+ * is a new placeholder.
  *
  * @param digits how many of its hexadecimal digits are wanted. Default: all.
  */

@@ -1,4 +1,5 @@
 // Compares the hosts in Pulumi's state with those of the stack file: which stay, come and go. A member is a host that has joined.
+// A `StackHost` is a host as the state remembers it, and a `HostEntry` is a host in the stack file. `Wanted` is what the stack file asks for.
 import { hostEntriesOf, type HostEntry, type Role } from "../../config/facts/topology";
 import type { StackHost, StackState } from "../state/state";
 import type { Wanted } from "./wanted";
@@ -11,14 +12,15 @@ export interface Members {
   readonly addedHosts: readonly HostEntry[];
   /** Members whose entry describes another machine. */
   readonly replacedHosts: readonly HostEntry[];
-  /** Hosts that have left the stack file, and will be cleaned. */
+  /** Hosts that have left the stack file, and that the teardown will erase. */
   readonly erasedHosts: readonly StackHost[];
-  /** Hosts that the stack gives up without contacting them: those with `gone: true`, and removed ones whose address has a new entry. */
+  /** Hosts that the stack gives up without contacting them. Either they have `gone: true`, or another entry has taken their address. */
   readonly lost: readonly StackHost[];
 }
 
-/** Sorts the hosts into these lists. Hosts in maintenance are in none. */
+/** Sorts the hosts into the lists of {@link Members}. Hosts in maintenance are in none of them. */
 export function membersOf(state: StackState, wanted: Wanted): Members {
+  // Entries with `gone: true` are not in `spec`, but in `lostHosts`. So they count as removed below.
   const entries = hostEntriesOf(wanted.spec);
   const stateHosts = new Map(state.hosts.map((host) => [host.name, host]));
   const listed = new Set(entries.map(({ host }) => host.name));
@@ -37,7 +39,7 @@ export function membersOf(state: StackState, wanted: Wanted): Members {
   );
   const removed = state.hosts.filter(({ name }) => !listed.has(name));
   const isLost = ({ name, machine }: StackHost): boolean =>
-    // The teardown of a removed host whose address has a new entry would reach the new machine.
+    // If another entry has a removed host's address, a teardown at that address would erase the new machine.
     gone.has(name) || addresses.has(machine?.address ?? "");
   return {
     stayingHosts,
@@ -53,7 +55,10 @@ export function namesOf(entries: readonly HostEntry[], ...roles: readonly Role[]
   return entries.filter(({ role }) => roles.includes(role)).map(({ host }) => host.name);
 }
 
-/** The plan cannot ask a host for its machine-id, so it goes by the entry. A new host key is the usual sign of a reinstallation. */
+/**
+ * Whether an entry now describes another machine. The plan cannot ask the host, so it compares the entry with the state. The user raises
+ * `generation` after reinstalling a machine, and a new host key is the usual sign of a reinstallation, too.
+ */
 function isAnotherMachine(before: StackHost, { host, role }: HostEntry, wanted: Wanted): boolean {
   const differs = (was: string | undefined, is: string | undefined): boolean =>
     was !== undefined && is !== undefined && was !== is;

@@ -1,5 +1,8 @@
 // Assembles the plan: what a run will do, what it warns of, and why it may be refused. The Pulumi program calls `planOf` before it
 // registers any step. The lines come from actions/, and the refusals from refusals/.
+//
+// A line is an `Action`, and a warning or a refusal is an `Objection`. Each is derived from a `Situation`, which has Pulumi's `state`, what
+// the stack file asks for (`wanted`), and the hosts that come, stay and go.
 import type { Objection } from "../../config/common/failure";
 import { heldPoolsOf } from "../../config/facts/pools";
 import type { StackState } from "../state/state";
@@ -80,9 +83,9 @@ const warningSources = [
 /**
  * Compares what the stack has with what the stack file asks for. It reads nothing but its arguments.
  *
- * @param unfinished what an earlier run that did not finish may have left half done.
- * @returns the plan for the user, and the nodes' turns (`rollout`). For `kubeadm-ha plan --live`, it also returns the hosts that download
- *   something, and the questions to the running cluster.
+ * @param unfinished the parts that an interrupted or failed run may have left half done. A part is a host, the cluster or the add-ons.
+ * @returns `plan`, which the user sees, and `rollout`, which has the nodes' turns. The other two are for `kubeadm-ha plan --live`:
+ *   `downloaders` are the hosts that download something, and `questions` are what to ask the running cluster.
  */
 export function planOf(
   state: StackState,
@@ -96,6 +99,7 @@ export function planOf(
 } {
   const situation = situationOf(state, wanted);
   const { actions, disturbing, appliesAddons } = actionsOf(situation, unfinished);
+  // These pools keep their kubelets at an older version than the control plane's. The plan lists them as `behind`.
   const heldPools = heldPoolsOf(wanted.spec);
   const plan = {
     cluster: wanted.spec.name,
@@ -109,13 +113,16 @@ export function planOf(
   const restartsNetwork = actions
     .flatMap(({ restarts, mayRestart }) => [...restarts, ...mayRestart])
     .some(({ service }) => service === "pod-network");
-  // New pods may have to pull their images.
+  // A run that starts pods may download images.
   const startsPods = appliesAddons || drains || restartsNetwork;
   const downloaders = downloadersOf(situation, unfinished, startsPods);
   return { plan, rollout, downloaders, questions: liveQuestions(situation) };
 }
 
-/** Collects all lines of the plan. `disturbing` has the lines that can restart kubelets, under the step that does so. */
+/**
+ * Collects all lines of the plan in `actions`. `disturbing` repeats the lines that can restart a kubelet, by the name of the step that
+ * does so. `rolloutOf` needs them to decide which nodes get a turn.
+ */
 function actionsOf(
   situation: Situation,
   unfinished: Unfinished,
@@ -159,14 +166,15 @@ function actionsOf(
 }
 
 function refusalsOf(situation: Situation): Objection[] {
+  // These two always apply. `parentRefusals` refuses a changed Pulumi parent, for which Pulumi would erase the cluster and create another.
   const refusals = [...parentRefusals(situation), ...situation.wanted.keys.refusals];
-  // Only a cluster that has been created or taken over can refuse a change.
+  // The other checks concern changes, so they need a cluster that has been created or taken over.
   if (situation.clusterExists)
     refusals.push(...refusalSources.flatMap((refuse) => refuse(situation)));
   return refusals;
 }
 
-/** Turns sure restarts into possible ones on hosts of an unfinished run, whose failed step may have restarted the service already. */
+/** Turns certain restarts into possible restarts on the hosts of an unfinished run, because that run may have done them already. */
 function withUnsureRestarts(planned: Action, { parts }: Unfinished): Action {
   const isSure = ({ host }: Action["restarts"][number]): boolean => !parts.has(host);
   return {
@@ -181,7 +189,7 @@ function repetitionActions(
   { stayingHosts, wanted, hasOnlyOne }: Situation,
   { repeated }: Unfinished,
 ): Action[] {
-  // `repeated` has the names of hosts, and two special names for the steps of the whole cluster and for those of the add-ons.
+  // `repeated` has the parts whose steps run again: the names of hosts, `clusterPart` and `addonsPart`.
   const entries = stayingHosts.filter(({ host }) => repeated.has(host.name));
   const hosts = entries.map(({ host }) => host.name);
   const otherParts = [clusterPart, addonsPart].filter((part) => repeated.has(part));

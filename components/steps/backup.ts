@@ -1,5 +1,9 @@
-// Defines the steps that back etcd up and restore it. `parameters` are the variables of a step's script, and `resources` the endings of its
-// names in Pulumi. No script reads a value in `runsAgainFor`: its change only makes the step run again. definition.ts has the other fields.
+// Defines the steps that back etcd up and restore it. definition.ts describes the fields of a definition. In short:
+// - `roles` are the hosts that get the script installed. With `program`, the script is sent along instead, with the helpers of that set.
+// - `parameters` are the script's variables. An empty `optional()` value is left out, and an empty `ifGiven()` value is passed.
+// - No script reads a value in `runsAgainFor`: its change only makes the step run again.
+// - `resources` are the endings of the step's names in Pulumi, and `isLong` raises its time limit to an hour.
+// The groups from common.ts, such as `...etcdMember`, are parameters that several steps share. `ADDRESS` is the host's own address.
 import type { EtcdTopology } from "../../config/schema/spec";
 import {
   credentialAccess,
@@ -15,10 +19,10 @@ import { defineSteps, ifGiven, optional, required } from "./definition";
 /** The hosts with an etcd member, a line `NAME ADDRESS` each. */
 const members = { MEMBERS: required() };
 
-/** `FROM` is a snapshot, as in `restore.from`. `RESTORE` identifies the restore. */
+/** `FROM` names the snapshot, as the setting `restore.from` does. `RESTORE` is the id of this restore. */
 const restoreSource = { FROM: required(), RESTORE: required() };
 
-/** What a restore needs to keep a snapshot from making revoked credentials and old CAs valid again. */
+/** A snapshot may have old CAs and revoked credentials. With these parameters, a restore keeps them from becoming valid again. */
 const restoredKeys = {
   /** The Kubernetes CAs that the hosts trust. Only given once the cluster's keys have changed. */
   CURRENT_CAS: optional(),
@@ -30,7 +34,7 @@ const restoredKeys = {
 
 /** The steps for backups and restores of etcd. */
 export const backupSteps = defineSteps({
-  /** Lets systemd create backups. `REPOSITORY` is the setting `backup.repository`. */
+  /** Sets up the systemd timer for backups. `REPOSITORY` is the setting `backup.repository`. */
   "schedule-backups": {
     roles: etcdMembers,
     hasBaseline: true,
@@ -61,7 +65,7 @@ export const backupSteps = defineSteps({
     isLong: true,
     parameters: { FROM: restoreSource.FROM },
   },
-  /** Lists the objects that a restore would lose or revert. With `program`, a step is sent along and needs no installed script. */
+  /** Lists the objects that a restore would lose or revert. */
   "preview-restore": {
     program: "role",
     parameters: {
@@ -70,7 +74,10 @@ export const backupSteps = defineSteps({
       FROM: restoreSource.FROM,
     },
   },
-  /** Prints which data a member has that is not the one to be restored. `ATTEMPT` grows with each run until `fetch-snapshot` succeeds. */
+  /**
+   * Lists the copies of etcd's data on a member other than the restored one, so that `fetch-snapshot` can compare them with the snapshot.
+   * `ATTEMPT` is a counter that repeats this step in each run, until `fetch-snapshot` has succeeded.
+   */
   "inspect-etcd-data": {
     roles: etcdMembers,
     program: "role",
@@ -90,7 +97,7 @@ export const backupSteps = defineSteps({
       INSPECTED: ifGiven(),
     },
   },
-  /** Stops etcd, and puts its data aside, on each member except the member that is restored. */
+  /** Stops etcd and moves its data to another directory. It runs on each member except the member that is restored. */
   "stop-etcd": {
     roles: etcdMembers,
     isLong: true,
@@ -116,12 +123,12 @@ export const backupSteps = defineSteps({
       KUBEADM_CONFIG: required(),
       ...patches,
       ETCD_TOPOLOGY: required<EtcdTopology>(),
-      /** The wanted nodes, as `memberLines` writes them. */
+      /** The nodes of the stack file, as `memberLines` (text/records.ts) writes them. */
       MEMBERS: required(),
       ...restoreSource,
       ...credentialAccess,
       ...restoredKeys,
-      /** The next three parameters are those of `take-over`. They are only given for a cluster that was taken over. */
+      /** The next three parameters are described at `take-over` in cluster.ts. They are only given for a cluster that was taken over. */
       CLUSTER_ID: optional(),
       SETTINGS: optional(),
       JOIN_RBAC: optional(),

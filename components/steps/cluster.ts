@@ -1,6 +1,10 @@
-// Defines the steps that concern the whole cluster. `parameters` are the variables of a step's script, and `resources` the endings of its
-// names in Pulumi. No script reads a value in `runsAgainFor`: its change only makes the step run again. `harmless`, `readByPlan` and
-// `restarts` tell the plan what a changed parameter does. definition.ts has the other fields, and text/records.ts the `…Lines` functions.
+// Defines the steps that concern the whole cluster. definition.ts describes the fields of a definition. In short:
+// - `roles` are the hosts that get the script installed. With `program`, the script is sent along instead, with the helpers in `needs`.
+// - `parameters` are the script's variables. No script reads a value in `runsAgainFor`: its change only makes the step run again.
+// - `harmless`, `readByPlan` and `restarts` say what a changed parameter does: nothing restarts, the plan works it out, or a service restarts.
+// - `resources` are the endings of the step's names in Pulumi, and `isLong` raises its time limit to an hour.
+// - `isRepeatedWith` makes the step run again after an unfinished run that was to change that part.
+// The groups from common.ts, such as `...existingEtcd`, are parameters that several steps share. text/records.ts has the `…Lines` functions.
 import type { CniSpec, EtcdTopology } from "../../config/schema/spec";
 import {
   credentialAccess,
@@ -24,14 +28,14 @@ import {
 
 /** What the smoke test needs to know of a cluster: `components/scripts/smoke-test/cluster-smoke-test.sh`. */
 const smokeTest = {
-  /** `host:port`. */
+  /** The API's endpoint, as `host:port`. */
   ENDPOINT: required(),
-  /** Where kubeadm puts the DNS. If the cluster has its DNS elsewhere, the smoke test finds that Service. */
+  /** The address that kubeadm gives the DNS Service. If the cluster's DNS has another address, the smoke test finds it. */
   DNS_ADDRESS: required(),
   DNS_DOMAIN: required(),
   /** `none` starts no test pods, for a stack file without a pod network. `verify` tests the network, and `enforcing` also NetworkPolicy. */
   POD_NETWORK: required<"verify" | "enforcing" | "none">(),
-  /** What to check if pods do not reach each other. */
+  /** The advice that an error message gives if pods do not reach each other. */
   POD_NETWORK_HELP: required(),
   /** Given if pods and Services have IPv6, too. */
   DUAL_STACK: optional<"yes">(),
@@ -55,7 +59,7 @@ export const clusterSteps = defineSteps({
       ETCD_TOPOLOGY: required<EtcdTopology>(),
       // The step only gets the parameters of an existing etcd if backups are enabled.
       ...existingEtcd,
-      /** Given if a restore follows, and only for a host that belonged to this stack before its state was lost. */
+      /** Given if this run goes on with a restore, and the host belonged to this stack before Pulumi's state was lost. */
       RESTORE_FOLLOWS: optional<"yes">(),
     },
   },
@@ -81,7 +85,7 @@ export const clusterSteps = defineSteps({
       ETCD_TOPOLOGY: required<EtcdTopology>(),
       ...existingEtcd,
       ...credentialAccess,
-      /** Given if `intermediate-etcd` follows with this release. */
+      /** The release of etcd that the step `intermediate-etcd` installs on the way to an upgrade. Only given if that step follows. */
       INTERMEDIATE_ETCD: optional(),
       NETWORK_PLUGIN: required<CniSpec["plugin"]>(),
       /** The pod networks that must not run beside the wanted one: see `otherNetworks`. */
@@ -150,7 +154,10 @@ export const clusterSteps = defineSteps({
     program: "lock",
     needs: ["lib", "words", "lock", "maintenance", "turn-record", "cluster-lock"],
     parameters: {
-      /** `take` also renews the lock. `leave` gives it up for an unfinished operation, and `look` prints what such an operation left. */
+      /**
+       * `take` takes or renews the lock, and `end` releases it. `leave` releases it for an operation that is unfinished, and `look` prints
+       * what such an operation has left.
+       */
       ACTION: required<"take" | "end" | "leave" | "look">(),
       /** Who holds the lock for which command: see `newHolder`. */
       HOLDER: required(),
@@ -176,7 +183,7 @@ export const clusterSteps = defineSteps({
       DNS_DOMAIN: harmless(required()),
       POD_NETWORK_HELP: harmless(required()),
       DUAL_STACK: harmless(optional<"yes">()),
-      /** See `clientEnvironmentLines`. Only given with `failover: fast`. */
+      /** Environment variables for the API's clients, as `clientEnvironmentLines` writes them. Only given with `failover: fast`. */
       CLIENT_ENVIRONMENT: readByPlan(optional()),
       /** Given if each node gets a DNS server of its own. */
       NODE_DNS: readByPlan(optional<"yes">()),

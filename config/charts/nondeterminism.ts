@@ -1,6 +1,9 @@
 // Explains why a nondeterministic chart is refused. A chart that calls `randAlphaNum` or `now` renders differently each time, so every
 // `pulumi up` would change its objects. To tell the user what to set, this file renders the chart with guessed values (candidates.ts),
 // until two renderings agree. The advice then reads, for example: set auth.password to "{{secret.NAME}}".
+//
+// `subject` is the chart with all that Helm needs to render it. A guessed value has one of three kinds: a `secret` such as a password, the
+// `name` of an existing Secret, or a `choice` among the chart's own options.
 import { withValue } from "../common/tree";
 import { standIn } from "../sources/chartSecrets";
 import { usesWord } from "./actions";
@@ -25,7 +28,7 @@ export const secondZone = "Etc/GMT-14";
 /** How many guesses are tried. Each trial renders the chart twice. After a success, up to three more trials look for alternatives. */
 const maxTrials = 24;
 
-/** An object that differs between two renderings, with its template and the fields that differ. */
+/** An object that differs between two renderings: its `title`, the path of its template (`source`), and the `fields` that differ. */
 type ChangingObject = Omit<Change, "verb">;
 
 /** Values that are tried together, such as a certificate and its key. */
@@ -67,7 +70,8 @@ function adviceFor(changing: readonly ChangingObject[], subject: ChartWithValues
         : "";
     return `${partialAdvice}no value was found that stops this: look for one in \`helm show values\`, such as a password or an existing Secret, or install the chart with Helm itself`;
   }
-  // The chart is deterministic now. But an existing Secret, or another of the chart's ways to get a certificate, may suit the user better.
+  // `helpfulValues` make the chart deterministic. But the user may prefer an existing Secret, or another method that the chart offers, for
+  // example to get a certificate. So up to three such guesses are tried alone. A method is a choice whose value is a text, and no boolean.
   const isSecretNameOrMethod = ([first]: Guess): boolean =>
     first?.kind === "name" || typeof first?.value === "string";
   const alternatives = guessesFor(changing)
@@ -77,7 +81,11 @@ function adviceFor(changing: readonly ChangingObject[], subject: ChartWithValues
   return `it renders the same each time if you set ${[helpfulValues, ...alternatives].map(describeValues).join(", or else ")}`;
 }
 
-/** Searches greedily for values that make the chart deterministic: a guess is kept if it leaves fewer fields changing. */
+/**
+ * Searches greedily for values that make the chart deterministic: a guess is kept if it leaves fewer fields changing.
+ *
+ * @returns the kept values, the objects that change even with them, and the description of each guess that was `tried`.
+ */
 function searchValues(
   changing: readonly ChangingObject[],
   subject: ChartWithValues,
@@ -112,10 +120,11 @@ function objectsChangingWith(guess: Guess, subject: ChartWithValues): ChangingOb
   const { helm, entry, archive, call } = subject;
   let { values } = call;
   for (const { path, kind, value } of guess) {
+    // `standIn` is the fixed text that previews use in place of a secret. "existing" is an arbitrary name for a Secret.
     const trialValueByKind = { secret: standIn, name: "existing", choice: value };
     values = withValue(values, path.split("."), trialValueByKind[kind]);
   }
-  // The chart's schema may refuse the fixed text `standIn` where it would accept a real secret.
+  // The chart's values.schema.json is not checked with `standIn`, because it may refuse that text where it would accept a real secret.
   const skipsSchema = call.skipsSchema === true || guess.some(({ kind }) => kind === "secret");
   const render = (zone: string): Rendering | HelmError =>
     renderWithHelm(helm, entry, archive, { ...call, values, skipsSchema, zone });
@@ -124,9 +133,11 @@ function objectsChangingWith(guess: Guess, subject: ChartWithValues): ChangingOb
   awaitNextSecond(subject);
   const second = render(secondZone);
   if (isHelmError(second)) return undefined;
+  // `withRunningHooks` drops the uninstall hooks that never run, because their differences do no harm.
   return changingBetween(withRunningHooks(first, entry), withRunningHooks(second, entry));
 }
 
+/** Whether a trial's rendering could be installed. A document's `faults` are the reasons why it cannot be applied. */
 function isUsable(rendering: Rendering): boolean {
   const documents = Object.values(rendering).flat();
   const hasFaults = documents.some(({ faults }) => faults.length > 0);
@@ -136,6 +147,7 @@ function isUsable(rendering: Rendering): boolean {
 }
 
 function changingBetween(first: Rendering, second: Rendering): ChangingObject[] {
+  // `b` is missing if only one of the renderings has the document.
   return differingDocuments(first, second, ({ text }) => text).map(([a, b]) => ({
     title: titleOf(a),
     source: a.source,

@@ -1,6 +1,8 @@
-// Renders one Helm chart into an add-on, and refuses a chart that renders differently each time. A template can put a secret value
-// anywhere, and can encode or hash it, so no search finds all its traces. Everything that users see ("shown") therefore comes from a
-// separate rendering, in which Helm has got stand-ins for the secrets. Only the hosts get the rendering with the real values ("applied").
+// Renders one Helm chart into an add-on, and refuses a chart that renders differently each time.
+//
+// A chart's values can use secrets, written as `{{secret.NAME}}`. A template can encode or hash a secret, so nobody could remove all its
+// traces from the output. The chart is therefore rendered in two forms. Users see the "shown" form, for which Helm gets a fixed text, the
+// stand-in, for each secret. Only the hosts get the "applied" form, which has the real secrets.
 import { sha256Of } from "../common/sha256";
 import type { ChartEntry } from "../facts/charts";
 import { apisDefinedBy, changeEvents, hookEvents, type Addon } from "../sources/addons";
@@ -33,7 +35,7 @@ export interface RenderedChart {
   readonly applied: Addon;
   /** The add-on with {@link standIn} for each entry of `chartSecrets`. */
   readonly shown: Addon;
-  /** Where Helm could give another result: warnings for the plan of the chart's change, each with its fix and without secrets. */
+  /** Warnings for the plan where `helm upgrade` could give other objects, for example because of `lookup`. They contain no secrets. */
   readonly cautions: readonly string[];
 }
 
@@ -43,7 +45,8 @@ const separateSecretAdvice =
 /**
  * Renders a chart with stand-ins for its secrets, and then with the real values.
  *
- * @param secrets `undefined` if they are not known. Then the applied add-on has stand-ins, too.
+ * @param cluster what Helm is told about the cluster, such as its APIs.
+ * @param secrets the setting `chartSecrets`; `undefined` if its values are not known. Then the applied add-on has stand-ins, too.
  * @throws ChartFault
  */
 export function renderChart(
@@ -60,11 +63,13 @@ export function renderChart(
   const subject = { helm, entry, archive, call: { ...renderer.call, zone: firstZone } };
   awaitNextSecond(subject);
   const secondShown = renderer.renderWithStandIns(secondZone);
-  // Uninstall hooks that never run may have random names. Every rendering gets the same fixed version of them, so they never differ.
+  // Uninstall hooks only run with the setting `uninstallHooks`. Otherwise a random name in them must not get the chart refused. So
+  // `skippedHooks` is a version of these hooks with fixed names, and replaces them in every rendering below.
   const skippedHooks =
     entry.chart.uninstallHooks === true ? {} : skippedHooksOf(firstShown, secondShown);
   const shown = { ...firstShown, ...skippedHooks };
   const refusal = nondeterminismMessage(shown, { ...secondShown, ...skippedHooks }, subject);
+  // The second argument of a `ChartFault` names the chart's setting that is at fault.
   if (refusal !== undefined) throw new ChartFault(refusal, "values");
   const shownAddon = addonOf(entry, shown);
   const cautions = cautionsOf(subject, shown);
@@ -90,7 +95,7 @@ class ChartRenderer {
   readonly placeholders: string;
   /** The values with the real secrets; `undefined` if the chart uses none, or if they are not known. */
   readonly realValues: unknown;
-  /** The arguments of a rendering with stand-ins. */
+  /** The arguments of a rendering with stand-ins. They skip the chart's values.schema.json, which might refuse a stand-in. */
   call: TemplateCall;
 
   constructor(
@@ -125,6 +130,7 @@ class ChartRenderer {
   renderWithStandIns(zone: string): Rendering {
     const result = this.render({ zone });
     if (!isHelmError(result)) return requireApplicable(result);
+    // If the chart renders with the real secrets, the stand-ins have caused the error, and the user needs other advice.
     const worksWithSecrets =
       this.realValues !== undefined && !isHelmError(this.render({ values: this.realValues }));
     if (!worksWithSecrets) throw new ChartFault(`cannot be rendered: ${result}`);
@@ -135,7 +141,7 @@ class ChartRenderer {
   renderWithSecrets(zone: string): Rendering {
     const result = this.render({ values: this.realValues, skipsSchema: false, zone });
     if (!isHelmError(result) && faultsOf(result).length === 0) return result;
-    // The error may quote a secret. With stand-ins, the chart's schema may give a similar error, which is safe to show.
+    // The real error may quote a secret. A rendering with stand-ins and with the schema's check may give a similar error that is safe to show.
     const withStandIns = this.render({ skipsSchema: false });
     const hint = isHelmError(withStandIns)
       ? `; with ${standIn} as each secret, ${withStandIns}`
@@ -155,7 +161,7 @@ function requireSameNames(shown: Rendering, applied: Rendering, placeholders: st
   const [difference] = differingDocuments(shown, applied, identityOf);
   if (difference === undefined) return;
   const [document] = difference;
-  // An object that only exists with the real secrets must not be named.
+  // The message only names a document of the shown rendering, because a name in the applied rendering may contain the secret.
   const isShown = Object.values(shown).flat().includes(document);
   const what = isShown ? `${titleOf(document)} (${document.source})` : "an object";
   const message = `the name or the existence of ${what} depends on ${placeholders}, and names cannot be hidden; ${separateSecretAdvice}`;
@@ -174,7 +180,7 @@ function requireApplicable(rendering: Rendering): Rendering {
   const [fault] = faultsOf(rendering);
   if (fault !== undefined) throw new ChartFault(`renders what cannot be applied: ${fault}`);
   if (rendering.objects.length > 0) return rendering;
-  // All the objects of its last rendering would be pruned.
+  // An empty rendering is refused, because applying it would delete all objects that the chart has installed before.
   throw new ChartFault("renders no objects with these values; to remove a chart, delete its entry");
 }
 
@@ -197,7 +203,8 @@ function addonOf(
   const textOf = (documents: readonly ChartDocument[]): string =>
     documents.map(({ text }) => text).join("");
   const events = hookEvents.filter((event) => rendering[event].length > 0);
-  // The revision is a digest of the objects and not of their text, in which another release of Helm may have other white space.
+  // The revision is a digest of the parsed documents, because another release of Helm may print them with other white space. It covers the
+  // objects and the hooks around an installation or upgrade (`changeEvents`).
   const contents = (["objects", ...changeEvents] as const).map((part) =>
     rendering[part].flatMap(({ text }) => valuesInYaml12(text)),
   );

@@ -33,10 +33,11 @@ function zoneAdvice(spec: Spec): readonly string[] {
   const zones = zonesOf(hostsOf(spec));
   if (zones.length < 2) return [];
 
+  // `etcd.hosts` are the stack file's hosts with a member, and `etcd.size` is the number of all members.
   const etcd = etcdPlacementOf(spec);
   return [
     ...zoneFailureAdvice("etcd members", etcd.hosts, quorumOf(etcd.size), "three", etcd.size),
-    // With stacked etcd, the control plane nodes are the members above.
+    // With stacked etcd, the line above already covers the control plane nodes. Otherwise one of them must survive, as must one load balancer.
     ...(spec.etcd.topology !== "stacked"
       ? zoneFailureAdvice("control planes", spec.controlPlanes, 1, "two")
       : []),
@@ -48,7 +49,7 @@ function zoneAdvice(spec: Spec): readonly string[] {
  * Warns of each zone whose failure would leave fewer than `needed` hosts of a role.
  *
  * @param zonesNeeded the number of zones to recommend, as a word.
- * @param total how many the role has in all. An existing etcd can have members that are not among `hosts`.
+ * @param total the number of all hosts of the role. It exceeds `hosts.length` if an existing etcd has members outside the stack file.
  */
 function zoneFailureAdvice(
   role: string,
@@ -76,7 +77,10 @@ function sizeAdvice(spec: Spec): readonly string[] {
   ];
 }
 
-/** Warns of a pool's limit above the limit for all workers. It is not refused, so that the shared limit can be lowered for one run. */
+/**
+ * Warns of a pool whose `workersAtOnce` is above the limit for all workers. That is no error, so that the user can lower the shared limit
+ * for one run without editing every pool.
+ */
 function poolAdvice(spec: Spec): readonly string[] {
   const sharedLimit = spec.kubernetes.rollout.workersAtOnce;
   return poolEntriesOf(spec).flatMap(({ path, pool: { name, workersAtOnce = sharedLimit } }) =>
@@ -86,11 +90,15 @@ function poolAdvice(spec: Spec): readonly string[] {
   );
 }
 
-/** Warns of settings that users paste from kubeadm's files, and that do not do here what they seem to. */
+/** Warns of settings that users paste from kubeadm's files, and that have no effect in a stack file. */
 function kubeadmLeftoverAdvice({ name, kubernetes }: Spec): readonly string[] {
-  // `kubeadm config print init-defaults` prints placeholders, such as `clusterName: kubernetes`. Validation has refused every other value
-  // that differs from our setting, so a value that differs here is such a placeholder.
-  const placeholder = (key: string, setting: string, settingValue: unknown): readonly string[] => {
+  // `kubeadm config print init-defaults` prints placeholder values, such as `clusterName: kubernetes`. Validation lets a pasted value pass
+  // only if it equals our own setting, or is such a placeholder. So a value that differs here must be the placeholder.
+  const placeholderAdvice = (
+    key: string,
+    setting: string,
+    settingValue: unknown,
+  ): readonly string[] => {
     const pastedValue = kubernetes.cluster[key];
     if (pastedValue === undefined || pastedValue === settingValue) return [];
     return [

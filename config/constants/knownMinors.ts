@@ -10,9 +10,9 @@ export interface KnownMinor {
   readonly newest: string;
   /** The day from which the minor version gets no fixes. */
   readonly endOfLife: string;
-  /** The newest release whose sources were compared with the image tags in config/facts/kubeadmImages.ts. */
+  /** The newest release for which the image tags in config/facts/kubeadmImages.ts were checked against kubeadm's source code. */
   readonly compared: string;
-  /** The default of an external etcd: the newest known release of the minor version that kubeadm uses for stacked etcd. */
+  /** The default version of an external etcd. It is the newest known patch release of the etcd series that this kubeadm installs. */
   readonly etcd: string;
 }
 
@@ -42,7 +42,7 @@ export function daysToEndOfLife({ endOfLife }: KnownMinor, now: Date): number {
   return Math.ceil((Date.parse(endOfLife) - now.getTime()) / (24 * 3600 * 1000));
 }
 
-/** Releases with a harmful fault: from `first` on, and before `fixed`. */
+/** A range of Kubernetes releases with a harmful bug. It includes `first`, and ends before `fixed`. */
 export interface FaultyReleases {
   readonly first: string;
   readonly fixed: string;

@@ -1,4 +1,5 @@
-// The schema of `loadBalancer.ports`. The section `ingress` shares its two limits.
+// The schema of `loadBalancer.ports`: TCP ports that the load balancers forward to the nodes, besides the Kubernetes API's port.
+// `maxConnections` and `idleSeconds` are exported because the section `ingress` has the same two settings.
 import { z } from "zod";
 
 import { dnsLabel, port } from "./values";
@@ -18,7 +19,7 @@ export const maxConnections = z
 export const idleSeconds = z
   .int()
   .min(1)
-  // HAProxy counts milliseconds in 31 bits.
+  // HAProxy stores a timeout as milliseconds in 31 bits, which allows a little more than 2,000,000 seconds.
   .max(2_000_000)
   .optional()
   .describe("A connection that carries no data for this long is closed. Default: 3600.")

@@ -1,7 +1,12 @@
 // Checks the user's SSH private key, and converts an Ed25519 key between OpenSSH's format and the shorter PKCS #8.
+// The shorter form matters because Pulumi's state keeps a copy of the key for every step.
+//
+// OpenSSH's format is the base64 of these parts. A "field" is a length of 4 bytes, followed by that many bytes.
+//   `magic`, three fields (cipher, key derivation, its options), the number of keys in 4 bytes, two fields (public key, private part)
+// The private part has 8 bytes that check a passphrase, four fields (type, public key, key pair, comment), and padding.
 import { createPrivateKey } from "node:crypto";
 
-/** The beginning of a private key in OpenSSH's format (PROTOCOL.key in its sources). The name of the cipher comes next. */
+/** The first bytes of a private key in OpenSSH's format, which PROTOCOL.key in OpenSSH's sources describes. */
 const magic = "openssh-key-v1\0";
 
 /** Why a file cannot be used as an SSH private key. */
@@ -44,15 +49,14 @@ export function keyForOpenSsh(text: string): string {
 }
 
 /**
- * An Ed25519 key in OpenSSH's format as PKCS #8, which is less than a third as long. Any other text stays as it is. Pulumi's SSH library
- * reads both formats, but older versions of `ssh` only read OpenSSH's.
+ * Converts an Ed25519 key from OpenSSH's format to PKCS #8, which is less than a third as long. Any other text stays as it is. Pulumi's SSH
+ * library reads both formats, but older versions of `ssh` only read OpenSSH's.
  */
 export function shortestKey(text: string): string {
   const [, base64 = ""] =
     /^-----BEGIN OPENSSH PRIVATE KEY-----([^-]*)/.exec(keyForOpenSsh(text)) ?? [];
   if (openSshFault(base64) !== undefined) return text;
-  // The private part begins with 8 bytes with which OpenSSH checks a passphrase. Its fields are the type, the public key, and the pair:
-  // 32 private bytes (`d` in a JWK) and 32 public bytes (`x`).
+  // The 8 skips the bytes that check a passphrase. The pair has 32 private bytes and 32 public bytes, which a JWK calls `d` and `x`.
   const [, , , , privatePart = Buffer.alloc(0)] = openSshFields(base64);
   const [type, , pair] = fieldsIn(privatePart, 8);
   if (type?.toString() !== "ssh-ed25519" || pair?.length !== 64) return text;
@@ -73,7 +77,7 @@ export function inOpenSshFormat(text: string): string {
   const publicKey = asFields("ssh-ed25519", publicHalf);
   const passphraseCheck = Buffer.alloc(8);
   const pairAndEmptyComment = asFields(pair, "");
-  // The private part's length must be a multiple of eight bytes.
+  // The private part has 131 bytes so far, and its length must be a multiple of eight. The format pads with the bytes 1, 2, 3 and so on.
   const padding = Buffer.of(1, 2, 3, 4, 5);
   const privatePart = [passphraseCheck, publicKey, pairAndEmptyComment, padding];
   const numberOfKeys = Buffer.of(0, 0, 0, 1);
@@ -106,7 +110,7 @@ function openSshFault(base64: string): PrivateKeyFault | undefined {
   return privatePart === undefined ? "damaged" : undefined;
 }
 
-/** The cipher, the key derivation and its options, the public key and the private key. A damaged key has fewer fields. */
+/** Decodes the five outer fields: cipher, key derivation, its options, public key and private part. A damaged key has fewer fields. */
 function openSshFields(base64: string): Buffer[] {
   const blob = Buffer.from(base64, "base64");
   if (blob.toString("latin1", 0, magic.length) !== magic) return [];
@@ -121,6 +125,7 @@ function openSshFields(base64: string): Buffer[] {
 /** Decodes the complete fields from a position on. Each field has its length in front of it, so a truncated key yields fewer fields. */
 function fieldsIn(bytes: Buffer, position: number): Buffer[] {
   const fields: Buffer[] = [];
+  // `start` is where a field's content begins. Its length is in the 4 bytes before.
   for (let start = position + 4; start <= bytes.length;) {
     const end = start + bytes.readUInt32BE(start - 4);
     if (end <= bytes.length) fields.push(bytes.subarray(start, end));

@@ -1,4 +1,5 @@
-// Parses the text of `Pulumi.<stack>.yaml` itself. Pulumi only passes values on, so line numbers and mistakes of indentation need the text.
+// Parses the text of the stack file, `Pulumi.<stack>.yaml`. Pulumi gives a program only the values of its settings. Error messages also
+// need the text, to name line numbers and to find mistakes of indentation.
 import { DEFAULT_SCHEMA } from "js-yaml";
 
 import { asTree } from "../common/tree";
@@ -10,7 +11,7 @@ export interface StackText {
   /** The project's name, which is the prefix of its keys. */
   readonly project: string;
   readonly lines: readonly string[];
-  /** The keys in column 0 and their values. */
+  /** The file's top-level keys, such as `config`, and their values. */
   readonly top: Readonly<Record<string, unknown>>;
   /** The keys below `config:`, as they are written, and their values. */
   readonly config: Readonly<Record<string, unknown>>;
@@ -18,6 +19,7 @@ export interface StackText {
   readonly hasMoreDocuments: boolean;
 }
 
+/** A YAML schema that drops unknown tags such as `!foo`, as Pulumi's parser does, instead of failing. */
 const schema = DEFAULT_SCHEMA.extend({ explicit: [...unknownTags] });
 
 /** Parses a stack file. @returns `undefined` if our parser refuses the text. That is no error, because Pulumi has accepted it. */
@@ -46,9 +48,10 @@ export function settingOf(key: string, project: string): string | undefined {
 }
 
 /**
- * Whether Pulumi's settings can have come from this text. A program is not told which file `--config-file` has named.
+ * Whether the settings that Pulumi has passed to the program can have come from this text. They may come from another file, because
+ * `--config-file` can name any file, and the program is not told.
  *
- * @param passed the project's settings, without its prefix, with objects and lists parsed.
+ * @param passed the settings from Pulumi. Their names lack the prefix `PROJECT:`, and their objects and lists are parsed.
  */
 export function isSourceOf(
   { project, top, config }: StackText,
@@ -60,7 +63,7 @@ export function isSourceOf(
     const name = settingOf(key, project);
     if (name !== undefined) written.set(name, [...(written.get(name) ?? []), value]);
   }
-  // An environment of Pulumi ESC adds settings to those of the file.
+  // The key `environment` imports settings from Pulumi ESC, Pulumi's service for shared configuration. Those are not in the file.
   const mayHaveMoreSettings = "environment" in top;
   const areAllPassedWritten = Object.keys(passed).every((name) => written.has(name));
   const areAllWrittenPassed = [...written].every(
@@ -71,8 +74,8 @@ export function isSourceOf(
 }
 
 /**
- * Whether a written value can have become the passed value. Among single values, only texts are compared: Pulumi's YAML library reads some
- * numbers, booleans and dates differently.
+ * Whether a value in the file can have become the value that Pulumi has passed. Lists and maps are compared entry by entry. Two scalars are
+ * only compared if both are texts, because Pulumi's YAML library reads some numbers, booleans and dates differently from ours.
  */
 function matchesPassed(written: unknown, passed: unknown): boolean {
   if (Array.isArray(written)) {
@@ -83,7 +86,7 @@ function matchesPassed(written: unknown, passed: unknown): boolean {
     );
   }
   if (typeof written === "string") return typeof passed !== "string" || written === passed;
-  // Any other single value has no entries, and so passes. The key `secure` holds an encrypted value, which cannot be compared.
+  // For any other scalar, `asTree` gives an empty map, which matches. The key `secure` holds an encrypted value, which cannot be compared.
   const entries = Object.entries(asTree(written));
   return entries.every(
     ([key, value]) => key === "secure" || matchesPassed(value, asTree(passed)[key]),

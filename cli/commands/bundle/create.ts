@@ -1,5 +1,6 @@
 // `kubeadm-ha bundle create`: fills a directory with all that a site without internet access needs for a cluster: packages, images,
 // etcd's archives, charts, and Pulumi's plugins. Its manifest.json lists every file with its digest.
+// Each `gather…` function downloads one kind of content. `layout` has the names of the bundle's own files, such as CONTENTS.md.
 import { existsSync, mkdirSync, readdirSync } from "node:fs";
 import path from "node:path";
 
@@ -44,7 +45,11 @@ export interface CreateOptions extends SourceOptions {
   readonly keyring?: string;
 }
 
-/** Creates or completes a bundle. The manifest is written last, so an interruption leaves the previous bundle valid. @throws Failure */
+/**
+ * Creates or completes a bundle. The manifest is written last, so an interruption leaves the previous bundle valid.
+ *
+ * @throws Failure
+ */
 export async function createBundle(directory: string, options: CreateOptions): Promise<void> {
   const source = await readBundleSettings(options);
   if (source === undefined) {
@@ -80,9 +85,10 @@ async function fillBundle(
   options: CreateOptions,
 ): Promise<Manifest> {
   const startTime = Date.now();
+  // `passwords` are for the registries. `planned` is only present for a future cluster, which has no stack file yet.
   const { spec, passwords, planned } = source;
   const previous = openBundle(directory);
-  // An option that is not given keeps its value from the previous bundle in this directory.
+  // An option that is not given keeps its value from the previous bundle in this directory. A manifest stores `extras` as `further`.
   const wanted = options.architecture ?? previous?.architectures ?? ["amd64" as const];
   const architectures = [...new Set(wanted)].sort();
   const extras = {
@@ -94,6 +100,7 @@ async function fillBundle(
   const newExtraImages = extras.images.filter((image) => !previous?.further.images.includes(image));
   await requireImages(newExtraImages, architectures, logins);
   const kubernetesVersions = await kubernetesVersionsOf(spec.kubernetes.version, options);
+  // `needs` lists what the settings require. Its `kubelets` are the older versions at which pools keep their kubelets.
   const needs = bundleNeedsOf(source, kubernetesVersions, architectures);
 
   const { repository, files: packageFiles } = await gatherPackages(
@@ -103,6 +110,7 @@ async function fillBundle(
       architectures,
       kubernetes: kubernetesVersions,
       kubelets: needs.kubelets,
+      // `servePackages` are for the bundle's serve.sh, which serves the bundle at the site.
       names: [...new Set([...needs.packages, ...servePackages, ...extras.packages])],
       ...(options.archive !== undefined && { archive: options.archive }),
       ...(options.keyring !== undefined && { keyring: path.resolve(options.keyring) }),
@@ -141,6 +149,7 @@ async function fillBundle(
   };
   const otherFiles = [...archives, ...charts, ...pulumi.plugins].map(({ file }) => file);
   const fileNames = [...packageFiles, ...imageFiles, ...otherFiles, pulumi.project];
+  // A file that was not written since `startTime` keeps its previous digest, so that a damaged file does not become valid.
   const listing = listFiles(directory, fileNames, previous?.files ?? {}, startTime);
   const files = await withProgress("computing the digests", listing);
   const generatedFiles = {
@@ -149,7 +158,7 @@ async function fillBundle(
     ...(planned && { [layout.settings]: dump(planned.settings) }),
   };
   const manifest = finishBundle(directory, { ...contents, files }, generatedFiles);
-  // The warning about unknown images of a release no longer applies, because that release's kubeadm has listed them above.
+  // `needs` warns if its list of images may be incomplete. That no longer applies to an unknown release, whose kubeadm was asked above.
   const obsoleteWarnings = kubernetesVersions.map(unknownReleaseWarning);
   for (const warning of needs.warnings) {
     if (!obsoleteWarnings.includes(warning)) warn(`${warning}, with --image`);
@@ -157,7 +166,7 @@ async function fillBundle(
   return manifest;
 }
 
-/** The cluster's version, and those through which `kubeadm-ha upgrade` will take it. */
+/** Returns the cluster's version of Kubernetes, and then the versions through which `kubeadm-ha upgrade` will take the cluster. */
 async function kubernetesVersionsOf(
   from: string,
   { upgradeTo, via = [] }: CreateOptions,
@@ -179,7 +188,12 @@ async function kubernetesVersionsOf(
   return [from, ...versionsOnRoute(position, upgradeTo, { via, offered })];
 }
 
-/** Marks an empty directory as a bundle. @returns its previous manifest, if any. @throws Failure if the directory has other content. */
+/**
+ * Checks that a directory is a bundle, or marks it as a bundle if it is new or empty.
+ *
+ * @returns the previous manifest, if there is one.
+ * @throws Failure if the directory has other content.
+ */
 function openBundle(directory: string): Manifest | undefined {
   mkdirSync(directory, { recursive: true });
   // A bundle is recognized by the title in its CONTENTS.md, which is written before anything is downloaded.
@@ -213,6 +227,7 @@ function finishBundle(
     [layout.contents]: contentsOf(manifest),
     [layout.manifest]: jsonText(manifest),
   };
+  // SHA256SUMS also covers the two listings. They are not in `files`, so `sumsOf` gets their texts from the callback.
   const sums = sumsOf(manifest, (name) => listings[name] ?? "");
   writeTexts(directory, { ...generatedFiles, [layout.sums]: sums, ...listings });
   prune(directory, manifest);

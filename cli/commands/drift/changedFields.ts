@@ -11,13 +11,16 @@ import type { DryRun } from "./objectAnswer";
 /** A field of a manifest that has another value in the cluster, or none. */
 export interface ChangedField {
   /**
-   * A path such as `spec.template.spec.containers[0].image`. Entries of lists are named by their position in the cluster, because their
-   * keys are values, which must not be shown. An entry that the cluster lacks has the path of its list.
+   * A path such as `spec.template.spec.containers[0].image`. An entry of a list is named by its position in the cluster. Its key, such as
+   * a port, is not used, because any value may be secret. For an entry that the cluster lacks, the path ends at the list.
    */
   readonly path: string;
   /** The field managers that have set the field's present value; none if the field was removed. */
   readonly managers: readonly string[];
-  /** The cluster lacks the field, and in the manifest it has nothing but `false`, `0` or empty values. */
+  /**
+   * Whether the cluster lacks the field, and the manifest gives it only `false`, `0` or empty values. That need not be drift: a controller
+   * that writes a custom resource back often leaves such fields out.
+   */
   readonly isOmittedZero: boolean;
 }
 
@@ -28,14 +31,16 @@ interface ManagedFields {
 }
 
 /**
- * Returns the fields that a dry run has changed. Only fields that the manifest sets count: controllers change others at any time, also
- * between the reading of the object and the dry run.
+ * Compares the object in the cluster (`live`) with the result of the dry run (`applied`), and returns the fields that differ. Only fields
+ * that the manifest sets count, because controllers may change the other fields at any time.
  *
  * @param manager the field manager of the dry run.
  */
 export function changedFields({ live, applied }: DryRun, manager: string): ChangedField[] {
-  // Walks the manager's tree together with both objects. `found` is the value in the cluster, and `wanted` the value after the dry run.
-  // `keys` lead from the tree's root to `fields`, and `path` names the same place for the user.
+  // `visit` walks the manager's tree together with both objects. All its arguments describe the same place:
+  // - `fields` is the branch of the tree there, and `keys` are the keys that lead to it, such as ["f:spec", "f:replicas"];
+  // - `path` is the place as the user sees it, such as ".spec.replicas";
+  // - `found` is the value in the cluster, and `wanted` the value after the dry run.
   const visit = (
     fields: Tree,
     keys: readonly string[],
@@ -75,7 +80,7 @@ function manifestFieldsOf(applied: Tree, manager: string): Tree {
   );
   const fields: Record<string, unknown> = { ...managersEntry?.fieldsV1 };
   delete fields["f:status"];
-  // The API stores a Secret's `stringData` in `data`.
+  // The API stores a Secret's `stringData` in `data`, so those fields must be compared under `data`.
   if (applied["kind"] === "Secret" && isTree(fields["f:stringData"]))
     fields["f:data"] = { ...(fields["f:data"] as Tree | undefined), ...fields["f:stringData"] };
   return fields;
@@ -92,11 +97,12 @@ function managedFieldsOf(object: Tree): readonly ManagedFields[] {
   return (valueAt(object, "metadata.managedFields") ?? []) as readonly ManagedFields[];
 }
 
-/** Translates a key of the fields' tree into a property's name, or into an index of the list `value`; -1 if the list lacks the entry. */
+/** Translates a key of a manager's tree into a place in `value`: a property's name, or a list's index. It is -1 for a missing entry. */
 function propertyOrIndexOf(value: unknown, key: string): string | number {
   if (key.startsWith("f:")) return key.slice(2);
   const sought: unknown = JSON.parse(key.slice(2));
   if (!Array.isArray(value)) return -1;
+  // A `v:` key has the whole entry. A `k:` key has only the fields that identify the entry.
   if (!key.startsWith("k:")) return value.findIndex((entry) => isDeepStrictEqual(entry, sought));
   const soughtKeys = Object.entries(sought as Tree);
   return value.findIndex((entry) =>

@@ -1,5 +1,9 @@
 // The work of `kubeadm-ha maintenance`. Each host in turn is drained, updated, and rebooted or restarted, and must work again before the
 // next host begins. The time in which a node is drained is its "turn".
+//
+// A host goes through the steps `begin-maintenance` (leave service, update, reboot), `verify-host` and `end-maintenance`. `askNeeds` runs
+// the step `plan-maintenance`, which reports what a host needs. Keys in capitals are parameters of these steps. A "call" is one execution
+// of the command.
 import { setTimeout as sleep } from "node:timers/promises";
 
 import { warningsIn, withoutWarnings } from "../../../components/programs/warnings";
@@ -29,11 +33,11 @@ import { askNeeds, mayReboot, needsWork, type Needs } from "./needs";
 
 /** What to do on each host. */
 export interface MaintenanceOptions {
-  /** The wanted hosts; empty for all. */
+  /** The names of the hosts to maintain, which this file calls the "wanted" hosts; empty for all. */
   readonly names: readonly string[];
-  /** Whether to install all updates of the operating system, and not only those that it holds back for this command. */
+  /** Whether to install all package updates. Otherwise, only the packages that automatic updates leave to this command are updated. */
   readonly packages: boolean;
-  /** Whether to reboot hosts that do not need it, too. */
+  /** Whether to reboot every wanted host, even without need: `--reboot always`. */
   readonly always: boolean;
 }
 
@@ -45,8 +49,9 @@ export interface RebootWait {
 const defaultRebootWait: RebootWait = { limit: 20 * 60_000, pause: 2000 };
 
 /**
- * Maintains the hosts of a stack, one at a time. The progress is kept on the hosts and the Nodes, so a call after an interruption goes on.
+ * Maintains the hosts of a stack, one at a time. The hosts and their Nodes record the progress, so a call continues an interrupted call.
  *
+ * @param turns drains and uncordons nodes, and lists the nodes whose turns have not ended.
  * @param print gets a line for each thing that happens.
  * @throws Failure at the first host that cannot be maintained, and if the cluster does not work in the end.
  */
@@ -64,7 +69,7 @@ export async function maintain(
   requireAnswers(survey);
   if (options.always) await maintenance.markForReboots(survey);
   await maintenance.maintainWantedHosts();
-  // The smoke test also runs if no host needed anything, because the call before may have failed here.
+  // The smoke test also runs if no host needed anything, because the previous call may have failed in its smoke test.
   await requireSmokeTest(spec, hosts, print).catch(stopWith(repeatSmokeTest));
 }
 
@@ -123,12 +128,12 @@ class Maintenance {
 
   /** Returns the hosts of an interrupted call to service, even if they are not wanted now. */
   async finishInterruptedHosts({ needsByHost }: NeedsOfHosts): Promise<void> {
-    // The API may be down until an interrupted host is back.
+    // An error is ignored here, because the API may be down until an interrupted host is back.
     const drainedNodes = (await this.turns.unfinished().catch(ignoreFailure)) ?? [];
     for (const host of maintainedHostsOf(this.spec)) {
       const needs = needsByHost.get(host.name);
       if (needs === undefined) continue;
-      // A node is drained before its host leaves service, and is uncordoned after the host's return.
+      // `begun` says that the host itself is out of service. A node can be drained without that: just before it leaves, or after it returns.
       const hasLeftService = needs.begun;
       if (!hasLeftService && !drainedNodes.includes(host.name)) continue;
       this.print(`${host.name}: an earlier call was interrupted here`);
@@ -139,7 +144,8 @@ class Maintenance {
 
   /** Marks each host for a reboot, unless an interrupted call has done so. A host loses its mark when it has rebooted. */
   async markForReboots({ needsByHost }: NeedsOfHosts): Promise<void> {
-    // The last host is marked last and rebooted last. So its mark shows that an interrupted call has marked all hosts.
+    // The last host gets its mark after all others, and reboots last. If it still has the mark (`asked`), an interrupted call has marked
+    // all hosts. Marking them again would repeat the reboots that are done.
     const lastHost = this.wanted.at(-1);
     if (lastHost === undefined) return;
     if (needsByHost.get(lastHost.name)?.asked === true) {
@@ -161,7 +167,7 @@ class Maintenance {
 
   /** Asks a host what it needs, apart from updates. With `REBOOT` set to `ask`, the host also marks itself for a reboot. */
   private askWithoutUpdates(host: MaintainedHost, REBOOT: "needed" | "ask"): Promise<Needs> {
-    // `ROUND` identifies this set of hosts, so that the marks of a call for other hosts do not count.
+    // `ROUND` identifies the set of wanted hosts. A mark for a reboot only counts if it was made for the same set.
     const ROUND = sha256Of(this.wanted.map(({ name }) => name).join(" "));
     return askNeeds(this.hosts, host, { PACKAGES: "no", REBOOT, ROUND });
   }
@@ -179,11 +185,12 @@ class Maintenance {
     const { restarts = [] } = needs;
     if (!needsWork(needs)) return print(`${name}: nothing to do`);
     const begin = Date.now();
+    // `outage` says why the API is unavailable while this host restarts, if it is.
     const outage = outageOf(spec, host);
     if (outage !== undefined)
       print(`${name}: warning: ${outage}, so the API is unavailable while it restarts`);
     await this.verifyLoadBalancers(host);
-    // If the user manages etcd, a member may run on this host, so etcd must have quorum without the host.
+    // If the user manages etcd, a member may run on this host. This check fails unless etcd keeps its quorum without the host.
     await guardExistingEtcd(spec, hosts, name, "restart");
     if (isNode(host)) {
       print(`${name}: draining`);
@@ -216,6 +223,7 @@ class Maintenance {
     print(`${name}: back in service after ${Math.round((Date.now() - begin) / 1000)} s`);
   }
 
+  /** Returns a host to service after `begin-maintenance` has failed. Only the host knows whether it had left service by then. */
   private async returnToService(host: MaintainedHost): Promise<void> {
     const { begun } = await askNeeds(this.hosts, host, { PACKAGES: "no", REBOOT: "needed" });
     await this.finish(host, begun);
@@ -224,7 +232,7 @@ class Maintenance {
   /**
    * Waits until a host has rebooted, if it does, and works. Then returns the host to service, and waits for its applications.
    *
-   * @param hasLeftService whether the host itself has left service, and not only its pods.
+   * @param hasLeftService whether the host itself has left service. If not, the node was only drained.
    */
   private async finish(host: MaintainedHost, hasLeftService = true): Promise<void> {
     const { name, role } = host;
@@ -241,8 +249,7 @@ class Maintenance {
     const { name } = host;
     const deadline = Date.now() + wait.limit;
     for (;;) {
-      // The step prints nothing but warnings once the host works. Any other output, such as `rebooting` or ssh's error, is a reason to
-      // wait.
+      // Once the host works, the step prints only warnings. Any other output, such as `rebooting` or ssh's error, is a reason to wait.
       const output = await hosts
         .run(name, "verify-host", maintenanceParametersOf(spec, host))
         .catch(unreachableReasonOf);
@@ -261,7 +268,7 @@ class Maintenance {
     await this.verifyLoadBalancers(host);
   }
 
-  /** Every load balancer must reach every API server before and after a host that serves the API restarts. */
+  /** Checks that every load balancer reaches every API server. It runs before and after a control plane node or load balancer restarts. */
   private async verifyLoadBalancers({ role }: MaintainedHost): Promise<void> {
     const { spec, hosts } = this;
     const balancer = managedLoadBalancerOf(spec);

@@ -1,5 +1,9 @@
 // The course of `kubeadm-ha repair`: examine the host (the "patient"), show a plan, ask, act, and examine again, because one fault can
 // hide another.
+//
+// A diagnosis lists the host's faults ("findings"), and a plan lists the actions against them. Some actions "put data aside": they move
+// damaged data to another directory instead of deleting them. During a repair, a marker file on the host says that it is unfinished.
+// `context.report` collects all that the repair finds and does.
 import { ignoreFailure } from "../../../config/common/failure";
 import { withProgress } from "../../shared/terminal/progress";
 import type { Diagnosis } from "../status/diagnosis";
@@ -13,7 +17,7 @@ import { planRepair, type ForcedActions, type RepairPlan } from "./plan";
 import { unfixableFailure, leftToPulumiFailure, obstacleIn, refuseDuringRestore } from "./refusals";
 import { runSmokeTest } from "./smokeTest";
 
-/** Returns the actions that may fix the host. `metadata` (the Node's labels and taints) is left out: it needs the API, so it runs last. */
+/** Returns the actions that may fix the host. That is all but `metadata`, which sets the Node's labels and taints through the API. */
 function remediesOf({ actions }: RepairPlan): readonly Action[] {
   return actions.filter((action) => action !== "metadata");
 }
@@ -38,7 +42,7 @@ export async function repair(context: RepairContext): Promise<void> {
     report.state = "repaired";
     return;
   }
-  // An interrupted repair has left its marker on the host, although nothing is left to do.
+  // Nothing is left to do, but an interrupted repair may have left its marker on the host. "end" removes the marker.
   if (diagnosis.unfinished !== undefined) await setRepairMarker(context, "end");
   const hasRunAllChecks = await runSmokeTest(context);
   say(
@@ -50,12 +54,12 @@ export async function repair(context: RepairContext): Promise<void> {
 }
 
 /**
- * Carries out plans until the host works. This ends, because each further plan has only new actions. If an action fails, the host keeps
- * its marker of an unfinished repair, from which the next repair continues.
+ * Carries out plans until the host works. The loop ends, because no action is planned twice. If an action fails, the marker stays on the
+ * host, so that the next repair continues this repair.
  */
 async function carryOutPlans(context: RepairContext, first: RepairPlan): Promise<void> {
   const giveUp = async (error: unknown): Promise<never> => {
-    // The marker is only for interruptions, so a repair that has done something and then gives up removes it.
+    // Giving up is no interruption, so nothing is to be continued. The marker is removed if this repair has carried out an action.
     const hasActed = context.report.actions.some(({ done }) => done);
     if (hasActed) await setRepairMarker(context, "end").catch(ignoreFailure);
     throw error;
@@ -70,9 +74,10 @@ async function carryOutPlans(context: RepairContext, first: RepairPlan): Promise
     if (plan.leftToPulumi.length > 0) await giveUp(leftToPulumiFailure(context, plan));
     const diagnosis = await examineAgain(context);
     if (diagnosis.findings.length === 0) break;
-    // Options such as --put-aside only apply to the first plan.
+    // The empty object forces no action: options such as --put-aside only apply to the first plan.
     plan = await nextPlan(context, diagnosis, {}).catch(giveUp);
   }
+  // `metadata` needs the API, so it runs last, when the host works.
   if (context.report.actions.some(({ name }) => name === "metadata"))
     await carryOut(context, "metadata");
   await setRepairMarker(context, "end");
@@ -96,8 +101,10 @@ async function nextPlan(
 ): Promise<RepairPlan> {
   const { patient, report } = context;
   const { findings } = diagnosis;
+  // An obstacle is a finding that rules out any repair.
   const obstacle = obstacleIn(findings);
   if (obstacle !== undefined) throw await unfixableFailure(context, obstacle);
+  // `findDifferences` asks the host how its files differ from what the steps have put there.
   const fullPlan = planRepair(patient, diagnosis, await findDifferences(context), forcedActions);
   // `report.actions` has the actions of all earlier plans, and none of them is tried twice.
   const isNew = (action: Action): boolean => report.actions.every(({ name }) => name !== action);
@@ -111,11 +118,13 @@ async function nextPlan(
   // A lost quorum explains more than any other finding.
   const cause = noQuorum ?? findings[0];
   if (cause !== undefined && hasNothingToTry) throw await unfixableFailure(context, cause);
+  // The host checks that the actions risk neither etcd's quorum nor the last good copy of its data.
   await checkActions(context, plan.actions);
   await showPlan(context, plan, diagnosis);
   return plan;
 }
 
+/** Prints a plan with its side effects, and adds its actions to `report.actions`. */
 async function showPlan(
   context: RepairContext,
   plan: RepairPlan,
@@ -130,7 +139,7 @@ async function showPlan(
   if (plan.leftToPulumi.length > 0)
     say(`These steps are left to \`pulumi up\`: ${plan.leftToPulumi.join(", ")}.`);
   if (plan.actions.length === 0) return;
-  // An etcd with one or two members needs all of them for its quorum.
+  // The action "containerd" also interrupts the host's etcd member. An etcd with one or two members needs all of them for its quorum.
   const isNeededForQuorum = hasEtcdMember(patient) && patient.members.length <= 2;
   if (plan.actions.includes("containerd") && isNeededForQuorum)
     say("The API is unavailable meanwhile, because etcd has no member to spare.");

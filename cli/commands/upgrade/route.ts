@@ -58,7 +58,12 @@ export function minorOfTarget(target: string): number {
   return Number(target.split(".")[1]);
 }
 
-/** Chooses the release for a target such as 1.37. It continues an upgrade that has begun, and never goes below the cluster's release. */
+/**
+ * Chooses the release for a target that names only a minor version, such as 1.37. If an upgrade to that minor version has begun, its
+ * release is kept. The result is never an older patch release than the cluster has.
+ *
+ * @param offered the releases whose packages the hosts can get.
+ */
 export function targetRelease(
   { verified, begun }: Position,
   minorVersion: number,
@@ -69,7 +74,11 @@ export function targetRelease(
   return minor(verified) === minorVersion && gt(verified, release) ? verified : release;
 }
 
-/** Checks `--via`. @throws Failure unless its releases are of different minor versions, all before the target's. */
+/**
+ * Checks the option `--via`, with which the user chooses the releases between the cluster's version and the target.
+ *
+ * @throws Failure if two of them have the same minor version, or if one has the target's minor version or a later one.
+ */
 export function requireOnTheWay(via: readonly string[], target: string): void {
   const last = minorOfTarget(target);
   const minors = [...via.map((version) => minor(version)), last];
@@ -80,24 +89,24 @@ export function requireOnTheWay(via: readonly string[], target: string): void {
   }
 }
 
-/** What decides about the patch releases on the way. */
+/** What the releases between the cluster's version and the target are chosen from. */
 export interface Choices {
-  /** The releases that the user has named. */
+  /** The releases that the user has named with `--via`. */
   readonly via: readonly string[];
   /** The releases whose packages the hosts can get. */
   readonly offered: readonly string[];
 }
 
-/** The version of each run, with the target last. An upgrade that has begun is finished first. */
+/** Returns the versions to upgrade to, one for each `pulumi up`, with the target last. An upgrade that has begun is finished first. */
 export function versionsOnRoute(position: Position, target: string, choices: Choices): string[] {
   const { begun } = position;
-  // If the upgrade that has begun leads to the target itself, or beyond it, it needs no run before the target's.
+  // An upgrade that has begun only needs a run of its own if its version is older than the target.
   const unfinished = begun !== undefined && lt(begun, target) ? begun : undefined;
   const between = minorsBetween(position, target).flatMap((minorVersion) => {
     const named = choices.via.find((version) => minor(version) === minorVersion);
     const isCoveredByUnfinished = unfinished !== undefined && minor(unfinished) === minorVersion;
     if (!isCoveredByUnfinished) return named ?? releaseOf(minorVersion, choices);
-    // This minor version only needs a second run if the user has named a later release of it.
+    // The unfinished upgrade already leads to this minor version. A second run is only needed if `--via` names a later patch release.
     return named !== undefined && gt(named, unfinished) ? named : [];
   });
   return unfinished === undefined ? [...between, target] : [unfinished, ...between, target];
@@ -111,6 +120,6 @@ function releaseOf(minorVersion: number, { offered }: Choices): string {
   const known = candidates.filter(
     (version) => newestKnown !== undefined && lte(version, newestKnown),
   );
-  // If nothing is offered, the caller gets a release whose packages it then reports as missing.
+  // If nothing is offered, a release is returned anyway. The caller later reports that its packages are missing.
   return known.at(-1) ?? candidates.at(-1) ?? newestKnown ?? firstRelease;
 }

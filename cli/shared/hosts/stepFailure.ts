@@ -1,5 +1,5 @@
 // Turns a step (one of our scripts) that has failed on a host into a Failure. This is the only place that reads the messages of ssh, sudo
-// and bash. Callers decide by the Failure's code.
+// and bash. Callers decide by the Failure's `code`, such as "unreachable". The `code` of an `SshResult` is the exit code.
 import { ownOutput } from "../../../components/programs/ownOutput";
 import { Failure, splitFix } from "../../../config/common/failure";
 import type { SshResult } from "./sshClient";
@@ -8,7 +8,12 @@ import type { SshResult } from "./sshClient";
 const sudoRefusal =
   /a password is required|is not allowed to execute|interactive authentication is required|I'm afraid I can't do that/;
 
-/** Explains why a step has failed on a host of a stack. @param timedOut whether the caller's time limit has passed. */
+/**
+ * Explains why a step has failed on a host of a stack. Unlike {@link stepFailure}, it also recognizes a failed connection and scripts
+ * that are not installed.
+ *
+ * @param timedOut whether the caller's time limit has passed.
+ */
 export function stackStepFailure(
   host: string,
   step: string,
@@ -18,14 +23,16 @@ export function stackStepFailure(
   const reason = reasonIn(step, result);
   // 255 is ssh's own exit code, and is also set when the caller's time limit ends ssh.
   if (result.code === 255) {
+    // Every step begins by printing a line, so any output shows that the login has worked.
     const hasAcceptedLogin = result.stdout !== "";
     if (timedOut && hasAcceptedLogin) return new Failure(reason, { host, code: "slow" });
     if (reason.includes("Host key verification failed")) return changedHostKey(host, reason);
+    // "slow" above means that the step has not ended in time. "silent" means that the host has not even accepted the login in time.
     const code = timedOut ? "silent" : "unreachable";
     return new Failure(`cannot connect by SSH: ${reason}`, { host, code });
   }
   const fix = "run `pulumi up`";
-  // With 127, the `timeout` in front of the step says that it has not found our program.
+  // A step is started by the command `timeout`, which exits with 127 if it does not find our program.
   if (result.code === 127)
     return new Failure("kubeadm-ha is not installed there", { host, fix, code: "not-installed" });
   const lacksOnlyThisScript = reason.includes(`/steps/${step}.sh: No such file`);
@@ -47,19 +54,21 @@ export function stepFailure(host: string, step: string, result: SshResult): Fail
   );
   // A step's own message may quote sudo, so a refusal only counts if the step has said nothing.
   const isSudoRefusal = !reason.includes(`${prefix}${step}: `) && sudoRefusal.test(reason);
-  // If another program's output stands before the step's message, the prefix is still in the problem.
+  // If another program has printed something before the step's message, the prefix was not removed above. The Failure then gets no `host`,
+  // so that its message does not name the host twice.
   const problemNamesHost = reason.indexOf(prefix) > 0;
   return new Failure(problem, {
     host: problemNamesHost ? undefined : host,
     fix,
     code: isSudoRefusal ? "sudo-refused" : undefined,
+    // `ownOutput` drops what the login shell has printed before the step began.
     printed: ownOutput(result.stdout),
   });
 }
 
 /**
- * Rewords ssh's warning, which begins with a frame of `@` and names a temporary file. The warning may be about the jump host, so the
- * server keeps the name that ssh gives it.
+ * Rewords ssh's warning about a changed host key, which begins with a frame of `@` and names a temporary file. The changed key may be the
+ * jump host's, so the message names the server as ssh does.
  */
 function changedHostKey(host: string, reason: string): Failure {
   const [, server = "the host"] = /Host key for ([!-~]+) has changed/.exec(reason) ?? [];

@@ -1,5 +1,5 @@
-// Writes the logins that have worked into the settings of a new stack file: what most hosts share goes into the top-level `ssh`, and
-// each host's `ssh` keeps only what differs.
+// Writes SSH logins into the settings of a new stack file, for `kubeadm-ha init` and `adopt`, which have tested these logins. What most
+// hosts share goes into the top-level `ssh`, and each host's `ssh` keeps only what differs. A `Tree` is a plain object of settings.
 import { merge } from "../../../components/text/merge";
 import { isTree, valueAt, type Tree } from "../../../config/common/tree";
 import type { SshLogin } from "../../../config/sources/logins";
@@ -8,12 +8,13 @@ import type { SshRoute } from "./connections";
 /** Returns the section `ssh` with the user and the port that most hosts have. */
 export function commonLogin(logins: readonly SshLogin[]): Tree {
   const ports = logins.map((login) => login.port);
+  // If no two hosts share a port, no port is the common one, and SSH's default stays.
   const allPortsDiffer = ports.length > 1 && new Set(ports).size === ports.length;
   const port = allPortsDiffer ? 22 : mostFrequent(ports);
   return { user: mostFrequent(logins.map(({ user }) => user)), ...(port !== 22 && { port }) };
 }
 
-/** Adds the key and the jump host that have worked to the settings, and removes the defaults from each host's `ssh`. */
+/** Adds the key and the jump host (`bastion`) to the top-level `ssh`, and shortens each host's `ssh`. No `keyFile` means the SSH agent. */
 export function withAccess(settings: Tree, { keyFile, bastion }: SshRoute): Tree {
   // In `merge`, `null` removes a key from the settings.
   const ssh = {
@@ -29,7 +30,10 @@ function mostFrequent<T>(values: readonly T[]): T | undefined {
   return [...new Set(values)].sort((a, b) => count(b) - count(a))[0];
 }
 
-/** Removes the values that equal the defaults from each host's `ssh`. The defaults are only final once the user's changes are applied. */
+/**
+ * Removes the values that equal the defaults from each host's `ssh`. The defaults are the top-level user and port, and the host's address.
+ * The user's `--set` can change them, so this must run after those changes.
+ */
 function withShortLogins(settings: Tree): Tree {
   const defaults = {
     user: valueAt(settings, "ssh.user"),

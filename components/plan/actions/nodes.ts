@@ -2,8 +2,11 @@
 // node's step `update` last succeeded with the parameters that the step will get.
 // For example, another `KUBERNETES_VERSION` gives the line "take Kubernetes from 1.35.4 to 1.36.3 on …".
 //
-// A line lists the services that restart for certain (`restarts`), and those that may (`mayRestart`). `apiAway` marks a line during which
-// the API is unavailable.
+// A line is an `Action`. It lists the services that restart for certain (`restarts`), and those that may (`mayRestart`). `apiAway` marks a
+// line during which the API is unavailable.
+//
+// A `Situation` has Pulumi's `state`, what the stack file asks for (`wanted`), and the "staying" hosts: those that have joined, remain the
+// same machine, and are not in maintenance. A "held" worker is in a pool that keeps its kubelet at an older version than the cluster's.
 import { minor } from "semver";
 
 import { limitingPoolsOf } from "../../../config/facts/pools";
@@ -39,6 +42,7 @@ export function nodeActions(situation: Situation): Action[] {
   const { state, wanted, stayingNodeNames } = situation;
   const stayingNames = new Set(stayingNodeNames);
   const updates = nodesOf(wanted.spec).flatMap((node): Update[] => {
+    // `applied` returns the parameters of a step's last success.
     const before = stayingNames.has(node.name) ? state.applied(`${node.name}-update`) : undefined;
     return before ? [{ host: node.name, before, after: wantedUpdate(state, wanted, node) }] : [];
   });
@@ -65,7 +69,7 @@ function hostsByText<U extends Update>(
   ]);
 }
 
-/** Says in which order these nodes are updated. Control plane nodes always go one at a time. */
+/** Says in which order these nodes are updated. `inTurn(names, n)` words "n at a time", and by default "one at a time". */
 function orderText({ stayingHosts, wanted }: Situation, hosts: readonly string[]): string {
   const { workersAtOnce } = wanted.spec.kubernetes.rollout;
   const controlPlanes = namesOf(stayingHosts, "control-plane").filter((name) =>
@@ -77,7 +81,7 @@ function orderText({ stayingHosts, wanted }: Situation, hosts: readonly string[]
   return first + orderOfWorkers(wanted.spec, workers);
 }
 
-/** Says in which order these workers are updated. A pool's limit is only named if it holds some of them back. */
+/** Says in which order these workers are updated. A pool's own `workersAtOnce` is only mentioned if it slows this update down. */
 function orderOfWorkers(spec: Spec, workers: readonly string[]): string {
   const { workersAtOnce } = spec.kubernetes.rollout;
   const changing = new Set(workers);
@@ -134,7 +138,7 @@ function upgrades(situation: Situation, updates: readonly Update[]): Action[] {
 
 /** Whether a worker's pool holds its kubelet at an older version than the cluster's, before this run or after it. */
 function hasHeldKubelet({ before, after }: Update): boolean {
-  // Only such a worker gets `CLUSTER_VERSION`. Its `KUBERNETES_VERSION` is that of the kubelet.
+  // Only a held worker has the parameter `CLUSTER_VERSION`. Its `KUBERNETES_VERSION` is then the kubelet's version.
   return "CLUSTER_VERSION" in before || "CLUSTER_VERSION" in after;
 }
 
@@ -143,9 +147,11 @@ interface VersionChange {
   /** Such as "from 1.35.4 to 1.36.3". */
   readonly span: string;
   readonly hosts: string[];
+  /** Whether the minor version changes, and not only the patch release. */
   readonly isMinor: boolean;
 }
 
+/** Groups the hosts by their change of the version that `versionIn` reads. Hosts that keep that version are left out. */
 function versionChanges(
   updates: readonly Update[],
   versionIn: (parameters: NodeUpdate) => string | undefined,
@@ -172,8 +178,8 @@ function heldUpgrades(situation: Situation, updates: readonly Update[]): Action[
   const withNewKubelet = new Set(kubeletChanges.flatMap(({ hosts }) => hosts));
 
   const toolActions = toolChanges.map(({ span, hosts, isMinor }) => {
-    // A new minor version of kubeadm may convert the kubelet's files, as 1.34 does for containerd's socket. Later releases rely on the
-    // conversion, so it cannot wait for the kubelet's own upgrade. A kubelet may therefore restart although it keeps its version.
+    // A new minor version of kubeadm may rewrite the kubelet's files, as 1.34 does for containerd's socket. Later releases rely on that,
+    // so it happens at once. A kubelet that keeps its version may therefore restart. `convertedHosts` have such kubelets.
     const convertedHosts = isMinor ? hosts.filter((host) => !withNewKubelet.has(host)) : [];
     const note = "; that drains no node, but restarts a kubelet if kubeadm changes its files";
     const text = `take kubeadm, kubectl and kube-proxy ${span} on ${formatList(hosts)}${convertedHosts.length > 0 ? note : ""}`;
@@ -194,8 +200,9 @@ function heldUpgrades(situation: Situation, updates: readonly Update[]): Action[
 }
 
 /**
- * Lists the nodes that get another package of containerd. Earlier releases of kubeadm-ha recorded neither `CONTAINERD_PACKAGE` nor
- * `OPEN_FILES`, so for a node that they have last updated, the plan only says that containerd may restart.
+ * Lists the nodes that get another package of containerd. It also has a line for "unrecorded" nodes, which an earlier release of kubeadm-ha
+ * has last updated. That release recorded neither `CONTAINERD_PACKAGE` nor `OPEN_FILES`, containerd's limit of open files. There is
+ * nothing to compare, so the line only says that containerd may restart.
  */
 function containerdChanges(situation: Situation, updates: readonly Update[]): Action[] {
   const bothServices = (hosts: readonly string[]) => onHosts(hosts, ["containerd", "kubelet"]);
@@ -282,11 +289,11 @@ function serviceChangesOf({ before, after }: Update): (service: NodeService) => 
   const nextProfile = after.PROFILE ?? "default";
   // Only a control plane node's update has the parameter KUBEADM_CONFIG.
   const step = "KUBEADM_CONFIG" in after ? "update-control-plane" : "update-worker";
-  // `OPEN_FILES` is containerd's limit of open files. If an earlier release has not recorded it, `containerdChanges` has the line.
+  // The limit of open files is only compared if both updates have it. For an unrecorded node, `containerdChanges` writes the line.
   const openFilesSetting = (openFiles: string | undefined): FlatSettings =>
     before.OPEN_FILES === undefined || openFiles === undefined ? {} : { openFiles };
   return (service) => {
-    // The first list compares the service's configuration, and the second names the step's other parameters that restart the service.
+    // `differences` compares the service's configuration. `reasonsFor` adds the changed parameters that, by the step's definition, restart it.
     const changes = [
       ...differences(was[service], is[service]),
       ...reasonsFor(service, step, before, after),
@@ -309,7 +316,7 @@ function serviceChangesOf({ before, after }: Update): (service: NodeService) => 
 function possibleRestarts({ wanted, hasOnlyOne }: Situation, updates: readonly Update[]): Action[] {
   const isStacked = wanted.spec.etcd.topology === "stacked";
   const reasonsOf = ({ before, after }: Update): string => {
-    // These are the keys of kubeadm's ClusterConfiguration whose effect the plan does not know, such as `featureGates`.
+    // `otherSettings` keeps the keys of kubeadm's ClusterConfiguration whose effect the plan does not know, such as `featureGates`.
     const was = otherSettings(kubeadmSettings(before));
     const is = otherSettings(kubeadmSettings(after));
     const reasons = [...differences(was, is)];
@@ -339,7 +346,7 @@ function possibleRestarts({ wanted, hasOnlyOne }: Situation, updates: readonly U
 function certificateRenewals({ wanted }: Situation, updates: readonly Update[]): Action[] {
   const validityIn = (parameters: NodeUpdate): unknown =>
     kubeadmSettings(parameters)["certificateValidityPeriod"];
-  // CERTIFICATES_UNTIL is the time of the next renewal, and only control plane nodes have it. Another validity period moves that time.
+  // CERTIFICATES_UNTIL is the time of the next renewal, and only control plane nodes have it. A changed validity period also counts as due.
   const isDue = ({ before, after }: Update): boolean =>
     "CERTIFICATES_UNTIL" in before &&
     (Date.parse(before.CERTIFICATES_UNTIL ?? "") <= wanted.now.getTime() ||

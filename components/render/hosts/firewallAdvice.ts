@@ -1,5 +1,6 @@
 // Tells the user what to allow in a firewall that a host already has, such as ufw. The host's preflight only reports which firewall it has
 // found, because the advice needs the addresses of all hosts.
+// Two firewalls appear here. The advice is about the user's firewall. `hasFirewall` says whether kubeadm-ha's own firewall is enabled.
 import { failureText } from "../../../config/common/failure";
 import { familiesOf } from "../../../config/facts/dualStack";
 import {
@@ -12,7 +13,7 @@ import type { Spec } from "../../../config/schema/spec";
 import { addressesOf, hasFirewall } from "./firewall";
 import { rolePortsOf } from "./ports";
 
-/** What a host's own firewall must allow. Ports are written as `6443/tcp`. */
+/** What the user's firewall on a host must allow. Ports are written as `6443/tcp`. */
 interface FirewallNeeds {
   /** The ports that everybody may reach. */
   readonly open: readonly string[];
@@ -21,11 +22,13 @@ interface FirewallNeeds {
     readonly ports: readonly string[];
     readonly from: readonly string[];
   }[];
+  /** The subnets of the pods, whose traffic a node must accept and forward; empty for a host that is no node. */
   readonly podSubnets: readonly string[];
+  /** Whether the host is a load balancer with a virtual IP, for which keepalived needs the protocol VRRP. */
   readonly hasVrrp: boolean;
 }
 
-/** The firewalls that a preflight reports. `rules` stands for plain nftables or iptables rules. */
+/** The firewalls that a preflight can report, with the text that names each and the instructions. `rules` is plain nftables or iptables. */
 const firewalls: Readonly<
   Record<string, { finding: string; stepsFor: (needs: FirewallNeeds) => string[] }>
 > = {
@@ -41,7 +44,7 @@ const firewalls: Readonly<
 /**
  * Builds the warning for a new host that has a firewall of its own; `undefined` if its preflight has found none.
  *
- * @param host the host, with the output of its preflight in `printed`.
+ * @param host the host. `printed` is the output of its preflight, which has a line such as "firewall ufw".
  */
 export function firewallAdvice(
   { name, role, printed }: { readonly name: string; readonly role: Role; readonly printed: string },
@@ -54,6 +57,7 @@ export function firewallAdvice(
   const needs = needsOf(name, role, spec);
   const ports = new Set([...needs.open, ...needs.limited.flatMap((rule) => rule.ports)]);
   if (needs.hasVrrp) ports.add("vrrp");
+  // kubeadm-ha's own firewall admits a new host on the other hosts. Without it, the user must do that.
   const otherHostsAdvice = hasFirewall(spec) ? "" : ", and their firewalls must admit this host";
   return failureText(
     `${name}: preflight: ${finding}; other hosts must reach this one at ${[...ports].join(" ")}${otherHostsAdvice}`,
@@ -101,8 +105,8 @@ function ufwCommands({ open, limited, podSubnets, hasVrrp }: FirewallNeeds): str
     ]),
   ];
   if (!hasVrrp) return commands;
-  // Before 0.36.2, ufw's commands cannot name VRRP, the IP protocol 112. So sed deletes any earlier copy of the rule, and adds it after a
-  // line that ufw requires.
+  // Before 0.36.2, ufw's commands cannot name VRRP, the IP protocol 112, so sed writes the rule into ufw's file. It first deletes any
+  // earlier copy of the rule. It inserts the rule after the line `:ufw-not-local`, which ufw requires the file to have.
   const rule = "-A ufw-before-input -p 112 -j ACCEPT";
   const edit = `sed -i -e '/^${rule}/d' -e '/^:ufw-not-local /a ${rule}' /etc/ufw/before.rules`;
   return [...commands, edit, "ufw reload"];

@@ -11,13 +11,13 @@ import type { Trust } from "../pki/signers";
 export interface EtcdPkiArgs {
   /** The section `etcd` of the stack file. */
   readonly etcd: ExternalEtcdSpec;
-  /** The cluster's etcd CA. */
+  /** The cluster's etcd CA, which has several versions during a rotation. `signer` signs, and `bundle` has all trusted versions. */
   readonly trust: Trust;
   /** The resource after which all hosts have passed their preflights. Certificates wait for it, so a refused run issues none. */
   readonly hostsReady: pulumi.Resource;
 }
 
-/** A member's certificates. */
+/** A member's certificates. A `Leaf` is a certificate that is no CA, with its private key. */
 interface MemberCertificates {
   readonly server: Leaf;
   readonly peer: Leaf;
@@ -25,14 +25,14 @@ interface MemberCertificates {
 
 /**
  * The certificates of an external etcd: a server and a peer certificate for each member, a client certificate for the API servers, and
- * another for etcdctl on the members' hosts. Unlike the CAs, a certificate is renewed, by the first run within `earlyRenewalHours` of its
- * end.
+ * another for etcdctl on the members' hosts. A run renews each certificate that expires within `earlyRenewalHours`. The CA is not renewed.
  */
 export class EtcdPki extends pulumi.ComponentResource {
   /** The client certificate with which the API servers log in to etcd (the key is secret). */
   readonly apiServerClient: Leaf;
 
   private readonly members: ReadonlyMap<string, MemberCertificates>;
+  /** The client certificate for etcdctl. */
   private readonly client: Leaf;
   private readonly trust: Trust;
 
@@ -47,7 +47,7 @@ export class EtcdPki extends pulumi.ComponentResource {
       leafName: string,
       leafArgs: Omit<LeafArgs, "validityHours" | "earlyRenewalHours">,
     ): Leaf =>
-      // The suffix changes with the CA, so a rotation of the CA creates new resources, and with them new certificates.
+      // The suffix changes with the CA's version. So a rotation of the CA renames the resources, and Pulumi issues new certificates.
       certificates.leaf(leafName + trust.signer.suffix, trust.signer, {
         ...leafArgs,
         validityHours,
@@ -62,7 +62,7 @@ export class EtcdPki extends pulumi.ComponentResource {
           commonName: name,
           dnsNames: [name, "localhost"],
           ipAddresses: [address, "127.0.0.1"],
-          // A member is a client too: of its peers, and of itself for the gateway and for health checks.
+          // "both" means server and client. A member is a client of its peers, and of itself for etcd's gRPC gateway and health checks.
           use: "both",
         } as const;
         // The server certificate also has the user's `serverNames`, each as a DNS name or as an IP address.

@@ -1,6 +1,8 @@
-// The steps of the setting `registries`, which gives containerd mirrors, CAs and logins. They come before a node's preparation, which pulls
-// images. The preparation also installs kubeadm-ha's scripts, so these steps send their scripts along with their parameters.
-// The parameters have passwords, so the whole input is secret.
+// Registers the steps of the setting `registries`, which gives containerd mirrors, CAs and logins. They run before a node's step `prepare`,
+// because that step pulls images. `prepare` also installs kubeadm-ha's scripts, so these earlier steps send their own scripts along.
+// The parameters have passwords, so the whole input of these steps is secret.
+//
+// A `Machine` is the Pulumi component of one host. Its `resourceName` is the prefix of its steps' names, such as `cluster-w1`.
 import type { remote } from "@pulumi/command";
 import type * as pulumi from "@pulumi/pulumi";
 
@@ -17,7 +19,10 @@ import {
 import { hasStep, type HostArgs } from "./hostArgs";
 import type { Machine } from "./machine";
 
-/** Whether a host has the step `configure-registries`. The step stays when the setting is removed, because it also removes the files. */
+/**
+ * Whether a host has the step `configure-registries`. Once Pulumi's state has the step (`hasStep`), it stays even without the setting,
+ * because it must then remove its files from the node.
+ */
 export function hasRegistries(resourceName: string, args: HostArgs): boolean {
   const { role, config } = args;
   const isWanted = config.spec.registries.length > 0;
@@ -31,16 +36,18 @@ export function checkRegistries(machine: Machine): remote.Command | undefined {
   return runStep(machine, "check-registries", {
     parameters: {
       SERVERS: registriesOf(config).apply(serverLines),
+      // These are the destinations that the node reaches without its HTTP proxy.
       PROXY_EXCEPTIONS: proxyExceptions(config.spec).join(","),
     },
     parent: machine,
     dependsOn: [machine.preflight],
+    // The step's output stays readable, although its input is secret.
     publicOutput: true,
     secret: true,
   });
 }
 
-/** Gives a node the mirrors, the CAs and the logins; `undefined` unless it {@link hasRegistries}. */
+/** Gives a node the mirrors, the CAs and the logins. Returns `undefined` for a host without the step: see {@link hasRegistries}. */
 export function configureRegistries(
   machine: Machine,
   options: StepOptions,
@@ -52,7 +59,7 @@ export function configureRegistries(
       ROLE: args.role,
       CLUSTER_ID: args.clusterId,
       FILES: registryFilesOf(args.config),
-      // In a takeover, the step recognizes the machine by this digest.
+      // Only an adopted host has this digest, which `kubeadm-ha adopt` has written into the stack file. The step recognizes the host by it.
       ADOPT: adoptionDigestOf(args.config.spec, args.host.name),
     },
     ...options,
@@ -60,7 +67,7 @@ export function configureRegistries(
   });
 }
 
-/** The parameter `FILES` of `configure-registries`, as a secret. */
+/** Returns the files for containerd that `configure-registries` writes, encoded as that step's parameter `FILES`. The result is secret. */
 export function registryFilesOf(config: ClusterConfig): pulumi.Output<string> {
   return registriesOf(config).apply((registries) => fileLines(registryFiles(registries)));
 }

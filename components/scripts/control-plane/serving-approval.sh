@@ -4,13 +4,14 @@
 # Uses cluster/cluster.sh (cluster_record), host/ipv6.sh (ipv6_digits), lib/lib.sh (not_checked, note, warn).
 # Uses lib/members.sh (recorded_address), lib/records.sh (pick), node/node.sh (kube), node/serving-requests.sh (waiting_requests).
 
-# approves_kubelets: succeeds if the stack file asks kubeadm-ha to approve requests, for which prepare-node.sh schedules a step.
+# approves_kubelets: succeeds if the stack file asks kubeadm-ha to approve requests. prepare-node.sh then schedules the step
+# approve-kubelets, which leaves a file with its parameters in SCHEDULED.
 approves_kubelets() {
   [[ -f $SCHEDULED/approve-kubelets ]]
 }
 
-# answer_requests < LINES: answers each request as soon as its line of JSON arrives. If an answer fails, the next attempt finds the request
-# again.
+# answer_requests < LINES: answers each request as soon as its line of JSON arrives. A failed answer is ignored: the request keeps waiting,
+# and a later call gets it again.
 answer_requests() {
   local request
   while read -r request; do answer_request "$request" </dev/null || true; done
@@ -19,10 +20,10 @@ answer_requests() {
 # answer_request JSON: approves the request, or annotates it with the reason against it.
 answer_request() {
   local members name objection
-  # The record is empty between `init` and `check-members`.
+  # The cluster's record lists the nodes with their addresses. In a new cluster, the list is empty until the step `check-members` has run.
   members=$(cluster_record members 2>>"$LOG") && [[ -n $members ]] || return 1
   name=$(jq -r '.metadata.name | @uri' <<<"$1") || return 1
-  # check_serving_request prints its objection, which goes into the annotation OBJECTION_KEY unless the annotation has that text already.
+  # An objection is the reason against approval. It is written into the annotation OBJECTION_KEY, but only if its text has changed.
   # Both writes carry the resourceVersion that was checked, so the API refuses them if the request has changed or was answered meanwhile.
   if objection=$(check_serving_request "$1" "$members"); then
     jq --arg key "$OBJECTION_KEY" 'del(.metadata.annotations[$key]) | .status.conditions = [{type: "Approved", status: "True",
@@ -45,6 +46,7 @@ check_serving_request() {
   [[ -n $node ]] || print_objection "it does not come from a kubelet" || return 1
   address=$(recorded_address "$node" "$2")
   [[ -n $address ]] || print_objection "$node is not a node of the stack" || return 1
+  # The request must be for the signer of kubelets' serving certificates. Besides the two usual key usages, it may only have "server auth".
   jq -e '.spec | .signerName == "kubernetes.io/kubelet-serving" and .usages - ["digital signature", "key encipherment"] == ["server auth"]' \
     <<<"$1" >/dev/null || print_objection "it is not only for a kubelet's server" || return 1
   # If the text had several PEM blocks, openssl and the signer might read different ones.
@@ -53,7 +55,7 @@ check_serving_request() {
     print_objection "it is not a single request in PEM" || return 1
   [[ $(openssl req -noout -subject -nameopt RFC2253 <<<"$pem" 2>>"$LOG") == "subject=CN=system:node:$node,O=system:nodes" ]] ||
     print_objection "its subject is not O=system:nodes, CN=system:node:$node" || return 1
-  # This selects the node's IPv6 address from the members' lines. Without dual stack it is empty.
+  # `pick` prints the column `ipv6` of this node's line in MEMBERS. Without dual stack the column is empty.
   ipv6=$(pick member ipv6 name="$node" <<<"$2")
   requests_only_these_names "$node" "$address" "$ipv6" "$pem" ||
     print_objection "it asks for $(requested_names "$pem"), and the stack has only $node and $address${ipv6:+ and $ipv6} for this node"
@@ -65,22 +67,23 @@ print_objection() {
   return 1
 }
 
-# requests_only_these_names NAME ADDRESS IPV6-ADDRESS PEM: succeeds if the request asks for some of these, and nothing else. The IPv6
-# address may be empty.
-# The DER bytes are compared, because in openssl's text a name with a line break could hide others, and a second list of names is not shown.
-# The tag 82 is a DNS name, 87 an IP address, and 30 a sequence.
+# requests_only_these_names NAME ADDRESS IPV6-ADDRESS PEM: succeeds if the request's Subject Alternative Names are some of the first three
+# arguments, and nothing else. The IPv6 address may be empty.
+# openssl's readable text cannot be trusted here: a name with a line break could hide other names, and a second list of names is not shown.
+# So the function encodes the allowed names in DER, and compares bytes. The tag 82 is a DNS name, 87 an IP address, and 30 a sequence.
 requests_only_these_names() {
   local structure asked name address ipv6='' addresses names
   structure=$(openssl asn1parse <<<"$4" 2>>"$LOG") || return 1
   asked=$(grep -a -A 1 ':X509v3 Subject Alternative Name' <<<"$structure") || return 1
   # Exactly one list of names gives two lines: the extension's name, and its bytes as `[HEX DUMP]:…`.
   [[ $(wc -l <<<"$asked") == 2 ]] || return 1
+  # From here on, `name`, `address` and `ipv6` are DER elements in hexadecimal digits.
   name=$(der 82 "$(printf %s "$1" | od -An -v -tx1 | tr -d ' \n' | tr a-f A-F)")
   # shellcheck disable=SC2086 # the four numbers of the address
   address=$(der 87 "$(printf %02X ${2//./ })")
   [[ -z $3 ]] || ipv6=$(der 87 "$(ipv6_digits "$3")")
-  # The loops encode each allowed list, and succeed if one equals the request's. A kubelet sorts its addresses as texts, so either family
-  # can come first.
+  # The loops build each allowed list: with or without the name, and with both addresses, one or none. Both orders of the addresses are
+  # allowed, because a kubelet sorts them as texts. The function succeeds at the first list that is not empty and equals the request's.
   for addresses in "$address$ipv6" "$ipv6$address" "$address" "$ipv6" ''; do
     for names in "$name$addresses" "$addresses"; do
       [[ -z $names || ${asked##*'[HEX DUMP]:'} != "$(der 30 "$names")" ]] || return 0
@@ -89,7 +92,8 @@ requests_only_these_names() {
   return 1
 }
 
-# der TAG CONTENT: prints an ASN.1 element of less than 128 bytes, all in hexadecimal digits. A node's name has at most 63 bytes.
+# der TAG CONTENT: prints a DER element: tag, length and content, all in hexadecimal digits. The length takes one byte, which works below
+# 128 bytes. That is enough, because a node's name has at most 63 bytes.
 der() {
   printf '%s%02X%s' "$1" $((${#2} / 2)) "$2"
 }
@@ -100,8 +104,7 @@ requested_names() {
     grep . || printf 'no name'
 }
 
-# approve_waiting_requests: answers the waiting requests once, so that a run does not depend on the scheduled step, which may not be
-# running.
+# approve_waiting_requests: answers the waiting requests once. A run calls this, because the scheduled step may not be running.
 approve_waiting_requests() {
   approves_kubelets || return 0
   waiting_requests 2>>"$LOG" | answer_requests || true

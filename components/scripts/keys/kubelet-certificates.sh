@@ -1,5 +1,6 @@
 # Gives a node's kubelet the cluster's new CA and new certificates during a rotation, once all control plane nodes have the new keys. A
-# kubelet would not do that by itself: it only renews its certificates by their dates, whoever has signed them.
+# kubelet would not do that by itself: it only renews a certificate that is about to expire, whichever CA has signed it.
+# PKI is kubeadm-ha's directory, which already has the new CA. KUBEADM_PKI is /etc/kubernetes/pki, where the kubelet reads the CA.
 # Uses keys/key-files.sh (is_signed_by, trust_in_kubeconfigs), lib/files.sh (contains, write_file, write_if_changed).
 # Uses lib/flush.sh (end_work, mark_done), lib/lib.sh (die, note), lib/wait.sh (wait_until), node/node.sh (kube).
 # Uses node/restart-kubelet.sh (remember_access, restart_with_new_access), node/serving-requests.sh (missing_certificate).
@@ -7,18 +8,19 @@
 KUBELET_SERVING_CERTIFICATE=/var/lib/kubelet/pki/kubelet-server-current.pem
 # This file says that the kubelet has to get a new serving certificate.
 AWAITS_SERVING_CERTIFICATE=$STATE/awaits-serving-certificate
-# This file has the stage, the number of the change of keys, for which the pods last got new tokens.
+# Each change of the cluster's keys has a number, its "stage". This file has the stage at which the node's pods last got new tokens.
 TOKENS_STAGE=$STATE/tokens-stage
 
-# follow_kubelet_keys STAGE: updates the kubelet's files, and restarts it if anything has changed. If STAGE is not empty, the kubelet also
-# restarts once for that stage, because its pods need new tokens.
+# follow_kubelet_keys STAGE: updates the kubelet's files, and restarts it if anything has changed. STAGE is empty unless a new key signs the
+# tokens of service accounts. Then the kubelet also restarts once for that stage, so that its pods get new tokens.
 follow_kubelet_keys() {
-  # remember_access keeps the present files, to which the node returns if the kubelet fails.
+  # remember_access saves the kubelet's present files. restart_with_new_access puts them back if the kubelet fails with the new files.
   remember_access
   if [[ -n $1 ]] && ! contains "$TOKENS_STAGE" "$1"; then mark_kubelet_for_restart; fi
   cmp -s "$PKI/ca.crt" "$KUBEADM_PKI/ca.crt" || mark_kubelet_for_restart
-  # An empty DRAFT, here and below, keeps a file out of the step's baseline.
+  # DRAFT='', here and below, keeps a file out of the step's baseline, so `kubeadm-ha drift` ignores it. write_file returns 1 for no change.
   DRAFT='' write_file "$KUBEADM_PKI/ca.crt" "$(stat -c %a "$KUBEADM_PKI/ca.crt")" <"$PKI/ca.crt" || true
+  # This writes the trusted CAs into kubeadm's kubeconfigs.
   trust_in_kubeconfigs
   if [[ ! -f $KUBELET_CERTIFICATE ]] || ! is_signed_by "$PKI/ca.crt" <"$KUBELET_CERTIFICATE"; then
     mark_kubelet_for_restart
@@ -31,7 +33,8 @@ follow_kubelet_keys() {
   await_serving_certificate
 }
 
-# mark_kubelet_for_restart: is called before each change, so that the restart also follows after an interruption.
+# mark_kubelet_for_restart: creates the marker that asks for a restart. Callers do that before each change, so that the next run still
+# restarts the kubelet if this run is interrupted.
 mark_kubelet_for_restart() {
   : >"$KUBELET_RESTART"
 }
@@ -43,15 +46,17 @@ request_client_certificate() {
   note "a new client certificate for the kubelet"
   key=$(openssl ecparam -name prime256v1 -genkey -noout)
   request=$(openssl req -new -key /dev/stdin -subj "/O=system:nodes/CN=system:node:$HOST_NAME" <<<"$key" | base64 -w0)
+  # ADMIN_CONF chooses the kubeconfig of `kube`, our wrapper of kubectl.
   name=$(jq -n --arg request "$request" '{metadata: {generateName: "csr-"}, spec: {request: $request,
     signerName: "kubernetes.io/kube-apiserver-client-kubelet", usages: ["digital signature", "client auth"]}}' |
     ADMIN_CONF=$KUBELET_CONF kube create --raw "$SIGNING_REQUESTS" -f - | jq -r .metadata.name)
+  # read_issued_certificate sets `certificate`.
   wait_until 120 "the kubelet's new certificate" read_issued_certificate "$name" ||
     die "the kubelet's request $name gets no certificate" \
       "see that a controller manager leads, and that the ClusterRoleBinding kubeadm:node-autoapprove-certificate-rotation exists, then $RUN_AGAIN"
   is_signed_by "$PKI/ca.crt" <<<"$certificate" || die "the controller manager has signed the kubelet's request $name with another CA" \
     "remove your own cluster-signing arguments of the controller manager, then $RUN_AGAIN"
-  # As the kubelet does it, the certificate and its key go into a file with the date, and a link to that file is replaced in one step.
+  # The certificate and its key go into a file with the date in its name, and the link to it is replaced atomically. The kubelet does the same.
   printf -v file '%s/kubelet-client-%(%F-%H-%M-%S)T.pem' "${KUBELET_CERTIFICATE%/*}" -1
   DRAFT='' write_if_changed "$file" 0600 "$certificate"$'\n'"$key"
   ln -sfn "$file" "$KUBELET_CERTIFICATE.new"
@@ -83,6 +88,7 @@ forget_serving_certificate() {
   rm "$KUBELET_SERVING_CERTIFICATE"
 }
 
+# await_serving_certificate: waits for the new certificate if forget_serving_certificate has deleted the old one. end_work removes the marker.
 await_serving_certificate() {
   [[ -f $AWAITS_SERVING_CERTIFICATE ]] || return 0
   wait_until 180 "the kubelet's serving certificate" test -f "$KUBELET_SERVING_CERTIFICATE" ||

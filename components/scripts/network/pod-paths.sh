@@ -1,26 +1,28 @@
-# Checks for `kubeadm-ha status` whether this control plane node reaches the pods of the other nodes, without creating test pods. It pings
-# addresses that the pod network gives each node for itself, because a node may have no pod, and a NetworkPolicy may forbid packets to its
-# pods. flannel with VXLAN and Cilium have such addresses. The network is recognized by its files on this host, because a Node keeps the
-# annotations of an earlier network.
+# Checks for `kubeadm-ha status` whether this control plane node reaches the pods of the other nodes, without creating test pods.
+# It does not ping real pods, because a node may have none, and a NetworkPolicy may forbid the packets. Instead it pings an address that
+# the pod network gives each node itself. flannel with VXLAN and Cilium have such addresses.
+# Files on this host tell which pod network runs. A Node's annotations would not do, because those of an earlier network stay there.
 # Uses cluster/readings.sh (read_lists).
 
 runs_flannel() {
   [[ -f /run/flannel/subnet.env || -e /sys/class/net/flannel.1 ]]
 }
 
-# read_pod_paths: runs the check for all networks but flannel, for which read_nodes runs it. With Cilium, the second address is the node's
-# router, because a cluster-wide policy can apply to the health endpoint, but not to the router. Cilium has no health endpoint where it runs
-# on top of another network.
+# read_pod_paths: runs the check for Cilium, and prints an empty result for an unknown network. With flannel it prints nothing, because
+# read_nodes (cluster/readings.sh) calls reach_pods itself.
+# Cilium gives each node two addresses: a health endpoint, and a router (CiliumInternalIP). The router is the fallback, because a
+# cluster-wide policy can block the health endpoint, but not the router. On top of another network, Cilium has no health endpoints.
 read_pod_paths() {
   local found=''
   if runs_flannel; then return 0; fi
   if [[ -d /run/cilium ]]; then
-    # jq prints the word `targets`, and then the lines for reach_pods. Any other output is a report that the API was slow, which is passed
-    # on.
+    # read_lists fetches the CiliumNodes, and runs the jq filter on them. The filter prints the word `targets`, and then a line
+    # `NODE HEALTH-ADDRESS ROUTER-ADDRESS` for each IP family of each node. JQ_COLUMNS defines `as_word`, which makes a value one safe word.
     # shellcheck disable=SC2016 # This variable is jq's.
     found=$(read_lists podsReached "$JQ_COLUMNS"'"targets", (.[] | (.spec.health | .ipv4, .ipv6 | values) as $health | [.metadata.name, $health,
       (.spec.addresses[]? | select(.type == "CiliumInternalIP").ip | select(contains(":") == ($health | contains(":"))))]
       | map(as_word) | join(" "))' /apis/cilium.io/v2/ciliumnodes)
+    # Any other output reports that the API was too slow, and is passed on.
     if [[ $found != targets* ]]; then
       printf '%s\n' "$found"
       return 0
@@ -29,14 +31,15 @@ read_pod_paths() {
   reach_pods "${found#targets}"
 }
 
-# reach_pods LINES: asks all nodes at once, and prints the result as JSON. A line is `NODE ADDRESS [SECOND-ADDRESS]`. With dual stack a node
-# has a line for each family, and counts as reached if both answer.
+# reach_pods LINES: tests all nodes at once, and prints the result as JSON. A line is `NODE ADDRESS [SECOND-ADDRESS]`: see `reaches` below.
+# With dual stack a node has a line for each IP family, and only counts as reached if both families answer.
 reach_pods() {
   local node first second address='([0-9.]+|[0-9a-f]+:[0-9a-f:]+)'
-  # Each background job prints `NODE ADDRESS true|false`. awk joins these into {"podsReached": {NODE: true|false}}, and adds
-  # `reachedOnlyByIpv4` for the nodes that only fail by IPv6.
+  # Each background job prints `NODE ADDRESS true|false`. awk joins these into {"podsReached": {NODE: true|false}} (its variable `all`).
+  # It adds the list `reachedOnlyByIpv4` (`half`) if some nodes only fail by IPv6.
   {
     while read -r node first second _; do
+      # This skips the host itself, and lines without valid addresses.
       [[ $node != "$HOST_NAME" && $first =~ ^$address$ && $second =~ ^($address)?$ ]] || continue
       if reaches "$first" "${second:-$first}"; then echo "$node $first true"; else echo "$node $first false"; fi &
     done <<<"$1"
@@ -53,13 +56,13 @@ reach_pods() {
     }'
 }
 
-# reaches ADDRESS SECOND-ADDRESS: succeeds if the first address answers a ping. A firewall may drop pings, so it then tries the kubelet's
-# port at the second address, where a refusal is an answer, too. Without a route of the pod network it sends nothing, because the packets
-# would leave the cluster.
+# reaches ADDRESS SECOND-ADDRESS: succeeds if the first address answers a ping. A firewall may drop pings, so the fallback is to connect to
+# the kubelet's port at the second address. A refused connection counts as an answer, too.
 reaches() {
-  # Each of the two attempts gets a third of READ_SECONDS, rounded up.
+  # READ_SECONDS is the time limit for one reading of `status`. The ping and the connection each get a third of it, rounded up.
   local seconds=$(((${READ_SECONDS:-2} + 2) / 3)) said family=-4
-  # This matches a line that begins with an address, and so no default route.
+  # This matches a route that begins with an address, and so not the default route. Without such a route, the function fails and sends
+  # nothing, because the packets would leave the cluster.
   local specific_route=$'\n''([1-9]|[0-9a-f]+:)'
   [[ $1 != *:* ]] || family=-6
   [[ $'\n'$(ip "$family" route show match "$1" 2>>"$LOG") =~ $specific_route ]] || return 1

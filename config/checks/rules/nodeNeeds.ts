@@ -1,11 +1,15 @@
-// Refuses the user's packages and sysctls, in `nodes` and in pools, that would work against the cluster's own.
+// Checks the packages and sysctls that the user asks for on nodes (`NodeNeeds`), in the section `nodes` and in pools. It refuses those that
+// conflict with what kubeadm-ha or Kubernetes sets up. `Settings<"a" | "b">` is the stack file with only the sections `a` and `b`.
 import type { Problem } from "../../common/problem";
 import { poolEntriesOf } from "../../facts/pools";
 import { conntrackSysctlsOf, lowestSysctls, requiredSysctlsOf } from "../../facts/sysctls";
 import type { NodeNeeds } from "../../schema/nodeNeeds";
 import type { Settings } from "./rule";
 
-/** The packages whose versions or services our steps control, by the setting that decides on them. Tools such as jq do no harm. */
+/**
+ * The packages whose versions or services kubeadm-ha controls, under the name of the setting that decides on them. Plain tools that
+ * kubeadm-ha also installs, such as jq, are not listed, because asking for them does no harm.
+ */
 const managedPackages = {
   "kubernetes.version": ["kubeadm", "kubectl", "kubelet", "kubernetes-cni"],
   "containerd.package": ["containerd", "containerd.io", "runc"],
@@ -18,7 +22,7 @@ export function managedPackageProblems(settings: Settings<"nodes" | "pools">): P
   return sectionsOf(settings).flatMap(({ path, needs: { packages = [] } }) =>
     packages.flatMap((name, index) =>
       Object.entries(managedPackages)
-        // To apt, `kubelet+` means "install kubelet", so a plus at the end is ignored.
+        // apt reads `kubelet+` as "install kubelet". Plus signs at the end are removed, so that this spelling is refused too.
         .filter(([, names]) => names.includes(name.replace(/\++$/, "")))
         .map(([setting]) => ({
           path: `${path}.packages[${index}]`,
@@ -40,6 +44,7 @@ export function sysctlProblems(
   );
 }
 
+/** Says why a sysctl cannot have this value; `undefined` if it can. */
 function conflictOf(
   name: string,
   value: string,
@@ -50,14 +55,17 @@ function conflictOf(
     if (required !== undefined && String(required) !== value)
       return `${component} needs the value ${required}; remove this entry`;
   }
+  // `lowestSysctls` has the inotify limits, which kubeadm-ha raises whenever the kubelet starts.
   const lowest = lowestSysctls[name];
   // The comparison is negated so that a value that is not a number is refused too.
   if (lowest !== undefined && !(Number(value) >= lowest))
     return `kubeadm-ha raises this limit to ${lowest} for the pods; set at least that, or remove this entry`;
+  // kube-proxy sets the conntrack sysctls at each start. For such a sysctl, `key` is the setting of kube-proxy that decides its value.
   const key = conntrackSysctlsOf(settings)[name];
   return key && `kube-proxy overwrites this value; set kubernetes.kubeProxy.${key} instead`;
 }
 
+/** Returns the section `nodes` and each pool, with its path in the stack file for messages. */
 function sectionsOf(settings: Settings<"nodes" | "pools">): { path: string; needs: NodeNeeds }[] {
   const ofPools = poolEntriesOf(settings).map(({ path, pool }) => ({ path, needs: pool }));
   return [{ path: "nodes", needs: settings.nodes ?? {} }, ...ofPools];

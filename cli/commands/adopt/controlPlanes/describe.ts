@@ -2,7 +2,11 @@
 // that kubeadm, given these settings, renders the manifests that run now. Settings that all nodes share go into that section, and the
 // rest into each node's entry.
 //
-// An `intent` is a static pod as it should be after the takeover.
+// Words used here:
+// - An `intent` is a static pod as it should be after the takeover. A `Change` pairs it with the pod that runs now.
+// - An "extra" is a flag, a volume or a variable that kubeadm's `extraArgs`, `extraVolumes` or `extraEnvs` can express.
+// - An "edit" is any other difference from kubeadm's default pod. It needs a patch.
+// - A "finding" is an entry of the report that `adopt` prints. A `report` is a callback that records a finding.
 import type { KubeadmCluster } from "../../../../components/render/kubernetes/kubeadmCluster";
 import { merge } from "../../../../components/text/merge";
 import { valueAt, type Tree } from "../../../../config/common/tree";
@@ -41,12 +45,13 @@ import { withFilesVolume, withPortableVolumes } from "./volumes";
  * Describes the static pods of the control plane, the files that they read, and their certificates. Where the manifests differ from the
  * ConfigMap kubeadm-config, the manifests win. Each host's kubeadm renders them up to three times:
  *
- * 1. without settings, to find the "extras": `extraArgs`, `extraVolumes` and `extraEnvs`;
+ * 1. without settings, to find the extras;
  * 2. with the extras, to find the differences that only a patch can express;
  * 3. with extras and patches, to check the result, and to report what restarts or is lost.
  */
 export const describeControlPlanes: Describer = async (cluster) => {
   const findings = new Findings();
+  // `recorded` has the settings from kubeadm-config that no manifest shows. `about()` without hosts reports on the whole cluster.
   const recorded = recordedSettings(cluster, findings.about());
   const reading = await readControlPlaneNodes(cluster, findings);
   // If a node could not be read, the findings say why.
@@ -55,6 +60,7 @@ export const describeControlPlanes: Describer = async (cluster) => {
   return { ...description, findings: findings.all };
 };
 
+/** Runs the three renderings. `baseSettings` are the basic settings that every rendering gets, also the first. */
 async function describeManifests(
   cluster: FoundCluster,
   { nodes, baseSettings }: ControlPlaneReading,
@@ -62,6 +68,7 @@ async function describeManifests(
   report: Report,
 ): Promise<Omit<Description, "findings">> {
   const { version } = cluster;
+  // `files` collects the files that the pods' flags name, such as an audit policy, for the stack's `files` and `secretFiles`.
   const files = new StackFiles();
   // The nodes are read one after the other, so that the files get the same names every time.
   const nodesWithExtras: NodeWithExtras[] = [];
@@ -69,13 +76,14 @@ async function describeManifests(
   const running = nodes.flatMap((node) => node.running);
   reportUnusedRecord(cluster, running, report);
   files.reportUnequal(report);
+  // If the nodes have keys that a stack has generated to encrypt Secrets, the keys go into the secret `pki`.
   const pki = checkAndRecoverEncryptionKeys(
     nodesWithExtras.flatMap(({ changes }) => changes.map(({ intent }) => intent)),
     nodes.map(({ existingStackFiles }) => existingStackFiles),
     report,
   );
 
-  // Only a kubeadm of the cluster's version can tell the default image of a stacked etcd.
+  // Only a kubeadm of the cluster's version can tell the default image of a stacked etcd. An etcd with `etcdEndpoints` is not stacked.
   const nodeWithSameVersion = nodes.find(
     ({ defaultManifests }) => defaultManifests.kubeadmVersion === version,
   );
@@ -93,6 +101,7 @@ async function describeManifests(
   );
   const commonExtras = commonItems(nodesWithExtras.map(({ extras }) => extras));
   const certificates = certificateSettings(cluster, report);
+  // This is the section `kubernetes` so far. `allowUnknownKeys` lets validation accept flags that are in use, but not in our lists.
   const sharedWithoutPatches = withoutEmpty({
     cluster: [
       recorded,
@@ -126,6 +135,7 @@ async function describeManifests(
         ...withoutEmpty({ patches: patchesOf(withoutCommon(commonEdits, node.edits)) }),
       };
       const rendering = await node.renderer.render(shared, ownSettings);
+      // `renewed` has the components that restart for a new certificate. `getsFiles` says whether the stack's files change on this node.
       const renewed = reportRenewals(node, baseSettings, certSANs, certificates.all, node.report);
       const getsFiles = files.reportReplacing(node.existingStackFiles, node.report);
       reportOutcome(
@@ -191,8 +201,9 @@ async function intendedChanges(
   const sources: string[] = [];
   for (const manifest of running) {
     const defaultPod = defaultManifests.of(manifest.component);
+    // The third argument says whether etcd is stacked.
     const intent = intentOf(manifest, defaultPod, baseSettings.etcdEndpoints === undefined, report);
-    // The files that the flags name, such as an audit policy, are added to `files`, and the flags then name the stack's copies.
+    // The files that the flags name are added to `files`, and the flags then name the stack's copies. `sources` has the original paths.
     const moved = await copyFilesIntoStack(host, intent, files, report);
     sources.push(...moved.sources);
     changes.push({

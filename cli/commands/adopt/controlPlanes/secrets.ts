@@ -6,7 +6,7 @@ import type { Report } from "../findings";
 import type { Edit } from "./edits";
 import type { Extra, PodEdit } from "./settings";
 
-/** Removes whatever looks like a secret from a text. So a text that this function changes seems to have a secret. */
+/** Removes whatever looks like a secret from a text. It serves as a detector here: if it changes a text, the text may have a secret. */
 const redact = redactor([]);
 
 /** Matches the line `kind:`, in YAML or JSON, of the configurations that normally have no secret, such as an audit `Policy`. */
@@ -26,21 +26,21 @@ export function isPublicFile(text: string): boolean {
 
 /** Whether the value of a flag or a variable looks like a secret. */
 function looksSecret(name: string, value: string): boolean {
-  // An image's digest and a client's id look like keys.
+  // An image's digest and an OIDC client's id are public, but look random enough to be taken for keys.
   if (name === "image" || name === "oidc-client-id") return false;
   const text = `${name}=${value}`;
   return redact(text) !== text;
 }
 
-/** Returns the dotted paths of the fields that look like secrets in an edit, which is a new `value` for the field at `path` of a Pod. */
+/** Returns the dotted paths of an edit's fields that look like secrets. An edit sets the field at `path` of a Pod to `value`. */
 function secretFieldsOf({ path, value }: Edit): readonly string[] {
   if (typeof value === "string") {
-    // A variable's path ends in env.NAME.value, and NAME, the key before the last, says whether the value is secret. For any other field,
-    // the last key says so. For example, `name` is "TOKEN" if the path ends in env.TOKEN.value, and "image" if it ends in image.
+    // The field's name helps to tell a secret. It is the last key of the path, such as "image". For an environment variable it is the
+    // variable's name: "TOKEN" if the path ends in env.TOKEN.value.
     const name = path.at(path.at(-3) === "env" && path.at(-1) === "value" ? -2 : -1) ?? "";
     return looksSecret(name, value) ? [path.join(".")] : [];
   }
-  // A flag and its value may be two items of a command.
+  // A list is checked as one text, because a flag and its value may be two items of a command.
   if (Array.isArray(value))
     return secretFieldsOf({
       path,

@@ -1,5 +1,8 @@
 // Decides what `kubeadm-ha adopt` does with an external etcd. If our systemd service can replace the user's, kubeadm-ha manages etcd from
 // then on (`etcd.topology: external`). Otherwise the user keeps managing it, and the stack only connects to it (`existing`).
+//
+// The result has settings for the stack file, and "findings" for the user's report: an `obstacle` prevents the takeover, a `restart`
+// announces a restart, and a `note` only informs. A `Client` is an API server, with the endpoints and files by which it reaches etcd.
 import { z } from "zod";
 
 import { etcdReleases } from "../../../../components/render/hosts/packages";
@@ -21,6 +24,7 @@ import { Unmanageable } from "./unmanageable";
 
 /** What the user has said about etcd. */
 export interface EtcdChoices {
+  /** The settings that the user has given, for example with `--set`. */
   readonly overrides: Overrides;
   /** The option `--etcd-ca-key`. */
   readonly caKeyFile?: string | undefined;
@@ -31,7 +35,7 @@ const keepExistingFix = "keep etcd yours with --set etcd.topology=existing";
 /**
  * Describes an external etcd. For a stacked etcd the result is empty, because its pods are described with the control plane nodes.
  *
- * @throws Failure if neither topology works, or the one that the user has asked for does not.
+ * @throws Failure if neither topology works, or if the topology that the user has asked for does not work.
  */
 export async function describeEtcd(
   cluster: FoundCluster,
@@ -51,7 +55,8 @@ export async function describeEtcd(
   try {
     return await asManaged(cluster, clients, choices);
   } catch (error) {
-    // Only `Unmanageable` is a lasting reason to fall back to `existing`. After another error, such as a failed login, the user decides.
+    // `Unmanageable` says that kubeadm-ha cannot manage this etcd, which is the only reason to fall back to `existing`. Another error,
+    // such as a failed login, may be temporary. The topology cannot change later, so the user must decide then.
     if (!(error instanceof Unmanageable)) {
       const { what, fix } = obstacleOf(error);
       throw new Failure(`etcd cannot be taken over: ${what}`, `${fix}; or ${keepExistingFix}`);
@@ -70,6 +75,7 @@ export async function describeEtcd(
   }
 }
 
+/** Describes an etcd that kubeadm-ha takes over. @throws Unmanageable if it cannot. */
 async function asManaged(
   cluster: FoundCluster,
   clients: readonly Client[],
@@ -77,6 +83,7 @@ async function asManaged(
 ): Promise<Description> {
   const etcd = await findMembers(cluster, clients);
   const { members, version } = etcd;
+  // `authority` is the part of the description that concerns etcd's CA.
   const authority = await describeAuthority(members, clients, caKeyFile);
   const { settings, findings } = describeSettings(etcd);
   const hosts = members.map(({ host }) => host);
@@ -109,7 +116,7 @@ async function asManaged(
   };
 }
 
-/** What changes on a member's host. */
+/** Lists what the takeover changes on a member's host. `unit`, `data` and `options` are the present service, data directory and flags. */
 function memberNotes({ host: { name }, service: { unit, data, options } }: Member): Finding[] {
   const masked = unit === "etcd.service" ? "" : `, and ${unit} is masked`;
   const changes = [
@@ -133,6 +140,7 @@ function unmanagedNote(why: string): Finding {
 
 /** Describes an etcd that the user keeps managing. The stack gets the CAs of all API servers, and the first one's client certificate. */
 function asExisting(clients: readonly Client[], why: Finding): Description {
+  // There is one client for each control plane node, so the list is never empty.
   const [first] = clients as readonly [Client];
   const endpoints = endpointsOf(clients);
   const etcd: Tree = { topology: "existing", endpoints };
@@ -170,7 +178,7 @@ function asExisting(clients: readonly Client[], why: Finding): Description {
   };
 }
 
-/** An API server restarts if kubeadm renders other flags for etcd than it has. */
+/** Announces a restart of each API server whose present flags for etcd differ from the flags that kubeadm will render. */
 function apiServerRestarts(clients: readonly Client[], endpoints: readonly string[]): Finding[] {
   const { caFile, certFile, keyFile } = externalEtcdFiles;
   const renderedFlags = [...endpoints, caFile, certFile, keyFile].join(" ");

@@ -1,10 +1,13 @@
 // The findings of `kubeadm-ha adopt` about a node's operating system: what the first `pulumi up` changes there, such as swap, sysctls and
 // proxies, and what a new machine would lack.
+//
+// A finding, or "remark", is an entry of the report that `adopt` prints. An `obstacle` prevents the takeover, a `loss` is something that
+// the takeover would end, and a `note` only informs. Each takes a text, and may take a fix as its second argument.
 import type { Finding } from "../description";
 import { loss, findingIfAny, note, obstacle } from "../findings";
 import { filesOfNeeds, linesOf, type Inventory } from "./inventory";
 
-/** What the preparation changes on every node (components/scripts/host/steps/prepare-node.sh). */
+/** What the step `prepare` changes on every node (components/scripts/host/steps/prepare-node.sh). */
 export const preparationRemarks: readonly Finding[] = [
   note(
     "each node gets kubeadm-ha's scripts, timers and systemd drop-ins, and packages that they need, such as jq; kubeadm, kubelet and kubectl are put on hold",
@@ -20,8 +23,13 @@ export const preparationRemarks: readonly Finding[] = [
   ),
 ];
 
-/** What the preparation changes on this node only, and what a machine that replaces it would lack. */
+/**
+ * Reports what the step `prepare` changes on this node only, and what a machine that replaces the node would lack.
+ *
+ * @param inventory what read-node.sh has found on the node. `facts(KIND)` lists the values of one kind, such as the swap devices.
+ */
 export function systemRemarks(inventory: Inventory): Finding[] {
+  // `findingIfAny` gives no finding for an empty list. Otherwise it gives one finding, and passes the values to the callback as a text.
   return [
     ...findingIfAny(inventory.facts("swap"), (list) =>
       loss(
@@ -48,6 +56,7 @@ export function systemRemarks(inventory: Inventory): Finding[] {
 
 /** Reports the kernel modules and sysctls that an earlier stack of kubeadm-ha has set. The new stack file does not have them. */
 function lostModulesAndSysctls({ files }: Inventory): Finding[] {
+  // `filesOfNeeds` maps the settings `kernelModules` and `sysctls` to the files in which a stack writes them on a node.
   return Object.entries(filesOfNeeds).flatMap(([setting, path]) => {
     const values = linesOf(files.get(path) ?? "").filter((line) => !line.startsWith("#"));
     return findingIfAny(values, (list) =>
@@ -59,7 +68,11 @@ function lostModulesAndSysctls({ files }: Inventory): Finding[] {
   });
 }
 
-/** @param proxyUsers who has an HTTP proxy: "host" (in /etc/environment), "containerd", both, or nobody. */
+/**
+ * Reports how the takeover affects HTTP proxies. kubeadm-ha uses the proxy of /etc/environment, and also gives it to containerd.
+ *
+ * @param proxyUsers who has a proxy now: "host" (in /etc/environment), "containerd", both, or nobody.
+ */
 function proxyRemarks(proxyUsers: readonly string[]): Finding[] {
   if (proxyUsers.length === 0) return [];
   if (proxyUsers.length === 2) {

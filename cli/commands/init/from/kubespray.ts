@@ -11,7 +11,7 @@ import type { Target, WantedHost } from "../../../shared/setup/target";
 import { keyFileFrom, notImportedLine, Section, type HostList } from "./hostList";
 import type { Inventory } from "./inventory";
 
-/** The hosts of a kubespray inventory. The names that older releases have for the groups work too. */
+/** Returns the hosts of a kubespray inventory. It also accepts the group names of older kubespray releases, such as `kube-master`. */
 export function kubesprayHosts(inventory: Inventory, file: string): HostList {
   const controlPlanes = inventory.membersOf(
     "kube_control_plane",
@@ -32,7 +32,8 @@ export function kubesprayHosts(inventory: Inventory, file: string): HostList {
   }
   const variables = inventory.variables();
   const directory = path.dirname(absolutePath(file));
-  // A `Section` has one host's variables, and remembers which were read. The other variables are reported at the end.
+  // A `Section` has one host's variables. `text` and `address` return the first of the named variables that has a value, and count as
+  // reading. `peek` does not count. The variables that were never read are reported at the end as not imported.
   const sections: Section[] = [];
   const sectionOf = (name: string): Section => {
     const builtIn = { inventory_hostname: name, inventory_dir: directory };
@@ -56,10 +57,10 @@ export function kubesprayHosts(inventory: Inventory, file: string): HostList {
   const hosts = [...importedNames].map((name): WantedHost => {
     const host = sectionOf(name);
     sections.push(host);
-    // The first of these variables that has a value wins. An `access_ip` that only repeats the address is not reported as left out.
+    // An `access_ip` that only repeats the address is marked as read, because nothing is lost without it.
     const address = host.address("ip", "access_ip");
     if (host.peek("access_ip") === address) host.markAsRead("access_ip");
-    // A key whose path is a template is skipped. `init` looks for a key anyway, so that is no reason to stop.
+    // `text` would throw for a key's path that is a Jinja template. Such a path is skipped, because `init` looks for a key anyway.
     const isTemplate = (variable: string): boolean =>
       JSON.stringify(host.peek(variable) ?? "").includes("{{");
     const keyVariables = ["ansible_ssh_private_key_file", "ansible_private_key_file"];
@@ -110,6 +111,7 @@ function misplacedNameWarnings(inventory: Inventory, file: string): string[] {
     );
 }
 
+/** Returns a host's SSH address, user and port. As in Ansible, the address defaults to the host's name in the inventory. */
 function loginOf(name: string, host: Section): Target {
   return host.target(
     host.text("ansible_ssh_host", "ansible_host") ?? name,

@@ -1,6 +1,8 @@
-# The smoke test of a load balancer, at the end of a run or a maintenance: it reaches every API server whose host is up, and the virtual IP
-# leads to an API server. SERVERS has a line `NAME ADDRESS` for each API server. BACKEND is their section in HAProxy's statistics.
-# VRRP_HOSTS and TAKEOVER_SECONDS are for virtual-ip.sh. A host counts as down if it is silent: not even a refusal comes back.
+# The smoke test of a load balancer, at the end of a run or a maintenance. It checks that the load balancer reaches every API server, and
+# that the virtual IP leads to an API server. A "silent" server, from which not even a refusal comes back, counts as a host that is down,
+# and only causes a warning. `ready ADDRESS PORT` succeeds if an API server answers there that it is ready.
+# SERVERS has a line `NAME ADDRESS` for each API server, and BACKEND is the name of their backend in HAProxy. VIRTUAL_IP may be empty.
+# Only virtual-ip.sh reads VRRP_HOSTS, the load balancers that share the virtual IP, and TAKEOVER_SECONDS, keepalived's time to fail over.
 # Uses host/first-format.sh (remove_former_check), lib/commands.sh (cannot_check), lib/lib.sh (die, warn), lib/ports.sh (is_silent).
 # Uses lib/wait.sh (wait_until), load-balancer/backends.sh (ready, server_states).
 # Uses load-balancer/virtual-ip.sh (claims_virtual_ip, link_address, start_keepalived, vrrp_peers).
@@ -22,13 +24,14 @@ $(each_ready | sed 's/^/    /')" "check the routes and firewalls between them, a
   wait_until 30 "an answer through $KIND" ready 127.0.0.1 "$PORT" ||
     die "no API server answers through $KIND: $(ready 127.0.0.1 "$PORT" 2>&1)" "journalctl -u $KIND"
   [[ -z $VIRTUAL_IP ]] || verify_virtual_ip
-  # keepalived works with its new configuration, so the health check of kubeadm-ha's first format can go, if this host still has it.
+  # keepalived now runs with its new configuration. So the health check script that kubeadm-ha 0.1.0 installed can go, if the host has it.
   remove_former_check
   warn_of_silent
 }
 
 verify_virtual_ip() {
-  # keepalived is still stopped if the others did not know this host when it was configured. By now they all do.
+  # An earlier step leaves keepalived stopped if the other load balancers do not know this host yet. By now they all know it.
+  # start_keepalived fails if this host then takes the virtual IP from another load balancer.
   systemctl is-active -q keepalived || start_keepalived ||
     die "this load balancer also took the virtual IP $VIRTUAL_IP: it does not receive VRRP packets from the one that has it" \
       "allow IP protocol 112 between the load balancers, then $RUN_AGAIN"
@@ -37,23 +40,25 @@ verify_virtual_ip() {
       "journalctl -u keepalived on the load balancers"
   # While the virtual IP moves, two load balancers have it for a moment.
   wait_until 20 "a single holder of the virtual IP" holds_alone && return
+  # Without a RIVAL, the check itself has failed. cannot_check ends the step.
   [[ -n $RIVAL ]] || cannot_check "whether another load balancer has the virtual IP $VIRTUAL_IP, too: $(tail -n 1 "$LOG" | cut -c 1-300)" \
     "make \`ip neighbour\` work on this host"
   die "both this load balancer and $RIVAL have the virtual IP $VIRTUAL_IP: they do not receive each other's VRRP packets" \
     "allow IP protocol 112 between the load balancers, then $RUN_AGAIN"
 }
 
-# holds_alone: fails if both this host and a peer have the virtual IP, and sets RIVAL to that peer. It fails without a RIVAL if it cannot
-# tell. Other machines do not count, because a load balancer that this run removes keeps the address until the end.
+# holds_alone: succeeds unless both this host and a peer have the virtual IP. In that case it fails, and sets RIVAL to the peer. If it cannot
+# tell, it fails with an empty RIVAL. Only the stack file's load balancers are peers: a removed one may keep the address until the run ends.
 holds_alone() {
   local own peer link claims
   RIVAL=''
   own=$(ip -4 -oneline address show to "$VIRTUAL_IP") || return 1
+  # A host without the virtual IP has no rival. Otherwise, the second word of ip's line is the interface that has the address.
   [[ -n $own ]] || return 0
   # shellcheck disable=SC2034 # for virtual-ip.sh
   read -r _ INTERFACE _ <<<"$own"
   for peer in $(vrrp_peers); do
-    # `link` is the peer's MAC address, at which it is then asked by ARP for the virtual IP.
+    # `link` is the peer's MAC address. claims_virtual_ip asks that MAC address by ARP whether it has the virtual IP.
     link=$(link_address "$peer") || return 1
     # A peer that is down has no MAC address.
     [[ -n $link ]] || continue
@@ -64,6 +69,7 @@ holds_alone() {
   done
 }
 
+# all_up: succeeds if HAProxy reports every API server as UP, except the silent servers.
 all_up() {
   local name address states
   states=$(server_states "$BACKEND")
@@ -80,6 +86,7 @@ warn_of_silent() {
   done <<<"${SERVERS%$'\n'}"
 }
 
+# all_ready: succeeds if every API server is ready, except the silent servers.
 all_ready() {
   local address
   while read -r _ address; do
@@ -87,6 +94,7 @@ all_ready() {
   done <<<"${SERVERS%$'\n'}"
 }
 
+# each_ready: prints a line for each API server, with its name and either "ready" or the reason why it is not.
 each_ready() {
   local name address
   while read -r name address; do
