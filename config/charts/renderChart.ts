@@ -141,7 +141,7 @@ class ChartRenderer {
   renderWithSecrets(zone: string): Rendering {
     const result = this.render({ values: this.realValues, skipsSchema: false, zone });
     if (!isHelmError(result) && faultsOf(result).length === 0) return result;
-    // The real error may quote a secret. A rendering with stand-ins and with the schema's check may give a similar error that is safe to show.
+    // The real error may quote a secret. Checking the stand-ins against the chart's schema may give a similar error, which is safe to show.
     const withStandIns = this.render({ skipsSchema: false });
     const hint = isHelmError(withStandIns)
       ? `; with ${standIn} as each secret, ${withStandIns}`

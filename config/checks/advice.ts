@@ -37,7 +37,7 @@ function zoneAdvice(spec: Spec): readonly string[] {
   const etcd = etcdPlacementOf(spec);
   return [
     ...zoneFailureAdvice("etcd members", etcd.hosts, quorumOf(etcd.size), "three", etcd.size),
-    // With stacked etcd, the line above already covers the control plane nodes. Otherwise one of them must survive, as must one load balancer.
+    // With stacked etcd, the line above already covers the control plane nodes. Otherwise at least one of them must survive.
     ...(spec.etcd.topology !== "stacked"
       ? zoneFailureAdvice("control planes", spec.controlPlanes, 1, "two")
       : []),
@@ -106,8 +106,8 @@ function kubeadmLeftoverAdvice({ name, kubernetes }: Spec): readonly string[] {
     ];
   };
   const advice = [
-    ...placeholder("clusterName", "name", name),
-    ...placeholder("kubernetesVersion", "kubernetes.version", kubernetes.version),
+    ...placeholderAdvice("clusterName", "name", name),
+    ...placeholderAdvice("kubernetesVersion", "kubernetes.version", kubernetes.version),
   ];
   if (valueAt(kubernetes, "kubelet.failSwapOn") === false) {
     advice.push(

@@ -133,7 +133,7 @@ class Maintenance {
     for (const host of maintainedHostsOf(this.spec)) {
       const needs = needsByHost.get(host.name);
       if (needs === undefined) continue;
-      // `begun` says that the host itself is out of service. A node can be drained without that: just before it leaves, or after it returns.
+      // `begun` says that the host itself is out of service. A node is drained a little longer: before that time, and after it.
       const hasLeftService = needs.begun;
       if (!hasLeftService && !drainedNodes.includes(host.name)) continue;
       this.print(`${host.name}: an earlier call was interrupted here`);

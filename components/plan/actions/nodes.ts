@@ -293,7 +293,7 @@ function serviceChangesOf({ before, after }: Update): (service: NodeService) => 
   const openFilesSetting = (openFiles: string | undefined): FlatSettings =>
     before.OPEN_FILES === undefined || openFiles === undefined ? {} : { openFiles };
   return (service) => {
-    // `differences` compares the service's configuration. `reasonsFor` adds the changed parameters that, by the step's definition, restart it.
+    // `differences` compares the service's configuration. `reasonsFor` adds the step's other changed parameters that restart the service.
     const changes = [
       ...differences(was[service], is[service]),
       ...reasonsFor(service, step, before, after),

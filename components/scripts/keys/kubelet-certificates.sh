@@ -56,7 +56,7 @@ request_client_certificate() {
       "see that a controller manager leads, and that the ClusterRoleBinding kubeadm:node-autoapprove-certificate-rotation exists, then $RUN_AGAIN"
   is_signed_by "$PKI/ca.crt" <<<"$certificate" || die "the controller manager has signed the kubelet's request $name with another CA" \
     "remove your own cluster-signing arguments of the controller manager, then $RUN_AGAIN"
-  # The certificate and its key go into a file with the date in its name, and the link to it is replaced atomically. The kubelet does the same.
+  # Like the kubelet, this writes the certificate and its key into a file named by the date, and then replaces the link atomically.
   printf -v file '%s/kubelet-client-%(%F-%H-%M-%S)T.pem' "${KUBELET_CERTIFICATE%/*}" -1
   DRAFT='' write_if_changed "$file" 0600 "$certificate"$'\n'"$key"
   ln -sfn "$file" "$KUBELET_CERTIFICATE.new"
@@ -88,7 +88,8 @@ forget_serving_certificate() {
   rm "$KUBELET_SERVING_CERTIFICATE"
 }
 
-# await_serving_certificate: waits for the new certificate if forget_serving_certificate has deleted the old one. end_work removes the marker.
+# await_serving_certificate: waits for the new certificate if forget_serving_certificate has deleted the old one, and then removes
+# the marker (end_work).
 await_serving_certificate() {
   [[ -f $AWAITS_SERVING_CERTIFICATE ]] || return 0
   wait_until 180 "the kubelet's serving certificate" test -f "$KUBELET_SERVING_CERTIFICATE" ||
