@@ -1,5 +1,5 @@
 // Defines the steps that back etcd up and restore it. definition.ts describes the fields of a definition. In short:
-// - `roles` are the hosts that get the script installed. With `program`, the script is sent along instead, with the shared scripts that it needs.
+// - `roles` are the hosts that get the script installed. With `program`, the step is sent along, and needs no installed script.
 // - `parameters` are the script's variables. An empty `optional()` value is left out, and an empty `ifGiven()` value is passed.
 // - No script reads a value in `runsAgainFor`: its change only makes the step run again.
 // - `resources` are the endings of the step's names in Pulumi, and `isLong` raises its time limit to an hour.

@@ -1,12 +1,13 @@
 // Defines the steps that concern the whole cluster. definition.ts describes the fields of a definition. In short:
-// - `roles` are the hosts that get the script installed. With `program`, the script is sent along instead, with shared scripts such as `needs`.
+// - `roles` are the hosts that get the script installed. With `program`, the step is sent along, and needs no installed script.
+//   `needs` names the shared scripts that are sent with it.
 // - `parameters` are the script's variables. No script reads a value in `runsAgainFor`: its change only makes the step run again.
 // - `harmless`, `readByPlan` and `restarts` say what a changed parameter does: nothing restarts, the plan works out the effect, or the
 //   named service restarts.
 // - `resources` are the endings of the step's names in Pulumi, and `isLong` raises its time limit to an hour.
 // - `isRepeatedWith` makes the step run again after an unfinished run that was to change that part.
 // The groups from common.ts, such as `...existingEtcd`, are parameters that several steps share.
-// The `…Lines` functions that the comments name are in components/text/records.ts.
+// Most `…Lines` functions that the comments name are in components/text/records.ts.
 import type { CniSpec, EtcdTopology } from "../../config/schema/spec";
 import {
   credentialAccess,
