@@ -103,11 +103,11 @@ function onlyStackOf(project: Project, { configFile }: StackOptions): string {
 /** Decrypts the passwords of `registries`. If Pulumi cannot do that here, this warns and returns none. */
 async function passwordsOf(
   stack: string,
-  name: string,
+  defaultName: string,
   configFile: string | undefined,
 ): Promise<RegistryPasswords> {
   try {
-    const { stackFile } = await readConfiguration(name, ["--stack", stack], configFile);
+    const { stackFile } = await readConfiguration(defaultName, ["--stack", stack], configFile);
     return parseRegistryPasswords(stackFile.registryPasswords);
   } catch (error) {
     warn(
@@ -139,11 +139,11 @@ function settingsOfFutureCluster(files: readonly string[]): BundleSettings {
 /** The settings that `init` would propose, as far as downloads depend on them. The hosts are stand-ins with example addresses. */
 function proposal(settings: Tree, plugin: string): Tree {
   const isDualStack = valueAt(settings, "network.ipv6") !== undefined;
-  const hosts = (prefix: string, first: number): Tree[] =>
+  const hosts = (prefix: string, addressOffset: number): Tree[] =>
     [1, 2, 3].map((i) => ({
       name: `${prefix}${i}`,
-      address: `192.0.2.${first + i}`,
-      ...(prefix !== "etcd" && isDualStack && { ipv6Address: `2001:db8::${first + i}` }),
+      address: `192.0.2.${addressOffset + i}`,
+      ...(prefix !== "etcd" && isDualStack && { ipv6Address: `2001:db8::${addressOffset + i}` }),
     }));
   const isExternal = valueAt(settings, "etcd.topology") === "external";
   const kind = valueAt(settings, "loadBalancer.kind");

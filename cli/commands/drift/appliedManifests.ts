@@ -31,8 +31,8 @@ export function appliedManifests(state: StackState): AppliedManifest[] {
   // The step `apply-manifests` installs metrics-server and the add-ons.
   const { CNI_MANIFEST = "", CNI_CHART = "{}" } = state.applied("addons") ?? {};
   const chart = JSON.parse(CNI_CHART) as Pick<Addon, "namespace">;
-  const step = "apply-manifests";
-  const { METRICS_SERVER = "" } = state.applied(step) ?? {};
+  const addonsStep = "apply-manifests";
+  const { METRICS_SERVER = "" } = state.applied(addonsStep) ?? {};
   // The state has a summary of every add-on. `inState` has those add-ons whose whole manifest is in the state, too.
   const { summaries, inState } = appliedAddons(state);
   const all: AppliedManifest[] = [
@@ -43,14 +43,14 @@ export function appliedManifests(state: StackState): AppliedManifest[] {
       manifest: CNI_MANIFEST,
       ...(chart.namespace !== undefined && { namespace: chart.namespace }),
     },
-    { owner: "metrics-server", manager: "kubeadm-ha", step, manifest: METRICS_SERVER },
+    { owner: "metrics-server", manager: "kubeadm-ha", step: addonsStep, manifest: METRICS_SERVER },
     ...summaries
       .filter(({ bootstrap }) => !bootstrap)
       .map(({ name, namespace, objects }): AppliedManifest => ({
         owner: "addons",
         addon: name,
         manager: "kubeadm-ha-addons",
-        step,
+        step: addonsStep,
         objects,
         manifest: inState.find((addon) => addon.name === name)?.manifest,
         ...(namespace !== undefined && { namespace }),

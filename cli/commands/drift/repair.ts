@@ -6,22 +6,22 @@ import type { Difference } from "./hostAnswer";
 /** containerd's configuration. */
 export const containerdFile = "/etc/containerd/config.toml";
 
-/** Returns the host's steps that undo a difference. @param baseline the step that set the changed thing up, and so comes first. */
-export function stepsThatUndo(baseline: string, { kind, name }: Difference): string[] {
+/** Returns the host's steps that undo a difference. @param baselineStep the step that set the changed thing up, and so comes first. */
+export function stepsThatUndo(baselineStep: string, { kind, name }: Difference): string[] {
   // The node's own credential is missing, so the node joins again. The step `certificates` brings the join credential for that.
-  if (kind === "credential") return [baseline, "certificates", "join"];
+  if (kind === "credential") return [baselineStep, "certificates", "join"];
   // The step `prepare` only puts containerd's configuration and these packages on the host. The step `update` makes the nodes use them, one
   // node after the other.
-  if (kind === "file" && name === containerdFile) return [baseline, "update"];
+  if (kind === "file" && name === containerdFile) return [baselineStep, "update"];
   if (kind === "package" && ["kubelet", "kubectl", "containerd", "containerd.io"].includes(name))
-    return [baseline, "update"];
+    return [baselineStep, "update"];
   // These are files that somebody has added, a drop-in of containerd or a second static pod manifest. No run changes such files.
   if (kind === "drop-in" || kind === "manifest") return [];
   // The step `certificates` starts the member at once. Other members may need it for quorum while they restart.
-  if (kind === "unit" && name === "etcd") return [baseline, "certificates"];
+  if (kind === "unit" && name === "etcd") return [baselineStep, "certificates"];
   // The step `verify` reports a keepalived that cannot stay up because it does not hear the other load balancers.
-  if (kind === "unit" && name === "keepalived") return [baseline, "verify"];
-  return [baseline];
+  if (kind === "unit" && name === "keepalived") return [baselineStep, "verify"];
+  return [baselineStep];
 }
 
 /** Whether somebody has installed another version of kubeadm, and so may have upgraded the cluster by hand. */
@@ -32,10 +32,10 @@ export function isManualUpgrade({ kind, name, found }: Difference): boolean {
 /** Returns the resources that undo a difference in a run. Their names are without the component's name in front. */
 export function resourcesThatUndo(
   host: string,
-  baseline: string,
+  baselineStep: string,
   difference: Difference,
 ): string[] {
-  const ofHost = stepsThatUndo(baseline, difference).map((step) => `${host}-${step}`);
+  const ofHost = stepsThatUndo(baselineStep, difference).map((step) => `${host}-${step}`);
   // After a manual `kubeadm upgrade`, `check-members` keeps the control plane from going back to an older minor version.
   const isKubeadm = difference.kind === "package" && difference.name === "kubeadm";
   return isKubeadm ? [...ofHost, "check-members"] : ofHost;

@@ -114,10 +114,10 @@ export class Client {
     const start = Date.now();
     const data = { written: new Date(start).toISOString() };
     // A server-side apply creates the ConfigMap if it is missing.
-    const apply = `${this.path}?fieldManager=kubeadm-ha&force=true`;
+    const applyPath = `${this.path}?fieldManager=kubeadm-ha&force=true`;
     const metadata = { name: this.name, labels };
     const body = JSON.stringify({ apiVersion: "v1", kind: "ConfigMap", metadata, data });
-    const status = await this.send("PATCH", apply, times.timeout, body);
+    const status = await this.send("PATCH", applyPath, times.timeout, body);
     this.attempts.push({ start, end: Date.now(), status });
   }
 

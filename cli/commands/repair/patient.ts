@@ -67,11 +67,11 @@ export function patientOf({ name, maintenance }: HostSpec, state: ClusterState):
 }
 
 function etcdMemberIn(
-  applied: StackState,
+  state: StackState,
   { name, role, machine }: StackHost,
 ): HostAddress | undefined {
   const hasStackedMember =
-    role === "control-plane" && applied.applied(`${name}-join`)?.ETCD_TOPOLOGY === "stacked";
+    role === "control-plane" && state.applied(`${name}-join`)?.ETCD_TOPOLOGY === "stacked";
   const hasMember = role === "etcd" || hasStackedMember;
   const address = machine?.address;
   return hasMember && address !== undefined ? { name, address } : undefined;

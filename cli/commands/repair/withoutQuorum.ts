@@ -38,13 +38,15 @@ function mayAsk({ spec }: RepairContext, host: string): boolean {
 export async function inspectMembers(context: RepairContext, now: Date): Promise<WithoutQuorum> {
   const { hosts, patient } = context;
   const answers = await inPool(patient.members, async ({ name, address }): Promise<EtcdCopy[]> => {
-    const silent: EtcdCopy = { host: name, from: null, state: "unanswered", revision: "0" };
-    if (!mayAsk(context, name)) return [silent];
+    const unanswered: EtcdCopy = { host: name, from: null, state: "unanswered", revision: "0" };
+    if (!mayAsk(context, name)) return [unanswered];
     const printed = await hosts
       .run(name, "inspect-etcd-data", { ADDRESS: address })
       .catch(asFailure);
     if (printed instanceof Failure)
-      return [printed.isUnreachable ? silent : { ...silent, from: "member", state: "unchecked" }];
+      return [
+        printed.isUnreachable ? unanswered : { ...unanswered, from: "member", state: "unchecked" },
+      ];
     // The step prints "HOST FROM STATE REVISION" for each copy. FROM is "member" for the database, or else names a snapshot.
     const lines = printed.matchAll(/^\S+ (\S+) (intact|damaged|empty|unchecked) (\d+)$/gm);
     return [...lines].map(([, from = "", state, revision = "0"]) => ({
@@ -78,7 +80,9 @@ export function quorumFailure({ copies, restore }: WithoutQuorum, memberCount: n
     "etcd has no quorum, so no member's data are put aside",
     ...copies.map((copy) => `    ${copy.host}: ${describe(copy)}`),
   ].join("\n");
-  const silent = copies.filter(({ state }) => state === "unanswered").map(({ host }) => host);
+  const unansweredHosts = copies
+    .filter(({ state }) => state === "unanswered")
+    .map(({ host }) => host);
   // A member may come back if its database is intact, or if its host has not answered. If enough come back, no restore is needed.
   const mayReturn = copies.filter(
     ({ from, state }) => state === "unanswered" || (from === "member" && state === "intact"),
@@ -90,14 +94,14 @@ export function quorumFailure({ copies, restore }: WithoutQuorum, memberCount: n
       `etcd recovers by itself when ${quorumOf(memberCount)} of ${names} run, so first start or repair those that are down. If you cannot:`,
     );
   }
-  if (silent.length > 0) {
+  if (unansweredHosts.length > 0) {
     // A stack file with hosts in maintenance is only valid if the other hosts are a quorum.
-    const mayStayDown = memberCount - silent.length >= quorumOf(memberCount);
+    const mayStayDown = memberCount - unansweredHosts.length >= quorumOf(memberCount);
     const silentHostsFix = mayStayDown
       ? "Give each host that does not answer `maintenance: true`, or `gone: true` if it is lost."
       : "Start each host that does not answer, or give it `gone: true` if it is lost.";
     advice.push(
-      `the data of ${silent.join(", ")} are unknown, and may be newer. ${silentHostsFix}`,
+      `the data of ${unansweredHosts.join(", ")} are unknown, and may be newer. ${silentHostsFix}`,
     );
   }
   if (restore === null) {

@@ -25,24 +25,25 @@ const leaders: readonly Leader[] = ["kube-controller-manager", "kube-scheduler"]
 
 /** For each problem, a function that returns its messages. What only follows from another problem is left out. */
 export const kubernetesRules = {
-  ControllerManagerMissing: (seen) => missingLeaderTexts(seen, "kube-controller-manager"),
-  SchedulerMissing: (seen) => missingLeaderTexts(seen, "kube-scheduler"),
+  ControllerManagerMissing: (observations) =>
+    missingLeaderTexts(observations, "kube-controller-manager"),
+  SchedulerMissing: (observations) => missingLeaderTexts(observations, "kube-scheduler"),
   // The API may lack a static pod only because a policy refuses its mirror pod, so the host's own diagnosis must confirm the problem.
-  ControllerDown: (seen) =>
-    missingControllers(seen)
+  ControllerDown: (observations) =>
+    missingControllers(observations)
       .filter(({ name, pod }) =>
-        seen.causes.some(({ host, part }) => host === name && part === pod),
+        observations.causes.some(({ host, part }) => host === name && part === pod),
       )
       .map(({ name, pod }) => `${pod} does not run on ${name}`),
-  KubeletRestarting(seen) {
-    const names = [...restartingKubelets(seen)].map((name) => ({ name }));
+  KubeletRestarting(observations) {
+    const names = [...restartingKubelets(observations)].map((name) => ({ name }));
     return names.length === 0 ? [] : [`the kubelet starts again and again on ${namesOf(names)}`];
   },
   KubeletUnreachable: unreachableKubeletTexts,
   NodeNetworkDown: nodeNetworkTexts,
-  DnsDown(seen) {
-    if (!isDnsDown(seen)) return [];
-    const pods = dnsPodsOf(seen);
+  DnsDown(observations) {
+    if (!isDnsDown(observations)) return [];
+    const pods = dnsPodsOf(observations);
     return [
       pods.length === 0
         ? "there is no CoreDNS pod"
@@ -50,10 +51,10 @@ export const kubernetesRules = {
     ];
   },
   PodRestarting: restartingPodTexts,
-  PodsNotScheduled(seen) {
+  PodsNotScheduled(observations) {
     // If etcd is full, or no scheduler leads, another problem already says why pods wait.
-    if (isEtcdFull(seen) || lacksLeader(seen, "kube-scheduler")) return [];
-    const pods = (seen.readings.waitingPods ?? []).filter(
+    if (isEtcdFull(observations) || lacksLeader(observations, "kube-scheduler")) return [];
+    const pods = (observations.readings.waitingPods ?? []).filter(
       ({ age }) => age > limitsInSeconds.scheduling,
     );
     if (pods.length === 0) return [];
@@ -62,13 +63,13 @@ export const kubernetesRules = {
       `the scheduler has not looked at pods for up to ${duration(longest * 1000)}: ${namesOf(pods)}`,
     ];
   },
-} satisfies Partial<Record<ClusterProblem, (seen: Observations) => readonly string[]>>;
+} satisfies Partial<Record<ClusterProblem, (observations: Observations) => readonly string[]>>;
 
 /** API servers that miss the same kubelets for the same reason share a message. */
-function unreachableKubeletTexts(seen: Observations): readonly string[] {
-  const nodes = readyNodes(seen);
+function unreachableKubeletTexts(observations: Observations): readonly string[] {
+  const nodes = readyNodes(observations);
   // Each API server has asked each kubelet, and has reported the HTTP statuses by node.
-  const failures = [...seen.readings.kubelets].flatMap(([server, statuses]) => {
+  const failures = [...observations.readings.kubelets].flatMap(([server, statuses]) => {
     const nodesByReason = groupsBy(nodes, ({ name }) => kubeletFailureOf(statuses[name]));
     return [...nodesByReason].map(([reason, missed]) => ({
       name: server,
@@ -82,8 +83,8 @@ function unreachableKubeletTexts(seen: Observations): readonly string[] {
 }
 
 /** Reports the nodes without a ready pod of the pod network or of kube-proxy, and then the others whose network is unavailable. */
-function nodeNetworkTexts(seen: Observations): readonly string[] {
-  const missing = missingDaemons(seen);
+function nodeNetworkTexts(observations: Observations): readonly string[] {
+  const missing = missingDaemons(observations);
   const faultOf = ({ app, pod }: MissingDaemon): string =>
     pod === undefined ? `${app} has no pod` : `${app} is not ready${waitingReasonsOf([pod])}`;
   const texts = [...groupsBy(missing, faultOf)].map(
@@ -91,22 +92,22 @@ function nodeNetworkTexts(seen: Observations): readonly string[] {
   );
 
   const saysUnavailable = ({ name }: Part): boolean =>
-    seen.readings.nodes?.find((node) => node.name === name)?.networkUnavailable === true;
-  const unavailable = networkedNodes(seen).filter(saysUnavailable);
+    observations.readings.nodes?.find((node) => node.name === name)?.networkUnavailable === true;
+  const unavailable = networkedNodes(observations).filter(saysUnavailable);
   if (unavailable.length > 0)
     texts.push(`the pod network reports that it is unavailable on ${namesOf(unavailable)}`);
   return texts;
 }
 
 /** Reports the pods in a restart loop, unless another problem names or explains them. */
-function restartingPodTexts(seen: Observations): readonly string[] {
-  const { spec, cluster, readings } = seen;
-  if (isEtcdFull(seen)) return [];
+function restartingPodTexts(observations: Observations): readonly string[] {
+  const { spec, cluster, readings } = observations;
+  if (isEtcdFull(observations)) return [];
   const reported = new Set([
-    ...missingDaemons(seen).map(({ pod }) => pod),
-    ...(isDnsDown(seen) ? dnsPodsOf(seen) : []),
+    ...missingDaemons(observations).map(({ pod }) => pod),
+    ...(isDnsDown(observations) ? dnsPodsOf(observations) : []),
   ]);
-  const working = new Set(workingNodes(seen).map(({ name }) => name));
+  const working = new Set(workingNodes(observations).map(({ name }) => name));
   // The other pods of a control plane node fail together with its etcd member.
   if (spec.etcd.topology === "stacked") {
     for (const member of cluster.etcd) if (!isUp(member)) working.delete(member.name);
@@ -141,8 +142,8 @@ export function restartingKubelets({
 }
 
 /** The nodes whose hosts should be asked for a diagnosis even if they are Ready, because their kubelet or a control plane pod fails. */
-export function failingNodes(seen: Observations): readonly string[] {
-  const { cluster, readings } = seen;
+export function failingNodes(observations: Observations): readonly string[] {
+  const { cluster, readings } = observations;
   const statusesByServer = [...readings.kubelets.values()];
   const isInTrouble = ({ name }: Part): boolean => {
     const failsRequests = statusesByServer.some((statuses) => !isKubeletFine(statuses[name]));
@@ -153,22 +154,22 @@ export function failingNodes(seen: Observations): readonly string[] {
     (pod) => leaders.some((leader) => leader === pod.app) && podLoops(pod),
   );
   const names = [
-    ...restartingKubelets(seen),
+    ...restartingKubelets(observations),
     ...cluster.nodes.filter(isInTrouble).map(({ name }) => name),
-    ...missingControllers(seen).map(({ name }) => name),
+    ...missingControllers(observations).map(({ name }) => name),
     ...loopingControllers.flatMap(({ node }) => node ?? []),
   ];
   // If a component has no leader, any control plane node may be at fault.
-  if (leaders.some((leader) => lacksLeader(seen, leader)))
+  if (leaders.some((leader) => lacksLeader(observations, leader)))
     names.push(...cluster.apiServers.map(({ name }) => name));
   return names;
 }
 
 /** Returns the controller managers and schedulers of working control plane nodes for which the API has no pod. */
-function missingControllers(seen: Observations): readonly { name: string; pod: Leader }[] {
-  const { pods } = seen.readings;
+function missingControllers(observations: Observations): readonly { name: string; pod: Leader }[] {
+  const { pods } = observations.readings;
   if (pods === undefined) return [];
-  return seen.cluster.apiServers
+  return observations.cluster.apiServers
     .filter(isUp)
     .flatMap(({ name }) => leaders.map((pod) => ({ name, pod })))
     .filter(({ name, pod }) => !pods.some(({ app, node }) => app === pod && node === name));
@@ -185,20 +186,20 @@ export function unapprovedKubelets({ cluster, readings }: Observations): readonl
   ];
 }
 
-function missingLeaderTexts(seen: Observations, leader: Leader): readonly string[] {
-  const lease = seen.readings.leases.get(leader);
+function missingLeaderTexts(observations: Observations, leader: Leader): readonly string[] {
+  const lease = observations.readings.leases.get(leader);
   const age = lease?.age ?? null;
   // A leader that shuts down sets the lease's duration to one second, so the default is the minimum.
   const leaseDuration = Math.max(lease?.seconds ?? 0, limitsInSeconds.lease);
   const hasLapsed = age !== null && age > leaseDuration + limitsInSeconds.takeover;
-  if (!hasLapsed || isEtcdFull(seen)) return [];
+  if (!hasLapsed || isEtcdFull(observations)) return [];
   return [
     `no ${leader} has renewed the leader's lease for ${age < 120 ? `${age} s` : duration(age * 1000)}`,
   ];
 }
 
-function lacksLeader(seen: Observations, leader: Leader): boolean {
-  return missingLeaderTexts(seen, leader).length > 0;
+function lacksLeader(observations: Observations, leader: Leader): boolean {
+  return missingLeaderTexts(observations, leader).length > 0;
 }
 
 /** While etcd is full, no lease is renewed, and no pod is placed. */
@@ -209,9 +210,9 @@ function isEtcdFull({ answers, cluster }: Observations): boolean {
 }
 
 /** The nodes that are Ready, and of which no other problem is known. */
-function readyNodes(seen: Observations): readonly Part[] {
-  const { apiServers, nodes } = seen.cluster;
-  const restarting = restartingKubelets(seen);
+function readyNodes(observations: Observations): readonly Part[] {
+  const { apiServers, nodes } = observations.cluster;
+  const restarting = restartingKubelets(observations);
   // The kubelet of a control plane node uses the API server on the same node.
   const troubled = new Set(apiServers.filter((server) => !isUp(server)).map(({ name }) => name));
   return nodes.filter(
@@ -220,9 +221,9 @@ function readyNodes(seen: Observations): readonly Part[] {
 }
 
 /** The Ready nodes without a known problem whose kubelets answer an API server. The others may not report the state of their pods. */
-function workingNodes(seen: Observations): readonly Part[] {
-  const statusesByServer = [...seen.readings.kubelets.values()];
-  return readyNodes(seen).filter(
+function workingNodes(observations: Observations): readonly Part[] {
+  const statusesByServer = [...observations.readings.kubelets.values()];
+  return readyNodes(observations).filter(
     ({ name }) =>
       // If no API server could ask the kubelets, nothing speaks against them.
       statusesByServer.length === 0 ||
@@ -231,9 +232,9 @@ function workingNodes(seen: Observations): readonly Part[] {
 }
 
 /** The working nodes on which nothing is known to be wrong with the pods of the pod network. */
-export function networkedNodes(seen: Observations): readonly Part[] {
-  const missing = new Set(missingDaemons(seen).map(({ name }) => name));
-  return workingNodes(seen).filter(({ name }) => !missing.has(name));
+export function networkedNodes(observations: Observations): readonly Part[] {
+  const missing = new Set(missingDaemons(observations).map(({ name }) => name));
+  return workingNodes(observations).filter(({ name }) => !missing.has(name));
 }
 
 /** Turns the HTTP status of a request to a kubelet into a reason; `undefined` if the request has succeeded or was not made. */
@@ -255,9 +256,9 @@ interface MissingDaemon {
 }
 
 /** Finds the working nodes that lack a ready pod of the pod network or of kube-proxy. */
-function missingDaemons(seen: Observations): readonly MissingDaemon[] {
-  const { spec, ownNetwork } = seen;
-  const { pods } = seen.readings;
+function missingDaemons(observations: Observations): readonly MissingDaemon[] {
+  const { spec, ownNetwork } = observations;
+  const { pods } = observations.readings;
   if (pods === undefined) return [];
   // `daemonSets` are those of a pod network that kubeadm-ha installs, and `ownNetwork` those of the user's manifest or chart.
   const { daemonSets, needsKubeProxy } = podNetworkOf(spec);
@@ -267,7 +268,7 @@ function missingDaemons(seen: Observations): readonly MissingDaemon[] {
     (needsKubeProxy || pods.some(({ app }) => app === "kube-proxy"));
   const requiredOnAllNodes = [...daemonSets, ...(hasProxy ? ["kube-proxy"] : [])];
   const podsByNode = groupsBy(pods, ({ node }) => node ?? undefined);
-  const nodes = workingNodes(seen);
+  const nodes = workingNodes(observations);
   return [...new Set([...requiredOnAllNodes, ...ownNetwork])].flatMap((app) =>
     nodes.flatMap(({ name }) => {
       const podsOfDaemon = podsByNode.get(name)?.filter((pod) => pod.app === app) ?? [];
@@ -286,16 +287,17 @@ function dnsPodsOf({ readings }: Observations): readonly PodFacts[] {
 }
 
 /** Whether no CoreDNS pod is ready, for a reason that no other problem names. */
-function isDnsDown(seen: Observations): boolean {
-  if (seen.readings.pods === undefined || !isKubeadmAddonEnabled(seen.spec, "dns")) return false;
-  const pods = dnsPodsOf(seen);
+function isDnsDown(observations: Observations): boolean {
+  if (observations.readings.pods === undefined || !isKubeadmAddonEnabled(observations.spec, "dns"))
+    return false;
+  const pods = dnsPodsOf(observations);
   if (pods.length === 0) return true;
   if (pods.some(({ ready }) => ready)) return false;
-  const networked = new Set(networkedNodes(seen).map(({ name }) => name));
+  const networked = new Set(networkedNodes(observations).map(({ name }) => name));
   const isExplained = ({ node }: PodFacts): boolean => {
     // A pod without a node has not been scheduled.
-    if (node === null) return networked.size === 0 || lacksLeader(seen, "kube-scheduler");
-    const isInService = seen.cluster.nodes.some(
+    if (node === null) return networked.size === 0 || lacksLeader(observations, "kube-scheduler");
+    const isInService = observations.cluster.nodes.some(
       ({ name, state }) => name === node && state !== "maintenance",
     );
     return isInService && !networked.has(node);

@@ -36,11 +36,11 @@ export function projectAt(directory: string): Project | undefined {
   if (file === undefined) {
     return path.dirname(directory) === directory ? undefined : projectAt(path.dirname(directory));
   }
-  const shown = path.relative("", file);
-  const { text, top } = readPulumiYaml(file, shown);
+  const relativePath = path.relative("", file);
+  const { text, top } = readPulumiYaml(file, relativePath);
   // In older projects, `config` is a text that names the directory of the stack files, as `stackConfigDir` does now.
   const { name, config, main, stackConfigDir = config } = top;
-  if (typeof name !== "string") throw new Failure(`${shown} has no \`name\``);
+  if (typeof name !== "string") throw new Failure(`${relativePath} has no \`name\``);
   const resolvePath = (relative: unknown): string =>
     path.resolve(directory, typeof relative === "string" ? relative : "");
   // `main` may name the program's entry file or its directory. Without `main`, the program is in the project's directory.

@@ -60,12 +60,12 @@ function podAction(situation: Situation, text: string, changes: readonly PodChan
   const releasesVirtualIp =
     kind !== "create" && hosts.some((host) => virtualIpsOf(situation, host).length > 0);
   const remark = releasesVirtualIp && !hasOnlyOne.apiServer ? "; the virtual IP moves" : "";
-  const pods = onHosts(hosts, ["static-pod"]);
-  const kubelets = onHosts(hosts, ["kubelet"]);
+  const podRestarts = onHosts(hosts, ["static-pod"]);
+  const kubeletRestarts = onHosts(hosts, ["kubelet"]);
   return action(kind, text.replace("%", inTurn(hosts)) + remark, hosts, {
-    restarts: kind === "restart" ? pods : [],
+    restarts: kind === "restart" ? podRestarts : [],
     // A new static pod may replace a manifest that somebody has put there by hand.
-    mayRestart: kind === "restart" ? kubelets : [...pods, ...kubelets],
+    mayRestart: kind === "restart" ? kubeletRestarts : [...podRestarts, ...kubeletRestarts],
     apiAway: releasesVirtualIp && hasOnlyOne.apiServer,
   });
 }
@@ -86,13 +86,13 @@ function changesOf(
           .filter((line) => line.name === name && line.kind === "file")
           .map(({ value, details, isSecret }) => [value, isSecret && !knowsSecrets ? "" : details]),
       );
-    const was = filesIn(before);
-    const is = filesIn(after);
+    const oldFiles = filesIn(before);
+    const newFiles = filesIn(after);
     const pod = `the static pod ${name}`;
-    if (was.size === 0) return [{ host, kind: "create", text: `start ${pod} on %` }];
-    if (is.size === 0) return [{ host, kind: "delete", text: `remove ${pod} from %` }];
-    const changedPaths = [...new Set([...is.keys(), ...was.keys()])].filter(
-      (path) => was.get(path) !== is.get(path),
+    if (oldFiles.size === 0) return [{ host, kind: "create", text: `start ${pod} on %` }];
+    if (newFiles.size === 0) return [{ host, kind: "delete", text: `remove ${pod} from %` }];
+    const changedPaths = [...new Set([...newFiles.keys(), ...oldFiles.keys()])].filter(
+      (path) => oldFiles.get(path) !== newFiles.get(path),
     );
     const text = `restart ${pod} on %: ${summarizeChanges(changedPaths)}`;
     return changedPaths.length === 0 ? [] : [{ host, kind: "restart", text }];

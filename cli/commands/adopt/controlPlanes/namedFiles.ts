@@ -35,8 +35,8 @@ export function filesInFlag(name: string, value: string): readonly Mention[] {
   // --log-file matches the pattern, but names a file to write.
   if (!fileFlag.test(name) || name === "log-file" || !value.startsWith("/")) return [];
   // The value of --tls-sni-cert-key is `CERTIFICATE,KEY:NAMES`.
-  const paths = name.endsWith("sni-cert-key") ? /(?<=^|,)\/[^,:]+/g : /^.+$/g;
-  return [...value.matchAll(paths)].map(({ 0: path, index }) => ({
+  const pathPattern = name.endsWith("sni-cert-key") ? /(?<=^|,)\/[^,:]+/g : /^.+$/g;
+  return [...value.matchAll(pathPattern)].map(({ 0: path, index }) => ({
     path,
     start: index,
     end: index + path.length,

@@ -52,8 +52,8 @@ export async function readControlPlaneNodes(
   // The API server is the first component. Unless etcd is stacked, all renderings use the first node's --etcd-servers.
   const [firstNodeManifests] = manifests;
   const apiServer = firstNodeManifests?.[0];
-  const servers = (apiServer && flagOf(apiServer, "etcd-servers")?.split(",")) ?? [];
-  const baseSettings = baseKubeadmCluster(cluster, stacked ? undefined : servers);
+  const etcdServers = (apiServer && flagOf(apiServer, "etcd-servers")?.split(",")) ?? [];
+  const baseSettings = baseKubeadmCluster(cluster, stacked ? undefined : etcdServers);
   const nodes = await Promise.all(
     cluster.controlPlanes.map(async (host, i) => {
       const running = manifests[i];

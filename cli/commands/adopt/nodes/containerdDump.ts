@@ -66,8 +66,8 @@ function isUnset(leaf: Leaf): boolean {
   const isOfRuntime = isAt(leaf, "containerd.runtimes");
   // "podsandbox" is the default of a runtime's sandbox mode.
   if (isOfRuntime && leaf.value === "podsandbox") return true;
-  const isBinaries = /^cni\.bin_dirs?$/.test(leafPathOf(leaf));
-  return (isOfRuntime || isBinaries || isAt(leaf, "registry")) && isZero(leaf.value);
+  const isCniBinDirectory = /^cni\.bin_dirs?$/.test(leafPathOf(leaf));
+  return (isOfRuntime || isCniBinDirectory || isAt(leaf, "registry")) && isZero(leaf.value);
 }
 
 /** Gives a setting one spelling, so that equal settings of different nodes and versions compare as equal. */

@@ -33,10 +33,11 @@ export interface LostStack {
  */
 export function findStack({ stack, configFile }: StackOptions): LostStack {
   const project = projectAt(process.cwd());
-  const otherwise = "to take over a cluster that kubeadm-ha has not created, name a control plane";
+  const takeoverAdvice =
+    "to take over a cluster that kubeadm-ha has not created, name a control plane";
   if (project === undefined) {
     throw new Failure("there is no Pulumi.yaml in this directory or above", {
-      fix: `run this command in the project of the stack whose state is lost; ${otherwise}`,
+      fix: `run this command in the project of the stack whose state is lost; ${takeoverAdvice}`,
     });
   }
   if (project.readsStackFile === false) {
@@ -44,19 +45,22 @@ export function findStack({ stack, configFile }: StackOptions): LostStack {
       fix: 'pass it the arguments `adopt` and `pki`: kubeadm-ha/docs/repair/disaster-recovery.md, "Without a copy"',
     });
   }
-  const all = stacksOf(project);
+  const stackNames = stacksOf(project);
   const reference =
     stack ??
     stackOfFile(configFile ?? "") ??
     selectedStack(project) ??
-    (all.length === 1 ? all[0] : undefined);
+    (stackNames.length === 1 ? stackNames[0] : undefined);
   const name = path.basename(reference ?? "");
   const fileName = configFile ?? fileOfStack(project, name);
   if (reference !== undefined && existsSync(fileName))
     return { project, reference, name, fileName };
   const problem = reference === undefined ? "no stack is selected" : `there is no ${fileName}`;
-  const fix = all.length > 0 ? `choose one of ${all.join(", ")} with --stack` : "put its file here";
-  throw new Failure(problem, `to rebuild a stack's state, ${fix}; ${otherwise}`);
+  const fix =
+    stackNames.length > 0
+      ? `choose one of ${stackNames.join(", ")} with --stack`
+      : "put its file here";
+  throw new Failure(problem, `to rebuild a stack's state, ${fix}; ${takeoverAdvice}`);
 }
 
 /**

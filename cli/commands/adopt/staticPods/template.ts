@@ -24,13 +24,13 @@ export class PodValues {
     let name = word;
     for (let i = 2; this.names.has(name); i++) name = `${word}${i}`;
     this.names.add(name);
-    const usual = texts.find(
+    const defaultText = texts.find(
       (candidate) => texts.filter((text) => text === candidate).length > texts.length / 2,
     );
-    if (usual !== undefined) podValues[name] = usual;
+    if (defaultText !== undefined) podValues[name] = defaultText;
     for (const [i, { name: host }] of this.hosts.entries()) {
       const text = texts[i] ?? "";
-      if (text !== usual) this.ofHosts.set(host, { ...this.ofHosts.get(host), [name]: text });
+      if (text !== defaultText) this.ofHosts.set(host, { ...this.ofHosts.get(host), [name]: text });
     }
     return `{{values.${name}}}`;
   }
