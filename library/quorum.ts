@@ -7,28 +7,29 @@ import { isReplaced, recordOf } from "../config/settings/settingsRecord";
 import type { StackSettings } from "../config/settings/stackSettings";
 
 /**
- * Refuses a run that replaces so many of etcd's machines that the remaining members have no quorum. A new image in a program that creates
- * the machines, for example, would replace all of them at once.
+ * Refuses a run that replaces so many of etcd's machines that the remaining members have no quorum. This protects users whose Pulumi
+ * program also creates the machines: there, a new OS image would replace all machines at once.
  *
- * Pulumi replaces machines before any step of the cluster runs, so only a preview can prevent that. A value that the preview does not know
- * yet counts as changed. Members that are gone or in maintenance do not count as remaining.
+ * Pulumi replaces the machines before any step of the cluster runs. So the refusal only comes in time during the preview. An address or
+ * machine id that the preview does not know yet counts as changed. Members that are gone or in maintenance do not count as remaining.
  *
  * @param name the name of the cluster's component.
  * @throws RunError for such a run, unless the run also restores etcd.
  */
 export function refuseLossOfEtcd(name: string, state: StackState, settings: StackSettings): void {
-  // A record of the settings says which machine is behind each host's name.
+  // Each run stores a record of its settings, which says which machine is behind each host's name. This compares the last with the next.
   const previousRecord = state.settings;
   const presentRecord = recordOf(settings);
   // Before the step `init` has created the cluster, there is no data to lose.
   if (previousRecord === undefined || !state.has("init")) return;
-  // `restore` is the setting's `reason`. A new reason starts a restore.
+  // A record's `restore` is the setting `restore.reason`. A new reason starts a restore, which brings the data back from a copy.
   const startsRestore =
     presentRecord.restore !== undefined && presentRecord.restore !== previousRecord.restore;
   if (startsRestore) return;
 
   const { etcd } = settings.spec;
-  // An existing etcd is managed by the user. It has a member for each endpoint, but only some of these may run on the stack's hosts.
+  // An existing etcd is managed by the user, and has a member for each endpoint. Only the members on the stack's hosts can be replaced by
+  // this run, so `members` may be fewer than `etcdSize`.
   const isExistingEtcd = etcd.topology === "existing";
   const members = previousRecord.machines.filter((machine) =>
     isExistingEtcd ? isEtcdEndpoint(machine, etcd) : machine.hasEtcd,
@@ -40,13 +41,16 @@ export function refuseLossOfEtcd(name: string, state: StackState, settings: Stac
     ),
   );
   const remaining = members.filter((member) => !replaced.includes(member));
+  // `absent` has the members that are not replaced, but are down already. `lostHosts` has the entries with `gone: true`, which `spec` lacks.
   const absent = [...settings.lostHosts, ...hostEntriesOf(settings.spec)]
     .filter(({ host }) => host.gone || host.maintenance)
     .map(({ host }) => host.name)
     .filter((host) => remaining.some((member) => member.name === host));
+  // This many members can still fail without the loss of quorum.
   const spareMembers = Math.max(0, etcdSize - quorumOf(etcdSize) - absent.length);
   if (replaced.length <= spareMembers) return;
 
+  // Outside of a preview, Pulumi may already have replaced machines, so the message promises less.
   const outcome = pulumi.runtime.isDryRun()
     ? "nothing was changed"
     : "no host of the cluster was changed";

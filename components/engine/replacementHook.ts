@@ -6,15 +6,18 @@ import { nameIn } from "../state/urns";
 /**
  * Why a resource must not be replaced.
  *
- * - `identity`: the cluster's keys, CAs and id are created once. New ones would break a running cluster.
- * - `record`: the resource has outputs that later runs read, and that a failed replacement would lose (`RecordKeeper`).
- * - `maintenance`: nothing may contact the host. Its claim would be released and not renewed, so the old teardown would erase the host.
+ * - `identity`: the resource is one of the cluster's keys or CAs, or its id. These are created once, and new ones would break the cluster.
+ * - `record`: later runs read the resource's outputs (see `RecordKeeper`). A run that fails during the replacement would lose them.
+ * - `maintenance`: the resource belongs to a host that nothing may contact. A replacement would delete the host's claim and could not
+ *   create it again. Without that file, the teardown would erase the host.
  */
 export type KeepReason = "identity" | "record" | "maintenance";
 
 /**
- * Returns a hook that fails when Pulumi creates a resource that the state already has. `ignoreChanges` protects such resources from new
- * inputs, but not from `--replace` and `pulumi state taint`. The hook already fails in the preview, before a host is contacted.
+ * Returns a hook that Pulumi calls before it creates a protected resource. If the state already has that resource, the creation is a
+ * replacement, and the hook fails. `onDryRun` makes it fail in the preview, before a host is contacted.
+ *
+ * The option `ignoreChanges` is not enough: it keeps new inputs from replacing a resource, but not `--replace` or `pulumi state taint`.
  *
  * @param cluster the name of the cluster's component.
  * @param existing the URNs that the state had when the run began.
@@ -33,7 +36,7 @@ export function replacementHook(
   );
 }
 
-/** The message for a resource that is about to be replaced. */
+/** Returns the error message that refuses the replacement of the resource with this URN. */
 export function replacementRefusal(urn: string, reason: KeepReason, cluster: string): string {
   const name = nameIn(urn);
   const explained = {

@@ -1,4 +1,5 @@
-// Works out which hosts download something in a run, so that `kubeadm-ha plan --live` can ask them beforehand whether they can.
+// Works out which hosts download something in a run. `kubeadm-ha plan --live` then lets those hosts try their downloads beforehand, for
+// example to find what a mirror lacks. A host's "preparation" is its step `prepare`, which downloads packages, images and archives.
 import { isKubernetesNode, type HostEntry } from "../../config/facts/topology";
 import type { Spec } from "../../config/schema/spec";
 import { prepareParameters } from "../render/hosts/preparation";
@@ -10,11 +11,11 @@ import type { Unfinished } from "./unfinished";
 
 /** The names of the hosts that download something in a run. */
 export interface Downloaders {
-  /** The hosts that get other packages, images or archives, or get them from another source. */
+  /** The hosts whose preparation downloads something: new machines, and hosts that need other software or get another source for it. */
   readonly prepared: readonly string[];
   /** The nodes on which new pods may start, whose images they may have to pull. */
   readonly withNewPods: readonly string[];
-  /** The patch release that etcd must run before the wanted version. */
+  /** Some upgrades of etcd must pass through a late patch release of the old minor version. This is that release, if the run needs one. */
   readonly intermediate?: string | undefined;
 }
 
@@ -36,29 +37,30 @@ const downloadParameters = [
 ] as const;
 
 /**
- * Compares each host's last preparation with the next.
+ * Finds the hosts that download something, by comparing each host's last preparation with the next. The check is only made for a stack with
+ * a mirror, and for a run that rolls Kubernetes back, which downloads the previous version again.
  *
  * @param startsPods whether the run changes an add-on or the pod network, or drains a node.
- * @returns `undefined` if nothing is to be asked: the run downloads nothing, or it has neither a mirror nor a rollback.
+ * @returns `undefined` if no check is made, or if the run downloads nothing.
  */
 export function downloadersOf(
   { state, wanted, stayingHosts, addedHosts, replacedHosts, rollback }: Situation,
   { repeated }: Unfinished,
   startsPods: boolean,
 ): Downloaders | undefined {
-  // `hasMirror` is true if the stack file has its own source for packages, images or files.
   if (!hasMirror(wanted.spec) && rollback === undefined) return undefined;
   const downloadsAgain = (entry: HostEntry): boolean => {
     const { name } = entry.host;
-    // `state.applied` returns the parameters of a step's last success. The cluster's id is not compared, so it can be empty.
+    // `state.applied` returns the parameters of a step's last success. Only `downloadParameters` are compared, so `clusterId` can be empty.
     const before = state.applied(`${name}-prepare`) ?? {};
     const after: Applied<PrepareStep> = prepareParameters({
       ...entry,
       config: wanted,
       clusterId: "",
     }).inputs;
+    // The step `registries` gives containerd its files with the registries' mirrors and logins.
     const previousFiles = state.applied(`${name}-registries`)?.FILES ?? "";
-    // If a preview does not know the files for registries, they count as unchanged.
+    // These files contain secrets, which a preview may not know. They then count as unchanged.
     const nextFiles = wanted.registryFiles ?? previousFiles;
     const changesRegistries = isKubernetesNode(entry.role) && previousFiles !== nextFiles;
     const changesDownloads = downloadParameters.some((key) => before[key] !== after[key]);
@@ -76,6 +78,7 @@ export function downloadersOf(
   return { prepared, withNewPods, intermediate: pendingIntermediate(state, wanted.spec) };
 }
 
+/** Whether the stack file names a source of its own for packages, images or files. */
 function hasMirror({ mirror: { apt, images, files }, registries }: Spec): boolean {
   return (
     (apt ?? images ?? files) !== undefined ||

@@ -1,22 +1,26 @@
-// Defines the steps of `kubeadm-ha convert`, which changes a cluster such as kubespray's so that a stack can take it over. A step is a
-// script that runs on a host, and `parameters` are the script's variables. definition.ts explains the other fields.
+// Defines the steps of `kubeadm-ha convert`. That command brings a cluster that another tool has built, such as kubespray, into kubeadm's
+// usual layout, so that a stack can take it over. A step is a script that runs on a host, and `parameters` are the script's variables.
+// A `required` parameter is always passed, but may be empty. `isLong` gives a step an hour in place of 15 minutes.
 import type { Role } from "../../config/facts/topology";
 import { turnRules } from "./common";
 import { defineSteps, required } from "./definition";
 
-/** The cluster's `certificatesDir`; empty if that is kubeadm's usual directory. */
+/** The directory in which the cluster has its keys now (kubeadm's `certificatesDir`); empty if that is /etc/kubernetes/pki already. */
 const keysDirectory = { KEYS_FOLDER: required() };
 
-/** The parameters of the steps before and after a node is disturbed (its turn). Both steps run on a control plane node. */
+/** The parameters of the two steps that begin and end a node's turn: its time out of service. Both steps run on a control plane node. */
 const turn = {
+  /** The node whose turn it is. */
   NODE: required(),
+  /** Whether the node is drained, or its services only restart. */
   KIND: required<"drain" | "restart">(),
-  /** The addresses of the API servers that must serve, separated by spaces. */
+  /** The addresses of the API servers that must be ready, separated by spaces. */
   API_SERVERS: required(),
+  // This adds RULES: what the turn must respect, such as which applications may be interrupted.
   ...turnRules,
 };
 
-/** These nodes have no installed scripts, so each step is sent together with this set of shared scripts. */
+/** A step's `program` names the shared scripts that are sent along with it. These nodes need that, because they have none of our scripts. */
 const program = "conversion";
 
 /** The steps of `kubeadm-ha convert`, for nodes that no stack has yet. */
@@ -29,13 +33,15 @@ export const conversionSteps = defineSteps({
     isLong: true,
     parameters: {
       ...keysDirectory,
+      /** The apt package of containerd to install: `containerd` or `containerd.io`. */
       CONTAINERD_PACKAGE: required(),
       /** The version of the node's kubelet. */
       KUBERNETES_VERSION: required(),
+      /** The URL of the apt repository with Kubernetes' packages. */
       KUBERNETES_REPOSITORY: required(),
     },
   },
-  /** Takes a node out of service before it is converted, if the other API servers are ready. */
+  /** Takes a node out of service before it is converted, if the other API servers are ready. `DRAIN_SECONDS` limits the drain. */
   "begin-conversion-turn": {
     program,
     isLong: true,
@@ -45,13 +51,13 @@ export const conversionSteps = defineSteps({
   "convert-node": { program, isLong: true, parameters: {} },
   /** Puts a converted node back into service, once that node and all API servers are ready. */
   "end-conversion-turn": { program, isLong: true, parameters: turn },
-  /** Moves a node from a proxy on localhost, or from another address, to the new API endpoint. */
+  /** Points a node at the new API endpoint. Until then it reaches the API through another address, such as a proxy on localhost. */
   "convert-endpoint": {
     program,
     parameters: {
       ROLE: required<Role>(),
       ADDRESS: required(),
-      /** `host:port`. */
+      /** The new endpoint, as `host:port`. */
       ENDPOINT: required(),
       /** `check` tests the endpoint, `certify` adds it to the API server's certificate, and `use` moves the node to it. */
       STAGE: required<"check" | "certify" | "use">(),
@@ -63,9 +69,9 @@ export const conversionSteps = defineSteps({
     isLong: true,
     parameters: {
       ...keysDirectory,
-      /** `host:port`; empty if the endpoint stays. */
+      /** The new endpoint, as `host:port`; empty if the endpoint does not change. */
       ENDPOINT: required(),
-      /** Whether Calico's ConfigMap gets the endpoint. */
+      /** Whether Calico has the API's address in a ConfigMap of its own, which must get the new endpoint too. */
       MOVES_CALICO: required<"yes" | "no">(),
     },
   },

@@ -1,10 +1,10 @@
 // Defines the steps of `kubeadm-ha repair`. A step is a script that runs on a host, and `parameters` are the script's variables.
-// definition.ts explains the other fields.
+// A `required` parameter is always passed, but may be empty. definition.ts explains the other fields.
 import type { Role } from "../../config/facts/topology";
 import { patches } from "./common";
 import { defineSteps, optional, required } from "./definition";
 
-/** The host, as the last runs have set it up. */
+/** The parameters that describe the damaged host. Their values come from Pulumi's state, and not from the stack file. */
 const host = {
   ROLE: required<Role>(),
   ADDRESS: required(),
@@ -12,6 +12,7 @@ const host = {
   MEMBERS: required(),
 };
 
+/** The shared scripts with the diagnosis, by their file names without `.sh`. */
 const diagnosisScripts = [
   "findings",
   "diagnose-host",
@@ -22,25 +23,28 @@ const diagnosisScripts = [
 ];
 
 /**
- * The steps for a damaged host. Each is sent together with the shared scripts of the host's role (`program`) and those in `needs`, because
- * the installed scripts may be damaged too, or be those of an earlier release.
+ * The steps for a damaged host. They do not use the scripts that are installed there, which may be damaged too, or be from an earlier
+ * release. Each step is sent along with the shared scripts of the host's role (`program`), and with the scripts in `needs`.
  */
 export const repairSteps = defineSteps({
-  /** Finds out why a part of the host does not work, and changes nothing. */
+  /** Finds out why a part of the host, such as the kubelet or etcd, does not work. It changes nothing. */
   diagnose: {
     program: "role",
     needs: diagnosisScripts,
     parameters: {
       ...host,
-      /** The caller's time, in seconds since 1970. */
+      /** The time on the user's machine, in seconds since 1970. */
       NOW: required(),
       /** The cluster that the host must belong to. Default: any cluster. */
       CLUSTER_ID: optional(),
-      /** For how long a part may take to start. Default: 0. */
+      /** For how long the step waits for a part that is still starting. Default: 0. */
       WAIT_SECONDS: optional(),
     },
   },
-  /** Applies remedies to the host, such as restarting a service or putting damaged data aside, and prints where it has put files. */
+  /**
+   * Applies remedies to the host, such as restarting a service. Damaged files are not deleted but moved to another directory (the script
+   * `aside`), which the step prints. `isLong` gives the step an hour, and `disturbs` makes the command confirm its lock on the cluster first.
+   */
   repair: {
     program: "role",
     needs: [...diagnosisScripts, "aside", "repair-containerd", "repair-kubelet", "repair-etcd"],
@@ -48,18 +52,20 @@ export const repairSteps = defineSteps({
     disturbs: true,
     parameters: {
       ...host,
-      /** The remedies in their order, separated by spaces, such as `restart:kubelet`; empty to only mark the beginning of a repair. */
+      /** The remedies in their order, separated by spaces, such as `restart:kubelet`. With none, the step only notes that a repair began. */
       REMEDIES: required(),
       /** Only runs the remedies' safety checks, and applies no remedy. */
       ONLY_CHECK: optional<"yes">(),
       // The parameters below are copies of what the host's steps got in earlier runs. Only some remedies need them.
-      /** For a worker that joins again: the join credential. kubeadm's configuration and patches for the join follow. */
+      /** For a worker that joins again: the join credential. */
       JOIN_KUBECONFIG: optional(),
+      /** For a worker that joins again: the configuration of `kubeadm join`. */
       JOIN_CONFIG: optional(),
+      // This adds PATCHES: kubeadm's patches, for a node that joins again or issues its certificates again.
       ...patches,
-      /** For a control plane node that issues its certificates again: kubeadm's configuration. Such a node gets the patches too. */
+      /** For a control plane node that issues its certificates again: kubeadm's configuration. */
       KUBEADM_CONFIG: optional(),
-      /** This and the next three are for downloading the package of a corrupt binary: the package sources, as `prepare` got them. */
+      // The last four parameters say from where apt downloads the package of a corrupt binary. They are those of the step `prepare`.
       APT_SOURCE: optional(),
       KUBERNETES_REPOSITORY: optional(),
       KUBELET_REPOSITORY: optional(),

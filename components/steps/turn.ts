@@ -1,21 +1,32 @@
-// A turn is the time in which a node may be disturbed. `begin-turn` checks that the applications can stand it, and drains the node if
-// necessary. `end-turn` returns the node to service. definition.ts explains the fields of these steps.
+// Defines the steps around a node's turn: the time in which the node is out of service. `begin-turn` checks that the applications can do
+// without the node, and drains it if necessary. `end-turn` returns the node to service. A step is a script that runs on a host, and
+// `parameters` are the script's variables. definition.ts explains the other fields.
 import { controlPlanes, turnRules, userCommands } from "./common";
 import { defineSteps, optional, required } from "./definition";
 
-/** What a turn does to its node: restart the kubelet, drain the node, drain it for its removal, or restart the pods with an old key. */
+/**
+ * What a turn does to its node:
+ *
+ * - `restart`: the kubelet restarts, without a drain.
+ * - `drain`: the node is drained, and returns to service afterwards.
+ * - `remove`: the node is drained, and then leaves the cluster.
+ * - `pods`: the pods that depend on an old key restart, during a rotation of the cluster's keys.
+ */
 export type TurnKind = "restart" | "drain" | "remove" | "pods";
 
+/** The parameters that `begin-turn` and `end-turn` share. */
 const turn = {
   /** The node whose turn it is. */
   NODE: required(),
   /** The command that has asked for the turn, such as `pulumi up`. */
   CALLER: required(),
+  // This adds RULES: what the turn must respect, from the setting `kubernetes.rollout`.
   ...turnRules,
-  /** `none` makes the steps do nothing. */
+  /** With `none`, both steps do nothing. */
   KIND: required<TurnKind | "none">(),
 };
 
+/** What `begin-turn` and `end-turn` have in common: they run on a control plane node with its shared scripts, and may take an hour. */
 const turnStep = {
   roles: controlPlanes,
   program: "role",
@@ -24,7 +35,7 @@ const turnStep = {
   runsAgainFor: { TURN_NUMBER: required() },
 } as const;
 
-/** The steps around each disturbance of a node. They run on a control plane node. */
+/** The steps that begin, end and predict turns. */
 export const turnSteps = defineSteps({
   /** Begins a node's turn: checks that the applications can do without the node, and moves the pods that must leave. */
   "begin-turn": {
@@ -32,21 +43,22 @@ export const turnSteps = defineSteps({
     disturbs: true,
     parameters: {
       ...turn,
+      /** The time limit for draining the node. */
       DRAIN_SECONDS: required(),
-      /** `KubeletLimits` in JSON. Only given if the kubelet's limits change. */
+      /** The kubelet's new limits for pods, such as `maxPods`, in JSON (`KubeletLimits`). Only given if the turn changes them. */
       KUBELET: optional(),
-      /** Set if the host may go down after its drain, and with it the pods of DaemonSets. */
+      /** Set if the host may reboot after its drain. That also stops the pods of DaemonSets, which a drain leaves running. */
       REBOOTS: optional<"true">(),
-      // This step runs `BEFORE_NODE`, and only checks that it can parse `AFTER_NODE`.
+      // This adds the user's commands for before and after a turn. This step runs BEFORE_NODE, and only checks that AFTER_NODE is valid.
       ...userCommands,
     },
   },
   /** Ends a node's turn: lets the node take pods again, and waits for its applications. */
   "end-turn": {
     ...turnStep,
-    /** `TURN_BEGUN` says whether `begin-turn` has done anything that this step must end. */
+    /** `TURN_BEGUN` is `no` if `begin-turn` has left the node alone. `AFTER_NODE` has the user's commands for after the turn. */
     parameters: { ...turn, TURN_BEGUN: required<"yes" | "no">(), AFTER_NODE: optional() },
   },
-  /** Predicts what turns would do to the applications, and changes nothing. `QUESTION` is a `TurnQuestion` in JSON. */
+  /** Predicts what turns would do to the applications, and changes nothing. `QUESTION` lists the planned turns in JSON (`TurnQuestion`). */
   "preview-turns": { program: "role", parameters: { ...turnRules, QUESTION: required() } },
 });

@@ -1,5 +1,5 @@
-// Builds the ValidatingAdmissionPolicies of the setting `ingress`. They refuse objects that would be unsafe with Traefik, where no option
-// of Traefik switches the behavior off: for example, an Ingress that asks for a login with an annotation that Traefik ignores.
+// Builds the ValidatingAdmissionPolicies that come with Traefik, the ingress controller of the setting `ingress`. They refuse objects that
+// Traefik would handle unsafely. For example, an Ingress may ask for a login with an annotation that Traefik ignores, and so be left open.
 //
 // The policies are written in CEL. There, `object` is the new object, `oldObject` is the stored one or null, and `a.?b.orValue(c)` is
 // `a?.b ?? c`. A validation's expression must be true, or else the API refuses the object.
@@ -9,10 +9,11 @@ import { admissionPolicy } from "./admission";
 import { ingressRulesOf, type AnnotationRule } from "./ingressRules";
 import { entryPoints, gatewayGroup } from "./traefik";
 
-/** The policies and their bindings. */
+/** Returns the Kubernetes objects of all policies: each ValidatingAdmissionPolicy, and its binding. */
 export function ingressPolicies(settings: IngressSpec): object[] {
+  // `annotations` has the rules for Traefik's own IngressClass. `nginx` is set if Traefik also serves the class of ingress-nginx.
   const { className, isDefault, own: healthIngress, annotations, nginx } = ingressRulesOf(settings);
-  // The empty class stands for an Ingress that names no class.
+  // If Traefik's class is the default, Traefik also serves Ingresses that name no class. The empty string stands for those.
   const classes = isDefault ? [className, ""] : [className];
   const policies = [
     ...annotationPolicy("ingresses", classes, healthIngress, annotations),
@@ -26,7 +27,7 @@ export function ingressPolicies(settings: IngressSpec): object[] {
   return policies;
 }
 
-/** Writes a text or a list in CEL, the policies' expression language, whose literals are those of JSON. */
+/** Writes a string or a list as a literal of CEL, which has the same literals as JSON. */
 const celLiteral = (value: string | readonly string[]): string => JSON.stringify(value);
 
 /**
@@ -41,6 +42,7 @@ function annotationPolicy(
   healthIngress: string,
   annotations: readonly AnnotationRule[],
 ): object[] {
+  // These two helpers build CEL expressions. Their argument is the name of a CEL variable: "object" or "oldObject".
   const annotationsOf = (ingress: string): string => `${ingress}.metadata.?annotations.orValue({})`;
   // An Ingress names its class in `spec.ingressClassName`, or in the older annotation.
   const classOf = (ingress: string): string =>
@@ -62,8 +64,9 @@ function annotationPolicy(
         },
       ],
       variables: [
-        // `all` has the Ingress's annotations. `kept` has its stored annotations, which it may keep if its routes are unchanged. `changed`
-        // has the names of the annotations that are not in `kept`, or have another value there.
+        // `all`: the Ingress's annotations.
+        // `kept`: the annotations of the stored Ingress, if its routes are unchanged; otherwise none. These are not checked again.
+        // `changed`: the names of the annotations to check, which are new or have another value than in `kept`.
         { name: "all", expression: annotationsOf("object") },
         { name: "kept", expression: `${hasSameRoutes} ? ${annotationsOf("oldObject")} : {}` },
         {
@@ -77,16 +80,20 @@ function annotationPolicy(
   );
 }
 
-/** The conditions of {@link AnnotationRule.onlyWith}, in CEL. */
+/** A rule with `onlyWith` only applies to certain Ingresses. These are the conditions for that, in CEL. */
 const onlyWithConditions = {
   "default-backend": "has(object.spec.defaultBackend)",
   // The Ingress has a rule whose host is missing or a wildcard.
   "any-host":
     'object.spec.?rules.orValue([]).exists(rule, rule.?host.orValue("*").startsWith("*"))',
+  // The Ingress asks for TLS passthrough with the annotation of ingress-nginx.
   passthrough: `variables.all[?"${nginxAnnotationPrefix}ssl-passthrough"].orValue("false") != "false"`,
 } as const;
 
-/** Turns a rule into a validation, which passes in an exempt namespace, if `onlyWith` does not hold, or if no annotation is refused. */
+/**
+ * Turns a rule into a validation. An Ingress passes if its namespace is `exempt`, if it does not meet the condition `onlyWith`, or if the
+ * rule refuses none of its annotations.
+ */
 function validationOf({ key, value, unless, onlyWith, exempt, problem, fix }: AnnotationRule) {
   const keyMatches = `key.matches(${celLiteral(key)})`;
   const valueMatches = (pattern: string): string =>
@@ -129,10 +136,12 @@ function listenerPolicy(): object[] {
 }
 
 /**
- * Refuses a certificate or a key whose value is a path. Traefik would read that file in its own pod, and an endless file would kill all
- * its pods.
+ * Refuses a Secret or a ConfigMap that has a file's path in place of a certificate or a key. Traefik would read that file in its own pod,
+ * and an endless file would kill all of Traefik's pods.
  *
- * @param isPath builds the condition that a value is such a path.
+ * @param resource `secrets` or `configmaps`.
+ * @param keys the keys of the object's `data` to check.
+ * @param isPath gets the CEL expression for a value, and returns the CEL condition that the value is a path.
  */
 function pathPolicy(
   resource: string,
@@ -141,7 +150,7 @@ function pathPolicy(
 ): object[] {
   // A value that is stored already passes, so that its object can still be updated.
   const isNew = "oldObject == null || oldObject.?data[?key] != object.?data[?key]";
-  // No path is longer than this, even in base64. Searching a large bundle of CAs could exceed the API server's cost limit for CEL.
+  // Longer values are not searched, because a large bundle of CAs could exceed the API server's cost limit for CEL. No path is that long.
   const isShort = "size(object.data[key]) < 6000";
   const isRefused = ["key in object.data", isShort, `(${isNew})`, isPath("object.data[key]")].join(
     " && ",
@@ -167,11 +176,12 @@ function pathPolicy(
  * not PEM. CEL cannot decode base64, so the patterns match the encoded text.
  */
 function secretPolicy(): object[] {
-  // For example, "/etc/key" is "L2V0Yy9rZXk=", in which "L2" shows the slash at the beginning.
+  // The first character in base64: `L[g-z0-9+/]` is a dot or a slash, and `[YZa-e]` covers the small letters. "/etc" is "L2V0Yw==".
   const beginsLikePath = "L[g-z0-9+/]|[YZa-e]";
-  // base64 encodes a byte in one of three ways, by its position in a group of three bytes. So the next two patterns have three branches.
+  // base64 writes three bytes as four characters, so a byte is encoded in one of three ways, by its position in the group. The next two
+  // patterns have a branch for each position. `(....)*` skips whole groups.
   const hasSlash = "(....)*(L[w-z0-9+/]|.[CSiy][89+/]|..[AEIMQUYcgkosw048]v)";
-  // This is the "-----B" of "-----BEGIN". It is searched anywhere, because PEM may begin with a comment that looks like a path.
+  // This is "-----B", the start of "-----BEGIN". It is searched anywhere, because PEM may begin with a comment that looks like a path.
   const hasPemHeader = "LS0tLS1C|0tLS0tQk|tLS0tLUJ";
   return pathPolicy(
     "secrets",
@@ -183,7 +193,7 @@ function secretPolicy(): object[] {
 
 /** The {@link pathPolicy} for ConfigMaps, from which Traefik reads the CA of a BackendTLSPolicy. */
 function configMapPolicy(): object[] {
-  // A ConfigMap's values are plain text. A path has only dots, small letters and digits before its first slash.
+  // A ConfigMap's values are plain text. A value counts as a path if only dots, small letters and digits precede a slash, and it is not PEM.
   return pathPolicy(
     "configmaps",
     ["ca.crt"],

@@ -5,19 +5,22 @@ import { resolve } from "node:path";
 
 import { limits } from "../constants/limits";
 
-/** The text of a file on the machine that runs Pulumi; `undefined` if it cannot be read: see {@link whyUnreadable}. */
+/** Returns the text of a file on the user's machine; `undefined` if it is unreadable or too large. {@link whyUnreadable} says which. */
 export function readLocalFile(file: string): string | undefined {
   const bytes = bytesOf(file);
   return typeof bytes === "string" ? undefined : new TextDecoder(encodingOf(bytes)).decode(bytes);
 }
 
-/** The bytes of a file on the machine that runs Pulumi; `undefined` if it cannot be read. */
+/** Like {@link readLocalFile}, but returns the bytes. */
 export function readLocalBytes(file: string): Buffer | undefined {
   const bytes = bytesOf(file);
   return typeof bytes === "string" ? undefined : bytes;
 }
 
-/** Detects an encoding by its byte order mark, which TextDecoder then drops. Windows' editors write one, and PowerShell's `>` UTF-16. */
+/**
+ * Detects a file's encoding by its byte order mark, which TextDecoder then drops. Files from Windows may be in UTF-16: PowerShell's `>`
+ * writes them so.
+ */
 export function encodingOf(bytes: Buffer): string {
   const mark = bytes.toString("hex", 0, 2);
   return mark === "fffe" ? "utf-16le" : mark === "feff" ? "utf-16be" : "utf-8";
@@ -30,14 +33,18 @@ export function whyUnreadable(file: string): string | undefined {
   return bytes === "too large" ? tooLargeMessage(file) : undefined;
 }
 
-/** The message about a file above the limit. */
+/** Returns the message about a file that exceeds the size limit. */
 export function tooLargeMessage(file: string): string {
   return `${file} has more than ${limits.fileBytes / 1024 ** 2} MiB; check that it is the right file`;
 }
 
+/** The directory in which relative paths begin. The empty string stands for the working directory. */
 let baseDirectory = "";
 
-/** Makes relative paths begin in this directory. Changing the working directory instead would also move the files that a command writes. */
+/**
+ * Makes the stack file's relative paths begin in this directory. The CLI calls this with the Pulumi program's directory. It does not use
+ * `process.chdir`, because that would also change where a command writes its own files.
+ */
 export function resolvePathsFrom(directory: string): void {
   baseDirectory = directory;
 }
@@ -47,7 +54,7 @@ export function absolutePath(file: string): string {
   return resolve(baseDirectory, file.replace(/^~(?=\/)/, homedir()));
 }
 
-/** Reads a file up to the limit, because the size of a pipe or a device is not known before. */
+/** Reads a file in chunks, and stops once it exceeds the limit. Asking for the size first would not work for a pipe or a device. */
 function bytesOf(file: string): Buffer | "unreadable" | "too large" {
   let descriptor: number | undefined;
   try {
@@ -62,7 +69,7 @@ function bytesOf(file: string): Buffer | "unreadable" | "too large" {
     }
     return "too large";
   } catch {
-    // The file does not exist, is a directory, or has the wrong permissions. The user gets a message with its name.
+    // The file does not exist, is a directory, or has the wrong permissions. `whyUnreadable` has one message for all of these.
     return "unreadable";
   } finally {
     if (descriptor !== undefined) closeSync(descriptor);

@@ -1,5 +1,7 @@
-// Reads the settings for which `kubeadm-ha bundle` gathers downloads: from a stack file, from the state of a program that passes them as
-// arguments, or from `--settings` for a future cluster. The machine with internet access may have neither the site's state nor its keys.
+// `kubeadm-ha bundle` downloads all that a cluster without internet access needs. This file reads that cluster's settings from one of:
+// - the stack file, which is read without Pulumi, because the machine with internet access may lack the state and the passphrase;
+// - Pulumi's state, if the user's program passes the settings as arguments and so has no stack file for them;
+// - the files of `--settings`, for a future cluster that has no stack yet.
 import { existsSync } from "node:fs";
 import path from "node:path";
 
@@ -31,7 +33,7 @@ import { knownProposal } from "../init/version";
 
 /** The options that choose the settings. */
 export interface SourceOptions extends StackOptions {
-  /** Files as for `kubeadm-ha init`, in place of a stack. */
+  /** Files with settings, in the format of `kubeadm-ha init --settings`. They are used in place of a stack. */
   readonly settings?: readonly string[];
 }
 
@@ -44,17 +46,17 @@ export interface BundleSettings {
   readonly passwords: RegistryPasswords;
   /** Only present for a future cluster, for which `kubeadm-ha init` has not written a stack file yet. */
   readonly planned?: {
-    /** What the user has chosen, with the version of Kubernetes. */
+    /** The settings in the user's files, completed with a version of Kubernetes. */
     readonly settings: Tree;
-    /** The settings if `init` proposes the other pod network, which depends on the hosts' kernels. */
+    /** The same as `spec`, but with Flannel in place of Cilium, because `init` may propose either. Equals `spec` if the user has chosen. */
     readonly alternative: Spec;
   };
 }
 
 /**
- * Reads the files of `--settings`, or else the stack file.
+ * Reads the files of `--settings` if there are any, and otherwise the stack file or the state.
  *
- * @returns `undefined` if there are no such files, and no project.
+ * @returns `undefined` if there is nothing to read: no `--settings`, no project, and no option that names a stack.
  * @throws Failure if the settings are invalid.
  */
 export async function readBundleSettings(
@@ -74,7 +76,7 @@ export async function readBundleSettings(
     ? sealedStackFile(project, path.resolve(fileName), { fileName, defaultName })
     : undefined;
   if (file === undefined) return settingsFromState(options);
-  // If the program's source does not tell whether it reads the stack file, a file that lists control plane nodes counts as used.
+  // `readsStackFile` is `undefined` if the program's source does not tell. A stack file that lists control plane nodes then counts as used.
   const usesStackFile = project.readsStackFile ?? "controlPlanes" in file.values;
   if (!usesStackFile) return settingsFromState(options);
   resolvePathsFrom(project.programDirectory);
@@ -84,13 +86,13 @@ export async function readBundleSettings(
   return { name: fileName, spec, passwords };
 }
 
-/** Reads the settings from the state of the last run, which is where a program that passes them as arguments has them. */
+/** Reads the settings that the last run has stored in Pulumi's state. */
 async function settingsFromState(options: StackOptions): Promise<BundleSettings> {
   const { name, settings, registryPasswords } = await readStack(options);
   return { name: `the stack ${name}`, spec: settings.spec, passwords: registryPasswords };
 }
 
-/** The stack to use if none is selected: the project's only stack. With `--config-file`, the name "cluster" stands in. */
+/** The stack to use if none is selected: the project's only stack. `--config-file` needs no stack, so the name "cluster" is a dummy. */
 function onlyStackOf(project: Project, { configFile }: StackOptions): string {
   if (configFile !== undefined) return "cluster";
   const [first, ...others] = stacksOf(project);
@@ -119,15 +121,16 @@ async function passwordsOf(
 
 /** Makes up the stack file that `kubeadm-ha init` would write with these files of `--settings`. */
 function settingsOfFutureCluster(files: readonly string[]): BundleSettings {
+  // `overrides.applyTo(defaults)` returns the defaults with the settings of the user's files merged over them.
   const overrides = new Overrides(files);
-  // This is the version of Kubernetes that `init` would propose. A version in the user's files overrides it.
+  // `init` would propose this version of Kubernetes for the pod network. The list of hosts is empty, because none is known yet.
   const version = knownProposal(podNetworkFor([], overrides), new Date());
   const settings = overrides.applyTo({ kubernetes: { version } });
   const name = files.join(", ");
   const specWith = (plugin: string): Spec => {
     const values = overrides.applyTo(proposal(settings, plugin));
     const file = stackFileOf({ fileName: name, defaultName: "cluster", encryptedKeys: [] }, {});
-    // There are no secrets yet, and `unreadSecrets` keeps the validation from checking them.
+    // A future cluster has no secrets yet. Listing them all as `unreadSecrets` keeps the validation from checking them.
     return validated({ ...file, values, unreadSecrets: secretKeys });
   };
   // `init` proposes Cilium, or Flannel if a host's kernel does not fit Cilium. The hosts are not known yet, so the bundle covers both.
@@ -136,7 +139,12 @@ function settingsOfFutureCluster(files: readonly string[]): BundleSettings {
   return { name, spec, passwords: {}, planned: { settings, alternative } };
 }
 
-/** The settings that `init` would propose, as far as downloads depend on them. The hosts are stand-ins with example addresses. */
+/**
+ * Returns the settings that `init` would propose, as far as downloads depend on them. The hosts are dummies with example addresses.
+ *
+ * @param settings the user's settings, which decide what kinds of hosts are needed.
+ * @param plugin the pod network.
+ */
 function proposal(settings: Tree, plugin: string): Tree {
   const isDualStack = valueAt(settings, "network.ipv6") !== undefined;
   const hosts = (prefix: string, addressOffset: number): Tree[] =>
@@ -162,10 +170,14 @@ function proposal(settings: Tree, plugin: string): Tree {
   };
 }
 
-/** Validates the settings. Of the local files that they name, only those that name images must exist on this machine. */
+/**
+ * Validates the settings. This machine need not have all local files that they name, such as SSH keys. So only the files of `network` and
+ * `addons` are checked, which name the images to download.
+ */
 function validated(file: StackFile): Spec {
   const checksAllLocalFiles = false;
   const { spec } = resolveSettings(file, checksAllLocalFiles);
+  // `null` says that the secret `sshPrivateKey` is not known here.
   const problems = localFileProblems({ network: spec.network, addons: spec.addons }, null);
   if (problems.length === 0) return spec;
   throw new Failure(problemsText(file.fileName, problems));

@@ -6,20 +6,23 @@ import type { Difference } from "./hostAnswer";
 /** containerd's configuration. */
 export const containerdFile = "/etc/containerd/config.toml";
 
-/** Returns the host's steps that undo a difference. @param baselineStep the step that set the changed thing up, and so comes first. */
+/**
+ * Returns the host's steps that undo a difference, in the order in which they must run.
+ *
+ * @param baselineStep the step in whose baseline the difference was found, such as `prepare`. That step has set up the changed thing.
+ */
 export function stepsThatUndo(baselineStep: string, { kind, name }: Difference): string[] {
-  // The node's own credential is missing, so the node joins again. The step `certificates` brings the join credential for that.
+  // The node has lost the credential with which it talks to the API, so it must join again. `certificates` brings the join credential.
   if (kind === "credential") return [baselineStep, "certificates", "join"];
-  // The step `prepare` only puts containerd's configuration and these packages on the host. The step `update` makes the nodes use them, one
-  // node after the other.
+  // `prepare` only puts containerd's configuration and these packages on the host. They take effect in `update`, one node after the other.
   if (kind === "file" && name === containerdFile) return [baselineStep, "update"];
   if (kind === "package" && ["kubelet", "kubectl", "containerd", "containerd.io"].includes(name))
     return [baselineStep, "update"];
-  // These are files that somebody has added, a drop-in of containerd or a second static pod manifest. No run changes such files.
+  // Somebody has added a drop-in file of containerd, or a second manifest for a static pod. No step removes such files.
   if (kind === "drop-in" || kind === "manifest") return [];
-  // The step `certificates` starts the member at once. Other members may need it for quorum while they restart.
+  // etcd's service is started early, by the step `certificates`, because other members may need this one for quorum while they restart.
   if (kind === "unit" && name === "etcd") return [baselineStep, "certificates"];
-  // The step `verify` reports a keepalived that cannot stay up because it does not hear the other load balancers.
+  // keepalived may stop again, if it does not hear the other load balancers. The step `verify` reports that.
   if (kind === "unit" && name === "keepalived") return [baselineStep, "verify"];
   return [baselineStep];
 }
@@ -29,22 +32,23 @@ export function isManualUpgrade({ kind, name, found }: Difference): boolean {
   return kind === "package" && name === "kubeadm" && found !== "missing";
 }
 
-/** Returns the resources that undo a difference in a run. Their names are without the component's name in front. */
+/** Returns the Pulumi resources that must run again to undo a difference, such as `w1-prepare`. The names lack the component's prefix. */
 export function resourcesThatUndo(
   host: string,
   baselineStep: string,
   difference: Difference,
 ): string[] {
   const ofHost = stepsThatUndo(baselineStep, difference).map((step) => `${host}-${step}`);
-  // After a manual `kubeadm upgrade`, `check-members` keeps the control plane from going back to an older minor version.
+  // Somebody may have run `kubeadm upgrade` by hand. The step `check-members` then keeps the run from downgrading the control plane.
   const isKubeadm = difference.kind === "package" && difference.name === "kubeadm";
   return isKubeadm ? [...ofHost, "check-members"] : ofHost;
 }
 
-/** Which stack and which of its clusters a command is for. */
+/** The stack and the cluster that a printed command must select. A Pulumi program may create several clusters in one stack. */
 export interface RepairTarget {
   /** The stack's name as the user has given it, perhaps with its organization. */
   readonly stack: string;
+  /** The option `--config-file`, if the user has given it. */
   readonly configFile: string | undefined;
   /** The option `--cluster`, if the user has given it. */
   readonly cluster?: string | undefined;
@@ -53,8 +57,8 @@ export interface RepairTarget {
 }
 
 /**
- * Returns the command line that runs these resources' steps again. It has no `--target`, so Pulumi keeps the order of a whole run, with
- * one control plane node after the other.
+ * Returns the `pulumi up` command line that runs these resources' steps again. It only uses `--replace`, and not `--target`, so that Pulumi
+ * keeps the order of a whole run: one control plane node after the other.
  */
 export function repairCommand(
   { stack, configFile, component }: RepairTarget,

@@ -1,10 +1,11 @@
-// `kubeadm-ha drill` causes a fault, and measures the downtime of the Kubernetes API with these clients, which run on the user's machine.
+// `kubeadm-ha drill` causes a fault on purpose, and measures for how long the Kubernetes API is down. This file has the client that does
+// the measuring on the user's machine: it writes to the API all the time, and the downtime is the longest gap between two successes.
 import { Agent, request } from "node:https";
 import { setTimeout as sleep } from "node:timers/promises";
 
 import { loadYaml } from "../../../config/common/yaml";
 
-/** The labels that Kubernetes recommends, which admission policies often demand. */
+/** The ConfigMap's labels. These are the labels that Kubernetes recommends, which admission policies often demand. */
 const labels = {
   "app.kubernetes.io/name": "kubeadm-ha-drill",
   "app.kubernetes.io/instance": "kubeadm-ha-drill",
@@ -56,20 +57,21 @@ export function apiCredentialsOf(kubeconfig: string): ApiCredentials {
 }
 
 /**
- * A client that writes a ConfigMap up to four times a second. It waits for each answer: an API server that has just started would
- * otherwise be kept busy by writes that nobody waits for any more.
+ * A client that writes a ConfigMap up to four times a second, from its construction until {@link stop}. It sends one request at a time.
+ * Otherwise the requests would pile up during an outage, and slow down an API server that has just started again.
  */
 export class Client {
   private readonly name: string;
   private readonly path: string;
   private readonly agent: Agent;
   private readonly attempts: Attempt[] = [];
+  /** Resolves when the loop of writes has ended. */
   private readonly writes: Promise<void>;
   private stopped = false;
   private latestResult = "no answer yet";
 
   /**
-   * @param name the end of the ConfigMap's name.
+   * @param name tells this client from the others. Each client writes its own ConfigMap, whose name ends with this text.
    * @param keepAlive whether the client reuses its connections. Otherwise it opens a connection for each write.
    */
   constructor(
@@ -93,10 +95,10 @@ export class Client {
     return longestGap(this.attempts, { from: begin, to: Date.now() }).seconds;
   }
 
-  /** Stops writing, and deletes the ConfigMap. If that fails, the next drill uses and deletes the ConfigMap. */
+  /** Stops writing, and deletes the ConfigMap. A failed deletion is ignored, because the next drill reuses and deletes the ConfigMap. */
   async stop(): Promise<void> {
     this.stopped = true;
-    // A late write would create the ConfigMap again.
+    // The last write must end before the deletion, or it could create the ConfigMap again.
     await this.writes;
     await this.send("DELETE", this.path, 10 * times.timeout);
     this.agent.destroy();
@@ -121,7 +123,7 @@ export class Client {
     this.attempts.push({ start, end: Date.now(), status });
   }
 
-  /** @returns the answer's HTTP status; 0 without one. */
+  /** Sends one request, and never rejects. @returns the HTTP status, or 0 after a timeout or a failed connection. */
   private send(method: string, path: string, timeout: number, body?: string): Promise<number> {
     const { server, ...certificates } = this.credentials;
     const headers = { "Content-Type": "application/apply-patch+yaml" };
@@ -137,7 +139,7 @@ export class Client {
       request(new URL(path, server), options, (response) => {
         const { statusCode = 0 } = response;
         this.latestResult = `HTTP status ${statusCode}`;
-        // A connection whose answer has been read to its end can be used again.
+        // `resume` reads and discards the body. The connection can only be used again once the body has been read.
         response
           .on("error", fail)
           .on("end", () => resolve(statusCode))
@@ -184,6 +186,7 @@ export function longestGap(
     .map(({ end }) => end)
     .filter((end) => end > from && end < to)
     .sort((a, b) => a - b);
+  // Each two neighbors in this list of times enclose one gap.
   const edges = [from, ...successes, to];
   const gaps = edges.slice(1).map((edge, i) => {
     const since = edges[i] ?? edge;

@@ -10,10 +10,16 @@ import type { ReleasedHosts } from "./hosts";
 type Action = Values<"hand-over">["ACTION"];
 
 /**
- * Does the work of `kubeadm-ha release`: hands the hosts of a stack over to plain kubeadm. Each phase is one action of the script
- * hand-over.sh, and ends on all hosts before the next begins. docs/develop/design.md#releasing-a-cluster explains their order.
+ * Does the work of `kubeadm-ha release`: hands the hosts of a stack over to plain kubeadm, while the cluster goes on running.
+ *
+ * The work has several phases, called actions. For each action the script hand-over.sh runs on the hosts, and must end on all of them
+ * before the next action begins. docs/develop/design.md#releasing-a-cluster explains the order.
  */
 export class Release {
+  /**
+   * @param released the cluster's id, and the entries of all its hosts.
+   * @param hosts runs a step on a host over SSH.
+   */
   constructor(
     private readonly spec: Spec,
     private readonly released: ReleasedHosts,
@@ -32,12 +38,13 @@ export class Release {
   async run(): Promise<void> {
     const { entries } = this.released;
     const etcdMembers = entries.filter(({ role }) => hasEtcd(role, this.spec));
-    // `mark` changes a host's marker, so that `pulumi destroy` spares the host. While only some hosts are marked, a destroy would erase
-    // the others. So `hold` first makes `pulumi destroy` fail on every host.
+    // `mark` writes another cluster id into a host's marker, so that `pulumi destroy` no longer erases the host. A destroy in the middle of
+    // that action would still erase the hosts that are not marked yet. So `hold` comes first, which makes `pulumi destroy` fail.
     await this.runAction(entries, "hold");
     await this.runAction(entries, "mark");
     this.print("Pulumi no longer changes the hosts, and the timers are removed");
-    // The cluster and etcd are each cleaned through one host. There are no etcd members here if the user manages etcd.
+    // kubeadm-ha's objects in Kubernetes, and its records in etcd, are each removed from one host. If the user manages etcd, the list of
+    // members is empty, and `clean-etcd` runs nowhere.
     await this.runAction(this.firstControlPlane, "clean-cluster");
     await this.runAction(etcdMembers.slice(0, 1), "clean-etcd");
     this.print("the roles, records and annotations are removed");
@@ -45,11 +52,17 @@ export class Release {
     this.print("the scripts and files are removed");
   }
 
+  /** The first control plane node, as a list for {@link runAction}. */
   private get firstControlPlane(): readonly HostEntry[] {
     return this.released.entries.filter(({ role }) => role === "control-plane").slice(0, 1);
   }
 
-  /** Runs an action on all these hosts, even if it fails on one. @param closingLines the last lines of the failure's message. */
+  /**
+   * Runs an action on these hosts, and prints their output. A failure on one host does not stop the others.
+   *
+   * @param closingLines lines to append to the message if any host fails.
+   * @throws Failure with the problems of all hosts.
+   */
   private async runAction(
     entries: readonly HostEntry[],
     action: Action,
@@ -72,9 +85,10 @@ export class Release {
       ROLE: role,
       CLUSTER_ID: this.released.clusterId,
       ACTION: action,
-      // ADOPT is only set for a host in `adopt.hosts`. The script skips such a host if the takeover has not reached it.
+      // ADOPT is only set for a host that was adopted from another cluster manager. If the takeover failed before it changed that host,
+      // there is nothing to hand over, and the script skips the host.
       ADOPT: adoptionDigestOf(this.spec, host.name),
-      // With these two, the script gives apt the source of Kubernetes' packages: the mirror, or else upstream's repository.
+      // The released host needs its own apt source for later upgrades of Kubernetes: the user's mirror, or else the official repository.
       APT_SOURCE: mirrorSource(mirror.apt),
       KUBERNETES_REPOSITORY:
         mirror.apt === undefined ? kubernetesRepository(kubernetes.version) : "",

@@ -1,5 +1,7 @@
-// The patient is the host that `kubeadm-ha repair` works on, as the last runs of `pulumi up` have left it. Everything here comes from
-// Pulumi's state, so no pending edit of the stack file reaches the host.
+// Describes the "patient": the host that `kubeadm-ha repair` works on. The description comes from Pulumi's state and not from the stack
+// file, so that a repair never applies an edit that is still waiting for `pulumi up`.
+//
+// `applied("w1-prepare")`, a method of `StackState`, returns the parameters with which that step last succeeded, or else `undefined`.
 import { unfinishedOf } from "../../../components/plan/unfinished";
 import { lastSnapshotParameters } from "../../../components/state/restoreProgress";
 import type { StackHost, StackState } from "../../../components/state/state";
@@ -14,15 +16,16 @@ import { appliedIn, type ClusterState } from "../../shared/project/state";
 /** A host that has joined the cluster. */
 export interface Patient {
   readonly name: string;
+  /** Whether the host is a control plane node or a worker. */
   readonly isNode: boolean;
   readonly clusterId: string;
-  /** What the steps `diagnose` and `repair` need to know about the host. `MEMBERS` lists etcd's members if this host has a member. */
+  /** The parameters of the steps `diagnose` and `repair`. `MEMBERS` lists all of etcd's members, but is empty if this host is not one. */
   readonly values: Pick<Values<"repair">, "ROLE" | "ADDRESS" | "MEMBERS">;
   /** The hosts with an etcd member. */
   readonly members: readonly HostAddress[];
-  /** Pulumi's state. Its method `applied("w1-prepare")` returns the parameters with which that step last succeeded. */
+  /** What the runs so far have done, from Pulumi's state. */
   readonly applied: StackState;
-  /** Returns the last successful call of one of the host's steps, such as `prepare`; `undefined` if the host has no such step. */
+  /** Returns the command line and the input with which a step, such as `prepare`, last succeeded on this host; `undefined` if none. */
   callOf(step: string): RecordedCall | undefined;
   /** What `pulumi up` has left unfinished: a restore of etcd, or a change that this host has only received in part. */
   readonly unfinished: "change" | "restore" | undefined;
@@ -66,6 +69,7 @@ export function patientOf({ name, maintenance }: HostSpec, state: ClusterState):
   };
 }
 
+/** Returns the host's name and address if it runs an etcd member, and otherwise `undefined`. */
 function etcdMemberIn(
   state: StackState,
   { name, role, machine }: StackHost,
@@ -77,7 +81,7 @@ function etcdMemberIn(
   return hasMember && address !== undefined ? { name, address } : undefined;
 }
 
-/** Reads a step's command line and input from the outputs of its Pulumi resource, which repeat the inputs of its last success. */
+/** Reads a step's command line (`create`) and input from the outputs of its Pulumi resource. The outputs are those of its last success. */
 function callIn(
   { component, resources }: ClusterState,
   host: string,
@@ -93,20 +97,22 @@ function callIn(
 }
 
 function unfinishedWorkOf(state: StackState, name: string): Patient["unfinished"] {
-  // A run records what it asks of each host when it begins, and again when it ends. A host whose two records differ is unfinished.
+  // A run records a digest of each host's wanted settings (`asked`) when it begins, and again when it ends. `unfinishedParts` has the names
+  // for which the two records differ: hosts, and also the parts that stand for the whole cluster and for the add-ons.
   const { parts: unfinishedParts } = unfinishedOf(state.runs, state.runs.begun?.asked ?? {});
   if (unfinishedParts.size > 0 && hasUnverifiedRestore(state)) return "restore";
+  // The run may have failed on another host after it had finished this one. So the host itself must also lag behind.
   const lagsBehind = (): boolean => hasOldKeys(state, name) || hasOldSoftware(state, name);
   return unfinishedParts.has(name) && lagsBehind() ? "change" : undefined;
 }
 
-/** Whether a run has accepted a snapshot for a restore, and its final step `verify` has not seen that restore yet. */
+/** Whether a run has accepted a snapshot for a restore, and the final step `verify` has not succeeded since. Both store the restore's id. */
 function hasUnverifiedRestore(state: StackState): boolean {
   const restoreId = lastSnapshotParameters(state).RESTORE;
   return restoreId !== undefined && restoreId !== state.applied("verify")?.RESTORED;
 }
 
-/** Whether the cluster's keys have changed since the host's last step. Each change of the keys is one "stage". */
+/** Whether the cluster's keys have changed since the host's last step. The "stage" is a counter that each change of the keys raises. */
 function hasOldKeys(state: StackState, name: string): boolean {
   // A node's last step is `update`. An etcd host has none, and ends with `join`.
   const lastStep = state.applied(`${name}-update`) ?? state.applied(`${name}-join`);
@@ -118,13 +124,15 @@ function hasOldKeys(state: StackState, name: string): boolean {
 function hasOldSoftware(state: StackState, name: string): boolean {
   const prepare = state.applied(`${name}-prepare`);
   const update = state.applied(`${name}-update`);
+  // A host without the step `update` is compared by etcd's version: `prepare` downloads etcd, and `join` runs it.
   if (update === undefined)
     return prepare?.ETCD_VERSION !== state.applied(`${name}-join`)?.ETCD_VERSION;
-  // CLUSTER_VERSION is only given to a worker whose kubelet is held at an older version.
+  // KUBERNETES_VERSION is the kubelet's version. If a worker's kubelet is held at an older version, CLUSTER_VERSION has the cluster's.
   const versionOnHost = update.CLUSTER_VERSION ?? update.KUBERNETES_VERSION;
-  // `check-members` is an early step for the whole cluster.
+  // The step `check-members` runs early in each run, so it has the version that the latest run wanted.
   const versionOfRun = state.applied("check-members")?.KUBERNETES_VERSION;
   if (versionOfRun !== undefined && versionOfRun !== versionOnHost) return true;
+  // `prepare` puts software on the host, and `update` makes the node use it. If their parameters differ, only `prepare` has run.
   const inBothSteps = ["KUBERNETES_VERSION", "CONTAINERD_PACKAGE", "CONTAINERD_CONFIG"] as const;
   return inBothSteps.some((parameter) => prepare?.[parameter] !== update[parameter]);
 }

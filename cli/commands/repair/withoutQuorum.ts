@@ -1,16 +1,18 @@
-// What `kubeadm-ha repair` does if etcd has lost quorum. No member may then give up its data, so the command changes nothing. It finds the
-// newest intact data, and tells the user how to restore from there.
+// What `kubeadm-ha repair` does if etcd has lost quorum. With quorum, a damaged member can drop its data and get them again from the
+// others. Without quorum that is impossible, so the command changes nothing. It finds the newest intact copy of the data, and tells the
+// user how to restore from that copy. `patient` is the host under repair, and `patient.members` are all hosts with an etcd member.
 import { asFailure, Failure, ignoreFailure } from "../../../config/common/failure";
 import { hostsOf, quorumOf } from "../../../config/facts/topology";
 import { inPool } from "../../shared/hosts/pool";
 import type { RepairContext } from "./context";
 import type { EtcdCopy, RepairReport, RestoreSection } from "./report";
 
+/** The state of all copies of etcd's data (`copies`), and the stack file's section `restore` that selects the best one, or `null`. */
 type WithoutQuorum = NonNullable<RepairReport["withoutQuorum"]>;
 
 const recoveryPage = "kubeadm-ha/docs/repair/disaster-recovery.md";
 
-/** Whether another host sees an etcd member that serves. The damaged host may only be cut off from the members. */
+/** Whether any other member's host reaches a healthy member. If so, etcd has quorum, and the host under repair is only cut off. */
 export async function othersSeeQuorum(context: RepairContext): Promise<boolean> {
   const { hosts, patient } = context;
   const others = patient.members.filter(
@@ -26,15 +28,16 @@ export async function othersSeeQuorum(context: RepairContext): Promise<boolean> 
       )
       .catch(ignoreFailure),
   );
-  // The step prints a line "status ADDRESS healthy ..." for each member that serves.
+  // The step prints a line "status ADDRESS healthy ..." for each healthy member. A host on which the step has failed gives `undefined`.
   return answers.some((printed) => /^status \S+ healthy /m.test(printed ?? ""));
 }
 
+/** Whether a host may be contacted: it is in the stack file, and not in maintenance. */
 function mayAsk({ spec }: RepairContext, host: string): boolean {
   return hostsOf(spec).some(({ name, maintenance }) => name === host && !maintenance);
 }
 
-/** Lets each member check its database and its snapshots, without changing them. */
+/** Lets each member's host check its database and its snapshots, and changes nothing. @param now goes into the proposed `restore.reason`. */
 export async function inspectMembers(context: RepairContext, now: Date): Promise<WithoutQuorum> {
   const { hosts, patient } = context;
   const answers = await inPool(patient.members, async ({ name, address }): Promise<EtcdCopy[]> => {
@@ -43,6 +46,7 @@ export async function inspectMembers(context: RepairContext, now: Date): Promise
     const printed = await hosts
       .run(name, "inspect-etcd-data", { ADDRESS: address })
       .catch(asFailure);
+    // If the host was reached and the step has failed, the member's database counts as `unchecked`.
     if (printed instanceof Failure)
       return [
         printed.isUnreachable ? unanswered : { ...unanswered, from: "member", state: "unchecked" },
@@ -60,7 +64,10 @@ export async function inspectMembers(context: RepairContext, now: Date): Promise
   return { copies, restore: restoreFrom(copies, now) };
 }
 
-/** Picks the intact copy with the highest revision. In a tie, a member's database beats a snapshot, as in the check of `pulumi up`. */
+/**
+ * Returns the section `restore` for the intact copy with the highest revision; `null` if no copy is intact. In a tie, a member's database
+ * is preferred to a snapshot. `pulumi up` uses the same order when it checks the section.
+ */
 function restoreFrom(copies: readonly EtcdCopy[], now: Date): RestoreSection | null {
   const [newest] = copies
     .filter(({ state }) => state === "intact")
@@ -95,7 +102,7 @@ export function quorumFailure({ copies, restore }: WithoutQuorum, memberCount: n
     );
   }
   if (unansweredHosts.length > 0) {
-    // A stack file with hosts in maintenance is only valid if the other hosts are a quorum.
+    // `maintenance: true` is only good advice if the other members are a quorum, because the stack file would otherwise be invalid.
     const mayStayDown = memberCount - unansweredHosts.length >= quorumOf(memberCount);
     const silentHostsFix = mayStayDown
       ? "Give each host that does not answer `maintenance: true`, or `gone: true` if it is lost."

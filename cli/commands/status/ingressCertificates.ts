@@ -13,7 +13,11 @@ export interface ExpiringCertificate {
   readonly expires: string;
 }
 
-/** The certificates that should have been renewed, the most urgent first. A Secret without a certificate is left out. */
+/**
+ * Returns the certificates that should have been renewed by now, the most urgent first. Unreadable certificates are left out.
+ *
+ * @param served the TLS Secrets that Ingresses name, each with its certificate in PEM.
+ */
 export function expiringCertificatesIn(
   served: HostFacts["ingressCertificates"] = [],
   now: Date,
@@ -22,12 +26,14 @@ export function expiringCertificatesIn(
     const validity = validityOf(certificate);
     if (validity === undefined) return [];
     const { from, to } = validity;
+    // The margin is 21 days, or a quarter of the certificate's lifetime if that is shorter. By then cert-manager should have renewed it.
     if (to - now.getTime() >= ingressExpiryMarginOf(to - from)) return [];
     return [{ secret, expires: new Date(to).toISOString() }];
   });
   return expiring.toSorted((a, b) => a.expires.localeCompare(b.expires, "en"));
 }
 
+/** Returns when a certificate's validity begins and ends, in milliseconds since 1970; `undefined` if the text is not a certificate. */
 function validityOf(pem: string): { readonly from: number; readonly to: number } | undefined {
   try {
     const { validFrom, validTo } = new X509Certificate(pem);

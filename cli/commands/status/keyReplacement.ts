@@ -1,5 +1,6 @@
-// Tells the user of `kubeadm-ha status` how far a rotation of keys has come, and what to do next. The user leads a rotation through the
-// phases `trust`, `switch` and `drop` with the setting `keys.replace.phase`, and runs `pulumi up` for each.
+// Tells the user of `kubeadm-ha status` how far a rotation ("replacement") of keys has come, and what to do next. The user sets
+// `keys.replace.phase` to each of three phases, and runs `pulumi up` for each: with `trust` the hosts also accept the new keys, with
+// `switch` they use the new keys, and with `drop` they no longer accept the old ones.
 import { formatList } from "../../../components/plan/words";
 import type { ReplaceableKey, ReplacementPhase } from "../../../config/constants/keys";
 import type { Spec } from "../../../config/schema/spec";
@@ -11,15 +12,20 @@ export interface KeyReplacement {
   readonly phase: ReplacementPhase;
   /** Whether a run has brought all hosts to that phase. */
   readonly hasEnded: boolean;
-  /** The keys that are replaced; empty until the phase has ended. */
+  /** Which keys are being rotated, such as `ca`. This list is empty while `hasEnded` is false. */
   readonly keys: readonly ReplaceableKey[];
   /** The pods that may still depend on an old key, as `namespace/name`. */
   readonly pods: readonly string[];
-  /** What the user does next. */
+  /** The advice on what to do next. */
   readonly next: string;
 }
 
-/** Compares the stack file with the cluster's record. @returns `undefined` without `keys.replace`, or if the record could not be read. */
+/**
+ * Compares the phase in the stack file with the phase that the cluster has reached.
+ *
+ * @param facts what the cluster reports: the last phase that has ended, its keys, and the pods that may depend on an old key.
+ * @returns `undefined` if the stack file has no `keys.replace`, or if the cluster could not be read.
+ */
 export function keyReplacementOf(
   { keys }: Pick<Spec, "keys">,
   facts: KeyReplacementFacts | undefined,
@@ -32,12 +38,13 @@ export function keyReplacementOf(
   return { ...facts, phase, hasEnded: true, next: nextAfter(phase, facts) };
 }
 
-/** What the user does after a phase has ended. `drop` is the last phase, `trust` is followed by `switch`, and `switch` by `drop`. */
+/** Returns the advice on what to do after this phase has ended. */
 function nextAfter(phase: ReplacementPhase, { keys, pods }: KeyReplacementFacts): string {
   if (phase === "drop")
     return "run `kubeadm-ha backup`, and remove keys.replace from the stack file";
   const isTrust = phase === "trust";
   const tasks: string[] = [];
+  // Users need kubeconfigs that trust the new CA before the API servers switch to it.
   if (isTrust && keys.includes("ca")) tasks.push("hand out new kubeconfigs");
   if (pods.length > 0) tasks.push("restart these pods with `kubeadm-ha restart-pods`");
   const run = `run \`pulumi up\` with the phase ${isTrust ? "switch" : "drop"}`;

@@ -1,5 +1,7 @@
 // The checks of `kubeadm-ha status` on Kubernetes' own components: the leaders of the control plane, the kubelets, the pod network's
-// DaemonSets and CoreDNS. `Observations` has what the hosts have reported.
+// DaemonSets and CoreDNS. All checks read `Observations`, and mostly these two of its fields:
+// - `cluster` lists the nodes, API servers and etcd members. Each is a `Part`: a host's name with a state such as "up" or "maintenance".
+// - `readings` has what the control plane nodes have read from the Kubernetes API. A field is `undefined` if none of them could read it.
 //
 // One fault should give one message, so the checks narrow the nodes down in three stages: the nodes that are Ready (`readyNodes`), of
 // these the nodes whose kubelet answers (`workingNodes`), and of these the nodes whose pod network runs (`networkedNodes`).
@@ -13,22 +15,24 @@ import type { PodFacts } from "./facts";
 import type { Observations } from "./observations";
 
 const limitsInSeconds = {
-  /** For how long a lease holds by default. */
+  /** The default duration of a leader's lease. */
   lease: 15,
-  /** How long another instance may take to get a lease that has ended. */
+  /** How long another controller manager or scheduler may take to acquire an expired lease. */
   takeover: 15,
   /** For how long a pod may wait for the scheduler. */
   scheduling: 60,
 };
 
+/** The components that run on every control plane node, and elect one leader. This file also calls them "controllers". */
 const leaders: readonly Leader[] = ["kube-controller-manager", "kube-scheduler"];
 
-/** For each problem, a function that returns its messages. What only follows from another problem is left out. */
+/** For each problem's name, a function that returns its messages. It returns none if all is well, or if another problem is the cause. */
 export const kubernetesRules = {
   ControllerManagerMissing: (observations) =>
     missingLeaderTexts(observations, "kube-controller-manager"),
   SchedulerMissing: (observations) => missingLeaderTexts(observations, "kube-scheduler"),
-  // The API may lack a static pod only because a policy refuses its mirror pod, so the host's own diagnosis must confirm the problem.
+  // A static pod may run although the API does not list it, because an admission policy can refuse its mirror pod. So the pod is only
+  // reported if `causes`, the results of the diagnosis on the hosts, names it too.
   ControllerDown: (observations) =>
     missingControllers(observations)
       .filter(({ name, pod }) =>
@@ -65,10 +69,10 @@ export const kubernetesRules = {
   },
 } satisfies Partial<Record<ClusterProblem, (observations: Observations) => readonly string[]>>;
 
-/** API servers that miss the same kubelets for the same reason share a message. */
+/** Reports the kubelets that an API server cannot reach. API servers that miss the same kubelets for the same reason share a message. */
 function unreachableKubeletTexts(observations: Observations): readonly string[] {
   const nodes = readyNodes(observations);
-  // Each API server has asked each kubelet, and has reported the HTTP statuses by node.
+  // `readings.kubelets` maps each API server to the HTTP statuses of its requests to the kubelets, by node.
   const failures = [...observations.readings.kubelets].flatMap(([server, statuses]) => {
     const nodesByReason = groupsBy(nodes, ({ name }) => kubeletFailureOf(statuses[name]));
     return [...nodesByReason].map(([reason, missed]) => ({
@@ -82,7 +86,7 @@ function unreachableKubeletTexts(observations: Observations): readonly string[] 
   );
 }
 
-/** Reports the nodes without a ready pod of the pod network or of kube-proxy, and then the others whose network is unavailable. */
+/** Reports the nodes without a ready pod of the pod network or of kube-proxy, and other nodes with the condition NetworkUnavailable. */
 function nodeNetworkTexts(observations: Observations): readonly string[] {
   const missing = missingDaemons(observations);
   const faultOf = ({ app, pod }: MissingDaemon): string =>
@@ -108,7 +112,7 @@ function restartingPodTexts(observations: Observations): readonly string[] {
     ...(isDnsDown(observations) ? dnsPodsOf(observations) : []),
   ]);
   const working = new Set(workingNodes(observations).map(({ name }) => name));
-  // The other pods of a control plane node fail together with its etcd member.
+  // If a control plane node's own etcd member is down, its other pods restart because of that. Such a node is left out.
   if (spec.etcd.topology === "stacked") {
     for (const member of cluster.etcd) if (!isUp(member)) working.delete(member.name);
   }
@@ -123,14 +127,13 @@ function restartingPodTexts(observations: Observations): readonly string[] {
   });
 }
 
-/** The names of the nodes whose kubelets are in a restart loop, Ready or not. Hosts that do not answer are left to HostUnreachable. */
+/** The names of the nodes whose kubelets are in a restart loop. Hosts that do not answer are left out: another check reports them. */
 export function restartingKubelets({
   answers,
   cluster,
   readings,
   kubeletCrashes,
 }: Pick<Observations, "answers" | "cluster" | "readings" | "kubeletCrashes">): ReadonlySet<string> {
-  // Each API server has asked each kubelet, and has reported the HTTP statuses by node.
   const statusesByServer = [...readings.kubelets.values()];
   const starts = new Map(Object.entries(readings.kubeletStarts ?? {}));
   const loops = ({ name, state }: Part): boolean => {
@@ -147,6 +150,7 @@ export function failingNodes(observations: Observations): readonly string[] {
   const statusesByServer = [...readings.kubelets.values()];
   const isInTrouble = ({ name }: Part): boolean => {
     const failsRequests = statusesByServer.some((statuses) => !isKubeletFine(statuses[name]));
+    // `pressure` lists the node's conditions such as DiskPressure, and is `undefined` if it has none.
     const pressure = readings.nodes?.find((node) => node.name === name)?.pressure;
     return failsRequests || pressure !== undefined;
   };
@@ -188,8 +192,9 @@ export function unapprovedKubelets({ cluster, readings }: Observations): readonl
 
 function missingLeaderTexts(observations: Observations, leader: Leader): readonly string[] {
   const lease = observations.readings.leases.get(leader);
+  // `age` is the number of seconds since the lease was last renewed.
   const age = lease?.age ?? null;
-  // A leader that shuts down sets the lease's duration to one second, so the default is the minimum.
+  // A leader that shuts down sets the lease's duration to one second. That should not cause an early alarm, so the default is the minimum.
   const leaseDuration = Math.max(lease?.seconds ?? 0, limitsInSeconds.lease);
   const hasLapsed = age !== null && age > leaseDuration + limitsInSeconds.takeover;
   if (!hasLapsed || isEtcdFull(observations)) return [];
@@ -202,36 +207,36 @@ function lacksLeader(observations: Observations, leader: Leader): boolean {
   return missingLeaderTexts(observations, leader).length > 0;
 }
 
-/** While etcd is full, no lease is renewed, and no pod is placed. */
+/** Whether etcd has reached its quota. It then refuses writes, so no lease is renewed, and no pod is scheduled. */
 function isEtcdFull({ answers, cluster }: Observations): boolean {
   return cluster.etcd.some(({ name }) =>
     factsOf(answers, name).etcd?.errors.some((text) => text.includes("NOSPACE")),
   );
 }
 
-/** The nodes that are Ready, and of which no other problem is known. */
+/** The nodes that are Ready, except for those with a kubelet in a restart loop, and control plane nodes whose API server is not up. */
 function readyNodes(observations: Observations): readonly Part[] {
   const { apiServers, nodes } = observations.cluster;
   const restarting = restartingKubelets(observations);
-  // The kubelet of a control plane node uses the API server on the same node.
+  // The kubelet of a control plane node uses the API server on the same node, and so fails together with it.
   const troubled = new Set(apiServers.filter((server) => !isUp(server)).map(({ name }) => name));
   return nodes.filter(
     (node) => isUp(node) && !troubled.has(node.name) && !restarting.has(node.name),
   );
 }
 
-/** The Ready nodes without a known problem whose kubelets answer an API server. The others may not report the state of their pods. */
+/** The `readyNodes` whose kubelets answer an API server. What the API says about the pods of other nodes may be out of date. */
 function workingNodes(observations: Observations): readonly Part[] {
   const statusesByServer = [...observations.readings.kubelets.values()];
   return readyNodes(observations).filter(
     ({ name }) =>
-      // If no API server could ask the kubelets, nothing speaks against them.
+      // If no API server could ask the kubelets, they are assumed to work.
       statusesByServer.length === 0 ||
       statusesByServer.some((statuses) => isKubeletFine(statuses[name])),
   );
 }
 
-/** The working nodes on which nothing is known to be wrong with the pods of the pod network. */
+/** The `workingNodes` that lack no pod of the pod network or of kube-proxy. */
 export function networkedNodes(observations: Observations): readonly Part[] {
   const missing = new Set(missingDaemons(observations).map(({ name }) => name));
   return workingNodes(observations).filter(({ name }) => !missing.has(name));
@@ -250,8 +255,11 @@ function isKubeletFine(httpStatus: number | undefined): boolean {
 
 /** A node without a ready pod of a DaemonSet. */
 interface MissingDaemon {
+  /** The node's name. */
   readonly name: string;
+  /** The DaemonSet's name. */
   readonly app: string;
+  /** The pod that is not ready; `undefined` if the node has none. */
   readonly pod: PodFacts | undefined;
 }
 
@@ -260,7 +268,7 @@ function missingDaemons(observations: Observations): readonly MissingDaemon[] {
   const { spec, ownNetwork } = observations;
   const { pods } = observations.readings;
   if (pods === undefined) return [];
-  // `daemonSets` are those of a pod network that kubeadm-ha installs, and `ownNetwork` those of the user's manifest or chart.
+  // Both lists have names of DaemonSets: `daemonSets` for a pod network that kubeadm-ha provides, and `ownNetwork` for the user's own.
   const { daemonSets, needsKubeProxy } = podNetworkOf(spec);
   // A pod network that does not need kube-proxy may still run it.
   const hasProxy =
@@ -272,7 +280,7 @@ function missingDaemons(observations: Observations): readonly MissingDaemon[] {
   return [...new Set([...requiredOnAllNodes, ...ownNetwork])].flatMap((app) =>
     nodes.flatMap(({ name }) => {
       const podsOfDaemon = podsByNode.get(name)?.filter((pod) => pod.app === app) ?? [];
-      // A DaemonSet of the user's manifest may be meant for some nodes only.
+      // A DaemonSet of the user's own pod network may be meant for some nodes only, so a node may have no pod of it.
       const isFine =
         podsOfDaemon.length === 0
           ? !requiredOnAllNodes.includes(app)
@@ -294,8 +302,9 @@ function isDnsDown(observations: Observations): boolean {
   if (pods.length === 0) return true;
   if (pods.some(({ ready }) => ready)) return false;
   const networked = new Set(networkedNodes(observations).map(({ name }) => name));
+  // A CoreDNS pod that is not ready needs no message of its own if its node, or the scheduler, is already reported.
   const isExplained = ({ node }: PodFacts): boolean => {
-    // A pod without a node has not been scheduled.
+    // A pod without a node has not been scheduled. That is explained if no node works, or if no scheduler leads.
     if (node === null) return networked.size === 0 || lacksLeader(observations, "kube-scheduler");
     const isInService = observations.cluster.nodes.some(
       ({ name, state }) => name === node && state !== "maintenance",
@@ -341,7 +350,7 @@ const maxContainerLifetime = 60;
  *
  * @param starts how many seconds ago the kubelet started, the newest start first.
  * @param answers whether the kubelet answers now.
- * @param crashes how many of the last starts followed a crash. If the host does not say, all of them may have.
+ * @param crashes how often systemd has restarted the kubelet since somebody started it on purpose. If unknown, every start counts.
  */
 function kubeletLoops(starts: readonly number[], answers: boolean, crashes = Infinity): boolean {
   // For example, starts 5, 20, 35 and 50 seconds ago give the age 5, and three lifetimes of 15.
@@ -355,7 +364,7 @@ function kubeletLoops(starts: readonly number[], answers: boolean, crashes = Inf
   return age < (answers ? Math.min(...lifetimes) : 2 * Math.max(...lifetimes));
 }
 
-/** Whether a pod is in a restart loop. */
+/** Whether a pod is in a restart loop. `runsFor` is the age of its running container, and `ranFor` the lifetime of the previous one. */
 function podLoops({ restarts, waitsFor, runsFor, ranFor }: PodFacts): boolean {
   if (waitsFor === "CrashLoopBackOff") return true;
   if (restarts < 3 || ranFor === null || ranFor > maxContainerLifetime) return false;

@@ -22,8 +22,8 @@ export interface Project {
   /** The directory in which the Pulumi program, such as index.js, runs. Paths in a stack file are relative to it. */
   readonly programDirectory: string;
   /**
-   * Whether the program takes the cluster's settings from the stack file, and does not pass them as arguments to `HighlyAvailableCluster`;
-   * `undefined` if the program's entry file does not tell.
+   * Where the user's program gets the cluster's settings: `true` if it reads the stack file, and `false` if it passes them as arguments to
+   * the component `HighlyAvailableCluster`. It is `undefined` if the program's entry file shows neither.
    */
   readonly readsStackFile: boolean | undefined;
 }
@@ -38,7 +38,7 @@ export function projectAt(directory: string): Project | undefined {
   }
   const relativePath = path.relative("", file);
   const { text, top } = readPulumiYaml(file, relativePath);
-  // In older projects, `config` is a text that names the directory of the stack files, as `stackConfigDir` does now.
+  // `top` has the file's top-level keys. In older Pulumi projects, `config` is not a map but a string, with the meaning of `stackConfigDir`.
   const { name, config, main, stackConfigDir = config } = top;
   if (typeof name !== "string") throw new Failure(`${relativePath} has no \`name\``);
   const resolvePath = (relative: unknown): string =>
@@ -53,7 +53,7 @@ export function projectAt(directory: string): Project | undefined {
     config: asTree(config),
     stacksDirectory: resolvePath(stackConfigDir),
     programDirectory: isFile ? path.dirname(entry) : existsSync(entry) ? entry : directory,
-    // A program in Pulumi YAML is part of Pulumi.yaml.
+    // A program in the language Pulumi YAML has no entry file. It is part of Pulumi.yaml, so that file's text is searched.
     readsStackFile: readsStackFile(program ?? text),
   };
 }
@@ -65,6 +65,7 @@ export function noProjectFailure(): Failure {
   });
 }
 
+/** Returns the text of a Node.js program's entry file: `main` of its package.json, index.ts or index.js, whichever exists first. */
 function entryFileTextIn(directory: string): string | undefined {
   const { main } = readJsonObject(path.join(directory, "package.json"));
   return [...(typeof main === "string" ? [main] : []), "index.ts", "index.js"]
@@ -72,6 +73,7 @@ function entryFileTextIn(directory: string): string | undefined {
     .find((text) => text !== undefined);
 }
 
+/** Guesses {@link Project.readsStackFile} from which of kubeadm-ha's exports the program's source mentions. */
 function readsStackFile(program: string): boolean | undefined {
   if (/\b(clusterFromStackFile|readStackFile)\b/.test(program)) return true;
   return /\bHighlyAvailableCluster\b/.test(program) ? false : undefined;
@@ -91,7 +93,7 @@ export function stackOfFile(file: string): string | undefined {
 export function stacksOf({ file, stacksDirectory }: Project): readonly string[] {
   const extension = path.extname(file);
   const files = existsSync(stacksDirectory) ? readdirSync(stacksDirectory).sort() : [];
-  // Pulumi.<stack>.deploy.yaml has settings of Pulumi Deployments.
+  // Pulumi.<stack>.deploy.yaml is not a stack file. It belongs to the service Pulumi Deployments.
   return files
     .filter((fileName) => fileName.endsWith(extension) && !fileName.endsWith(`.deploy${extension}`))
     .flatMap((fileName) => stackOfFile(fileName) ?? []);
@@ -112,12 +114,13 @@ export function selectedStack({ file, name }: Project): string | undefined {
   const { stack, stacks } = readJsonObject(
     path.join(directory, `${name}-${digest}-workspace.json`),
   );
-  // The file has either a selected stack for each backend (`stacks`), or a single one (`stack`).
+  // The file has either a selected stack for each backend (`stacks`), or a single one (`stack`). The present backend is not known here, so
+  // `stacks` only gives an answer if all backends agree.
   const [first, ...others] = isTree(stacks) ? new Set(Object.values(stacks)) : [stack];
   return typeof first === "string" && others.length === 0 ? first : undefined;
 }
 
-/** A file that is missing or damaged has no keys. */
+/** Reads a file with a JSON object. A missing or damaged file gives an empty object. */
 function readJsonObject(file: string): Readonly<Record<string, unknown>> {
   const value = jsonIn(readLocalFile(file) ?? "");
   return asTree(value);

@@ -1,5 +1,9 @@
 // The first contact with the hosts of a new stack, for commands such as `kubeadm-ha init`. The survey resolves each host with ssh's
 // configuration, logs in to the jump host, fetches the host keys, finds a private key that works, and reads each host's facts.
+//
+// A host appears here in three forms: a `Target` is what the user has typed, a `Server` adds what ssh's configuration says about it, and an
+// `SshLogin` has the trusted host key too. "Bastion" is the stack file's word for the jump host. A `LoginKey` is the path of a private key,
+// or `undefined` for the SSH agent.
 import { Failure } from "../../../config/common/failure";
 import { ssh } from "../../../config/schema/ssh";
 import { linuxUser, localPath, machineAddress, port } from "../../../config/schema/values";
@@ -22,7 +26,7 @@ export interface SurveyedHost extends WantedHost {
   readonly facts: SurveyFacts;
 }
 
-/** The hosts, and how to get to them. */
+/** The hosts, and the private key and jump host (`access`) with which the login has worked on all of them. */
 export interface Survey {
   readonly hosts: readonly SurveyedHost[];
   readonly access: SshRoute;
@@ -30,15 +34,18 @@ export interface Survey {
 
 /** What every stage of setting up a stack works with. */
 export interface SetupContext {
+  /** Runs commands over SSH. */
   readonly connections: Connections;
+  /** Asks the user, for example whether to trust a host key. */
   readonly questions: Questions;
+  /** The settings from `--set` and `--settings`. `overrides.get(path, schema)` returns one validated setting, or `undefined`. */
   readonly overrides: Overrides;
 }
 
 /**
  * Finds out how to log in to the hosts, and asks each about itself.
  *
- * @param jump the jump host, if the user has named one.
+ * @param jump the option `--jump`, if the user has given it.
  * @throws Failure with the problems of all hosts.
  */
 export async function survey(
@@ -48,6 +55,7 @@ export async function survey(
 ): Promise<Survey> {
   const { overrides } = context;
   const resolved = await resolveAll(wanted, overrides);
+  // Each host is paired with its own jump host: the one from an imported file, or else the one from ssh's configuration.
   const jumps = resolved.map((host) => [host.server, host.jump ?? host.server.jump] as const);
   const jumpServer = await jumpServerOf(jump, jumps, overrides);
   const namedKeyFiles = wanted.flatMap(({ keyFile }) => keyFile ?? []);
@@ -85,7 +93,12 @@ async function resolveAll(
   return resolved;
 }
 
-/** @param jumpAccess the jump host, and the key that it has accepted. */
+/**
+ * Fetches the hosts' host keys, picks a private key, and reads each host's facts.
+ *
+ * @param jumpAccess the jump host, and the private key that it has accepted. Without a jump host, its `bastion` is `undefined`.
+ * @param keys the private keys to try.
+ */
 async function logIn(
   resolved: readonly ResolvedHost[],
   jumpAccess: SshRoute,
@@ -100,9 +113,10 @@ async function logIn(
     login: loginOf(server, hostKeys[i]),
   }));
 
+  // The script that prints the facts also looks at the load balancers' virtual IP, if the user has chosen one.
   const virtualIp = overrides.get("loadBalancer.virtualIp", machineAddress);
   const readFacts = async (): Promise<Survey> => {
-    // Servers count refused logins, so the keys are tried on one host only.
+    // A server may ban a client after several refused logins, so the keys are tried on the first host only. A single key needs no trial.
     const [first] = hosts;
     const keyFile =
       keys.length === 1 || first === undefined
@@ -112,7 +126,7 @@ async function logIn(
     const surveyed = await forAllHosts(hosts, async (host) => {
       const result = await connections.run(access, host.login, factsScript(virtualIp));
       if (isRefusal(result)) throw loginRefusal(host.login, [keyFile], result);
-      // 255 is ssh's own exit code.
+      // With the exit code 255, ssh itself has failed, and not the script.
       if (result.code === 255) throw cannotConnect(access, host.login, result.stderr);
       return { ...host, facts: factsOf(host.login, result, virtualIp) };
     });
@@ -121,7 +135,7 @@ async function logIn(
   return withProgress("logging in", readFacts());
 }
 
-/** The user's settings take precedence over ssh's configuration. */
+/** Completes a target with the user's settings, and then with ssh's configuration. */
 async function resolveServer(target: Target, overrides: Overrides): Promise<Server> {
   const server = await resolveTarget({
     host: target.host,
@@ -131,6 +145,7 @@ async function resolveServer(target: Target, overrides: Overrides): Promise<Serv
   return withKnownHosts(server, overrides);
 }
 
+/** If the setting `ssh.knownHosts` names a file, that file replaces the known_hosts files of ssh's configuration. */
 function withKnownHosts(server: Server, overrides: Overrides): Server {
   const file = overrides.get("ssh.knownHosts", localPath);
   return { ...server, knownHostsFiles: file === undefined ? server.knownHostsFiles : [file] };
@@ -143,10 +158,11 @@ function requireDistinct(servers: readonly Server[]): void {
 }
 
 /**
- * Chooses the one jump host that a stack has for all hosts. `--jump` wins over the setting `ssh.bastion`, which wins over the jump hosts in
- * ssh's configuration or in an imported file.
+ * Chooses the jump host. A stack has at most one, for all its hosts. `--jump` wins over the setting `ssh.bastion`, which wins over the
+ * hosts' own jump hosts.
  *
- * @param jumps each host with its own jump host, or with the name of an option of ssh that Pulumi cannot follow.
+ * @param jumps each host with its own jump host. A string in its place names an ssh option that Pulumi lacks, such as `ProxyCommand`.
+ * @throws Failure if a host needs such an option, or if the hosts have different jump hosts.
  */
 async function jumpServerOf(
   jumpOption: Target | undefined,
@@ -155,7 +171,7 @@ async function jumpServerOf(
 ): Promise<Server | undefined> {
   const fix = "name one jump host for all hosts with --jump";
   const bastionSetting = overrides.get("ssh.bastion", ssh.shape.bastion);
-  // A jump host in the settings that has no user gets the hosts' user.
+  // If `ssh.bastion` names no user, the jump host gets the same user as the other hosts.
   const [firstServer] = jumps.map(([server]) => server);
   const user = bastionSetting?.user ?? overrides.get("ssh.user", linuxUser) ?? firstServer?.user;
   const chosenByUser = jumpOption ?? (bastionSetting && { ...bastionSetting, user });
@@ -185,14 +201,14 @@ async function enterJumpHost(
   { connections, questions, overrides }: SetupContext,
 ): Promise<SshRoute> {
   const direct = { keyFile: undefined, bastion: undefined };
-  // A host key that the user has given in the settings needs no question.
+  // If the settings have the jump host's host key, the user is not asked whether to trust it.
   const pinned = overrides.get("ssh.bastion", ssh.shape.bastion)?.hostKey;
   const hostKey = pinned ?? (await trustedKeys([server], direct, connections, questions))[0];
   const bastion = loginOf(server, hostKey);
   return { keyFile: await acceptedKey(bastion, undefined, keys, connections), bastion };
 }
 
-/** Returns the first key that the server does not refuse. A jump host need not offer a shell after the login. */
+/** Returns the first private key that the server does not refuse. Other failures are ignored, because a jump host may offer no shell. */
 async function acceptedKey(
   login: SshLogin,
   bastion: SshLogin | undefined,
@@ -223,10 +239,12 @@ function loginRefusal(login: SshLogin, keys: readonly LoginKey[], { stderr }: Ss
   );
 }
 
+/** Parses the output of the script that prints the facts. @throws Failure if it has no address, as when the script has not run. */
 function factsOf(login: SshLogin, result: SshResult, virtualIp: string | undefined): SurveyFacts {
   const facts = parseFacts(result.stdout, virtualIp);
   if (facts.addresses.length > 0) return facts;
-  // Cloud images answer a login as root with the name of the right user, so the message quotes the answer.
+  // Without a host name, the script has not run. Cloud images, for example, answer a login as root with the name of the right user. So the
+  // message then also quotes the standard output.
   const answer = facts.hostname === "" ? `${result.stdout}${result.stderr}` : result.stderr;
   throw new Failure(
     `${targetText(login)}: the host names no IPv4 address${answer.trim() && `; it says: ${answer.trim()}`}`,

@@ -1,4 +1,8 @@
-// Writes the lines of a plan about the static pods that the user runs on control plane nodes, such as kube-vip.
+// Writes the lines of a plan about the static pods that the user runs on control plane nodes, such as kube-vip. An `Action` is one such
+// line. The `Situation` has Pulumi's `state`, the `wanted` settings, and the hosts that stay or are erased in the run.
+//
+// The step `static-pods` gets a host's pods in the parameter PODS, and this file compares the last PODS with the next. Each `PodLine` of it
+// has a pod's `name`, a `kind` and a `value`: a `file` with its path, a `container` with its name, or an `address` with a virtual IP.
 import { podLines, readPodLines, type PodLine } from "../../render/kubernetes/staticPods";
 import { groupByNonEmptyKey } from "../groupByNonEmptyKey";
 import { action, onHosts, type Action } from "../plan";
@@ -16,6 +20,7 @@ interface PodChange {
 export function staticPodActions(situation: Situation): Action[] {
   const { wanted, stayingHosts } = situation;
   const { spec, secretFiles } = wanted;
+  // `secretFiles` is `undefined` in a preview that does not know the secrets' values yet.
   const knowsSecrets = secretFiles !== undefined;
   const changes = stayingHosts
     .filter(({ role }) => role === "control-plane")
@@ -30,7 +35,7 @@ export function staticPodActions(situation: Situation): Action[] {
   return [...handoverActions(situation), ...podActions];
 }
 
-/** Returns the lines of the step's last success on a host: one for each file of a pod, and one of the kind `address` for a virtual IP. */
+/** Returns the lines of PODS with which the step `static-pods` last succeeded on a host. */
 function appliedPodLines({ state }: Situation, host: string): PodLine[] {
   return readPodLines(state.applied(`${host}-static-pods`)?.PODS);
 }
@@ -51,26 +56,27 @@ function handoverActions(situation: Situation): Action[] {
   return [action("change", text, holders)];
 }
 
-/** Builds one line for the same change on several hosts. */
+/** Builds one line of the plan for the same change on several hosts. `inTurn` words the hosts as "cp1 and cp2, one at a time". */
 function podAction(situation: Situation, text: string, changes: readonly PodChange[]): Action {
   const { hasOnlyOne } = situation;
   const hosts = changes.map(({ host }) => host);
   const kind = changes[0]?.kind ?? "change";
-  // If a pod with a virtual IP stops, another control plane node takes the address over. With only one node, the API is unavailable.
+  // If a pod with a virtual IP stops, another control plane node takes the address over. If there is no other, the API is down (`apiAway`).
   const releasesVirtualIp =
     kind !== "create" && hosts.some((host) => virtualIpsOf(situation, host).length > 0);
   const remark = releasesVirtualIp && !hasOnlyOne.apiServer ? "; the virtual IP moves" : "";
+  // These lists name the services, host by host, that the plan reports as restarting or as possibly restarting.
   const podRestarts = onHosts(hosts, ["static-pod"]);
   const kubeletRestarts = onHosts(hosts, ["kubelet"]);
   return action(kind, text.replace("%", inTurn(hosts)) + remark, hosts, {
     restarts: kind === "restart" ? podRestarts : [],
-    // A new static pod may replace a manifest that somebody has put there by hand.
+    // Even a new static pod may cause a restart, because it may replace a manifest that somebody has put there by hand.
     mayRestart: kind === "restart" ? kubeletRestarts : [...podRestarts, ...kubeletRestarts],
     apiAway: releasesVirtualIp && hasOnlyOne.apiServer,
   });
 }
 
-/** Compares each pod's files. A preview may not know the secrets, and then leaves the files that contain any out of the comparison. */
+/** Compares each pod's files on one host. Without `knowsSecrets`, the contents of the files with secrets are not compared. */
 function changesOf(
   host: string,
   before: readonly PodLine[],
@@ -79,7 +85,7 @@ function changesOf(
 ): PodChange[] {
   const names = new Set([...after, ...before].map(({ name }) => name));
   return [...names].flatMap((name): PodChange[] => {
-    // This maps the path of each of the pod's files to a text that changes with the file.
+    // This maps the path of each of the pod's files to its `details`: the file's mode and content.
     const filesIn = (lines: readonly PodLine[]): Map<string, string> =>
       new Map(
         lines

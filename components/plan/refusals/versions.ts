@@ -1,6 +1,8 @@
-// Refuses versions of Kubernetes and etcd that the members cannot change to. The members' versions are those of their last steps that
-// succeeded. If the plan assumed that a failed step had upgraded its host, the user could never return to the previous version. So the
-// hosts check for themselves what a failed step has left.
+// Refuses a run that would skip a minor version of Kubernetes or etcd, or downgrade an external etcd. Each refusal is an `Objection`: a
+// problem with its fix.
+//
+// `runningVersions` gives each host's version as of its last successful step. A step that has failed may have upgraded its host too, but
+// that is ignored here, or else the user could never return to the previous version. The scripts on the hosts check that case.
 import { compare, lt, minor } from "semver";
 
 import type { Objection } from "../../../config/common/failure";
@@ -12,12 +14,13 @@ import { runningVersions, type Situation } from "../situation";
 import { newerVersion } from "./rollback";
 
 /**
- * Checks the wanted versions. A restore is not checked: it may come with reinstalled machines, whose versions only their preflights know.
+ * Returns the reasons to refuse the versions in the stack file. A run that restores etcd is not checked here: its machines may have been
+ * reinstalled, and then only the step `preflight` on each host knows their versions.
  */
 export function versionRefusals(situation: Situation): Objection[] {
   if (situation.isRestoring) return [];
-  // rollback.ts already refuses an older version without the section `rollback`. That section also lets etcd keep its version, so a second
-  // refusal about etcd would mislead.
+  // `newerVersion` is set if the control plane runs a later minor version than the stack file wants. Without the setting
+  // `kubernetes.rollback`, rollback.ts refuses that run. A further refusal about etcd would mislead, because that setting solves both.
   const isUnconfirmedRollback =
     !situation.wanted.spec.kubernetes.rollback && newerVersion(situation) !== undefined;
   if (isUnconfirmedRollback) return [];
@@ -28,6 +31,7 @@ export function versionRefusals(situation: Situation): Objection[] {
   ];
 }
 
+/** Refuses an upgrade of Kubernetes that skips a minor version. */
 function kubernetesRefusals(situation: Situation): Objection[] {
   const { version } = situation.wanted.spec.kubernetes;
   const [lowest] = runningVersions(situation).kubernetes.sort(compare);
@@ -45,6 +49,7 @@ function kubernetesRefusals(situation: Situation): Objection[] {
   ];
 }
 
+/** Refuses a downgrade of an external etcd, and an upgrade that skips a minor version. */
 function externalEtcdRefusals(situation: Situation): Objection[] {
   const { spec } = situation.wanted;
   if (spec.etcd.topology !== "external") return [];
@@ -70,7 +75,10 @@ function externalEtcdRefusals(situation: Situation): Objection[] {
   ];
 }
 
-/** Some upgrades of etcd need an intermediate patch release. If the user has a file of checksums, that file must cover the release. */
+/**
+ * Some upgrades of etcd must pass through an intermediate patch release (`pendingIntermediate`). If the user has a file of checksums for
+ * etcd's downloads, this refuses the run unless the file covers that release. Without `hasChecksums`, every release counts as covered.
+ */
 function checksumRefusals({ state, wanted: { spec, hasChecksums } }: Situation): Objection[] {
   if (spec.etcd.topology !== "external") return [];
   const release = pendingIntermediate(state, spec);

@@ -1,3 +1,5 @@
+// Builds nginx.conf for a load balancer host. nginx passes TCP connections on to the API servers. It also serves the "forwarded ports",
+// each of which leads to a NodePort of an application, such as an ingress controller.
 import {
   idleSecondsOf,
   type ClientLimits,
@@ -13,16 +15,20 @@ import { header } from "../../text/header";
  * The open source version has no active health checks, and only notices a connection that fails. So a separate program, the guard, makes
  * the connections to an unhealthy server fail (docs/develop/design.md#the-guards).
  *
- * nginx avoids a server for 3 s after one failed connection. Waiting for more failures would affect more clients, and a longer pause would
- * prolong the outage each time that the only API server restarts.
+ * `max_fails=1 fail_timeout=3s` makes nginx avoid a server for 3 s after one failed connection. Waiting for more failures would affect more
+ * clients. A longer pause would prolong the outage each time that a cluster's only API server restarts.
+ *
+ * The API is served on `port`. While the cluster moves to another endpoint, it is also served on the previous endpoint's `formerPort`.
+ *
+ * @param backends the control plane nodes.
  */
 export function nginxConfig(
   { port, formerPort = port }: { readonly port: number; readonly formerPort?: number | undefined },
   backends: readonly HostAddress[],
   forwarded: readonly ForwardedPort[] = [],
 ): string {
-  // The API gets 8192 connections, and each forwarded port its own limit. That limit is doubled, because nginx counts both sides of a
-  // connection. Each worker gets the whole sum, because a single worker may get all connections.
+  // This is the limit of each nginx worker process: 8192 connections for the API, plus the limits of all forwarded ports. Those are doubled,
+  // because nginx counts both sides of a connection. The sum is not divided among the processes, because one may get all connections.
   const connections = forwarded.reduce((sum, { maxConnections }) => sum + 2 * maxConnections, 8192);
   const servers = backends.map(
     ({ name, address }) =>
@@ -77,7 +83,10 @@ ${forwarded.map(portBlocks).join("")}}
 `;
 }
 
-/** Builds the upstream and the server of a forwarded port. The zone with the key `$server_port` counts all connections of that port. */
+/**
+ * Builds the `upstream` and `server` blocks of a forwarded port. All its connections have the same `$server_port`, so the zone with that key
+ * enforces `maxConnections` for the whole port. `clients`, if set, adds limits for each single client.
+ */
 function portBlocks(forwarded: ForwardedPort): string {
   const { name, port, nodePort, nodes, proxyProtocol, maxConnections, clients } = forwarded;
   const servers = nodes.map(
@@ -107,7 +116,10 @@ ${clients ? clientRules(name, clients) : ""}    limit_conn connections-${name} $
 `;
 }
 
-/** Counts connections by client. Exempt networks get an empty key, which nginx does not count. */
+/**
+ * Builds the zone that counts a port's connections by client address. `geo` gives 1 for an address in an `exempt` network, such as a
+ * proxy's. `map` turns that 1 into an empty key, which nginx does not count.
+ */
 function clientZone(name: string, { exempt }: ClientLimits): string {
   return `  geo $is_proxy_${name} {
     default 0;
@@ -120,7 +132,10 @@ ${exempt.map((network) => `    ${network} 1;\n`).join("")}  }
 `;
 }
 
-/** `ssl_preread` is only there for its timeout, which drops silent clients. It passes any protocol on, not just TLS. */
+/**
+ * Builds the lines of a `server` block that limit each client's connections, and drop a client that sends nothing for `silentSeconds`.
+ * `ssl_preread` is only on because that timeout needs it. It passes any protocol on, not just TLS.
+ */
 function clientRules(name: string, { connections, silentSeconds }: ClientLimits): string {
   return `    limit_conn clients-${name} ${connections};
     ssl_preread on;

@@ -1,37 +1,42 @@
 # Removes our files from a host when `kubeadm-ha release` hands the cluster over to plain kubeadm, and keeps the files that the cluster
-# needs. Nothing is moved, because running services have some of these paths in their settings.
+# needs. The kept files stay where they are, because running services have some of these paths in their settings.
+# Our directories are $STATE (/var/lib/kubeadm-ha) with the certificates in $PKI, $LIBRARY (/usr/local/lib/kubeadm-ha) with the scripts in
+# $SCRIPTS, and $LOG_DIRECTORY (/var/log/kubeadm-ha).
 # Uses lib/commands.sh (attempt, run_logged), lib/files.sh (write_if_changed), lib/lib.sh (as_number).
 # Uses os/debian-repositories.sh (publish_repositories), os/debian-updates.sh (allow_automatic_updates).
 
-# leave_host: moves what only our scripts have provided into the host's own settings, and then deletes the scripts, the state and the logs.
+# leave_host: makes the host independent of our scripts, and then deletes the scripts, the state and the logs.
 leave_host() {
   if [[ $ROLE == control-plane || $ROLE == worker ]]; then
+    # This adds the apt sources of Kubernetes and containerd to the host's own list, for later upgrades.
     publish_repositories
     keep_inotify_limits
     remove_our_node_units
   fi
-  # After the release no `kubeadm-ha maintenance` installs the updates that are held back. The settings of systemd-networkd stay.
+  # We have exempted some packages from automatic updates, for `kubeadm-ha maintenance` to install. That command will not run here again.
   allow_automatic_updates
-  # The exporter stays, because its unit loads the rules that protect the ports with metrics, which stay open.
+  # Only our own metrics are removed. The metrics exporter stays, because its unit loads the firewall rules that protect the metrics ports.
   rm -f "$OWN_METRICS/kubeadm-ha.prom"
   run_logged systemctl daemon-reload
-  # Three things stay in $LIBRARY: `run`, which now refuses all steps, keepalived's check, and the guards. etcdctl must be deleted before
-  # remove_our_state deletes its keys. A repeated release leaves etcd's records alone once etcdctl or its keys are gone.
+  # Three things stay in $LIBRARY: the script `run`, which now refuses all steps; keepalived's check of the load balancer; and the guards.
+  # Our etcdctl is deleted here, before remove_our_state deletes its keys. If the release is repeated, it skips the cleanup of etcd on a
+  # host that lacks either.
   find -H "$LIBRARY" -mindepth 1 ! -path "$SCRIPTS" ! -path "$SCRIPTS/run" ! -path "$LIBRARY/check-load-balancer" \
     ! -path "$LIBRARY/guard-*" -delete
   remove_our_state
   # The step's own log is deleted next, so nothing may write to it again.
   LOG=/dev/null
-  # The directory of the API server's audit log stays.
+  # The directory of the API server's audit log is in $LOG_DIRECTORY too, and stays.
   rm -rf "$LOG_DIRECTORY"/*.log /run/kubeadm-ha
   rmdir --ignore-fail-on-non-empty "$LOG_DIRECTORY"
 }
 
-# keep_inotify_limits: writes the limits into the sysctl file, because our script will no longer raise them at boot. Higher values stay.
+# keep_inotify_limits: adds the inotify limits to our sysctl file ($SYSCTLS), because our script will no longer raise them at boot.
 keep_inotify_limits() {
   local limit now text
   [[ -f $SYSCTLS ]] || return 0
   text=$(<"$SYSCTLS")
+  # Each limit is `NAME=VALUE`. A limit that the file already sets is skipped. If the kernel's present value is higher, that value is written.
   for limit in "${INOTIFY_LIMITS[@]}"; do
     [[ $text != *"${limit%=*}="* ]] || continue
     now=$(sysctl -n "${limit%=*}" | as_number)
@@ -41,8 +46,9 @@ keep_inotify_limits() {
   write_if_changed "$SYSCTLS" 0644 "$text"
 }
 
-# remove_our_node_units: removes our units, and the lines of our drop-ins that call our scripts. The rest of the drop-ins stays, because it
-# makes the services wait for their disks. CNI_MODES names the units of `profile: hardened` (hardened-files.sh).
+# remove_our_node_units: removes the lines that call our scripts from our systemd drop-ins for the kubelet ($KUBELET_MOUNTS) and containerd.
+# The rest of the drop-ins stays, because it makes the services wait for their disks. It also removes the two units named $CNI_MODES, with
+# which `profile: hardened` keeps the modes of the pod network's files strict.
 remove_our_node_units() {
   local file text
   for file in "$KUBELET_MOUNTS" "$CONTAINERD_UNIT"/kubeadm-ha-{start,guard}.conf; do
@@ -54,16 +60,20 @@ remove_our_node_units() {
   rm -f "$UNITS/$CNI_MODES".{service,path}
 }
 
-# remove_our_state: empties $STATE, except for the owner's marker, saved data, and the files that services or the user still need.
+# remove_our_state: empties $STATE, except for the files that services or the user still need.
 remove_our_state() {
+  # These always stay: the marker, which keeps a teardown from erasing the host; the host's configuration from before a takeover; etcd's
+  # snapshots; and the data that restores have replaced.
   local path kept=("$MARKER" "$BEFORE_ADOPTION" "$STATE"/{snapshots,replaced-etcd-data}) except=()
+  # containerd's service may read its proxy settings from this file.
   if grep -qsF "$STATE/proxy.env" /etc/systemd/system/containerd.service.d/kubeadm-ha.conf; then kept+=("$STATE/proxy.env"); fi
   # A CA stays if HAProxy or the API's guard checks the API servers with it.
   for path in "$PKI"/*; do
     if grep -qsF -e "ca-file $path" -e "--cacert $path" /etc/haproxy/haproxy.cfg "$LIBRARY/guard-api"; then kept+=("$path"); fi
   done
-  # The user needs a client's certificate for backups, and no host can issue one.
+  # On an etcd host the client certificate stays, because the user needs one for backups, and no host can issue a new one.
   [[ $ROLE != etcd ]] || kept+=("$PKI"/etcd/{ca.crt,client.crt,client.key})
   for path in "${kept[@]}"; do except+=(! -path "$path" ! -path "$path/*"); done
+  # Directories are only deleted once they are empty, so the parents of the kept files stay.
   find -H "$STATE" -mindepth 1 -xdev "${except[@]}" \( ! -type d -o -empty \) -delete
 }

@@ -1,25 +1,28 @@
-# Compares the members that the stack file wants (MEMBERS) with those that the cluster has recorded (the argument RECORD). A member is a
-# node or an etcd host. Both lists have a line `name address identity role ipv6` for each member (records.sh). The identity changes when the
-# machine is replaced. In MEMBERS, a host in maintenance has the identity `-`.
+# Compares the members that the stack file wants with those that the cluster has recorded. A member is a node or an etcd host. The wanted
+# list is the step's parameter MEMBERS, and the recorded list is the argument RECORD. Both have a line `name address identity role ipv6` for
+# each member. The identity changes when the machine is replaced. In MEMBERS, a host in maintenance has the identity `-`.
+# The helpers of records.sh work on such lists, and their argument `member` selects the column names above. `pick member name` prints one
+# column. `among member name WORDS` keeps the lines whose name is one of the words, and `except` drops those lines.
 # Uses lib/records.sh (among, except, index_by_name, pick).
 
-# Part of a fix: a running machine whose identity has changed also counts as replaced. If the user switched it off, the next run would fail.
+# Other scripts append this text to their advice to switch off a replaced machine. A machine also looks replaced if only its identity has
+# changed. If the user switched that machine off, the next run would fail.
 IF_SAME_MACHINE="if it was not replaced, leave it on, and revert its \`generation\`, \`address\` or /etc/machine-id"
 
-# wanted_members RECORD: prints MEMBERS, with the recorded line for each host in maintenance. Such a host is left out if it has never
-# joined.
+# wanted_members RECORD: prints MEMBERS, but gives each host in maintenance its recorded line, which has its real identity. A host in
+# maintenance that has never joined has no recorded line, and is left out.
 wanted_members() {
   local name identity line
   local -A recorded_lines=()
+  # This fills recorded_lines with each recorded member's whole line, by name. The column `line` stands for the whole line.
   index_by_name recorded_lines member line "$1"
-  # `pick` selects each member's name, its identity, which is `-` in maintenance, and its whole line.
   pick member 'name identity line' <<<"$MEMBERS" | while read -r name identity line; do
     [[ $identity != - ]] || line=${recorded_lines[$name]:-}
     [[ -z $line ]] || printf '%s\n' "$line"
   done
 }
 
-# replaced_members RECORD: prints the names of the members whose machine is not the recorded one.
+# replaced_members RECORD: prints the names of the members whose identity in MEMBERS differs from the recorded one.
 replaced_members() {
   local name identity
   local -A identities=()
@@ -45,8 +48,9 @@ staying_members() {
   except member name "$(replaced_members "$1")" <<<"$MEMBERS" | pick member name
 }
 
-# new_record RECORD: prints the record that must be written before the joins. Otherwise the next run would take a machine that has just
-# joined for a stale entry. Removed members stay in the record until they have left the cluster.
+# new_record RECORD: prints the new record: all wanted members, and the removed ones, which stay in it until they have left the cluster.
+# The caller must store it before any host joins. Otherwise, after an interruption, the next run would compare a machine that has just
+# joined with the old record, and take it for a stale one.
 new_record() {
   printf '%s\n' "${MEMBERS%$'\n'}"
   removed_members "$1"

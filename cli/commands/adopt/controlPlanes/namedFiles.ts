@@ -9,11 +9,11 @@ export interface Mention {
   readonly end: number;
 }
 
-/** The flags that name a file to read. The value must be an absolute path, too, which rules out `runtime-config`. */
+/** Matches the names of flags that may name a file to read. Some, such as `runtime-config`, do not, so `filesInFlag` checks the value. */
 const fileFlag =
   /(file|config|certificate-authority|client-certificate|client-key|filepath-\w+|sni-cert-key)$/;
 
-/** The keys with such a path in kubeconfigs, and in the configurations of admission, authorization, egress and the scheduler. */
+/** The YAML keys whose value is a file's path: in kubeconfigs, and in the configuration of admission, authorization, egress, scheduler. */
 const fileKeys = [
   "certificate-authority",
   "client-certificate",
@@ -34,7 +34,7 @@ const fileKeys = [
 export function filesInFlag(name: string, value: string): readonly Mention[] {
   // --log-file matches the pattern, but names a file to write.
   if (!fileFlag.test(name) || name === "log-file" || !value.startsWith("/")) return [];
-  // The value of --tls-sni-cert-key is `CERTIFICATE,KEY:NAMES`.
+  // The value of --tls-sni-cert-key is `CERTIFICATE,KEY:NAMES`, and so has two paths. Any other flag's whole value is one path.
   const pathPattern = name.endsWith("sni-cert-key") ? /(?<=^|,)\/[^,:]+/g : /^.+$/g;
   return [...value.matchAll(pathPattern)].map(({ 0: path, index }) => ({
     path,
@@ -43,12 +43,12 @@ export function filesInFlag(name: string, value: string): readonly Mention[] {
   }));
 }
 
-/** The files that a text in YAML or JSON names. A relative path begins at the directory of the file that has the text. */
+/** Returns the paths in a YAML or JSON file's text, as they are written. The caller resolves relative paths. Invalid text gives none. */
 export function filesInText(text: string): readonly Mention[] {
   const mentions: Mention[] = [];
   for (const document of parseAllDocuments(text, { logLevel: "silent" })) {
     if (document.errors.length > 0) return [];
-    // In other files, such as the list of anonymous requests, `path` is part of a URL.
+    // The key `path` only names a file in an AdmissionConfiguration. Elsewhere, as in the rules for anonymous requests, it is a URL's path.
     const isAdmission = document.get("kind") === "AdmissionConfiguration";
     visit(document, {
       Pair(_, { key, value }) {
@@ -56,7 +56,7 @@ export function filesInText(text: string): readonly Mention[] {
         if (key.value === "path" && !isAdmission) return;
         if (!isScalar(value) || typeof value.value !== "string" || !value.range) return;
         const [start, end] = value.range;
-        // A long value, or one with several lines, is no path. It may be a certificate itself.
+        // A long value, or a value with several lines, is not a path. For example, `caBundle` may contain the certificate itself.
         if (/^[^\n]{1,255}$/.test(value.value)) mentions.push({ path: value.value, start, end });
       },
     });
@@ -64,7 +64,10 @@ export function filesInText(text: string): readonly Mention[] {
   return mentions;
 }
 
-/** Whatever looks like an absolute path in a text: it begins the text, or follows a space, a quote, `=`, a comma or `unix://`. */
+/**
+ * Returns whatever looks like an absolute path in any text, whether or not a known flag or key names it. `adopt` uses this to see which
+ * volumes a component still needs. A path begins the text, or follows a space, a quote, `=`, a comma or `unix://`.
+ */
 export function pathsIn(text: string): readonly string[] {
   return [...text.matchAll(/(?<=^|[\s"'=,]|unix:\/\/)\/[\w.@+/-]+/g)].map(([path]) => path);
 }

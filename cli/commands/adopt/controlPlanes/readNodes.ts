@@ -1,5 +1,5 @@
-// Reads what `kubeadm-ha adopt` needs from each control plane node: its manifests, its certificates, and the manifests that its kubeadm
-// would render without any setting.
+// Reads what `kubeadm-ha adopt` needs from each control plane node: its static pod manifests, its certificates, and the default manifests
+// that its kubeadm would write ("render"). The differences between the running and the default manifests show the user's settings.
 import { minor, valid } from "semver";
 
 import type { KubeadmCluster } from "../../../../components/render/kubernetes/kubeadmCluster";
@@ -15,18 +15,21 @@ import { baseKubeadmCluster, Renderer, type Rendering } from "./rendering";
 import { runningManifests, type Manifest } from "./running";
 import { flagOf, type Component } from "./staticPod";
 
-/** A control plane node as it runs. */
+/** What has been read from one control plane node. It inherits `host` and `certificates`. */
 export interface RunningControlPlaneNode extends CertifiedNode {
+  /** Records a finding about this node: an `obstacle`, which prevents the adoption, or a `note`. */
   readonly report: Report;
+  /** The manifests of the static pods that run there now. */
   readonly running: readonly Manifest[];
+  /** Lets the node's kubeadm render manifests for any settings. */
   readonly renderer: Renderer;
   /** The manifests that its kubeadm renders without any of the user's settings. */
   readonly defaultManifests: Rendering;
-  /** The texts that the node has in the directory of the stack's files, by path. */
+  /** The contents of the files that are already in /etc/kubernetes/files, where a stack puts its own files, by path. */
   readonly existingStackFiles: ReadonlyMap<string, string>;
 }
 
-/** All control plane nodes, and the basic settings with which their manifests are always rendered. */
+/** All control plane nodes, and the settings that every rendering needs, such as the version, the endpoint and the networks. */
 export interface ControlPlaneReading {
   readonly nodes: readonly RunningControlPlaneNode[];
   readonly baseSettings: KubeadmCluster;
@@ -49,7 +52,8 @@ export async function readControlPlaneNodes(
       runningManifests(host, components, findings.about(host.name)),
     ),
   );
-  // The API server is the first component. Unless etcd is stacked, all renderings use the first node's --etcd-servers.
+  // If etcd is not stacked, kubeadm needs etcd's addresses to render. They come from --etcd-servers of the first node's API server, whose
+  // manifest is the first in that node's list.
   const [firstNodeManifests] = manifests;
   const apiServer = firstNodeManifests?.[0];
   const etcdServers = (apiServer && flagOf(apiServer, "etcd-servers")?.split(",")) ?? [];
@@ -57,7 +61,7 @@ export async function readControlPlaneNodes(
   const nodes = await Promise.all(
     cluster.controlPlanes.map(async (host, i) => {
       const running = manifests[i];
-      // Without the first node's manifests, the basic settings are incomplete.
+      // `runningManifests` has already reported a node that it could not read. If that is the first node, `baseSettings` is incomplete.
       if (running === undefined || firstNodeManifests === undefined) return undefined;
       return readControlPlaneNode(host, running, baseSettings, findings.about(host.name));
     }),
@@ -76,7 +80,7 @@ async function readControlPlaneNode(
   const renderer = new Renderer(host, baseSettings);
   const defaultManifests = await renderer.render({}).catch((error: unknown) => {
     const failure = asFailure(error);
-    // A lost connection is not kubeadm's fault, so the fix below would mislead.
+    // A lost connection is not kubeadm's fault, so the advice to install kubeadm would mislead.
     if (failure.isUnreachable) throw failure;
     report("obstacle", failureText(failure.problem, failure.fix), `correct that, or ${fix}`);
   });

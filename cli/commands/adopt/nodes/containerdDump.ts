@@ -1,5 +1,8 @@
-// Parses the output of `containerd config dump` for `kubeadm-ha adopt`. containerd 1 and 2 keep the CRI's settings in different plugins.
-// Both are converted to the keys of `containerd.settings`, so that they can be compared. A "leaf" is one setting: its keys and its value.
+// Parses the output of `containerd config dump` for `kubeadm-ha adopt`. containerd 1 keeps the CRI's settings in one plugin, and
+// containerd 2 in three. Both layouts are converted to that of containerd 1, which the stack file's `containerd.settings` uses too.
+//
+// A `Leaf` is one setting, such as { keys: ["cni", "bin_dir"], value: "/opt/cni/bin" }. `leafPathOf` joins its keys with dots, and
+// `isAt(leaf, "cni")` says whether the setting is at that path or below it.
 import { parse } from "smol-toml";
 
 import { isTree, type Tree } from "../../../../config/common/tree";
@@ -17,10 +20,10 @@ export interface ContainerdDump {
   readonly others: readonly Leaf[];
 }
 
-/** Parses TOML. Invalid text gives `undefined`, without the parser's error, which would quote the text. */
+/** Parses TOML. Invalid text gives `undefined`. The parser's error is dropped, because it would quote the text, which may have passwords. */
 export function tomlTree(text: string): Tree | undefined {
   try {
-    // The parser's tables have no prototype, so `isDeepStrictEqual` would tell them from equal objects. JSON makes them plain objects.
+    // The parser's objects have no prototype, so `isDeepStrictEqual` finds them unequal to plain objects. A JSON round trip fixes that.
     return JSON.parse(
       JSON.stringify(parse(text, { integersAsBigInt: "asNeeded" }), bigIntAsNumber),
     ) as Tree;
@@ -37,12 +40,14 @@ function bigIntAsNumber(_key: string, value: unknown): unknown {
 export function readDump(text: string): ContainerdDump | undefined {
   const tree = tomlTree(text);
   if (!isTree(tree?.["plugins"])) return undefined;
+  // `version` and `imports` describe the configuration file, and are not settings.
   const all = leavesOf(tree).filter((leaf) => !isAt(leaf, "version") && !isAt(leaf, "imports"));
   const cri = all.flatMap((leaf) => {
     const keys = criKeys(leaf);
     return keys === undefined ? [] : [{ keys, value: leaf.value }];
   });
   return {
+    // `version` is the version of the file's format. containerd 2 writes version 3 or later.
     isSplit: Number(tree["version"]) > 2,
     cri: cri.filter((leaf) => !isUnset(leaf)).flatMap(normalized),
     others: all.filter((leaf) => criKeys(leaf) === undefined),
@@ -54,14 +59,17 @@ function criKeys({ keys: [top, plugin, ...keys] }: Leaf): readonly string[] | un
   if (top !== "plugins") return undefined;
   if (plugin === criPlugins.server || plugin === criPlugins.runtime) return keys;
   if (plugin !== criPlugins.images) return undefined;
-  // The settings of containerd 2's image plugin are moved back to the keys that containerd 1 has for them.
+  // The image plugin's settings get their keys from containerd 1, which has `snapshotKeys` below `containerd`, and `imageKeys` at the top.
   const [first = ""] = keys;
   if (keys.join(".") === "pinned_images.sandbox") return ["sandbox_image"];
   if (snapshotKeys.includes(first)) return ["containerd", first];
   return imageKeys.includes(first) ? keys : undefined;
 }
 
-/** Whether a value stands for "not set". The dump prints all fields of a runtime or a registry that a file names, even the unset ones. */
+/**
+ * Whether a value stands for "not set". The dump prints every field of a configured runtime or registry, and gives the unset fields Go's
+ * zero value, such as "" or 0 (`isZero`).
+ */
 function isUnset(leaf: Leaf): boolean {
   const isOfRuntime = isAt(leaf, "containerd.runtimes");
   // "podsandbox" is the default of a runtime's sandbox mode.
@@ -74,15 +82,16 @@ function isUnset(leaf: Leaf): boolean {
 function normalized(leaf: Leaf): Leaf[] {
   const { keys, value } = leaf;
   if (leafPathOf(leaf) === "cni.bin_dirs" && Array.isArray(value)) {
+    // A list of one directory means the same as the older setting `bin_dir`.
     if (value.length === 1) return [{ keys: ["cni", "bin_dir"], value: String(value[0]) }];
-    // `bin_dir: null` removes the `bin_dir` of our configuration, which containerd would use in place of the list.
+    // kubeadm-ha's own configuration sets `bin_dir`, which containerd would prefer to the list. The value `null` removes that setting.
     return [{ keys: ["cni", "bin_dir"], value: null }, leaf];
   }
   // The keys of a runtime's option are containerd.runtimes.NAME.options.OPTION.
   const isRuntimeOption =
     isAt(leaf, "containerd.runtimes") && keys[3] === "options" && keys.length === 5;
   if (!isRuntimeOption) return [leaf];
-  // containerd ignores the case of these options, and also reads `systemdCgroup`.
+  // containerd ignores the case of runc's options. So `systemdCgroup`, for example, gets the spelling in `runcOptions`: `SystemdCgroup`.
   const name = Object.keys(runcOptions).find(
     (option) => option.toLowerCase() === keys[4]?.toLowerCase(),
   );

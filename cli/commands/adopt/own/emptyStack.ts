@@ -1,4 +1,5 @@
-// Finds the stack whose lost state `kubeadm-ha adopt` is to rebuild, and makes sure that Pulumi knows the stack and has no resources in it.
+// If Pulumi's state of a cluster is lost, `kubeadm-ha adopt` without a host rebuilds it from the stack file and the running hosts. This
+// file finds that stack, and makes sure that Pulumi knows the stack and has no resources in it.
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import path from "node:path";
 
@@ -22,17 +23,21 @@ export interface LostStack {
   readonly project: Project;
   /** The stack's name as Pulumi's commands take it, perhaps with an organization in front. */
   readonly reference: string;
+  /** The stack's name without an organization. */
   readonly name: string;
+  /** The path of the stack file. */
   readonly fileName: string;
 }
 
 /**
- * Finds the stack and its file, without Pulumi. Default: the selected stack, or else the only one with a file.
+ * Finds the stack and its file, without starting Pulumi. The stack is the first of these: `--stack`, the stack in the file name of
+ * `--config-file`, the selected stack, and the project's only stack.
  *
- * @throws Failure
+ * @throws Failure if there is no project or no stack file, or if the program does not use a stack file.
  */
 export function findStack({ stack, configFile }: StackOptions): LostStack {
   const project = projectAt(process.cwd());
+  // The user may have meant the other use of `adopt`, and forgotten to name a host.
   const takeoverAdvice =
     "to take over a cluster that kubeadm-ha has not created, name a control plane";
   if (project === undefined) {
@@ -66,8 +71,8 @@ export function findStack({ stack, configFile }: StackOptions): LostStack {
 /**
  * Creates the stack if Pulumi does not know it, because Pulumi only decrypts the secrets of a stack that exists.
  *
- * @returns "first format" if the stack has a state of version 0.1.0, of which we only use the keys.
- * @throws Failure if it has other resources.
+ * @returns "first format" if kubeadm-ha 0.1.0 has written the stack's state. Such a state is accepted, but only its keys are used.
+ * @throws Failure if the state has any other resources of a cluster, or if a later release of kubeadm-ha has written it.
  */
 export async function ensureEmptyStack(stack: LostStack): Promise<"empty" | "first format"> {
   const { reference } = stack;
@@ -81,7 +86,7 @@ export async function ensureEmptyStack(stack: LostStack): Promise<"empty" | "fir
   const resources = (JSON.parse(exported) as Exported).deployment?.resources ?? [];
   refuseNewerState(resources);
   if (resources.some(({ urn = "" }) => isOfFirstFormat(urn))) return "first format";
-  // A run that has failed at once leaves only Pulumi's own resources, which do not count.
+  // A run that fails at its very start leaves only Pulumi's own resources, such as the stack and providers. These do not count.
   const { length } = resources.filter(({ type }) => !/^pulumi:/.test(type));
   if (length === 0) return "empty";
   throw new Failure(
@@ -93,16 +98,20 @@ export async function ensureEmptyStack(stack: LostStack): Promise<"empty" | "fir
   );
 }
 
+/** The part of the output of `pulumi stack export` that is read here. */
 interface Exported {
   readonly deployment?: {
     readonly resources?: readonly { readonly type: string; readonly urn?: string }[] | null;
   } | null;
 }
 
-/** Runs `pulumi stack init`, and then restores the stack's usual file, because that command rewrites it without its comments. */
+/**
+ * Runs `pulumi stack init`. That command writes Pulumi.<stack>.yaml and drops the user's comments, so this function puts the file back as
+ * it was. With `--config-file`, the stack file (`fileName`) may be another file than that usual one.
+ */
 async function createStack({ project, reference, name, fileName }: LostStack): Promise<void> {
   const { top } = readPulumiYaml(path.resolve(fileName), fileName);
-  // The new stack must use the same provider as the file, or it could not decrypt the file's secrets.
+  // The new stack needs the secrets provider that has encrypted the file. `top` has the file's top-level keys; a salt means a passphrase.
   const provider = top["secretsprovider"] ?? ("encryptionsalt" in top ? "passphrase" : undefined);
   const options = typeof provider === "string" ? [`--secrets-provider=${provider}`] : [];
   const usualFile = fileOfStack(project, name);

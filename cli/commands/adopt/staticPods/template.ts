@@ -4,9 +4,12 @@
 // - any other difference becomes a value: "priority 101" and "priority 100" give "priority {{values.priority}}".
 import type { HostAddress } from "../../../../config/schema/spec";
 
-/** The values of all static pods' placeholders. */
+/**
+ * Collects the texts that the placeholders {{values.NAME}} stand for. One instance serves all static pods, so that each NAME is unique.
+ * In the stack file, a pod's `values` has the default text, and a host's `staticPodValues` has that host's text if it differs.
+ */
 export class PodValues {
-  /** Each control plane's `staticPodValues`, by its name. */
+  /** The `staticPodValues` of each control plane node, by the node's name. */
   readonly ofHosts = new Map<string, Record<string, string>>();
   private readonly names = new Set<string>();
 
@@ -15,8 +18,8 @@ export class PodValues {
   /**
    * Adds a value. A text that more than half of the hosts have becomes the pod's default, which new hosts get too.
    *
-   * @param word the name for the value. It gets a number if it is taken.
-   * @param texts the value's text on each host.
+   * @param word the proposed NAME. If `priority` is taken, the value is called `priority2`.
+   * @param texts the value's text on each host, in the order of `hosts`.
    * @param podValues the pod's `values`, to which the default is added.
    * @returns the value's placeholder.
    */
@@ -37,10 +40,10 @@ export class PodValues {
 }
 
 /**
- * Returns the template from which each host gets its own text again.
+ * Returns one template that gives each host's original text when its placeholders are filled in for that host.
  *
- * @param texts the file's text on each host.
- * @param valueFor makes a placeholder for a difference other than the hosts' names and addresses.
+ * @param texts the file's text on each host, in the order of `hosts`.
+ * @param valueFor records a difference other than the hosts' names and addresses, and returns its placeholder ({@link PodValues.add}).
  */
 export function templateOf(
   texts: readonly string[],
@@ -50,7 +53,7 @@ export function templateOf(
   const withListLines = hosts.map((host, i) =>
     withListsCollapsed((texts[i] ?? "").split("\n"), host, hosts),
   );
-  // A line that all hosts have stays as it is, even if it names one of them.
+  // A line that all hosts have stays as it is, even if it names a host. Otherwise that host alone would get {{host.name}} there.
   const isShared = (line: string): boolean =>
     hosts.length > 1 && withListLines.every((lines) => lines.includes(line));
   const linesPerHost = hosts.map((host, i) =>
@@ -83,7 +86,10 @@ function wordsAndSeparatorsOf(line: string): string[] {
   return line.split(/(\s+|["'=,;])/);
 }
 
-/** Names a value after the last word before it. For a container's variable, that word is in the previous line: `name: X`, `value: 1`. */
+/**
+ * Names a value after the last word before it: "priority 101" gives `priority`. A container's variable has the two lines `name: X` and
+ * `value: 1`, so the word `value:` is skipped, and the name is `X`.
+ */
 function valueNameOf(previousLine: string, startOfLine: string): string {
   const textBefore = `${previousLine} ${startOfLine.replace(/\bvalue:/, "")}`;
   const withoutPlaceholders = textBefore.replace(/\{\{.*?\}\}/g, "");
@@ -117,7 +123,7 @@ export function wordPattern(word: string): RegExp {
 
 /** Replaces a host's name and address with {{KIND.name}} and {{KIND.address}}. The kind is `host`, `each` or `peer`. */
 function withHostPlaceholders(line: string, { name, address }: HostAddress, kind: string): string {
-  // The odd parts are placeholders, in which a host's name might occur.
+  // `split` puts the placeholders that the line already has at the odd indexes. They stay as they are, even for a host called `host`.
   return line
     .split(/(\{\{.*?\}\})/)
     .map((part, i) =>
@@ -130,7 +136,7 @@ function withHostPlaceholders(line: string, { name, address }: HostAddress, kind
     .join("");
 }
 
-/** Matches the label in HAProxy's line `server LABEL {{…}}`. Each server needs another label, so the template uses the Node's name. */
+/** Matches HAProxy's line `server LABEL {{…}}` up to the label. The labels differ from line to line, so a template has the node's name. */
 const serverLine = /^(\s*server\s+)\S+(?=\s+\{\{)/;
 
 /**
@@ -142,7 +148,8 @@ function withListsCollapsed(
   thisHost: HostAddress,
   hosts: readonly HostAddress[],
 ): string[] {
-  // Returns the template's line if the lines from `n` on are the same line once for each member; otherwise `undefined`.
+  // Looks at as many lines as there are `members`, from line `n` on. A member's "form" is the line that names it, with placeholders for its
+  // name and address. If all members have the same form, the lines are a list, and that form is returned; otherwise `undefined`.
   const listLineAt = (
     n: number,
     kind: string,
@@ -160,7 +167,7 @@ function withListsCollapsed(
     });
     const [form = ""] = forms;
     if (form === "" || forms.some((other) => other !== form)) return undefined;
-    // With a single control plane node, only HAProxy's line `server` is known to be a list.
+    // With a single control plane node, every line that names it would look like a list. So only HAProxy's line `server` counts then.
     return hosts.length > 1 || serverLine.test(form) ? form : undefined;
   };
   const peers = hosts.filter((host) => host !== thisHost);
