@@ -41,7 +41,7 @@ export function refuseLossOfEtcd(name: string, state: StackState, settings: Stac
     ),
   );
   const remaining = members.filter((member) => !replaced.includes(member));
-  // `absent` has the members that are not replaced, but are down already. `lostHosts` has the entries with `gone: true`, which `spec` lacks.
+  // `absent` has the remaining members that are down already. `lostHosts` has the entries with `gone: true`, which `spec` lacks.
   const absent = [...settings.lostHosts, ...hostEntriesOf(settings.spec)]
     .filter(({ host }) => host.gone || host.maintenance)
     .map(({ host }) => host.name)

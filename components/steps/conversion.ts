@@ -20,7 +20,7 @@ const turn = {
   ...turnRules,
 };
 
-/** A step's `program` names the shared scripts that are sent along with it. These nodes need that, because they have none of our scripts. */
+/** A step's `program` names the shared scripts that are sent along with it. That is needed because these nodes have none of our scripts. */
 const program = "conversion";
 
 /** The steps of `kubeadm-ha convert`, for nodes that no stack has yet. */

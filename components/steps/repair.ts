@@ -43,7 +43,7 @@ export const repairSteps = defineSteps({
   },
   /**
    * Applies remedies to the host, such as restarting a service. Damaged files are not deleted but moved to another directory (the script
-   * `aside`), which the step prints. `isLong` gives the step an hour, and `disturbs` makes the command confirm its lock on the cluster first.
+   * `aside`), which the step prints. `isLong` gives the step an hour, and `disturbs` makes the command first check its cluster lock.
    */
   repair: {
     program: "role",
@@ -52,7 +52,7 @@ export const repairSteps = defineSteps({
     disturbs: true,
     parameters: {
       ...host,
-      /** The remedies in their order, separated by spaces, such as `restart:kubelet`. With none, the step only notes that a repair began. */
+      /** The remedies in their order, separated by spaces, such as `restart:kubelet`. With none, the step only marks a repair as begun. */
       REMEDIES: required(),
       /** Only runs the remedies' safety checks, and applies no remedy. */
       ONLY_CHECK: optional<"yes">(),

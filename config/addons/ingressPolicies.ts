@@ -193,7 +193,7 @@ function secretPolicy(): object[] {
 
 /** The {@link pathPolicy} for ConfigMaps, from which Traefik reads the CA of a BackendTLSPolicy. */
 function configMapPolicy(): object[] {
-  // A ConfigMap's values are plain text. A value counts as a path if only dots, small letters and digits precede a slash, and it is not PEM.
+  // A ConfigMap's values are plain text. A value is a path if it is not PEM, and only dots, small letters and digits precede a slash.
   return pathPolicy(
     "configmaps",
     ["ca.crt"],

@@ -32,8 +32,8 @@ export function appliedManifests(state: StackState): AppliedManifest[] {
   const { CNI_MANIFEST = "", CNI_CHART = "{}" } = state.applied("addons") ?? {};
   // CNI_CHART describes the pod network's Helm chart in JSON, if it has one. Only the chart's namespace is needed here.
   const chart = JSON.parse(CNI_CHART) as Pick<Addon, "namespace">;
-  const addonsStep = "apply-manifests";
-  const { METRICS_SERVER = "" } = state.applied(addonsStep) ?? {};
+  const manifestsStep = "apply-manifests";
+  const { METRICS_SERVER = "" } = state.applied(manifestsStep) ?? {};
   // The state has a summary of every add-on. `inState` has those add-ons whose whole manifest is in the state, too.
   const { summaries, inState } = appliedAddons(state);
   const all: AppliedManifest[] = [
@@ -44,14 +44,19 @@ export function appliedManifests(state: StackState): AppliedManifest[] {
       manifest: CNI_MANIFEST,
       ...(chart.namespace !== undefined && { namespace: chart.namespace }),
     },
-    { owner: "metrics-server", manager: "kubeadm-ha", step: addonsStep, manifest: METRICS_SERVER },
+    {
+      owner: "metrics-server",
+      manager: "kubeadm-ha",
+      step: manifestsStep,
+      manifest: METRICS_SERVER,
+    },
     ...summaries
       .filter(({ bootstrap }) => !bootstrap)
       .map(({ name, namespace, objects }): AppliedManifest => ({
         owner: "addons",
         addon: name,
         manager: "kubeadm-ha-addons",
-        step: addonsStep,
+        step: manifestsStep,
         objects,
         manifest: inState.find((addon) => addon.name === name)?.manifest,
         ...(namespace !== undefined && { namespace }),

@@ -85,7 +85,7 @@ export class Release {
       ROLE: role,
       CLUSTER_ID: this.released.clusterId,
       ACTION: action,
-      // ADOPT is only set for a host that was adopted from another cluster manager. If the takeover failed before it changed that host,
+      // ADOPT is only set for a host that the stack file lists in `adopt.hosts`. If the takeover failed before it changed that host,
       // there is nothing to hand over, and the script skips the host.
       ADOPT: adoptionDigestOf(this.spec, host.name),
       // The released host needs its own apt source for later upgrades of Kubernetes: the user's mirror, or else the official repository.

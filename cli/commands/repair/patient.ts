@@ -106,7 +106,7 @@ function unfinishedWorkOf(state: StackState, name: string): Patient["unfinished"
   return unfinishedParts.has(name) && lagsBehind() ? "change" : undefined;
 }
 
-/** Whether a run has accepted a snapshot for a restore, and the final step `verify` has not succeeded since. Both store the restore's id. */
+/** Whether a run has accepted a snapshot for a restore, and the step `verify` has not succeeded since. Both store the restore's id. */
 function hasUnverifiedRestore(state: StackState): boolean {
   const restoreId = lastSnapshotParameters(state).RESTORE;
   return restoreId !== undefined && restoreId !== state.applied("verify")?.RESTORED;

@@ -37,7 +37,7 @@ function mayAsk({ spec }: RepairContext, host: string): boolean {
   return hostsOf(spec).some(({ name, maintenance }) => name === host && !maintenance);
 }
 
-/** Lets each member's host check its database and its snapshots, and changes nothing. @param now goes into the proposed `restore.reason`. */
+/** Lets each member's host check its database and its snapshots, and changes nothing. @param now goes into `restore.reason`. */
 export async function inspectMembers(context: RepairContext, now: Date): Promise<WithoutQuorum> {
   const { hosts, patient } = context;
   const answers = await inPool(patient.members, async ({ name, address }): Promise<EtcdCopy[]> => {

@@ -16,7 +16,7 @@ export interface ExpiringCertificate {
 /**
  * Returns the certificates that should have been renewed by now, the most urgent first. Unreadable certificates are left out.
  *
- * @param served the TLS Secrets that Ingresses name, each with its certificate in PEM.
+ * @param served the certificates that Traefik serves for Ingresses, in PEM, each with the name of its Secret.
  */
 export function expiringCertificatesIn(
   served: HostFacts["ingressCertificates"] = [],

@@ -38,7 +38,7 @@ export function projectAt(directory: string): Project | undefined {
   }
   const relativePath = path.relative("", file);
   const { text, top } = readPulumiYaml(file, relativePath);
-  // `top` has the file's top-level keys. In older Pulumi projects, `config` is not a map but a string, with the meaning of `stackConfigDir`.
+  // `top` has the file's top-level keys. In older Pulumi projects, `config` may be a string, which means the same as `stackConfigDir`.
   const { name, config, main, stackConfigDir = config } = top;
   if (typeof name !== "string") throw new Failure(`${relativePath} has no \`name\``);
   const resolvePath = (relative: unknown): string =>

@@ -20,7 +20,7 @@ export function knownSecretsIn(
     resources
       .filter(({ name }) => resourceName.test(name))
       .map(({ inputs: { stdin } }) => parseAssignments(typeof stdin === "string" ? stdin : ""));
-  // A host's step `certificates` gets the backups' credentials, and the files for the control plane. Its `FILES` maps names to contents, for
+  // A host's step `certificates` gets the backups' credentials and the control plane's files. Its `FILES` maps names to contents, for
   // both the public `kubernetes.files` and `secretFiles`. So every file that is not in `kubernetes.files` is secret.
   const backupAndFileSecrets = parametersOfSteps(/-certificates$/).flatMap((parameters) => {
     const credentials = [...parseAssignments(parameters.get("BACKUP_SETTINGS") ?? "")];

@@ -18,7 +18,7 @@ import { header } from "../../text/header";
  * `max_fails=1 fail_timeout=3s` makes nginx avoid a server for 3 s after one failed connection. Waiting for more failures would affect more
  * clients. A longer pause would prolong the outage each time that a cluster's only API server restarts.
  *
- * The API is served on `port`. While the cluster moves to another endpoint, it is also served on the previous endpoint's `formerPort`.
+ * nginx serves the API on `port`. While the cluster moves to another endpoint, it is also served on the previous endpoint's `formerPort`.
  *
  * @param backends the control plane nodes.
  */
@@ -27,7 +27,7 @@ export function nginxConfig(
   backends: readonly HostAddress[],
   forwarded: readonly ForwardedPort[] = [],
 ): string {
-  // This is the limit of each nginx worker process: 8192 connections for the API, plus the limits of all forwarded ports. Those are doubled,
+  // Each nginx worker process gets this limit: 8192 connections for the API, plus the limits of all forwarded ports. Those are doubled,
   // because nginx counts both sides of a connection. The sum is not divided among the processes, because one may get all connections.
   const connections = forwarded.reduce((sum, { maxConnections }) => sum + 2 * maxConnections, 8192);
   const servers = backends.map(
@@ -84,7 +84,7 @@ ${forwarded.map(portBlocks).join("")}}
 }
 
 /**
- * Builds the `upstream` and `server` blocks of a forwarded port. All its connections have the same `$server_port`, so the zone with that key
+ * Builds the `upstream` and `server` blocks of a forwarded port. Its connections have the same `$server_port`, so the zone with that key
  * enforces `maxConnections` for the whole port. `clients`, if set, adds limits for each single client.
  */
 function portBlocks(forwarded: ForwardedPort): string {

@@ -22,7 +22,7 @@ accepts_our_client() {
   first_key_at "$1" --consistency=s >/dev/null
 }
 
-# try_etcd_access CAS CERTIFICATE KEY: tries new credentials, given as PEM texts, and ends the step unless they work with etcd. A running API
+# try_etcd_access CAS CERTIFICATE KEY: tries new credentials, given in PEM, and ends the step unless they work with etcd. A running API
 # server keeps its connections, so without this test wrong credentials would only fail later, and on all control plane nodes at once.
 try_etcd_access() {
   # The endpoints are sorted into `accepting` and `failing` by the new credentials. `lost` has the failing ones that accept the old ones.

@@ -19,8 +19,8 @@ leave_host() {
   rm -f "$OWN_METRICS/kubeadm-ha.prom"
   run_logged systemctl daemon-reload
   # Three things stay in $LIBRARY: the script `run`, which now refuses all steps; keepalived's check of the load balancer; and the guards.
-  # Our etcdctl is deleted here, before remove_our_state deletes its keys. If the release is repeated, it skips the cleanup of etcd on a
-  # host that lacks either.
+  # Our etcdctl is deleted here too, before remove_our_state deletes its client key. If the release is repeated, the missing etcdctl
+  # tells remove_etcd_records that etcd has been cleaned already.
   find -H "$LIBRARY" -mindepth 1 ! -path "$SCRIPTS" ! -path "$SCRIPTS/run" ! -path "$LIBRARY/check-load-balancer" \
     ! -path "$LIBRARY/guard-*" -delete
   remove_our_state
@@ -36,7 +36,7 @@ keep_inotify_limits() {
   local limit now text
   [[ -f $SYSCTLS ]] || return 0
   text=$(<"$SYSCTLS")
-  # Each limit is `NAME=VALUE`. A limit that the file already sets is skipped. If the kernel's present value is higher, that value is written.
+  # Each limit is `NAME=VALUE`. A limit that the file already sets is skipped. If the kernel has a higher value now, that value is written.
   for limit in "${INOTIFY_LIMITS[@]}"; do
     [[ $text != *"${limit%=*}="* ]] || continue
     now=$(sysctl -n "${limit%=*}" | as_number)

@@ -20,7 +20,7 @@ export interface ContainerdDump {
   readonly others: readonly Leaf[];
 }
 
-/** Parses TOML. Invalid text gives `undefined`. The parser's error is dropped, because it would quote the text, which may have passwords. */
+/** Parses TOML. Invalid text gives `undefined`. The parser's error is dropped: it would quote the text, which may have passwords. */
 export function tomlTree(text: string): Tree | undefined {
   try {
     // The parser's objects have no prototype, so `isDeepStrictEqual` finds them unequal to plain objects. A JSON round trip fixes that.

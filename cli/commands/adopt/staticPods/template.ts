@@ -136,7 +136,7 @@ function withHostPlaceholders(line: string, { name, address }: HostAddress, kind
     .join("");
 }
 
-/** Matches HAProxy's line `server LABEL {{…}}` up to the label. The labels differ from line to line, so a template has the node's name. */
+/** Matches HAProxy's line `server LABEL {{…}}` up to the label. Each server needs its own label, so a template uses the node's name. */
 const serverLine = /^(\s*server\s+)\S+(?=\s+\{\{)/;
 
 /**
