@@ -55,10 +55,10 @@ export async function gatherForPulumi(
     return size !== undefined && (recordedSize === undefined || recordedSize === size);
   };
   const pack = async (name: string, tarArguments: string[] | Promise<string[]>): Promise<void> => {
-    const anonymous = ["--owner=0", "--group=0", "--numeric-owner"];
+    const ownedByRoot = ["--owner=0", "--group=0", "--numeric-owner"];
     const packing = Promise.resolve(tarArguments).then((args) =>
       writeAtomically(path.resolve(directory, name), (to) =>
-        run("tar", ["-czf", to, ...anonymous, ...args]),
+        run("tar", ["-czf", to, ...ownedByRoot, ...args]),
       ),
     );
     await withProgress(`packing ${name}`, packing);
@@ -81,11 +81,17 @@ export async function gatherForPulumi(
     plugins.set(file, { name, version, file });
   }
   // The project is packed last: its archive always has the same name, so replacing it invalidates the previous bundle's manifest.
-  const members = packageFiles.filter((name) => existsSync(path.join(root, name)));
+  const presentPackageFiles = packageFiles.filter((name) => existsSync(path.join(root, name)));
   const project = `${layout.pulumi}/project.tar.gz`;
   const isStale = installation !== previous?.pulumi.installation;
   if (isStale || !hasArchive(project))
-    await pack(project, ["-C", root, "--exclude=node_modules/.cache", ...members, "node_modules"]);
+    await pack(project, [
+      "-C",
+      root,
+      "--exclude=node_modules/.cache",
+      ...presentPackageFiles,
+      "node_modules",
+    ]);
   return {
     platform,
     project,

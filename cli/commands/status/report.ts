@@ -33,7 +33,7 @@ export async function report(
 ): Promise<{ readonly text: string; readonly state: Status["state"] }> {
   const stack = await readStack(options, chosen);
   const hosts = new StackHosts(stack);
-  const looking = waitForHealth(stack, hosts, Date.now() + wait, {
+  const healthCheck = waitForHealth(stack, hosts, Date.now() + wait, {
     lastRun: true,
     probe: options.probe === true,
     waiting: { allWorkers: options.allWorkers === true },
@@ -42,7 +42,9 @@ export async function report(
   // Without --wait and --probe, nothing goes to standard error, because scheduled jobs report whatever is written there.
   const progressText =
     wait > 0 ? "waiting until the cluster is healthy" : options.probe && "running test pods";
-  const status = await (progressText === undefined ? looking : withProgress(progressText, looking));
+  const status = await (progressText === undefined
+    ? healthCheck
+    : withProgress(progressText, healthCheck));
   return { text: formatStatus(status, options), state: status.state };
 }
 

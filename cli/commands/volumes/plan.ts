@@ -57,14 +57,14 @@ export async function planMove(
   const toCopy = volumes.filter((_, i) => sourceStates[i]?.some(isUnsent));
   const sent = volumes.filter((volume) => !toCopy.includes(volume));
   const handedOver = volumes.filter((_, i) => sourceStates[i]?.includes(`sent-to-${to}`));
-  const places =
+  const targetDirectories =
     to === undefined || sent.length === 0
       ? []
       : await site.directories.look(
           to,
           sent.map(({ targetPath }) => targetPath),
         );
-  const targetStates = places.map(({ copies }) => copies);
+  const targetStates = targetDirectories.map(({ copies }) => copies);
   await requireSentOnTarget(site, { from, to, sent, handedOver, targetStates, recorded });
   const isLiveOnTarget = targetStates.flat().includes("live");
   // If the user has deleted a claim meanwhile, the move must be called off, unless the target has already taken over.
@@ -126,14 +126,14 @@ async function directoryStatesOnSource(
   // A source that has left the stack file is not contacted, and counts as having nothing.
   if (!site.hasNode(from)) return [];
   const paths = volumes.map(({ path }) => path);
-  const places = await site.directories.look(from, paths).catch(asFailure);
-  if (places instanceof Failure) {
+  const directories = await site.directories.look(from, paths).catch(asFailure);
+  if (directories instanceof Failure) {
     const isBoundToTarget =
       recorded && volumes.some(({ claim }) => isBoundTo(inventory, recorded.to, claim));
     if (isBoundToTarget) return [];
-    throw places;
+    throw directories;
   }
-  for (const [i, { copies, disk }] of places.entries()) {
+  for (const [i, { copies, disk }] of directories.entries()) {
     if (disk.isMissing)
       throw new Failure("the disk for its volumes is not mounted", { host: from, fix: "mount it" });
     if (copies.includes("live") && copies.includes("outgoing"))
@@ -142,7 +142,7 @@ async function directoryStatesOnSource(
         fix: "move that directory away, and try again; the data are beside it, in the directory whose name ends with .outgoing",
       });
   }
-  return places.map(({ copies }) => copies);
+  return directories.map(({ copies }) => copies);
 }
 
 interface SentVolumes {

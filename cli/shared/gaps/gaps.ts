@@ -54,8 +54,8 @@ interface AskedHost extends Pick<HostDownloads, "images" | "archives"> {
 }
 
 /** Asks each host which packages it would install. Then one host of each architecture checks the files and images for all of them. */
-export function findGaps(site: GapSearchInput): Promise<Gap[]> {
-  return new GapSearch(site).run();
+export function findGaps(input: GapSearchInput): Promise<Gap[]> {
+  return new GapSearch(input).run();
 }
 
 /** One search, which collects its gaps in the order in which it finds them. */

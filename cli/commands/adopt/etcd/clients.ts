@@ -72,12 +72,12 @@ export function endpointsOf(clients: readonly Client[]): string[] {
 /** The addresses behind each API server's endpoints, as its host resolves them. A name without an address stays as it is. */
 export async function addressesBehind(clients: readonly Client[]): Promise<string[]> {
   const all = await forAllHosts(clients, async ({ host, endpoints }) => {
-    const hosts = endpoints.map((url) => new URL(url).hostname);
-    const names = hosts.filter((hostname) => !isIPv4(hostname)).join(" ");
+    const hostnames = endpoints.map((url) => new URL(url).hostname);
+    const names = hostnames.filter((hostname) => !isIPv4(hostname)).join(" ");
     const printed = names === "" ? "" : await host.inspect("resolve-names", { NAMES: names });
     // The script prints a line `NAME ADDRESS` for each address. A host that is an IPv4 address has no line, and stays as it is.
     const lines = printed.split("\n").map((line) => line.split(" "));
-    return hosts.flatMap((hostname) => {
+    return hostnames.flatMap((hostname) => {
       const found = lines.flatMap(([name, address = ""]) => (name === hostname ? [address] : []));
       return found.length > 0 ? found : [hostname];
     });
