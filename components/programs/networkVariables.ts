@@ -1,4 +1,5 @@
-// Gives two shell scripts the names of what the known pod networks leave on a host (interfaces, chains, files), as arrays of bash.
+// Generates bash arrays with the names of what the known pod networks leave on a host (interfaces, iptables chains, files). The arrays are
+// appended to two shell scripts, which look for these things or remove them. `Footprint` in network/footprints.ts explains each list.
 import { networkDaemons, type NetworkDaemon } from "../network/daemons";
 import { footprints, type Footprint } from "../network/footprints";
 import { shellQuote } from "../text/assignments";
@@ -15,16 +16,20 @@ const daemonName = ({ daemonSet }: NetworkDaemon): string =>
  */
 const arraysByScript: Readonly<Record<string, Readonly<Record<string, readonly string[]>>>> = {
   "pod-networks": {
+    // A "network daemon" is the DaemonSet of a pod network, as `namespace/name`.
     NETWORK_DAEMONS: networkDaemons.map(daemonName),
+    // Steps leave these DaemonSets alone, unless kubeadm-ha's annotation shows that it has installed them.
     NETWORK_DAEMONS_LEFT_TO_USER: networkDaemons
       .filter((daemon) => daemon.leftToUser)
       .map(daemonName),
+    // These are the API paths that list the pods of each DaemonSet.
     NETWORK_POD_LISTS: networkDaemons.map(
       ({ daemonSet: { namespace, selector } }) =>
         `${namespace}/pods?labelSelector=${encodeURIComponent(selector)}`,
     ),
     NETWORK_LINKS: ofAllNetworks("links"),
     NETWORK_FILTER_PREFIXES: ofAllNetworks("filterPrefixes"),
+    // Pins are the files below /sys/fs/bpf that keep BPF programs alive.
     NETWORK_PINS: ofAllNetworks("pins"),
     NETWORK_ADDRESS_FOLDERS: ofAllNetworks("addressFolders", "runFolder"),
     NETWORK_FOLDERS: ofAllNetworks("folders"),
@@ -35,7 +40,7 @@ const arraysByScript: Readonly<Record<string, Readonly<Record<string, readonly s
     NETWORK_TABLES: ofAllNetworks("tables"),
   },
   "former-network": {
-    // The first two arrays have a single element, the alternatives of a pattern.
+    // Each of the first two arrays has a single element: a regular expression such as `cni0|cilium_host`.
     FORMER_LINKS: [ofAllNetworks("links").join("|")],
     FORMER_CHAINS: [ofAllNetworks("chainPrefixes").join("|")],
     FORMER_PATHS: ofAllNetworks("runFolder", "pins", "lastingPins"),
@@ -43,8 +48,9 @@ const arraysByScript: Readonly<Record<string, Readonly<Record<string, readonly s
 };
 
 /**
- * Returns the lines of bash to append to a script, which are empty for most scripts. The arrays cannot be parameters: a teardown gets
- * its parameters from a state that may be older than the host's scripts, and systemd runs some steps without Pulumi.
+ * Returns the lines of bash to append to a script, which are empty for most scripts. The arrays are part of the script, and not parameters
+ * of a step, for two reasons. A teardown gets its parameters from Pulumi's state, which may be older than the host's scripts. And systemd
+ * runs some steps without Pulumi.
  */
 export function networkVariables(script: string): string {
   return Object.entries(arraysByScript[script] ?? {})

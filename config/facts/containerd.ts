@@ -1,10 +1,10 @@
-// How containerd 1 and 2 differ. Users write `containerd.settings` with the keys of containerd 1, and these lists say to which plugin
-// each key belongs in containerd 2.
+// How containerd 1 and 2 differ, and which version Kubernetes needs. Users write `containerd.settings` with the keys of containerd 1. The
+// lists below say to which plugin each key belongs in containerd 2. A key that is in none of the lists belongs to the runtime plugin.
 import { minor as minorOf } from "semver";
 
 /**
- * containerd 2 has split the CRI plugin's section of its configuration. These are the three plugins; containerd 1 has all their
- * settings in the first.
+ * The names of the three plugins among which containerd 2 divides the CRI settings. containerd 1 has all those settings under the name
+ * `server`.
  */
 export const criPlugins = {
   server: "io.containerd.grpc.v1.cri",
@@ -12,7 +12,7 @@ export const criPlugins = {
   images: "io.containerd.cri.v1.images",
 } as const;
 
-/** The settings that containerd 2 has left with the server plugin. A setting in none of these lists belongs to the runtime plugin. */
+/** The settings that containerd 2 has left with the server plugin. */
 export const serverKeys: readonly string[] = [
   "disable_tcp_service",
   "stream_server_address",
@@ -40,7 +40,7 @@ export const newImageKeys: readonly string[] = [
   "runtime_platforms",
 ];
 
-/** The settings that have moved from the table `containerd` to the plugin for images. */
+/** The snapshotter's settings. containerd 1 has them in the CRI plugin's subtable `containerd`, and containerd 2 in the plugin for images. */
 export const snapshotKeys: readonly string[] = [
   "snapshotter",
   "disable_snapshot_annotations",
@@ -56,8 +56,8 @@ export function lowestContainerdFor(kubernetesVersion: string): string | undefin
 }
 
 /**
- * The version of the package `containerd`, by "ID VERSION_ID" of /etc/os-release, for the distributions whose updates keep that version.
- * The hosts' scripts have the same table in `distributions_containerd`.
+ * The version of containerd that a distribution's own package has. The key is "ID VERSION_ID" of /etc/os-release. Only distributions whose
+ * updates stay with that version are listed. The shell function `distributions_containerd` has the same table for the hosts.
  */
 export const distributionsContainerd: ReadonlyMap<string, string> = new Map([
   ["debian 12", "1.6"],

@@ -1,5 +1,5 @@
-// Packs into a bundle what the machine that runs Pulumi needs at a site without internet access: the project's npm packages, and the
-// Pulumi plugins that these packages name. `kubeadm-ha bundle unpack` installs the plugins there.
+// A bundle is a directory with everything that a site without internet access needs for a cluster. This file adds the part for the machine
+// that runs Pulumi: the project's npm packages, and their Pulumi plugins. `kubeadm-ha bundle unpack` installs the plugins at the site.
 import { createHash } from "node:crypto";
 import { existsSync, readdirSync, realpathSync } from "node:fs";
 import { homedir } from "node:os";
@@ -20,9 +20,10 @@ import { run } from "./programs";
 /** This machine's platform. Plugins, and some npm packages, only run on the platform that they were installed for. */
 export const platform = `${process.platform}-${process.arch}`;
 
-/** The files that say what node_modules has. */
+/** package.json and the lock files, which describe the contents of node_modules. */
 const packageFiles = ["package.json", "package-lock.json", "pnpm-lock.yaml", "yarn.lock"];
 
+/** The fields of a package.json that matter here. A package that needs a Pulumi plugin has `pulumi.resource: true`. */
 const npmPackage = z.object({
   name: z.string(),
   version: z.string(),
@@ -38,9 +39,12 @@ const npmPackage = z.object({
 type NpmPackage = z.output<typeof npmPackage>;
 
 /**
- * Packs the project's packages and the plugins, unless the bundle has them. They are archives, to keep links and modes on any file system.
+ * Packs the project's packages and each plugin into the bundle, as tar archives, which keep links and modes on any file system.
  *
- * @param hasCharts whether the machine will need Helm.
+ * @param directory the bundle's directory.
+ * @param hasCharts whether the stack has Helm charts, so that the machine will need Helm.
+ * @param previous the manifest (the table of contents) of an earlier bundle in this directory, whose archives are reused.
+ * @returns the section `pulumi` of the new manifest.
  * @throws Failure
  */
 export async function gatherForPulumi(
@@ -48,7 +52,7 @@ export async function gatherForPulumi(
   hasCharts: boolean,
   previous: Manifest | undefined,
 ): Promise<Manifest["pulumi"]> {
-  // The bundle's archive stays, unless its size differs from the size in the previous manifest.
+  // An existing archive is reused, unless the previous manifest records another size for it.
   const hasArchive = (name: string): boolean => {
     const size = sizeOf(path.resolve(directory, name));
     const recordedSize = previous?.files[name]?.bytes;
@@ -68,7 +72,7 @@ export async function gatherForPulumi(
   const packages = packagesIn(path.join(root, "node_modules"));
   const plugins = new Map<string, Manifest["pulumi"]["plugins"][number]>();
   for (const { pulumi, ...npm } of packages) {
-    // A package that needs a plugin says so in its package.json. The plugin's name defaults to "command" for @pulumi/command.
+    // The plugin's name defaults to the package's name without its scope: "command" for @pulumi/command.
     if (pulumi?.resource !== true) continue;
     const { name = npm.name.replace(/.*\//, ""), version = npm.version, server } = pulumi;
     const file = `${layout.pulumi}/plugin-${name}-${version}-${platform}.tar.gz`;
@@ -80,7 +84,7 @@ export async function gatherForPulumi(
       );
     plugins.set(file, { name, version, file });
   }
-  // The project is packed last: its archive always has the same name, so replacing it invalidates the previous bundle's manifest.
+  // The project's archive is packed last. It always has the same name, so the previous manifest is wrong as soon as it is replaced.
   const presentPackageFiles = packageFiles.filter((name) => existsSync(path.join(root, name)));
   const project = `${layout.pulumi}/project.tar.gz`;
   const isStale = installation !== previous?.pulumi.installation;
@@ -110,11 +114,12 @@ export async function gatherForPulumi(
   };
 }
 
-/** The directory whose node_modules has kubeadm-ha, or the clone of kubeadm-ha if that is the project. */
+/** Returns the project's directory: the one whose node_modules has kubeadm-ha, or a clone of kubeadm-ha that is used as the project. */
 function projectRoot(): string {
   const installed = path.resolve(installedPackage() ?? "");
   const parent = path.dirname(installed);
   const isInNodeModules = path.basename(parent) === "node_modules";
+  // `packageDirectory` is the directory of the copy of kubeadm-ha that runs this command.
   const isRunningClone = installed === packageDirectory && !isInNodeModules;
   if (isRunningClone) return installed;
   // A link that leads out of node_modules, as `npm link` makes one, would point to nothing at the site.
@@ -128,7 +133,7 @@ function projectRoot(): string {
   );
 }
 
-/** A digest that changes whenever an installation changes a package. @throws Failure if one of the files has a URL with a login. */
+/** Hashes the files that an installation of packages changes. @throws Failure if one of them has a URL with a login. */
 function installationDigestOf(root: string): string {
   const hash = createHash("sha256").update(platform);
   for (const name of [...packageFiles, "node_modules/.package-lock.json"]) {
@@ -150,7 +155,7 @@ function packagesIn(directory: string): NpmPackage[] {
   return readdirSync(directory, { withFileTypes: true }).flatMap((entry) => {
     const child = path.join(directory, entry.name);
     if (!entry.isDirectory()) return [];
-    // A scope such as @pulumi holds packages. A name in pnpm's store, such as @pulumi+command@1.0.0, is no scope.
+    // `.pnpm` and scopes such as `@pulumi` only group packages. A name with `+`, such as `@pulumi+command@1.0.0` in `.pnpm`, is no scope.
     const isGroup = entry.name === ".pnpm" || /^@[^+]*$/.test(entry.name);
     if (isGroup) return packagesIn(child);
     const text = readLocalFile(path.join(child, "package.json")) ?? "null";

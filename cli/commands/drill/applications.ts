@@ -1,6 +1,7 @@
-// Measures what applications notice when `kubeadm-ha drill node` disconnects a node on purpose. On a control plane node, the step
-// `watch-drill` runs test clients against test pods. One test application, "the single replica", has its only pod on the node that fails.
-// This file evaluates the clients' attempts.
+// Measures what applications notice when `kubeadm-ha drill node` disconnects a node on purpose. During the drill, the step `watch-drill`
+// runs on a control plane node, and lets test clients call test pods again and again. This file builds the step's parameters, and evaluates
+// the clients' attempts. One test application, "the single replica", has its only pod on the disconnected node.
+// The end of the file lists the user's own applications that have all their pods on one node.
 import { smokeTestParameters } from "../../../components/render/kubernetes/smokeTest";
 import type { Values } from "../../../components/steps/steps";
 import { forwardedPortsOf } from "../../../config/facts/forwardedPorts";
@@ -8,7 +9,7 @@ import { endpointOf } from "../../../config/facts/topology";
 import type { Spec } from "../../../config/schema/spec";
 import { indentedTable } from "../../shared/terminal/table";
 
-/** An attempt of a client. Times are milliseconds by the clock of the host that watches. */
+/** One request of a test client. Times are milliseconds by the clock of the host that runs `watch-drill`. */
 interface ClientAttempt {
   /** What the client has tried to reach: `dns`, `service`, `replica` or `ingress`. */
   readonly kind: string;
@@ -21,15 +22,15 @@ interface ClientAttempt {
 export interface ApplicationCosts {
   /** How many DNS queries have failed, out of how many, and for how long. */
   readonly dns: { readonly failed: number; readonly asked: number; readonly seconds: number };
-  /** For how long connections to a Service have failed, although another of its pods lived. */
+  /** For how long connections to a Service have failed, although the Service still had a pod on another node. */
   readonly service: number;
   /** After how long the test application with a single replica answered again; `undefined` if it did not. */
   readonly replica: number | undefined;
-  /** For how long the worst open connection has hung; `undefined` if no client has reached the ingress. */
+  /** The longest wait on an open connection through the ingress; `undefined` if no client has reached the ingress. */
   readonly ingress: number | undefined;
 }
 
-/** Enough connections that the load balancer gives each node some, and few enough for a shell. */
+/** How many connections the step keeps open: enough that the load balancer gives each node some, but no more than a script can handle. */
 const ingressConnections = { perNode: 2, most: 60 };
 
 /** Returns the parameters with which `watch-drill` begins to watch a node for so many seconds. */
@@ -45,8 +46,8 @@ export function watchValues(spec: Spec, node: string, seconds: number): Values<"
 }
 
 /**
- * Evaluates the step's lines `KIND BEGIN END ok|failed`, one for each attempt. The fault is taken to begin with the single replica's
- * longest outage, so the clocks of different hosts need not agree.
+ * Evaluates the step's lines `KIND BEGIN END ok|failed`, one for each attempt. The start of the single replica's longest outage counts as
+ * the moment when the node was disconnected ("the fault"). That way, all times come from one host's clock.
  */
 export function costsIn(printed: string): ApplicationCosts {
   const attempts = [...printed.matchAll(/^(\w+) (\d+) (\d+) (ok|failed)$/gm)].map(
@@ -110,7 +111,7 @@ export function costLines({ dns, service, replica, ingress }: ApplicationCosts):
   return indentedTable(rows);
 }
 
-/** An application whose Ready pods are all on one node. */
+/** An application whose Ready pods are all on one node, so that the loss of that node interrupts it. */
 export interface CrowdedApplication {
   readonly node: string;
   /** `NAMESPACE/KIND.GROUP/NAME`. */

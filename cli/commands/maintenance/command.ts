@@ -27,6 +27,7 @@ interface Options extends StackOptions, TurnOptions, DryRunOptions, YesOption {
   readonly reboot: "needed" | "always";
 }
 
+/** The name under which this command locks the hosts and takes nodes out of service. */
 const caller = "kubeadm-ha maintenance";
 
 /** `kubeadm-ha maintenance`. */
@@ -68,9 +69,10 @@ async function run(names: string[], options: Options): Promise<void> {
   const { spec } = stack.settings;
   if (options.dryRun !== true) {
     const question = questionOf(spec, names, options);
+    // Without a terminal, as in a pipeline, the command goes on without asking.
     await confirm({ cluster: spec, question, yes: options.yes, withoutTerminal: "go on" });
   }
-  // The second argument is what the user is told after Ctrl-C.
+  // `StackHosts` runs steps on the hosts over SSH. Its second argument is the message that the user gets after Ctrl-C.
   const hosts = new StackHosts(
     stack,
     "stopped; a host may be out of service. The next `kubeadm-ha maintenance` returns it to service\n",
@@ -82,6 +84,7 @@ async function run(names: string[], options: Options): Promise<void> {
   };
   // The rules say which applications a drain may interrupt. `--may-interrupt` and `--emergency` loosen those of the stack file.
   const rules = withOverrides(turnRulesOf(spec), options);
+  // `turns` drains a node and returns it to service, with the same steps as `pulumi up`.
   const turns = new NodeTurns(spec, hosts, caller, rules, print);
   if (options.dryRun !== true) {
     await hosts.lock(caller);
@@ -93,8 +96,9 @@ async function run(names: string[], options: Options): Promise<void> {
   if (isBlocked(preview)) process.exitCode = 1;
 }
 
-/** Words the confirmation. @throws Failure for a name that no host has, so that the user is not asked to confirm it first. */
+/** Builds the question for `confirm`. @throws Failure for an unknown host name, before the user is asked to confirm anything. */
 function questionOf(spec: Spec, names: readonly string[], { reboot }: Options): string {
+  // `maintainedHostsOf` leaves out the hosts with `maintenance: true`. The list names at most 10 hosts.
   const hosts = formatList(
     chosenHosts(maintainedHostsOf(spec), names).map(({ name }) => name),
     10,

@@ -12,25 +12,27 @@ export interface EtcdCopy {
   readonly revision: string;
 }
 
-/** The stack file's section `restore`. */
+/** The section `restore` that the repair suggests for the stack file, to restore etcd from one of the copies. */
 export interface RestoreSection {
   readonly from: string;
   readonly host: string;
   readonly reason: string;
 }
 
-/** What `kubeadm-ha repair --json` prints. The repair fills it while it works, so a failure keeps what has happened before. */
+/** What `kubeadm-ha repair --json` prints. The repair fills it in as it works, so a failed repair still reports what it has done. */
 export interface RepairReport {
   readonly host: string;
   /** `planned` is the result of a dry run that has found something to do. */
   state: "healthy" | "planned" | "repaired" | "failed";
+  /** What the diagnosis of the host has found. */
   readonly findings: Finding[];
   /** What `kubeadm-ha drift` shows for the host, without the diffs. */
   readonly differences: Omit<Difference, "diff">[];
+  /** The planned actions in their order, each with its description for the user, and whether it was carried out. */
   readonly actions: { readonly name: string; readonly text: string; done: boolean }[];
   /** The pods whose `emptyDir` the kubelet deletes when it works again, as `namespace/name`. */
   lostEmptyDirs: readonly string[];
-  /** The directories on the host that have the files which repairs have put aside. */
+  /** The directories on the host into which repairs have moved files instead of deleting them. */
   readonly putAside: string[];
   /** Only there if etcd has no quorum. `restore` is `null` if no host has intact data. */
   withoutQuorum?: {
@@ -40,7 +42,7 @@ export interface RepairReport {
   failure: { readonly problem: string; readonly fix: string | null } | null;
 }
 
-/** The report of a repair that has not begun. */
+/** Returns the report with which a repair begins. Its state is `failed` until the repair sets another. */
 export function emptyReport(host: string): RepairReport {
   return {
     host,

@@ -1,5 +1,6 @@
 // The rules with which `kubeadm-ha status` finds problems in what the hosts have reported (`Observations`). clusterProblems.ts has the
-// meaning of each problem. A part that is too slow to answer counts neither as up nor as down.
+// meaning of each problem. A "part" is one load balancer, API server, etcd member or node. A part that is too slow to answer counts neither
+// as up nor as down. `answers` has each host's report or failure, and `factsOf(answers, name)` returns the report of one host.
 //
 // A rule is silent about what another problem explains. For example, if a stacked etcd member is down, the API server beside it is not
 // reported, and neither is its Node.
@@ -50,7 +51,7 @@ export interface Problem {
   readonly runbook: string;
 }
 
-/** Why an etcd member does not count toward quorum, by its role. */
+/** Why an etcd member does not count toward quorum, by the role that its host reports. `silent` means that the member has not answered. */
 const withoutVote: Readonly<Record<string, string>> = {
   silent: "does not answer",
   learner: "is a learner, which has no vote",
@@ -60,7 +61,7 @@ const withoutVote: Readonly<Record<string, string>> = {
 const hasAnswered = (part: Part): boolean => isUp(part) || isDown(part);
 const mayWork = (part: Part): boolean => isUp(part) || isTooSlow(part);
 
-/** For each problem, a function that returns its messages. What only follows from another problem is left out. */
+/** The rule of each problem: a function that returns one message for each occurrence, and none if the cluster does not have the problem. */
 const rules: Readonly<Record<ClusterProblem, (seen: Observations) => readonly string[]>> = {
   ApiUnavailable({ spec, cluster }) {
     if (!isApiDown(cluster)) return [];
@@ -79,6 +80,7 @@ const rules: Readonly<Record<ClusterProblem, (seen: Observations) => readonly st
     }),
   LoadBalancerDown: ({ spec, answers, cluster }) =>
     cluster.loadBalancers.filter(isDown).map(({ name }) => {
+      // `loadBalancer.answers` says whether HAProxy or nginx answers on that host.
       const { loadBalancer } = factsOf(answers, name);
       if (!loadBalancer?.answers) return `${spec.loadBalancer.kind} does not answer on ${name}`;
       if (!loadBalancer.keepalived)
@@ -90,7 +92,7 @@ const rules: Readonly<Record<ClusterProblem, (seen: Observations) => readonly st
     const virtualIp = managedLoadBalancerOf(spec)?.virtualIp;
     if (virtualIp === undefined || loadBalancers.some(({ hasVirtualIp }) => hasVirtualIp))
       return [];
-    // A load balancer that has not answered may have the address, unless the API is down too.
+    // The virtual IP may be on a load balancer that has not answered. But then the API would answer, or that load balancer would be slow.
     const nobodyServesAddress = isApiDown(cluster) && !loadBalancers.some(isTooSlow);
     const isCertain = loadBalancers.every(hasAnswered) || nobodyServesAddress;
     return isCertain ? [`no load balancer has the virtual IP ${virtualIp}`] : [];
@@ -103,6 +105,7 @@ const rules: Readonly<Record<ClusterProblem, (seen: Observations) => readonly st
   },
   LoadBalancerServerDown: ({ answers, cluster }) =>
     cluster.loadBalancers.filter(isUp).flatMap(({ name }) => {
+      // `down` names the API servers that this load balancer considers down. Only those that are in fact ready are reported.
       const down = factsOf(answers, name).loadBalancer?.down ?? [];
       const missed = cluster.apiServers.filter(
         (server) => isUp(server) && down.includes(server.name),
@@ -128,10 +131,11 @@ const rules: Readonly<Record<ClusterProblem, (seen: Observations) => readonly st
   EtcdMemberDown(seen) {
     const { spec, answers, cluster } = seen;
     if (spec.etcd.topology === "existing") return stuckMembersIn(seen).map(({ text }) => text);
-    // Without quorum, EtcdNoMajority speaks for all members.
+    // Without quorum, only EtcdNoMajority is reported, and not each member.
     if (lacksQuorum(cluster)) return [];
     return cluster.etcd.filter(isDown).map((member) => {
       const role = factsOf(answers, member.name).etcd?.role ?? "silent";
+      // `takenOutNote` adds whether a guard has taken the member out of service, and why.
       return `the etcd member on ${member.name} ${withoutVote[role] ?? ""}${takenOutNote(seen, member)}${quorumWarning(cluster)}`;
     });
   },
@@ -167,6 +171,7 @@ const rules: Readonly<Record<ClusterProblem, (seen: Observations) => readonly st
   },
   ApiServiceUnavailable: unavailableApiServices,
   IngressUnsafe: ({ readings }) => readings.unsafeIngresses ?? [],
+  // `waiting` has the hosts' answers about pending updates. With them, each host says whether containerd's drop-in files are right.
   ContainerdDropInConflict: ({ waiting }) =>
     (waiting?.hosts ?? []).flatMap(({ name, dropInProblem }) =>
       dropInProblem === undefined ? [] : [`${name}: ${dropInProblem}`],
@@ -196,6 +201,7 @@ const rules: Readonly<Record<ClusterProblem, (seen: Observations) => readonly st
     const ago = duration(Math.max(0, now.getTime() - lastRun.ended.getTime()));
     return [`\`pulumi ${lastRun.command}\` failed ${ago} ago`];
   },
+  // `probe` is the result of the smoke test, if that has run.
   ProbeFailed: ({ probe }) => (probe?.failure == null ? [] : [probe.failure]),
   StatusIncomplete: (seen) => [...slowAnswerTexts(seen), ...uncheckedTexts(seen)],
 };
@@ -219,7 +225,7 @@ function serversDownDespiteEtcd(seen: Observations): readonly string[] {
     .map((server) => `the API server on ${server.name} is not ready${takenOutNote(seen, server)}`);
 }
 
-/** Reports that an etcd which the user manages serves nobody. Its members are not asked, so only the API servers can show that. */
+/** Reports the outage of an etcd that the user manages. `status` does not ask its members, and infers the outage from the API servers. */
 function existingEtcdOutage(seen: Observations): readonly string[] {
   const cutOff = serversLackingExistingEtcd(seen);
   if (cutOff.length === 0 || seen.cluster.apiServers.some(mayWork)) return [];
@@ -233,7 +239,7 @@ function serversDownWithExistingEtcd(seen: Observations): readonly string[] {
   const { apiServers } = seen.cluster;
   const cutOff = serversLackingExistingEtcd(seen);
   const anyMayWork = apiServers.some(mayWork);
-  // If no API server is ready, EtcdNoMajority names the servers that only lack etcd.
+  // If all API servers are down, those that only lack etcd are left to EtcdNoMajority.
   const down = apiServers.filter(
     (server) => isDown(server) && (anyMayWork || !cutOff.includes(server)),
   );
@@ -258,7 +264,7 @@ function slowAnswerTexts({ spec, answers, cluster }: Observations): readonly str
   return slow.map((what) => `${what} has not answered in time`);
 }
 
-/** Names what could not be read, with a fix if the hosts' scripts are too old for it. */
+/** Names what could not be read. If a host has the scripts of an older kubeadm-ha, the message adds how to update them. */
 function uncheckedTexts({ answers, unchecked }: Observations): readonly string[] {
   if (unchecked.length === 0) return [];
   // The current scripts print both of these fields or neither, so a host with only `waitingPods` has older scripts.
@@ -279,7 +285,7 @@ function serversLackingExistingEtcd({ spec, answers, cluster }: Observations): r
   );
 }
 
-/** Whether nothing shows that etcd has a leader, and the members that may work are too few for a quorum. */
+/** Whether etcd has lost quorum: the API does not answer, no member is up, and too few members are merely slow to form a quorum. */
 function lacksQuorum({ apiAnswers, etcd }: Cluster): boolean {
   return !apiAnswers && !etcd.some(isUp) && etcd.filter(mayWork).length < quorumOf(etcd.length);
 }

@@ -1,4 +1,5 @@
-// The main function of `kubeadm-ha status`. It is apart from command.ts, which loads it only after Pulumi has been started.
+// The main function of `kubeadm-ha status`. It has a file of its own to save time: command.ts first starts Pulumi, and loads this file
+// with its imports while Pulumi reads the stack.
 import { styleText } from "node:util";
 
 import { withPrintableTexts } from "../../../components/text/printable";
@@ -22,9 +23,10 @@ export interface StatusOptions extends StackOptions {
 }
 
 /**
- * Looks at a stack's cluster, and describes it in the form that the options ask for.
+ * Checks a stack's cluster, and describes it as text, JSON or metrics.
  *
- * @param wait how long the cluster may take to become healthy, in milliseconds.
+ * @param chosen the stack that command.ts has begun to look up.
+ * @param wait how long the cluster may take to become healthy, in milliseconds. With 0, the cluster is checked once.
  */
 export async function report(
   options: StatusOptions,
@@ -34,9 +36,12 @@ export async function report(
   const stack = await readStack(options, chosen);
   const hosts = new StackHosts(stack);
   const healthCheck = waitForHealth(stack, hosts, Date.now() + wait, {
+    // A failure of Pulumi's last run counts as a problem.
     lastRun: true,
     probe: options.probe === true,
+    // The hosts are also asked for the updates and reboots that are waiting for `kubeadm-ha maintenance`.
     waiting: { allWorkers: options.allWorkers === true },
+    // Hosts on which something is down are asked for the cause. The options say how many workers to ask, and which stack the advice names.
     causes: options,
   });
   // Without --wait and --probe, nothing goes to standard error, because scheduled jobs report whatever is written there.
@@ -51,5 +56,6 @@ export async function report(
 function formatStatus(status: Status, { json, metrics }: StatusOptions): string {
   if (json) return jsonText(status);
   if (metrics) return metricsOf(status);
+  // `picture` formats the status for a terminal. `withPrintableTexts` first makes the texts that come from hosts safe to print.
   return picture(withPrintableTexts(status), new Date(), (color, text) => styleText(color, text));
 }

@@ -1,11 +1,11 @@
-// The files about the stack in the archive of `kubeadm-ha support`. They leave out everything that may contain credentials.
+// Builds the files about the stack for the archive that `kubeadm-ha support` collects. They leave out all that may contain credentials.
 import { yamlDocument } from "../../../components/text/yaml";
 import type { ChartSpec } from "../../../config/schema/chart";
 import type { StackSettings } from "../../../config/settings/stackSettings";
 import type { ClusterState } from "../../shared/project/state";
 import { table } from "../../shared/terminal/table";
 
-/** Formats the settings with their defaults. `kubernetes.files`, static pods, manifests and charts' values only show their sizes. */
+/** Formats the settings, with their defaults, as YAML. The user's files, manifests and chart values are replaced by their lengths. */
 export function settingsText({ spec, lostHosts }: StackSettings): string {
   const sizes = Object.entries(spec.kubernetes.files).map(([name, text]) => [
     name,
@@ -27,7 +27,7 @@ export function settingsText({ spec, lostHosts }: StackSettings): string {
     manifest: `${pod.manifest.length} characters`,
     files: pod.files.map((file) => ({ ...file, text: `${file.text.length} characters` })),
   }));
-  // `spec` lacks the hosts that the stack file marks with `gone: true`, so their names are added.
+  // `lostHosts` are the hosts that the stack file marks with `gone: true`. They are not in `spec`, so their names are added.
   const gone = lostHosts.map(({ host }) => host.name);
   // The round trip through JSON drops each `undefined`, which YAML cannot express.
   return yamlDocument(
@@ -59,7 +59,7 @@ export function runsText(history: string): string {
   return table([["BEGIN", "END", "KIND", "RESULT", "RESOURCES"], ...rows]);
 }
 
-/** Lists the resources that exist, which show how far a run has come. Their inputs and outputs are left out. */
+/** Lists the resources in Pulumi's state, which show how far a run has come. Their inputs and outputs are left out. */
 export function resourcesText({ resources }: ClusterState): string {
   return table([
     ["NAME", "TYPE"],

@@ -1,9 +1,11 @@
-// Finds out what the move of a local volume still has to do, and whether that is safe, for `kubeadm-ha volumes move`.
+// Plans the move of a local volume to another node, for `kubeadm-ha volumes move`: what is still to do, and whether that is safe. A claim
+// is a PersistentVolumeClaim here. `site` reaches the cluster and the nodes, and `inventory` lists the cluster's volumes, pods and moves.
 //
-// The cluster keeps a record of an unfinished move, but a restore of etcd can undo that record. So only the states of the nodes'
-// directories say where the data are. Pods can only mount a `live` directory, and a move goes through these states:
+// The cluster keeps a record of an unfinished move, but a restore of etcd can undo that record. So only the volume's directories on the
+// nodes say where the data are. Pods can only mount a `live` directory, and a move takes the directories through these states:
 //   source: live -> outgoing -> sent-to-TARGET -> deleted
 //   target: incoming -> verified -> live
+// A node can have several directories of one volume, so each volume has a list of states on each node (`copies`).
 import { formatList } from "../../../components/plan/words";
 import { asFailure, Failure } from "../../../config/common/failure";
 import type { AffectedApplication } from "../../shared/turns/preview";
@@ -17,7 +19,7 @@ import { targetPathOf, whyUnmovable } from "./volume";
 /** What is left to do for a move. */
 export interface MovePlan {
   readonly move: Move;
-  /** Whether an earlier call has begun the move. */
+  /** Whether an earlier call of the command has begun the move, so that the cluster has a record of it. */
   readonly isRecorded: boolean;
   /** The volumes whose data are not on the target yet. */
   readonly toCopy: readonly MovingVolume[];
@@ -37,7 +39,7 @@ export interface MoveRequest {
   readonly claim: string;
   /** The target. Default: the suitable node with the most room. */
   readonly to: string | undefined;
-  /** By node: the bytes that earlier moves of the same plan will take. */
+  /** When several moves are planned together: the bytes that the earlier moves will take, by target node. */
   readonly promised?: ReadonlyMap<string, number>;
 }
 
@@ -54,6 +56,8 @@ export async function planMove(
   if (recorded !== undefined && to !== recorded.to) throw unfinishedMoveFailure(site, recorded);
 
   const sourceStates = await directoryStatesOnSource(site, inventory, volumes, recorded);
+  // Each volume is either still `toCopy`, or `sent`: the source has no unsent data of it, perhaps because it has no directory at all.
+  // `handedOver` are the volumes for which the source says explicitly that it has sent them to this target.
   const toCopy = volumes.filter((_, i) => sourceStates[i]?.some(isUnsent));
   const sent = volumes.filter((volume) => !toCopy.includes(volume));
   const handedOver = volumes.filter((_, i) => sourceStates[i]?.includes(`sent-to-${to}`));
@@ -67,7 +71,7 @@ export async function planMove(
   const targetStates = targetDirectories.map(({ copies }) => copies);
   await requireSentOnTarget(site, { from, to, sent, handedOver, targetStates, recorded });
   const isLiveOnTarget = targetStates.flat().includes("live");
-  // If the user has deleted a claim meanwhile, the move must be called off, unless the target has already taken over.
+  // If the user has deleted a claim meanwhile, the move must be called off, unless pods can already mount the data on the target.
   if (recorded !== undefined && !isLiveOnTarget) refuseDeletedClaims(site, inventory, recorded);
 
   const allPods = podsOf(inventory, volumes);
@@ -81,7 +85,8 @@ export async function planMove(
     from,
     to: target,
     volumes,
-    // Pending pods count if nothing is left to copy: after a restore of etcd, they are waiting for their data.
+    // The move records how many pods ran before it. Pending pods count if nothing is left to copy: after a restore of etcd, such pods are
+    // only waiting for their data.
     running: pods.filter(({ isPending }) => !isPending || toCopy.length === 0).length,
     ready: pods.filter(({ isReady }) => isReady).map(({ application }) => application),
   };
@@ -97,7 +102,7 @@ export function unfinishedMoveFailure(site: VolumeSite, { from, to, volumes }: M
   );
 }
 
-/** Whether a directory of the source in this state has data that the target does not have yet. */
+/** Whether a directory on the source, in this state, still has to be copied to the target. */
 const isUnsent = (state: string): boolean => state === "live" || state === "outgoing";
 
 /** Returns the volume of a claim, and those that a pod uses together with it. @throws Failure if one of them cannot move now. */
@@ -115,7 +120,11 @@ function movingVolumesOf(site: VolumeSite, inventory: Inventory, claim: string):
   });
 }
 
-/** Returns the states of each volume on the source. Once the claims are bound to the target, the source need not answer. */
+/**
+ * Returns the states of each volume's directories on the source. An unreachable source counts as empty if a claim is bound to the target.
+ *
+ * @param recorded the cluster's record of this move, if an earlier call has begun it.
+ */
 async function directoryStatesOnSource(
   site: VolumeSite,
   inventory: Inventory,
@@ -165,7 +174,8 @@ async function requireSentOnTarget(
   for (const [i, volume] of sent.entries()) {
     const states = targetStates[i] ?? [];
     if (states.includes("live")) continue;
-    // A verified copy may be a stale leftover of a move that was called off, so it needs a second sign.
+    // A verified copy may be a stale leftover of a move that was called off. It only counts if the source has marked the volume as sent,
+    // or if the move is recorded and no node has the data otherwise (`holdersOf` searches all nodes).
     if (states.includes("verified")) {
       if (handedOver.includes(volume)) continue;
       const isLastCopy = recorded && (await holdersOf(site, [volume])).flat().length === 0;
@@ -192,7 +202,7 @@ function refuseDeletedClaims(site: VolumeSite, inventory: Inventory, move: Move)
   );
 }
 
-/** Measures the volumes that are still to copy, and chooses or checks the target. @throws Failure if no move can carry their contents. */
+/** Measures the volumes that are still to copy, and chooses or checks the target. @throws Failure for device files and mount points. */
 async function planCopy(
   site: VolumeSite,
   toCopy: readonly MovingVolume[],

@@ -29,8 +29,10 @@ export interface Gaps {
 }
 
 /**
- * A run, and the means to ask its hosts. `Downloaders` adds the hosts that get new packages, images or archives (`prepared`), the nodes on
- * which new pods may start (`withNewPods`), and a patch release that etcd needs before its next minor version (`intermediate`).
+ * The planned run, and the means to ask its hosts. `Downloaders` adds three fields:
+ * - `prepared`: the hosts on which the step `prepare` will install new packages, images or archives;
+ * - `withNewPods`: the nodes on which new pods may start;
+ * - `intermediate`: a patch release that etcd needs before its next minor version.
  */
 export interface GapSearchInput extends Downloaders {
   readonly spec: Spec;
@@ -41,8 +43,9 @@ export interface GapSearchInput extends Downloaders {
   readonly podImages: readonly string[];
 }
 
-/** A host that has answered, with the images that it lacks. */
+/** A host that has answered, with the images, archives and package files that it would download. */
 interface AskedHost extends Pick<HostDownloads, "images" | "archives"> {
+  /** Runs further queries on this host. */
   readonly probe: HostProbe;
   readonly architecture: string;
   readonly isNode: boolean;
@@ -61,7 +64,7 @@ export function findGaps(input: GapSearchInput): Promise<Gap[]> {
 /** One search, which collects its gaps in the order in which it finds them. */
 class GapSearch {
   private readonly gaps: Gap[] = [];
-  /** The findings that an add-on's image is only built for other processors, by image. They only count if they concern all nodes. */
+  /** The findings that a pod's image is not built for some nodes' architecture, by image. They only count if they concern all nodes. */
   private readonly forOtherProcessors = new Map<string, Gap[]>();
 
   constructor(private readonly site: GapSearchInput) {}
@@ -78,7 +81,7 @@ class GapSearch {
       await this.orUnchecked(namesOf(group), this.checkFiles(group, "archives", archiveFinding));
       await this.orUnchecked(namesOf(nodes), this.checkImages(nodes));
     }
-    // An add-on may choose its nodes by their processor, so one node that can run it is enough.
+    // An add-on may choose its nodes by their architecture, so its image is only missing if no node at all can run it.
     const nodeCount = hostEntriesOf(spec).filter(({ role }) => isKubernetesNode(role)).length;
     for (const gapsOfImage of this.forOtherProcessors.values()) {
       const unfitNodes = gapsOfImage.flatMap(({ hosts }) => hosts);
@@ -125,6 +128,7 @@ class GapSearch {
     const needs = hostDownloadsOf(entry, site.spec, site.intermediate);
     const isPrepared = site.prepared.includes(name);
     // The host tries the packages with apt, and describes itself in lines such as `architecture amd64`, `has IMAGE` and `file URL SIZE`.
+    // `linesAfter(WORD, lines)` returns the rest of each line that begins with that word.
     const lines = await probe.ask("host", isPrepared ? needs.packages : [], needs.sources);
     for (const finding of packageFindings(lines, site.spec)) this.add(finding, [name]);
 
@@ -148,7 +152,7 @@ class GapSearch {
     };
   }
 
-  /** Lets one host check the packages' files, or the archives, of all hosts with its architecture. */
+  /** Lets one host check the URLs in the field `list` for its whole group. `findingOf` checks one URL, and returns its problem, if any. */
   private async checkFiles(
     group: readonly AskedHost[],
     list: "packageFiles" | "archives",
@@ -171,7 +175,7 @@ class GapSearch {
     const passwordsOf = ({ probe }: AskedHost): RegistryPasswords =>
       this.site.passwordsFor(probe.name);
     const hasPasswords = (node: AskedHost): boolean => Object.keys(passwordsOf(node)).length > 0;
-    // The best node to ask is one that may get the registries' passwords, and then one that has containerd.
+    // The node that checks should have the registries' passwords. As a second criterion, it should have containerd already.
     const containerdFirst = [...nodes.filter(({ containerd }) => containerd !== ""), ...nodes];
     const checker = containerdFirst.find(hasPasswords) ?? containerdFirst[0];
     if (checker === undefined) return;
@@ -185,7 +189,7 @@ class GapSearch {
     const getsTokens = nodes.every(({ containerd }) => satisfies(containerd, ">=2.1"));
     for (const finding of await check.checkServers(getsTokens)) this.add(finding, namesOf(nodes));
 
-    // An image that the preparation pulls must be there. An image that only pods pull is judged more leniently.
+    // `nodeImages` are pulled by the step `prepare`, and must be there. Images that only pods pull are judged by `addForPodImage`.
     const nodeImages = new Set(nodes.flatMap(({ images }) => images));
     const allImages = new Set([...nodeImages, ...nodes.flatMap(({ podImages }) => podImages)]);
     for (const [image, finding] of await check.checkImages([...allImages])) {
@@ -197,7 +201,7 @@ class GapSearch {
 
   /** A pod's image gets the benefit of the doubt: the pod may avoid these nodes, or bring its own login. */
   private addForPodImage(image: string, finding: ImageFinding, hosts: readonly string[]): void {
-    // `isForOthers` means that the image exists, but only for other processors. `run` decides about such images when all nodes are checked.
+    // `isForOthers` means that the image only exists for other architectures. `run` decides about such images when all nodes are checked.
     if (finding.isForOthers) {
       const earlier = this.forOtherProcessors.get(image) ?? [];
       const { kind, problem } = finding;
@@ -249,7 +253,8 @@ function packageFindings(lines: readonly string[], { mirror: { apt } }: Spec): D
     const problem = `apt cannot use ${source}${key}: ${complaint}`;
     // An unusable mirror explains the other findings, and so is reported alone.
     if (hasMirror && hasFindings) return [{ kind: "package", problem }];
-    // Without a mirror and without findings, the complaint may be about a source that the run does not need.
+    // Without a mirror and without findings, the complaint is dropped, because it may be about a source that the run does not need.
+    // With a mirror or with findings, it matters, and is listed among the things that could not be checked.
     if (hasMirror || hasFindings) doubts.push(problem);
   }
   return [...findings, ...doubts.map(unchecked)];

@@ -1,4 +1,4 @@
-// The question that each command asks before it drains, reboots or restarts something, or does what cannot be undone.
+// The yes/no question that a command asks before it drains, reboots or restarts something, or does what cannot be undone.
 import { createInterface } from "node:readline";
 import type { Readable, Writable } from "node:stream";
 
@@ -21,7 +21,7 @@ export interface YesOption {
 
 /** What a command asks. */
 export interface Confirmation extends YesOption {
-  /** The stack's settings, or a description of a cluster that has no stack. */
+  /** The cluster to name above the question: the stack's settings, or a ready-made text if the cluster has no stack yet. */
   readonly cluster: NamedSpec | string;
   readonly question: string;
   /** What the command does if nobody can answer, as in a pipeline. */
@@ -36,7 +36,7 @@ export function yesOption(help = "do not ask in a terminal"): Option {
 /**
  * Names the cluster and asks, unless the user has given `--yes`.
  *
- * @throws Failure for any other answer than yes, and at the end of the input.
+ * @throws Failure unless the answer is yes, and also if there is no terminal and `withoutTerminal` is "refuse".
  */
 export async function confirm(
   { cluster, question, yes, withoutTerminal }: Confirmation,

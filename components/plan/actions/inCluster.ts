@@ -1,4 +1,6 @@
 // Writes the lines of a plan about objects in the cluster: kube-proxy, CoreDNS, the pod network, Secrets, and the Nodes' labels and taints.
+// Each function compares what the last run has applied (`state`) with what the stack file asks for now (`wanted`). "Staying" hosts and
+// nodes are neither added nor removed by this run. `action(KIND, TEXT, HOSTS, EFFECTS)` builds one line, whose text follows "This run will".
 import { isDeepStrictEqual } from "node:util";
 
 import { valueAt } from "../../../config/common/tree";
@@ -33,8 +35,9 @@ function networkActions({ state, wanted, stayingNodeNames }: Situation): Action[
   // The step `addons` installs kube-proxy, CoreDNS and the pod network. These are the parameters of its last success, if there was one.
   const before = state.applied("addons");
   if (before === undefined) return [];
-  // `wanted` serves twice: as the cluster's settings, and as the source of the pod network's manifest.
+  // `after` has the parameters that the step will get. `wanted` is passed twice: as the settings, and for the pod network's manifest.
   const after = addonParameters(wanted, wanted, firstControlPlaneOf(wanted.spec));
+  // `effective` has the settings after the profile's defaults have been added.
   const { cni } = wanted.effective.network;
   const was = daemonSettings(before);
   const is = daemonSettings(after);
@@ -43,7 +46,7 @@ function networkActions({ state, wanted, stayingNodeNames }: Situation): Action[
   const hasProxy = isEnabled("proxy") && !(cni.plugin === "cilium" && cni.replaceKubeProxy);
   const proxyChanges = differences(was.proxy, is.proxy);
   const dnsChanges = differences(was.dns, is.dns);
-  // The manifest is empty if the user installs the pod network.
+  // The manifest is empty if the user installs the pod network. `reasonsFor` lists the changed parameters that restart the network's pods.
   const hasNewNetwork =
     after.CNI_MANIFEST !== "" && reasonsFor("pod-network", "addons", before, after).length > 0;
   const actions: Action[] = [];
@@ -70,7 +73,7 @@ function networkActions({ state, wanted, stayingNodeNames }: Situation): Action[
   return actions;
 }
 
-/** Returns the settings whose change restarts kube-proxy or CoreDNS. An upgrade has its own line. */
+/** Returns the settings whose change restarts kube-proxy or CoreDNS. Kubernetes' version is left out: an upgrade has its own line. */
 function daemonSettings(parameters: Applied<"addons">): Record<"proxy" | "dns", FlatSettings> {
   const cluster = kubeadmSettings(parameters);
   const { imageRepository } = cluster;
@@ -87,6 +90,7 @@ function daemonSettings(parameters: Applied<"addons">): Record<"proxy" | "dns", 
 }
 
 function encryptionActions({ state, wanted, stayingHosts, hasOnlyOne }: Situation): Action[] {
+  // The step `<host>-encrypt` has never succeeded on a host whose API server does not encrypt Secrets yet.
   const doesNotEncryptYet = (name: string): boolean =>
     state.applied(`${name}-encrypt`) === undefined;
   const hosts = wanted.encryptsSecrets
@@ -95,10 +99,12 @@ function encryptionActions({ state, wanted, stayingHosts, hasOnlyOne }: Situatio
   if (hosts.length === 0) return [];
   const text = `restart ${ofHosts("API server", hosts)}, to encrypt all Secrets; that cannot be turned off`;
   const mayRestart = onHosts(hosts, ["kube-apiserver", "kubelet"]);
+  // `apiAway` says that the API is unavailable during the restart, which is the case if there is only one API server.
   return [action("restart", text, hosts, { mayRestart, apiAway: hasOnlyOne.apiServer })];
 }
 
 function nodeMetadataActions({ state, wanted: { spec }, stayingNodeNames }: Situation): Action[] {
+  // The step `reconcile-members` sets the Nodes' labels and taints. `before` and `after` are parsed from its last and its next parameters.
   const before = metadataIn(state.applied("reconcile-members") ?? {});
   // The Nodes' UIDs are not compared, so none are passed (`[]`).
   const after = metadataIn({

@@ -1,5 +1,5 @@
-// The user can put files on the control plane nodes, such as an audit policy. This file mounts them into the components that use them,
-// and describes them for `pulumi preview`.
+// With `kubernetes.files`, the user can put files such as an audit policy on the control plane nodes. This module mounts those files into
+// the static pods that use them, and describes them for `pulumi preview`.
 import { createHmac } from "node:crypto";
 
 import { isTree, type Tree } from "../../../config/common/tree";
@@ -13,10 +13,10 @@ import { yamlDocument } from "../../text/yaml";
 const components = ["apiServer", "controllerManager", "scheduler"] as const;
 
 /**
- * Builds what `pulumi preview` shows of the files: the text of each, or a fingerprint of a secret file. A change of the result makes
- * `update-control-plane` run.
+ * Builds the YAML that `pulumi preview` shows of the files: the text of each plain file, and a fingerprint of each secret file. The YAML is
+ * an input of the step `update-control-plane`, so that step runs when a file changes.
  *
- * @param key a secret, so that nobody can guess a short text from its fingerprint.
+ * @param key the secret key of the fingerprints (HMAC). Without it, a short text could be guessed from its fingerprint.
  */
 export function shownFiles(
   files: ControlPlaneFiles,
@@ -31,7 +31,10 @@ export function shownFiles(
   return Object.keys(shown).length === 0 ? "" : yamlDocument(shown);
 }
 
-/** Adds a volume with the files' directory to each component of kubeadm's ClusterConfiguration whose arguments name such a file. */
+/**
+ * Returns kubeadm's ClusterConfiguration with the directory of the user's files (`controlPlaneFilesPath`) as an extra volume. Only the
+ * components whose `extraArgs` mention a path in that directory get the volume.
+ */
 export function withControlPlaneFilesVolume(configuration: Tree): Tree {
   const volume = {
     name: "kubeadm-ha-files",

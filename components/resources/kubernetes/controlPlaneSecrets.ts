@@ -1,4 +1,4 @@
-// Puts the cluster's keys on the control plane nodes. Every later step of Kubernetes needs them, beginning with `kubeadm init`.
+// Registers the step that puts the cluster's keys on each control plane node. `kubeadm init` and all later steps on those nodes need them.
 import type { remote } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 
@@ -14,13 +14,14 @@ import type { ClusterContext } from "./clusterContext";
 import { afterMaintenance } from "./join";
 import { Turns } from "./turns";
 
+/** The parameters of that step. */
 type ControlPlaneSecrets = StepInputs<"certificates-control-plane">;
 
 /**
  * Installs the cluster's keys and the user's files on each control plane node, and with stacked etcd also the settings of backups.
  *
- * @param rollout the turns that the plan has found for this run.
- * @returns the cluster, in which a control plane node can now run the steps for the whole cluster.
+ * @param rollout the plan's list of the turns in which this run takes nodes out of service.
+ * @returns the context with what later steps need: the control plane nodes with their steps, and `first`, which runs cluster-wide steps.
  */
 export function installControlPlaneSecrets(
   context: ClusterContext,
@@ -29,12 +30,13 @@ export function installControlPlaneSecrets(
 ): Cluster {
   const { name, spec, config, hosts, beforeJoins } = context;
   const secrets = secretsOf(context, backupSettings);
+  // This is the time of the next renewal of the certificates that kubeadm issues. `beforeJoins` only groups resources in Pulumi's tree.
   const certificatesUntil = kubeadmRenewal(name, spec.kubernetes.certificates, {
     parent: beforeJoins,
     after: hosts.ready,
   });
   // A preview shows a fingerprint in place of each secret file. The fingerprints are keyed with the service accounts' key, so they reveal
-  // nothing, and the result can be made public below.
+  // nothing, and `pulumi.unsecret` below is safe.
   const filesForDiff = pulumi
     .all([config.secretFiles, secrets.SERVICE_ACCOUNT_KEY])
     .apply(([secretFiles, key]) => shownFiles(spec.kubernetes.files, secretFiles, key));
@@ -43,6 +45,7 @@ export function installControlPlaneSecrets(
     const host = hosts.get(node);
     return { spec: node, host, secretsInstalled: installOn(host, context, secrets) };
   });
+  // This is the first control plane node that is not in maintenance.
   const first = firstAvailable(controlPlanes);
   return {
     ...context,
@@ -80,16 +83,18 @@ function installOn(
 ): remote.Command {
   const { spec, etcd, restoreId } = context;
   return host.installSecrets("certificates-control-plane", secrets, {
-    // After a restore or a maintenance, the host may have to join again, and then needs the join credential, which a join deletes.
+    // A join deletes the join credential, which this step installs. After a restore or a maintenance, the host may have to join again. So
+    // the step runs again whenever one of these two values changes.
     runsAgainFor: { RESTORED: restoreId, AFTER_MAINTENANCE: afterMaintenance(context, host) },
     dependsOn: [
-      // Running API servers use their new certificate for etcd at once, so etcd must accept that certificate already.
+      // A running API server uses its new client certificate at once, so an external etcd must accept it first. That is so after the
+      // replacement of a lost CA (`caReplaced`), and after the takeover of an adopted etcd (`takenOver`).
       etcd?.caReplaced,
       etcd?.takenOver,
-      // A control plane node that is down must not interrupt the restore of an external etcd.
+      // In a restore, this waits for the last member of an external etcd, so that a control plane node that is down cannot interrupt it.
       spec.restore && etcd?.joined.at(-1),
     ],
-    // The step warns of members of an existing etcd that this host does not reach.
+    // With an etcd that the user manages, the step warns of members that this host does not reach. Only public output is shown.
     publicOutput: spec.etcd.topology === "existing",
   });
 }

@@ -9,12 +9,13 @@
 # Uses network/pod-range.sh (follow_pod_range), node/kubelet.sh (kubelet_version), node/node-baseline.sh (undo_kubelet_edits).
 # Uses node/node.sh (is_set_up, joined_before, kube), node/update-node.sh (start_node, update_node).
 
-# repair_before_change: makes sure that the kubelet runs, the API answers and etcd has this node's member. It sets HOST_HAS_JOINED to `no`
-# if the host has yet to join, in which case the caller has nothing to do. An exit code cannot say that, because bash ignores all errors
-# inside a function whose exit code is tested.
+# repair_before_change: makes sure that the kubelet runs, that the API answers, and that this node is a member of stacked etcd.
+# It sets HOST_HAS_JOINED to `no` if the host has yet to join, and the caller then has nothing to do. This is a variable and no exit code,
+# because bash ignores all errors inside a function whose exit code is tested.
 repair_before_change() {
   local node
   HOST_HAS_JOINED=no
+  # This puts back the kubelet's files if somebody has edited or deleted them by hand.
   undo_kubelet_edits
   # This hardens the node's files, or undoes that, as the setting `profile` says.
   follow_profile
@@ -22,33 +23,36 @@ repair_before_change() {
     leave_to_join "not a member yet"
     return
   fi
+  # The step could neither change nor stop a static pod that a second manifest defines too.
   refuse_second_manifests
   renew_kubelet_certificate
   start_node
+  # This restarts an API server that has lost etcd because it has not read etcd's new CAs yet.
   revive_with_new_etcd_ca
-  # FORMER_MANIFESTS only exists now if an earlier update was interrupted while it replaced static pods.
+  # FORMER_MANIFESTS has the last working manifests while an update replaces static pods. If it exists now, that update was interrupted.
   if [[ -d $FORMER_MANIFESTS ]]; then restore_api; else undo_manifest_edits; fi
   node=$(kube get node "$HOST_NAME" --ignore-not-found -o name)
   if [[ -z $node ]]; then
     leave_to_join "its Node was deleted: \`join\` lets it join again"
     return
   fi
-  # The step `certificates` writes the join credential whenever it runs. A join would delete the credential, but a member does not join.
+  # JOIN_CONF is the join credential, which the step `certificates` always writes. Normally a join deletes it, but this node will not join.
   rm -f "$JOIN_CONF"
-  # The static pods cannot restart without etcd.
+  # If this node has lost its etcd member, the member joins again now, because the static pods cannot restart without etcd.
   return_to_etcd
-  # A restore while the node was in maintenance may have given its Node another pod range.
+  # A restore during this node's maintenance may have given its Node another pod range. flannel and the pods are then restarted.
   follow_pod_range
   if was_adopted; then add_missing_keys; fi
   HOST_HAS_JOINED=yes
 }
 
-# has_joined: succeeds if this host is a member, even if its join was interrupted after the last phase.
+# has_joined: succeeds if kubeadm has set up the kubelet, and the join is recorded as complete. A join that was interrupted just before
+# that record counts too, if the control plane on this host works.
 has_joined() {
   is_set_up && { joined_before || is_complete_control_plane; }
 }
 
-# leave_to_join WHY: notes why the host is left to the step `join`, which also records its baseline.
+# leave_to_join WHY: logs why this step skips the host. The step `join` will set the host up, and record its baseline.
 leave_to_join() {
   note "$1"
   save_no_baseline
@@ -63,7 +67,7 @@ save_no_baseline() {
 # does not work.
 restore_api() {
   local failed
-  # Reading the cluster's record shows whether any API server answers at the endpoint.
+  # The value is not needed. Reading the cluster's record only shows whether any API server answers at the endpoint.
   if wait_until 60 "the API" cluster_record clusterId; then return; fi
   if ! wait_for_static_pods; then
     failed=$(failing_static_pod)
@@ -74,18 +78,18 @@ restore_api() {
     "see /var/log/pods/kube-system_kube-apiserver-$HOST_NAME*, and the load balancer's journal"
 }
 
-# add_missing_keys: installs the keys that an adopted node lacks, such as a CA's key, with which kubeadm is about to issue certificates.
+# add_missing_keys: installs the keys that an adopted node lacks. For example, kubeadm needs the CA's key to issue certificates.
 add_missing_keys() {
   local original copy
   while read -r original copy; do [[ -e $copy ]] || run_logged install -D -m 0600 "$original" "$copy"; done < <(key_copies)
 }
 
-# upload_configmap kubeadm|kubelet: writes these settings into their ConfigMap.
+# upload_configmap kubeadm|kubelet: writes that part of kubeadm's configuration (SETTINGS_FILE) into its ConfigMap in the cluster.
 upload_configmap() {
   run_logged kubeadm init phase upload-config "$1" --config "$SETTINGS_FILE" --kubeconfig "$ADMIN_CONF"
 }
 
-# update_node_and_kubelet_configmap: writes the ConfigMap kubelet-config, and updates the kubelet from there, and containerd.
+# update_node_and_kubelet_configmap: writes the ConfigMap kubelet-config, and then updates this node's kubelet from it, and containerd.
 # If that fails, the ConfigMap gets its previous data back, so that no other node gets the new settings.
 update_node_and_kubelet_configmap() {
   release_etcd_for_new_kubelet
@@ -97,8 +101,8 @@ update_node_and_kubelet_configmap() {
   trap - EXIT
 }
 
-# release_etcd_for_new_kubelet: makes sure that etcd can do without this node's member before a change between the kubelets 1.30
-# and 1.31, which restarts all containers.
+# release_etcd_for_new_kubelet: prepares for a stop of this node's etcd member if the kubelet changes from 1.30 to 1.31, or back. That
+# change restarts all containers on the node. For all other versions, it does nothing.
 release_etcd_for_new_kubelet() {
   local version others
   [[ $ETCD_TOPOLOGY == stacked && $KUBERNETES_VERSION == 1.3[01].* ]] || return 0
@@ -108,6 +112,6 @@ release_etcd_for_new_kubelet() {
   # The only control plane node has no other member that could keep etcd available.
   [[ -n $others ]] || return 0
   find_stacked_etcd "$ADDRESS"
-  # This waits until etcd can do without the member, and hands its leadership over (etcd/etcdctl.sh).
+  # This waits until etcd can do without the member (the condition `can_restart`), and lets another member lead.
   release_member can_restart
 }

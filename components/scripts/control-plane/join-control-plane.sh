@@ -10,15 +10,15 @@
 # Uses network/pod-range.sh (follow_pod_range), node/kubelet.sh (kubelet_version).
 # Uses node/node.sh (api_answers, is_set_up, joined_before, kube, kubeadm_images).
 
-# is_complete_control_plane: succeeds if this host's API server is ready, and its stacked etcd member votes. A join that was interrupted
-# after its last phase is then complete all the same.
+# is_complete_control_plane: succeeds if this host's API server is ready, and its stacked etcd member votes. That tells whether an
+# interrupted join had already done all its work.
 is_complete_control_plane() {
   api_answers "$ADDRESS:6443" /readyz || return 1
   [[ $ETCD_TOPOLOGY == stacked ]] || return 0
   # etcd_members asks the member at the address HEALTHY_MEMBER.
   HEALTHY_MEMBER=$ADDRESS
   local id
-  # This selects the id of this host's member, if that member has started and is no longer a learner.
+  # `pick` filters etcd's list: it prints the id of this host's member, if that member has started and is no longer a learner.
   id=$(etcd_members 2>>"$LOG" | pick etcd id name="$HOST_NAME" status=started learner=false) && [[ -n $id ]]
 }
 
@@ -32,8 +32,8 @@ mark_control_plane() {
   run_logged kube label node "$HOST_NAME" --overwrite "$role="
 }
 
-# require_another_control_plane: ends the step unless another API server works. A member whose Node was deleted is reset before it joins
-# again, and so loses its own API server.
+# require_another_control_plane: ends the step unless another node's API server works. A node whose Node object was deleted is reset before
+# it joins again. The reset removes its own API server, so the join needs another one.
 require_another_control_plane() {
   local others
   others=$(other_control_planes)
@@ -42,8 +42,9 @@ require_another_control_plane() {
   require_api_server "$others"
 }
 
-# clear_learners: waits until stacked etcd has no learner. etcd accepts one learner at a time, and keeps each request that it refuses in its
-# log, so members that restart would look for peers that never existed (docs/develop/design.md).
+# clear_learners: removes this host's leftover member, and waits until stacked etcd has no learner. etcd accepts one learner at a time.
+# Simply retrying would do harm: etcd logs each refused request, and a member that restarts later looks for a peer for each of them
+# (docs/develop/design.md#one-learner-at-a-time).
 clear_learners() {
   [[ $ETCD_TOPOLOGY == stacked ]] || return 0
   local learner name
@@ -69,10 +70,11 @@ learner_address() {
   peer=$(etcd_members | pick etcd peer learner=true) && host_of "$peer"
 }
 
-# return_after_restore: brings a control plane node back into the restored cluster, with the settings that it had. This must precede the
-# nodes' updates, which need other API servers, a Node with the kubelet's real version, and pods that start. New machines only join later.
+# return_after_restore: brings a control plane node back into the restored cluster, with the settings that it had. It runs before the
+# nodes' updates, because an update needs other API servers, a Node with the kubelet's real version, and pods that start.
 return_after_restore() {
   local node
+  # A new machine has never joined, and is left to the step `join`.
   is_set_up && joined_before || return 0
   return_to_etcd
   # The snapshot may be older than this node. A kubelet only registers its Node when it starts.
@@ -81,6 +83,7 @@ return_after_restore() {
   # If the Node does not appear, the later join resets this host.
   wait_until 90 "the kubelet to report" node_is_current || return 0
   mark_control_plane
+  # The restored Node may have another pod range than flannel uses here. flannel and the pods are then restarted.
   follow_pod_range
 }
 
@@ -94,13 +97,14 @@ return_to_etcd() {
   local id entry
   [[ $ETCD_TOPOLOGY == stacked ]] || return 0
   find_stacked_etcd
-  # find_stacked_etcd has chosen the member to ask. `entry` is `voter`, `learner`, or empty if etcd does not list this host.
+  # find_stacked_etcd has set HEALTHY_MEMBER, which answers the next queries. `entry` is `voter`, `learner`, or empty if etcd does not list
+  # this host.
   id=$(member_ids "$ADDRESS")
   entry=$(own_membership "$id")
   [[ -n $entry ]] || refuse_other_peer_url
   # A voter stays a member if it serves, or if it still has its data, which the marker COMPLETE_DATA shows.
   if [[ $entry == voter ]] && { [[ -f $COMPLETE_DATA ]] || serves "$ADDRESS"; }; then
-    # An interrupted run may have left the static pods stopped.
+    # An interrupted run may have stopped the static pods, by moving their manifests to STOPPED_MANIFESTS.
     if compgen -G "$STOPPED_MANIFESTS/*.yaml" >/dev/null; then start_static_pods etcd kube-apiserver; fi
     return
   fi
@@ -116,8 +120,8 @@ return_to_etcd() {
   wait_until 180 "the API server" api_answers "$ADDRESS:6443" /readyz || die "the API server does not start" "journalctl -u kubelet"
 }
 
-# refuse_other_peer_url: ends the step if this host's etcd member serves, although etcd lists no member with its address. In a cluster that
-# is being adopted, the member may have another URL, for example after a restore by hand. It must not be taken for a removed member.
+# refuse_other_peer_url: ends the step if an adopted host runs a working member that etcd does not list under the host's address. Such a
+# member may just have another peer URL, for example after a restore by hand. Joining again would wrongly put its data aside.
 refuse_other_peer_url() {
   # Without the baseline `update`, no update has ever succeeded on this host, so the adoption is still under way.
   if was_adopted && [[ ! -d $BASELINES/update ]] && serves "$ADDRESS"; then
@@ -126,7 +130,7 @@ refuse_other_peer_url() {
   fi
 }
 
-# join_etcd_again: puts the member's data aside, and starts the member as a new learner.
+# join_etcd_again: moves the member's data out of the way, without deleting them, and starts the member as a new learner.
 join_etcd_again() {
   local id set_image baseline_copy=$BASELINE_MANIFESTS/etcd.yaml
   note "joining etcd again"
@@ -136,11 +140,11 @@ join_etcd_again() {
   run_or_die "etcd accepts no new member" "see that all its members are healthy" \
     etcdctl_at "$HEALTHY_MEMBER" member add "$HOST_NAME" --peer-urls="https://$ADDRESS:2380" --learner
   id=$(member_ids "$ADDRESS")
-  # The manifest gets the present list of members, and the wanted image, because in an upgrade the other members may have the next version.
-  # `set_image` is a command for sed, and is empty in a step without KUBERNETES_VERSION.
+  # The manifest gets the present list of members. It also gets the etcd image of KUBERNETES_VERSION, because in an upgrade the other members
+  # may run that version already. `set_image` is the sed command for the image, and is empty in a step without KUBERNETES_VERSION.
   set_image=${KUBERNETES_VERSION:+s|image: .*etcd:.*|image: $(kubeadm_images | grep /etcd:)|}
   sed -i -e "s|\(--initial-cluster=\).*|\1$(initial_cluster)|" -e "$set_image" "$STOPPED_MANIFESTS/etcd.yaml"
-  # A later update would otherwise take the new image for a manual edit, and could return to the older version.
+  # The baseline's copy of the manifest gets the image too. Otherwise a later update would take it for a manual edit, and could undo it.
   if [[ -n $set_image && -f $baseline_copy ]]; then sed -i "$set_image" "$baseline_copy"; fi
   start_static_pods etcd
   wait_until 180 "the etcd member to start" learner_started "$id" || die "the etcd member does not start" \

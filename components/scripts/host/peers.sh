@@ -1,10 +1,11 @@
-# The part of the preflight that concerns other hosts: this host must be no clone of another, and must have routes to them.
-# Each preflight prints `identities` and `routes`. The Pulumi program compares them, and sends what looks like a conflict to a second
-# preflight, as the parameter SUSPECTED with lines `KIND VALUE OTHER-HOST`.
+# The part of the preflight that concerns other hosts: this host must be no clone of another, and must have routes to them (its "peers").
+# The check has two rounds. First, each host's preflight prints the output of `identities` and `routes`. The Pulumi program compares these,
+# and passes each possible conflict to a second preflight, as a line `KIND VALUE OTHER-HOST` of the parameter SUSPECTED.
+# KIND is `peer`, with an address as VALUE, or one of the identities `machine-id`, `product_uuid` and `hostname`.
 # Uses host/steps/preflight.sh (finding), lib/lib.sh (warn).
 
 # check_suspected < SUSPECTED: reports each suspected conflict that still exists: an identity that a clone shares, or a missing route to a
-# peer. A virtual IP that no host has yet counts as a peer.
+# peer. A virtual IP that no host has yet counts as a peer. `finding` records a problem, which makes the preflight fail.
 check_suspected() {
   local kind value other own
   own=$(identities)
@@ -13,6 +14,7 @@ check_suspected() {
       ip -4 route get "$value" >/dev/null 2>&1 || finding "has no route to $other, $value; add one"
       continue
     fi
+    # The conflict only counts if this host still has that identity. `${value:--}` is `-` for an empty value.
     grep -qxF "$kind ${value:--}" <<<"$own" || continue
     case $kind in
       hostname) finding "has the same hostname as $other; change it where it is wrong, for example here: hostnamectl set-hostname $HOST_NAME" ;;
@@ -23,7 +25,7 @@ check_suspected() {
 }
 
 # identities: prints what identifies a machine. The ids are printed as digests, because the machine-id is confidential (machine-id(5)).
-# Only a virtual machine's product_uuid counts: a container shows that of its machine, and some manufacturers give all machines the same.
+# product_uuid only counts on a virtual machine: a container shows its host's, and some manufacturers give all their machines the same.
 identities() {
   local uuid=""
   [[ ! -s /etc/machine-id ]] || printf 'machine-id %s\n' "$(digest </etc/machine-id)"
@@ -39,9 +41,10 @@ identities() {
 }
 
 # routes: prints `no-route NETWORK` for each network that this host blocks, and `route NETWORK` for each network that it has a route to.
-# The lines `route` are left out if the first default route uses the interface of the host's own address, and so leads to every peer. awk
-# then sets `all`. A prepared host, which has the marker, prints nothing: it was checked earlier, and has routes to pods.
+# If the first default route uses the interface of the host's own address, it leads to every peer. awk then sets `all`, and omits the
+# `route` lines.
 routes() {
+  # A prepared host has the marker. It prints nothing, because it was checked earlier, and by now also has routes to pods.
   [[ ! -f $MARKER ]] || return 0
   ip -4 route show | awk -v interface="$(own_interface)" '
     /^default/ && !defaults++ && (!/ dev / || index($0 " ", " dev " interface " ")) { all = 1 }
@@ -67,6 +70,7 @@ warn_of_other_interface() {
     "if they do not answer, add routes to them by $(own_interface)"
 }
 
+# digest < TEXT: prints a shortened SHA-256 of the text. With the prefix, it differs from other programs' digests of the same id.
 digest() {
   {
     printf 'kubeadm-ha '

@@ -8,17 +8,18 @@
 # This file lists the cluster's services, one a line, in the order in which they are restarted.
 CLUSTER_SERVICES=$STATE/services
 
-# reserve_service_updates [system]: lists the cluster's services, and exempts them from automatic updates, which reach all hosts within an
-# hour. With the argument `system`, automatic updates stay allowed.
+# reserve_service_updates [system]: writes CLUSTER_SERVICES, and exempts those services from automatic updates. Such updates would restart
+# a service on all hosts within the same hour. With the argument `system`, the user leaves the updates to the system, and they stay allowed.
 reserve_service_updates() {
-  # systemd-networkd is listed because, with DHCP, its restart takes the host's address away until the server has answered.
+  # systemd-networkd is listed because, with DHCP, its restart takes the host's address away until the DHCP server has answered.
   local service services=(systemd-networkd)
-  # nftables is listed because its update restarts its service where that runs, which drops the rules of kube-proxy and keepalived.
+  # nftables is listed because an update of the package restarts nftables.service, if it runs. That drops kube-proxy's and keepalived's rules.
   case $ROLE in
     etcd) services+=(etcd) ;;
     load-balancer) services+=(nftables) ;;
     *) services+=(nftables containerd kubelet) ;;
   esac
+  # SERVICES, a parameter of the step `prepare`, is separated by spaces. It names these three only on hosts that get them.
   for service in haproxy nginx keepalived; do
     [[ " $SERVICES " != *" $service "* ]] || services+=("$service")
   done
@@ -33,8 +34,9 @@ outdated_services() {
   [[ -f $CLUSTER_SERVICES ]] || return 0
   while read -r service; do
     pid=$(main_pid_of "$service") || return 1
+    # A service that does not run has the process id 0.
     [[ $pid == [1-9]* ]] || continue
-    # The pattern matches executable memory that is mapped from a system file which has been deleted, as an update does.
+    # The pattern matches executable memory that is mapped from a deleted system file. An update deletes a file when it replaces it.
     if grep -qsE '^\S+ ..x. .* /(usr|lib|lib64|bin|sbin|opt)/.* \(deleted\)$' "/proc/$pid/maps" ||
       { [[ $service == systemd-networkd ]] && networkd_has_former_settings; }; then
       printf '%s\n' "$service"
@@ -48,7 +50,7 @@ find_outdated_services() {
     die "systemd does not say which services run" "try \`systemctl status\` on this host, then $RUN_AGAIN"
 }
 
-# find_held_updates: sets HELD_UPDATES to the updates that automatic updates hold back, or ends the step if apt takes more than 120 s.
+# find_held_updates: sets HELD_UPDATES to the pending updates of the exempted services. Ends the step if apt fails or takes over 120 s.
 find_held_updates() {
   HELD_UPDATES=$(exempted_updates 120) ||
     die "apt does not say which updates there are" "try \`apt-get upgrade --simulate\` on this host, then $RUN_AGAIN"

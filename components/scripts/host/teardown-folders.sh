@@ -1,15 +1,16 @@
-# Empties and removes directories for the teardown of every role. They may be mount points, or have dead mounts below them.
+# Empties and removes directories for the teardown of every role. They may be mount points, or have dead mounts below them. A mount is dead
+# if its file server is gone, and any access to it then hangs. `attempt` runs a command, and only logs a failure.
 # Uses host/teardown-limits.sh (within), lib/commands.sh (attempt).
 
-# The cleanup of each role adds its directories to this list. They are removed at the end if they are empty then.
+# The teardown of each role adds its directories to this list. At the end, remove_folders removes those that are empty.
 FOLDERS=()
 
 # mounts_below PREFIX: prints the mount points that begin with the prefix, each followed by a NUL, and inner ones first. It only reads the
-# kernel's table, which has real paths, so it does not touch a dead mount.
+# kernel's table, and so touches no dead mount. The table has no symbolic links, so the prefix must be a real path.
 mounts_below() {
   local path
   awk '{ print $2 }' /proc/self/mounts | sort -r | while read -r path; do
-    # The table has a space as \040, and printf's %b wants \0040.
+    # The table writes a space as the octal escape \040. printf's %b decodes that, but needs the form \0040.
     printf -v path %b "${path//\\/\\0}"
     [[ $path != "$1"* ]] || printf '%s\0' "$path"
   done
@@ -41,7 +42,8 @@ empty() {
 empty_around_mounts() {
   local entry mount mounts kind
   mapfile -d '' mounts < <(mounts_below "$1/")
-  # The patterns also match hidden entries. An entry that is a mount point is skipped, and the `parent` of a mount point is entered.
+  # The patterns also match hidden entries. A mount point is skipped, an entry with a mount point further down (`parent`) is emptied in the
+  # same way, and any other entry is deleted.
   for entry in "$1"/{*,.[!.]*,..?*}; do
     kind=plain
     for mount in "${mounts[@]}"; do
@@ -57,12 +59,13 @@ empty_around_mounts() {
 empty_in_time() {
   local folder
   for folder; do
-    # `within` gives a command up after so many seconds, and then sets TIMED_OUT.
+    # `within SECONDS WHAT COMMAND...` gives the command up after that time, and then sets TIMED_OUT.
     within 60 "the files in $folder" touch_file_system "$folder"
     [[ $TIMED_OUT == yes ]] || within 600 "the files in $folder" empty "$folder"
   done
 }
 
+# touch_file_system DIRECTORY: queries the directory's file system, and changes nothing. It always succeeds: only a hang matters.
 touch_file_system() {
   [[ ! -d $1 ]] || stat -f "$1" &>/dev/null || true
 }
@@ -74,6 +77,6 @@ remove_folders() {
     [[ -d $folder && -z $(ls -A "$folder") ]] || continue
     rmdir "$folder" 2>/dev/null || attempt install -d -m 0755 -o root -g root "$folder"
   done
-  # The package manager removes /opt with the last package that has something there.
+  # The package manager deletes /opt together with the last package that has files there, so the directory is created again.
   mkdir -p /opt
 }

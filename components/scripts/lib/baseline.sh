@@ -1,6 +1,6 @@
-# Records a baseline: the files, services and other things that a step has put on this host. `kubeadm-ha drift` compares the host with it. A
-# step whose parameter BASELINE has a name (`hasBaseline` in its definition) collects a draft while it works. When the step succeeds, the
-# draft replaces the baseline of that name. So what a step no longer writes is no longer expected.
+# Records a baseline: the files, services and other things that a step has put on this host. `kubeadm-ha drift` compares the host with it.
+# A step with `hasBaseline` in its definition gets the baseline's name as the parameter BASELINE, and collects a draft while it works. When
+# the step succeeds, the draft replaces the whole baseline of that name. So drift no longer expects a file that the step no longer writes.
 
 # Each baseline is a directory. Its file `list` has the columns kind, name and value, separated by tabs, and `texts/` has copies of files.
 BASELINES=$STATE/baselines
@@ -14,8 +14,8 @@ begin_baseline() {
   : >"$DRAFT/list"
 }
 
-# to_baseline KIND NAME [VALUE]: adds an entry to the draft. Each kind has a function compare_KIND in steps/drift.sh. A `file` is recorded
-# as it is at the end of the step.
+# to_baseline KIND NAME [VALUE]: adds an entry to the draft. Each kind has a function compare_KIND in steps/drift.sh. A `file` needs no
+# VALUE: save_baseline fills it in at the end of the step.
 to_baseline() {
   [[ -z $DRAFT ]] || printf '%s\t%s\t%s\n' "$1" "$2" "${3:-}" >>"$DRAFT/list"
 }
@@ -30,7 +30,8 @@ drop_from_baseline() {
 
 # written_to_baseline PATH: adds a file that a step has written, unless the file only holds the steps' own bookkeeping.
 written_to_baseline() {
-  # STATE is kubeadm-ha's own directory. Of its files only the first branch's count: keys, and settings that come from the stack file.
+  # STATE is kubeadm-ha's own directory. Most of its files are bookkeeping. The first branch has the exceptions: keys, and files that come
+  # from the stack file.
   case $1 in
     "$PKI"/* | "$STATE"/files/* | "$STATE"/scheduled/* | "$STATE"/admin.conf | "$STATE"/*.env) ;;
     "$STATE"/* | /run/*) return 0 ;;
@@ -38,7 +39,7 @@ written_to_baseline() {
   to_baseline file "$1"
 }
 
-# text_to_baseline PATH < TEXT: keeps the text that the file must have, so that differences can be shown. It must not be secret.
+# text_to_baseline PATH < TEXT: stores the text that the file must have, so that drift can show a diff. The text must not be secret.
 text_to_baseline() {
   [[ -n $DRAFT ]] || return 0
   mkdir -p "$DRAFT/texts${1%/*}"
@@ -55,6 +56,7 @@ service_to_baseline() {
 save_baseline() {
   local kind name value list new=$BASELINES/.new
   list=$(sort -u "$DRAFT/list")
+  # This loop writes the sorted list again, and adds the present mode, owner and digest of each file.
   while IFS=$'\t' read -r kind name value; do
     if [[ $kind == file ]]; then
       # The step may have removed the file again.
@@ -63,7 +65,7 @@ save_baseline() {
     fi
     [[ -z $kind ]] || printf '%s\t%s\t%s\n' "$kind" "$name" "$value"
   done <<<"$list" >"$DRAFT/list"
-  # The new directory is flushed beside the old one, and then takes its place by a rename.
+  # The draft is copied beside the old baseline, flushed to disk, and then renamed, so that a crash leaves no half-written baseline.
   if ! diff -rq "$DRAFT" "$BASELINES/$1" &>/dev/null; then
     rm -rf "$new" "$BASELINES/.old"
     install -d -m 0700 "$BASELINES"
@@ -76,8 +78,8 @@ save_baseline() {
   DRAFT=''
 }
 
-# describe_file PATH: prints the file's mode, owner and digest. A file that everybody may read is no secret, so its text goes into the draft
-# too. Certificates and public keys are left out, because a diff of their lines tells nothing.
+# describe_file PATH: prints the file's mode, owner and digest. As a side effect, it copies a world-readable file, which is no secret, into
+# the draft's `texts/`. Certificates and public keys are not copied, because a diff of their lines tells nothing.
 describe_file() {
   local access
   access=$(access_of "$1")
@@ -107,8 +109,8 @@ digest_of() {
   printf '%s' "${sum%% *}"
 }
 
-# diff_from TEXT-FILE PATH: prints the differences between the two files, and fails if there are any. etcd's list of members is ignored: the
-# list only matters at a member's first start, and changes whenever the member joins again.
+# diff_from TEXT-FILE PATH: prints a diff from a stored text to the host's file, and fails if they differ. The flag --initial-cluster in
+# etcd's manifest is ignored: it only matters at a member's first start, and changes whenever the member joins again.
 diff_from() {
   diff --unified --ignore-matching-lines='^ *- --initial-cluster=' --label stack --label host "$1" "$2"
 }

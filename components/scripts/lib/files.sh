@@ -2,7 +2,8 @@
 # Uses lib/baseline.sh (written_to_baseline), lib/lib.sh (die).
 
 # write_file PATH MODE [COMMAND...] < TEXT: replaces the file as a whole or not at all, even if the power fails. It returns 1 if the file
-# already had this text. The command runs just before the old text is replaced. The file joins the step's baseline (baseline.sh).
+# already had this text. Otherwise the optional COMMAND, such as flush_to_disk, runs just before the file is replaced. In both cases, the
+# file is added to the step's baseline (baseline.sh).
 write_file() {
   local path=$1 mode=$2 temporary
   written_to_baseline "$path"
@@ -40,7 +41,7 @@ contains() {
   cmp -s - "$1" <<<"${2%$'\n'}"
 }
 
-# is_ours FILE: succeeds if the file exists and kubeadm-ha has written it.
+# is_ours FILE: succeeds if the file exists, and has the comment with which kubeadm-ha marks the files that it writes.
 is_ours() {
   grep -qs 'Written by kubeadm-ha' "$1"
 }

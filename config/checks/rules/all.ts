@@ -72,6 +72,7 @@ import { workerNameProblems } from "./servingCertificates";
 import { staticPodProblems } from "./staticPods";
 import { ipvsProblems, kubernetesVersionProblems, rollbackProblems } from "./versions";
 
+// "hosts" is no section of the stack file. It stands for the valid entries of all lists of hosts (`Settings` in rule.ts).
 const rules: readonly Rule[] = [
   rule(["kubernetes"], kubernetesVersionProblems),
   rule(["kubernetes"], rollbackProblems),
@@ -148,11 +149,12 @@ const rules: readonly Rule[] = [
   rule(["registries", "mirror"], plainLoginProblems),
 ];
 
-/** Checks everything that the schema cannot express: mostly settings that do not fit together. */
+/** Runs all rules, which mostly find settings that do not fit together. `settings` has only the sections that have passed the schema. */
 export function ruleProblems(settings: Partial<Settings>): Problem[] {
   const { allowConflicts = false, cni } = settings.network ?? {};
-  // A conflict is a problem of the subnets that `network.allowConflicts` turns into a warning, such as an overlap. That is meant for an
-  // adopted cluster, whose subnets cannot change. Such a cluster has no pod network of ours, so only `plugin: none` gets the hint.
+  // A "conflict" is a problem with the subnets, such as an overlap, that `network.allowConflicts` turns into a warning (`conflictWarnings`).
+  // That setting is meant for an adopted cluster, whose subnets cannot change. An adopted cluster keeps its own pod network, so the hint
+  // at the setting is only given with `plugin: none`.
   const adoptionHint =
     cni?.plugin === "none" ? "; if the cluster runs already, set network.allowConflicts: true" : "";
   return rules
@@ -165,7 +167,7 @@ export function ruleProblems(settings: Partial<Settings>): Problem[] {
     });
 }
 
-/** The warnings about the problems that `network.allowConflicts` allows, whether or not it is set. */
+/** Returns the warning of each conflict, once. It does not look whether `network.allowConflicts` is set. */
 export function conflictWarnings(settings: Partial<Settings>): string[] {
   const conflicts = rules.flatMap((check) => check(settings)).filter(isConflict);
   return [...new Set(conflicts.map(({ warning }) => warning))];

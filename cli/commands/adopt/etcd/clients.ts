@@ -1,5 +1,5 @@
-// Reads how each API server reaches an external etcd: the endpoints, the CA file and the client certificate. `kubeadm-ha adopt` finds
-// etcd's members from there.
+// Reads how each API server reaches an external etcd: the endpoints, the CA file and the client certificate. `kubeadm-ha adopt` uses the
+// endpoints to find etcd's members.
 import { isIPv4 } from "node:net";
 
 import { Failure } from "../../../../config/common/failure";
@@ -10,7 +10,7 @@ import type { FoundHost } from "../foundCluster";
 
 const manifest = "/etc/kubernetes/manifests/kube-apiserver.yaml";
 
-/** A file of a host. */
+/** A file that was read from a host, with its path on that host. */
 export interface HostFile {
   readonly path: string;
   readonly text: string;
@@ -28,7 +28,7 @@ export interface Client {
 }
 
 /**
- * Reads the API servers' manifests, because the ConfigMap kubeadm-config may be out of date.
+ * Reads each API server's flags for etcd from its static pod manifest. The ConfigMap kubeadm-config is not used: it may be out of date.
  *
  * @throws Failure if an API server does not use TLS with a client certificate.
  */
@@ -69,13 +69,13 @@ export function endpointsOf(clients: readonly Client[]): string[] {
   return [...new Set(clients.flatMap(({ endpoints }) => endpoints))];
 }
 
-/** The addresses behind each API server's endpoints, as its host resolves them. A name without an address stays as it is. */
+/** Resolves each API server's endpoints on its own host, and returns all IP addresses. A name that does not resolve is returned as it is. */
 export async function addressesBehind(clients: readonly Client[]): Promise<string[]> {
   const all = await forAllHosts(clients, async ({ host, endpoints }) => {
     const hostnames = endpoints.map((url) => new URL(url).hostname);
     const names = hostnames.filter((hostname) => !isIPv4(hostname)).join(" ");
     const printed = names === "" ? "" : await host.inspect("resolve-names", { NAMES: names });
-    // The script prints a line `NAME ADDRESS` for each address. A host that is an IPv4 address has no line, and stays as it is.
+    // The script resolve-names prints a line `NAME ADDRESS` for each address. IPv4 addresses were not sent to it, and have no line.
     const lines = printed.split("\n").map((line) => line.split(" "));
     return hostnames.flatMap((hostname) => {
       const found = lines.flatMap(([name, address = ""]) => (name === hostname ? [address] : []));

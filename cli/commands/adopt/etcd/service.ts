@@ -1,5 +1,5 @@
-// Parses the systemd service of a user's etcd, from the output of the script read-etcd-service.sh. `kubeadm-ha adopt` needs its options,
-// which may come from flags, from variables or from a configuration file.
+// Parses the systemd service of an etcd that the user has installed, from the output of the script read-etcd-service.sh. `kubeadm-ha adopt`
+// needs etcd's options, which may come from flags, from environment variables or from a configuration file.
 import { posix } from "node:path";
 
 import { asTree } from "../../../../config/common/tree";
@@ -21,12 +21,13 @@ export interface Service {
   readonly data: string;
   /** All addresses of its host, except local ones. */
   readonly addresses: readonly string[];
-  /** The reasons, found on the host, why our service cannot replace this one. */
+  /** The reasons why kubeadm-ha's own etcd service cannot replace this service, as the script has found them on the host. */
   readonly hindrances: readonly string[];
 }
 
 /** Parses the script's output. @returns `undefined` if the host has no etcd that systemd runs. */
 export function serviceIn(printed: string): Service | undefined {
+  // The output is divided into named sections, such as `unit` and `arguments`. `sectionsIn` returns the text of each, by its name.
   const sections = sectionsIn(printed);
   const text = (name: string): string => sections.get(name)?.trim() ?? "";
   const lines = (name: string): string[] => (text(name) === "" ? [] : text(name).split("\n"));
@@ -49,13 +50,13 @@ export function serviceIn(printed: string): Service | undefined {
   };
 }
 
-/** The absolute path in an option; empty if the service does not have it. */
+/** Returns the value of an option such as `cert-file` as an absolute path; empty if the option is not set. */
 export function pathIn({ options, folder }: Service, option: string): string {
   const path = options.get(option);
   return path === undefined ? "" : posix.resolve(folder, path);
 }
 
-/** The entries of an option that is a list. */
+/** Splits the value of a comma-separated option, such as `listen-client-urls`. */
 export function listIn({ options }: Service, option: string): string[] {
   return (
     options
@@ -86,8 +87,9 @@ function optionsInArguments(words: readonly string[]): Option[] {
   });
 }
 
-/** The file has the names of the flags, except that those for TLS are in two sections. */
+/** Parses etcd's YAML configuration file. Its keys are the names of the flags, except that the keys for TLS are nested in two sections. */
 function optionsInFile(text: string): Option[] {
+  // Each section stands for a prefix of the flags: `cert-file` in `peer-transport-security` is the flag --peer-cert-file.
   const prefixes = new Map([
     ["client-transport-security", ""],
     ["peer-transport-security", "peer-"],
@@ -106,7 +108,7 @@ function optionsInFile(text: string): Option[] {
       "",
     );
   } catch {
-    // The file has changed since etcd read it. Without any options, the service is later reported as unmanageable.
+    // etcd has started with this file, so it was broken later. adopt reports a service without any options as one that it cannot manage.
     return [];
   }
 }
@@ -115,6 +117,7 @@ function optionsInFile(text: string): Option[] {
 function directivesIn(definition: string): Map<string, string> {
   const directives = new Map<string, string>();
   let section = "";
+  // This drops the comment lines, and joins the continued lines.
   const joined = definition.replace(/^\s*[#;].*\n?/gm, "").replaceAll("\\\n", " ");
   for (const line of joined.split("\n").map((text) => text.trim())) {
     section = /^\[(.+)\]$/.exec(line)?.[1] ?? section;

@@ -11,7 +11,7 @@ export interface Leaf {
   readonly value: unknown;
 }
 
-/** The settings in a tree. An empty map has none. */
+/** Flattens a nested configuration into its leaves. An empty map yields no leaf. */
 export function leavesOf(tree: Tree): Leaf[] {
   return Object.entries(tree).flatMap(([key, value]) =>
     isTree(value)
@@ -20,22 +20,23 @@ export function leavesOf(tree: Tree): Leaf[] {
   );
 }
 
-/** The tree with these settings. Of two with the same keys, the last one counts. */
+/** Nests leaves again: the reverse of `leavesOf`. If two leaves have the same keys, the last one wins. */
 export function treeOf(leaves: readonly Leaf[]): Tree {
   const names = new Set(leaves.map(({ keys }) => keys[0]));
   return Object.fromEntries(
     [...names].map((name) => {
+      // These are the leaves below this top-level name, with the name removed from their keys.
       const inner = leaves.flatMap(({ keys: [first, ...keys], value }) =>
         first === name ? [{ keys, value }] : [],
       );
       const last = inner.at(-1);
-      // If the last setting below this name has no keys left, it is the value. Otherwise the name holds a further tree.
+      // A leaf with no keys left is the name's own value. Otherwise the name holds a nested tree.
       return [name, last?.keys.length === 0 ? last.value : treeOf(inner)];
     }),
   ) as Tree;
 }
 
-/** A setting's path with dots. */
+/** Joins a leaf's keys with dots, as in `evictionHard.memory.available`. */
 export function leafPathOf({ keys }: Leaf): string {
   return keys.join(".");
 }
@@ -50,7 +51,7 @@ export function isAmong(leaf: Leaf, leaves: readonly Leaf[]): boolean {
   return leaves.some((other) => isDeepStrictEqual(other, leaf));
 }
 
-/** Whether a value is what Go writes for a field that nobody has set. */
+/** Whether a value is one of Go's zero values, which a program such as the kubelet prints for a field that nobody has set. */
 export function isZero(value: unknown): boolean {
   return !value || value === "0" || value === "0s" || isDeepStrictEqual(value, []);
 }
@@ -60,8 +61,9 @@ export function commonLeaves([first = [], ...others]: readonly (readonly Leaf[])
   return first.filter((leaf) => others.every((leaves) => isAmong(leaf, leaves)));
 }
 
-/** The settings of one program, and what the user has to know about them. */
+/** What adopt has read from the configuration of one program, such as containerd. */
 export interface ProgramSettings {
   readonly leaves: readonly Leaf[];
+  /** What adopt must tell the user about these settings. */
   readonly remarks: readonly Finding[];
 }

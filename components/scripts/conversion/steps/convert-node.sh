@@ -1,5 +1,10 @@
-# Converts a drained node, for `kubeadm-ha convert`: installs the packages and files that stage-conversion has put into STAGED, and restarts
-# the node's services and containers. If the node does not work then, it gets its previous programs and files back.
+# Converts a drained node, for `kubeadm-ha convert`: replaces the programs that another installer, such as kubespray, has copied there with
+# packages, and restarts the node's services and containers. If the node does not work then, it gets its previous programs and files back.
+# The earlier step stage-conversion has filled the directory STAGED with:
+#   packages/  the downloaded packages
+#   new/       a tree of the files to install, under their full paths
+#   former/    a tree with copies of the files that are replaced or removed
+#   keys       a link to the directory of the cluster's keys, if they have to be copied
 # Uses control-plane/static-pods.sh (end_containers, end_tasks, running_tasks), conversion/layout.sh (without_packaged).
 # Uses lib/commands.sh (attempt, cannot_check, run_logged), lib/files.sh (write_if_changed), lib/flush.sh (flush_to_disk).
 # Uses lib/lib.sh (die, note), lib/proxy.sh (use_proxy), lib/wait.sh (wait_until), node/node-smoke-test.sh (fault), node/node.sh (kube).
@@ -10,20 +15,23 @@ main() {
   local pods
   # STAGED is missing if the node needs no conversion, or has finished it.
   [[ -d $STAGED ]] || return 0
-  # BEGUN records the pods that are ready before the first change. A repeated run keeps that list.
+  # The file BEGUN records the node's name and the pods that are ready before the first change. A repeated run keeps that list.
   if [[ ! -f $BEGUN ]]; then
     pods=$(pods_here) || cannot_check "which pods run on this node" "see that the API answers"
     write_if_changed "$BEGUN" 0600 "$HOST_NAME"$'\n'"$(awk '$2 == "True"' <<<"$pods")"
   fi
-  # switch_node runs in the background, so that a failed command ends it, but not the step. Inside a condition, bash would ignore errors.
+  # switch_node runs in the background, so that a failed command ends only switch_node, and the rollback can follow. `switch_node || …`
+  # would not work, because bash ignores errors inside a function whose exit code is tested.
   switch_node &
   wait $! || roll_conversion_back
   cp -aT "$STAGED/former" "$STATE/before-conversion"
   end_conversion
 }
 
+# switch_node: installs the new programs and files, and restarts all services and containers with them.
 switch_node() {
   local name
+  # RENEWAL_TIMER is kubespray's timer for certificates. Its script removes the control plane's pods even if it finds no kubeadm.
   [[ ! -f $HAD_RENEWAL_TIMER ]] || run_logged systemctl disable --now "$RENEWAL_TIMER"
   run_logged systemctl stop kubelet
   copy_keys
@@ -45,8 +53,8 @@ pods_here() {
     -o "jsonpath={range .items[*]}$columns{'\n'}{end}"
 }
 
-# copy_keys: copies the keys to /etc/kubernetes/pki, which with kubespray is only a link to their directory. That directory stays, because
-# files of the user's may name it.
+# copy_keys: copies the cluster's keys to /etc/kubernetes/pki. With kubespray, that path is only a link to the keys' real directory. The
+# real directory is kept, because the user's own files may refer to it.
 copy_keys() {
   local usual=/etc/kubernetes/pki folder
   [[ -d $STAGED/keys ]] || return 0
@@ -80,8 +88,8 @@ remove_only_in() {
   hash -r
 }
 
-# stop_services: ends all containers, because each depends on the shim and the runc that have started it. The API server ends before its
-# etcd.
+# stop_services: stops the kubelet, all containers and containerd. The containers must end because each depends on the old shim and runc,
+# which have started it. The API server ends before its etcd. "Task" is containerd's word for a container's process.
 stop_services() {
   local tasks signal
   attempt systemctl stop kubelet
@@ -102,6 +110,7 @@ has_no_tasks() {
 
 # start_services: succeeds when the node works as before, or fails with the reason in FAULT. `fault` sets that variable, and always fails.
 start_services() {
+  # pods_are_back overwrites `awaited` with the pods that are missing. This first value appears in the message if the API never answers.
   local awaited='the API does not list them'
   run_logged systemctl daemon-reload
   attempt systemctl reset-failed containerd kubelet
@@ -111,8 +120,8 @@ start_services() {
   wait_until 300 "the pods" pods_are_back || fault "these pods have not become ready again: $awaited"
 }
 
-# pods_are_back: succeeds if the pods that were ready are ready with new containers, and sets the caller's `awaited` to the rest. A pod with
-# its old containers only looks ready, until the kubelet has reported on it.
+# pods_are_back: succeeds if each pod in BEGUN is ready again, with new containers. It sets the caller's `awaited` to the other pods.
+# A pod that still shows its old containers does not count: its status is stale until the kubelet reports on it.
 pods_are_back() {
   local now
   now=$(pods_here) || return 1

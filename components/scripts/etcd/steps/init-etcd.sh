@@ -1,6 +1,6 @@
 # shellcheck disable=SC2034 # etcdctl.sh uses HEALTHY_MEMBER
-# Initializes an external etcd, once, by starting its first member alone. This must never create a second cluster, so no other step starts a
-# member without others, and this step only does if no other member answers.
+# Initializes an external etcd, once, by starting its first member alone. No other step starts a member alone. To avoid creating a second
+# cluster, this step does nothing if this host is a member already, or if another member answers.
 # Uses etcd/etcd-member.sh (configure_member, delete_data, install_certificates, is_our_etcd, last_errors, member_id, refuse_unknown_data).
 # Uses etcd/etcd-member.sh (start_once, stop_external_etcd, write_etcd_record), etcd/etcdctl.sh (etcd_record, member_ids, serves).
 # Uses etcd/former-etcd.sh (refuse_former_etcd), lib/commands.sh (run_logged), lib/files.sh (contains, write_if_changed).
@@ -9,12 +9,13 @@
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${CLUSTER_ID:?}" "${ETCD_VERSION:?}" "${ETCD_ENVIRONMENT:?}" "${ETCD_UNIT:?}"
 : "${MEMBERS:?}"
 
-# This file has the cluster's id once the step has succeeded. ETCD_INITIALIZING has the id while the step is under way.
+# This marker file has the cluster's id once the step has succeeded. The marker ETCD_INITIALIZING has the id while the step is under way.
 INITIALIZED=$STATE/etcd-initialized
 
 main() {
+  # This ends the step if the host still runs the user's own etcd, which awaits its takeover.
   refuse_former_etcd
-  # An interrupted start may have left these settings, with which etcd would found a new cluster.
+  # ETCD_START has variables for a single start of etcd. If an interrupted run has left the file, etcd would found a new cluster with them.
   rm -f "$ETCD_START"
   # member_id prints an id if this host has the data of a member of this cluster.
   if contains "$INITIALIZED" "$CLUSTER_ID" || [[ -n $(member_id) && ! -e $ETCD_INITIALIZING ]]; then
@@ -53,6 +54,7 @@ others_answer() {
   [[ $found == yes ]]
 }
 
+# refuse_existing_etcd: ends the step if something listens on etcd's ports, or if the host has etcd data that this stack did not write.
 refuse_existing_etcd() {
   local port
   for port in 2379 2380; do
@@ -70,6 +72,7 @@ initialize_etcd() {
   install_certificates
   configure_member
   note "initializing"
+  # start_once writes these variables to ETCD_START, and starts etcd.
   start_once "ETCD_INITIAL_CLUSTER=$HOST_NAME=https://$ADDRESS:2380
 ETCD_INITIAL_CLUSTER_STATE=new
 ETCD_INITIAL_CLUSTER_TOKEN=kubeadm-ha-$CLUSTER_ID"
@@ -78,20 +81,22 @@ $(last_errors)" "journalctl -u etcd"
   rm -f "$ETCD_START"
 }
 
-# etcd_is_recorded: succeeds if an interrupted initialization got as far as writing its record.
+# etcd_is_recorded: succeeds if etcd runs here, and complete_etcd has already written the cluster's id into it.
 etcd_is_recorded() {
   serves "$ADDRESS" || return 1
+  # etcd_record and write_etcd_record talk to the member at the address HEALTHY_MEMBER.
   HEALTHY_MEMBER=$ADDRESS
   [[ $(etcd_record cluster) == "$CLUSTER_ID" ]]
 }
 
-# complete_etcd: writes our record into the new etcd, and records on this host that the initialization has ended.
+# complete_etcd: writes the keys kubeadm-ha/members (still empty) and kubeadm-ha/cluster into the new etcd, and then the host's markers.
 complete_etcd() {
   HEALTHY_MEMBER=$ADDRESS
   write_etcd_record members ""
   # The cluster's id is written last, because it says that everything before it is done.
   flush_to_disk
   write_etcd_record cluster "$CLUSTER_ID"
+  # ETCD_MEMBER says whose data this host holds: the cluster's id and the member's id.
   write_if_changed "$ETCD_MEMBER" 0600 "$CLUSTER_ID $(member_ids "$ADDRESS")"
   run_logged systemctl enable etcd
   mark_done "$INITIALIZED" "$CLUSTER_ID"

@@ -1,7 +1,7 @@
-# Tries the CAs and the logins of `registries` from this node before a run changes any host. A server that does not answer only gets a
-# warning, because a mirror that is down must not keep a node from being replaced.
-# SERVERS has a line `NAME API-URL COMPANY LOGIN CA` for each registry. COMPANY is `mirrors` if the registry is a mirror or has one. LOGIN
-# and CA are in Base64, or `-`.
+# Tests, from this node, the CA and the login of each entry of the setting `registries`, before a run changes any host. A server that does
+# not answer only causes a warning, because a mirror that is down must not keep a node from being replaced.
+# SERVERS has a line `NAME API-URL MIRRORING LOGIN CA` for each registry. MIRRORING is `mirrors` if the registry is a mirror or has one.
+# LOGIN (`user:password`) and CA are in Base64, or `-` for none.
 # Uses host/registry-client.sh (ask_registry, token_in_answer, token_service), lib/lib.sh (as_number, die, warn), lib/proxy.sh (use_proxy).
 : "${HOST_NAME:?}" "${SERVERS?}" "${PROXY_EXCEPTIONS:?}"
 
@@ -18,9 +18,11 @@ main() {
   done <<<"$SERVERS"
 }
 
-# The functions below read main's variables name, api, company, login and ca. Each request sets STATUS to its HTTP status, which is empty if
-# no server has answered, and ANSWER to the whole response or to openssl's error.
+# The functions below read main's variables name, api, company (the column MIRRORING), login and ca. Each request sets STATUS to its HTTP
+# status, which is empty if no server has answered, and ANSWER to the whole response or to openssl's error.
+# A registry may send clients to a "token service", which exchanges a login for a token. token_service prints its URL from the last ANSWER.
 
+# check_without_login: warns if a mirror, or a registry with mirrors, demands a login although its entry has none.
 check_without_login() {
   is_answered "$api/" || return 0
   # A 401 that names a token service proves nothing, because public registries give tokens to anonymous users too.
@@ -41,13 +43,14 @@ check_login() {
   is_answered "$service" "Basic $login" || return 0
   token=$(token_in_answer)
   [[ $STATUS == 200 && -n $token ]] || refuse_login
-  # Some services answer a wrong password with the token of an anonymous user.
+  # The token is tried too, because some services answer a wrong password with the token of an anonymous user.
   is_answered "$api/" "Bearer $token" || return 0
   [[ $STATUS == 200 ]] || refuse_login
   warn_of_unused_login
 }
 
-# is_answered URL [AUTHORIZATION]: succeeds if the server accepts or refuses the request, and warns if it does neither.
+# is_answered URL [AUTHORIZATION]: sends a request, and succeeds if the status is 200, 401 or 403. An untrusted certificate ends the step.
+# After any other result, it warns and fails.
 is_answered() {
   local reason
   ask_registry "$1" "$ca" "${2:-}"
@@ -71,8 +74,8 @@ refuse_login() {
     "correct its username in registries, or run \`kubeadm-ha set-secret registryPasswords $name\`"
 }
 
-# warn_of_unused_login: warns if pulls would not use the login of a registry that only takes tokens. containerd fetches tokens with its own
-# login from 2.1 on. An older containerd needs the login from the kubelet.
+# warn_of_unused_login: warns if image pulls would not use the login of a registry that only takes tokens. containerd 2.1 and later fetches
+# tokens with the login in its own configuration. An older containerd needs the login from the kubelet, which fails in the two cases below.
 warn_of_unused_login() {
   local version
   version=$(containerd --version 2>/dev/null | grep -oE '[0-9]+\.[0-9]+' | head -n 1) || true

@@ -1,10 +1,10 @@
-# Hands this host over to plain kubeadm, for `kubeadm-ha release`, and restarts nothing. This step removes the scripts that are installed on
-# the host, so the command sends it along with all the functions that it uses.
+# Hands this host over to plain kubeadm, for `kubeadm-ha release`, and restarts nothing. The step removes kubeadm-ha's scripts from the host,
+# and so cannot rely on them: the command sends the step together with all the functions that it uses.
 # The command runs each ACTION on all its hosts before the next begins (docs/develop/design.md#releasing-a-cluster):
 # - `check` and `check-cluster` change nothing;
 # - `hold` makes `pulumi destroy` fail;
 # - `mark` gives the host another owner, so that a teardown leaves it alone, and every other step refuses it;
-# - `clean-cluster`, `clean-etcd` and `clean-host` remove what is ours.
+# - `clean-cluster`, `clean-etcd` and `clean-host` remove kubeadm-ha's objects from the cluster, its keys from etcd, and its files.
 # ADDRESS is for remove_etcd_records. With APT_SOURCE and KUBERNETES_REPOSITORY, leave_host gives the host its own source of Kubernetes'
 # packages. ADOPT is only set for a host that the stack file lists under `adopt`.
 # Uses cluster/hand-over-records.sh (check_own_cluster, refuse_open_turns, remove_cluster_records, remove_etcd_records).
@@ -21,13 +21,13 @@ is_released() {
   [[ $(owner) == "released-$CLUSTER_ID $HOST_NAME $ROLE" ]]
 }
 
-# was_not_reached: succeeds if a takeover has failed before it changed this host. Such a host has nothing of ours to hand over.
+# was_not_reached: succeeds on a host under `adopt` that the takeover never changed. Such a host has nothing of ours to hand over.
 was_not_reached() {
   [[ -n $ADOPT ]] && is_unowned
 }
 
-# A step normally takes the host's lock and writes a log. A check must not hold the lock, because it looks whether another step does. And
-# a host that was not reached must get no files of ours.
+# A step normally takes the host's lock and writes a log. WITHOUT_LOCK turns both off. The checks must not hold the lock, because they test
+# whether another step holds it. A host that the takeover has not reached must get no files of ours.
 if [[ $ACTION == check* ]] || was_not_reached; then export WITHOUT_LOCK=yes; fi
 
 main() {
@@ -53,22 +53,22 @@ main() {
   esac
 }
 
-# refuse_work_under_way: ends the step if something runs here, or a run has left work half done, because only our files say how to finish
-# it. Plain kubeadm could not finish a rotation of the CA, for example.
+# refuse_work_under_way: ends the step if something runs here, or if a run has left work half done, such as a rotation of the CA. Only
+# kubeadm-ha's files say how to finish such work, and the release removes them.
 refuse_work_under_way() {
   local file finisher meaning
   ! step_runs || die "a run of Pulumi, a backup or another command is at work here" "wait until it has ended, then $RUN_AGAIN"
-  # This timer exists while `kubeadm-ha drill` has caused a fault here on purpose, and ends that fault.
+  # This timer is active while `kubeadm-ha drill` keeps up a deliberate fault on this host. The timer ends that fault.
   ! systemctl is-active -q kubeadm-ha-end-drill.timer || die "a drill is under way" "wait until it has ended, then $RUN_AGAIN"
-  # unfinished_work prints a line for each marker file of unfinished work, with the command that finishes the work, and what the file means.
+  # unfinished_work prints a line for each marker of unfinished work. `finisher` is the command that finishes the work.
   while read -r file finisher _ meaning; do
     if [[ -z $file ]] || has_former_settings "$file"; then continue; fi
     die "work is unfinished here: $meaning ($file)" "$(how_to_finish "$finisher"), then $RUN_AGAIN"
   done <<<"$(unfinished_work)"
 }
 
-# has_former_settings FILE: succeeds if this marker of unfinished work is only left from a takeover, on a node that still runs with its
-# previous settings. Such a marker must not block the release, because it may be that no run can finish on that node.
+# has_former_settings MARKER: succeeds if a failed takeover has left this marker, but the node still runs with the settings from before the
+# takeover. Such a marker must not block the release: perhaps no run can succeed on that node, and then nothing would remove the marker.
 has_former_settings() {
   local files
   was_adopted || return 1
@@ -84,17 +84,18 @@ has_former_settings() {
   esac
 }
 
-# hold_claim: turns the claim file into a directory, to make `pulumi destroy` fail. The deletion of the claim's resource cannot remove a
-# directory (launch/claim.sh), and no teardown runs after that deletion has failed.
+# hold_claim: turns the claim file into a directory, to make `pulumi destroy` fail. Pulumi deletes all claims before the first teardown.
+# That deletion cannot remove a directory (launch/claim.sh), so it fails, and no host is erased.
 hold_claim() {
   [[ -d $STATE/claim ]] || rm -f "$STATE/claim"
   mkdir -p "$STATE/claim"
 }
 
-# mark_released: writes `released-` into the owner's marker, and stops our steps and timers. The marker must stay: without it, a teardown
-# would remove the files of `registries`, and a preparation would take the host.
+# mark_released: makes the host refuse our steps, puts `released-` before the cluster's id in the marker, and stops our timers. The marker
+# is changed and not deleted. On a host without a marker, a teardown would remove the files of `registries`, and `prepare` would take over.
 mark_released() {
   local step
+  # Every step is started through $SCRIPTS/run, the installed copy of launch/run.sh.
   write_if_changed "$SCRIPTS/run" 0755 "$(refusing_runner)"
   mark_done "$MARKER" "cluster=released-$CLUSTER_ID
 name=$HOST_NAME
