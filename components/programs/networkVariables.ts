@@ -40,7 +40,7 @@ const arraysByScript: Readonly<Record<string, Readonly<Record<string, readonly s
     NETWORK_TABLES: ofAllNetworks("tables"),
   },
   "former-network": {
-    // Each of the first two arrays has a single element: a regular expression such as `cni0|cilium_host`.
+    // Each of the first two arrays has a single element: a regular expression with all names as alternatives.
     FORMER_LINKS: [ofAllNetworks("links").join("|")],
     FORMER_CHAINS: [ofAllNetworks("chainPrefixes").join("|")],
     FORMER_PATHS: ofAllNetworks("runFolder", "pins", "lastingPins"),

@@ -40,7 +40,7 @@ export const newImageKeys: readonly string[] = [
   "runtime_platforms",
 ];
 
-/** The snapshotter's settings. containerd 1 has them in the CRI plugin's subtable `containerd`, and containerd 2 in the plugin for images. */
+/** The snapshotter's settings. containerd 1 has them in the CRI plugin's table `containerd`, and containerd 2 in the images plugin. */
 export const snapshotKeys: readonly string[] = [
   "snapshotter",
   "disable_snapshot_annotations",

@@ -27,7 +27,7 @@ interface Options extends StackOptions, TurnOptions, DryRunOptions, YesOption {
   readonly reboot: "needed" | "always";
 }
 
-/** The name under which this command locks the hosts and takes nodes out of service. */
+/** The name under which this command locks the cluster and takes nodes out of service. */
 const caller = "kubeadm-ha maintenance";
 
 /** `kubeadm-ha maintenance`. */

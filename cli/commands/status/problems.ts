@@ -239,7 +239,7 @@ function serversDownWithExistingEtcd(seen: Observations): readonly string[] {
   const { apiServers } = seen.cluster;
   const cutOff = serversLackingExistingEtcd(seen);
   const anyMayWork = apiServers.some(mayWork);
-  // If all API servers are down, those that only lack etcd are left to EtcdNoMajority.
+  // If no API server is up or merely slow, those that only lack etcd are left to EtcdNoMajority.
   const down = apiServers.filter(
     (server) => isDown(server) && (anyMayWork || !cutOff.includes(server)),
   );

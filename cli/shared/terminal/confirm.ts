@@ -21,7 +21,7 @@ export interface YesOption {
 
 /** What a command asks. */
 export interface Confirmation extends YesOption {
-  /** The cluster to name above the question: the stack's settings, or a ready-made text if the cluster has no stack yet. */
+  /** The cluster to name above the question: the stack's settings, or a ready-made text if the cluster has no stack. */
   readonly cluster: NamedSpec | string;
   readonly question: string;
   /** What the command does if nobody can answer, as in a pipeline. */

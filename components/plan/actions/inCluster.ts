@@ -1,6 +1,7 @@
 // Writes the lines of a plan about objects in the cluster: kube-proxy, CoreDNS, the pod network, Secrets, and the Nodes' labels and taints.
 // Each function compares what the last run has applied (`state`) with what the stack file asks for now (`wanted`). "Staying" hosts and
-// nodes are neither added nor removed by this run. `action(KIND, TEXT, HOSTS, EFFECTS)` builds one line, whose text follows "This run will".
+// nodes are members that this run neither removes nor replaces, and that are not in maintenance.
+// `action(KIND, TEXT, HOSTS, EFFECTS)` builds one line, whose text continues "This run will".
 import { isDeepStrictEqual } from "node:util";
 
 import { valueAt } from "../../../config/common/tree";
@@ -37,7 +38,7 @@ function networkActions({ state, wanted, stayingNodeNames }: Situation): Action[
   if (before === undefined) return [];
   // `after` has the parameters that the step will get. `wanted` is passed twice: as the settings, and for the pod network's manifest.
   const after = addonParameters(wanted, wanted, firstControlPlaneOf(wanted.spec));
-  // `effective` has the settings after the profile's defaults have been added.
+  // `effective` has the settings with the values that `profile` and `failover` add.
   const { cni } = wanted.effective.network;
   const was = daemonSettings(before);
   const is = daemonSettings(after);

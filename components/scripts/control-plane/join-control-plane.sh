@@ -140,8 +140,8 @@ join_etcd_again() {
   run_or_die "etcd accepts no new member" "see that all its members are healthy" \
     etcdctl_at "$HEALTHY_MEMBER" member add "$HOST_NAME" --peer-urls="https://$ADDRESS:2380" --learner
   id=$(member_ids "$ADDRESS")
-  # The manifest gets the present list of members. It also gets the etcd image of KUBERNETES_VERSION, because in an upgrade the other members
-  # may run that version already. `set_image` is the sed command for the image, and is empty in a step without KUBERNETES_VERSION.
+  # The manifest gets the present list of members. It also gets the etcd image of KUBERNETES_VERSION, because in an upgrade the other
+  # members may run that version already. `set_image` is the sed command for the image, and is empty in a step without KUBERNETES_VERSION.
   set_image=${KUBERNETES_VERSION:+s|image: .*etcd:.*|image: $(kubeadm_images | grep /etcd:)|}
   sed -i -e "s|\(--initial-cluster=\).*|\1$(initial_cluster)|" -e "$set_image" "$STOPPED_MANIFESTS/etcd.yaml"
   # The baseline's copy of the manifest gets the image too. Otherwise a later update would take it for a manual edit, and could undo it.

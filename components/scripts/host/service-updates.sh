@@ -13,7 +13,7 @@ CLUSTER_SERVICES=$STATE/services
 reserve_service_updates() {
   # systemd-networkd is listed because, with DHCP, its restart takes the host's address away until the DHCP server has answered.
   local service services=(systemd-networkd)
-  # nftables is listed because an update of the package restarts nftables.service, if it runs. That drops kube-proxy's and keepalived's rules.
+  # nftables is listed because its update restarts nftables.service, if that runs. The restart drops kube-proxy's and keepalived's rules.
   case $ROLE in
     etcd) services+=(etcd) ;;
     load-balancer) services+=(nftables) ;;

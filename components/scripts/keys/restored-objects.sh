@@ -1,5 +1,5 @@
 # Part of a restore. A snapshot may be older than a change of keys, and then has role bindings for revoked credentials, and ConfigMaps with
-# earlier CAs. This file deletes those objects from etcd's restored data. Kubernetes or the restore creates them again with the right values.
+# earlier CAs. This file deletes those objects from etcd's restored data. Kubernetes or the restore creates them again.
 # Uses backup/restore.sh (disarm_former_alarm), lib/commands.sh (run_logged), lib/lib.sh (die, note), lib/wait.sh (wait_until).
 
 # The objects must be gone before any API server starts: kubelets start the snapshot's pods at once, and a pod only reads its CAs when it
@@ -8,7 +8,7 @@ PRIVATE_ETCD=/run/kubeadm-ha/private-etcd
 
 # delete_outdated_objects ETCD-PROGRAM CAS HAS-REVOKED PROXY-CAS: deletes those objects from the data of a stopped member.
 # - ETCD-PROGRAM must have the version that will later run with the data. A newer etcd would make the data unreadable for that version.
-# - CAS and PROXY-CAS are the current certificates of the cluster's and the front proxy's CAs. They are empty if the keys have never changed.
+# - CAS and PROXY-CAS are the current certificates of the cluster's and the front proxy's CAs. Both are empty if no key has ever changed.
 # - HAS-REVOKED is not empty if credentials were revoked.
 delete_outdated_objects() (
   # The body is a subshell, so the `cd` and the trap end with it. `pattern` matches the etcd keys to delete, and at first matches none.

@@ -69,7 +69,7 @@ export function endpointsOf(clients: readonly Client[]): string[] {
   return [...new Set(clients.flatMap(({ endpoints }) => endpoints))];
 }
 
-/** Resolves each API server's endpoints on its own host, and returns all IP addresses. A name that does not resolve is returned as it is. */
+/** Resolves each API server's endpoints on its own host, and returns all IP addresses. A name without an address stays as it is. */
 export async function addressesBehind(clients: readonly Client[]): Promise<string[]> {
   const all = await forAllHosts(clients, async ({ host, endpoints }) => {
     const hostnames = endpoints.map((url) => new URL(url).hostname);

@@ -1,4 +1,4 @@
-# Hands this host over to plain kubeadm, for `kubeadm-ha release`, and restarts nothing. The step removes kubeadm-ha's scripts from the host,
+# Hands this host over to plain kubeadm, for `kubeadm-ha release`, and restarts nothing. The step removes our scripts from the host,
 # and so cannot rely on them: the command sends the step together with all the functions that it uses.
 # The command runs each ACTION on all its hosts before the next begins (docs/develop/design.md#releasing-a-cluster):
 # - `check` and `check-cluster` change nothing;
