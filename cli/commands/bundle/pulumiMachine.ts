@@ -72,8 +72,8 @@ export async function gatherForPulumi(
   const packages = packagesIn(path.join(root, "node_modules"));
   const plugins = new Map<string, Manifest["pulumi"]["plugins"][number]>();
   for (const { pulumi, ...npm } of packages) {
-    // The plugin's name defaults to the package's name without its scope: "command" for @pulumi/command.
     if (pulumi?.resource !== true) continue;
+    // The plugin's name defaults to the package's name without its scope: "command" for @pulumi/command.
     const { name = npm.name.replace(/.*\//, ""), version = npm.version, server } = pulumi;
     const file = `${layout.pulumi}/plugin-${name}-${version}-${platform}.tar.gz`;
     // With -h, tar follows links.

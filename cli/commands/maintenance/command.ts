@@ -69,7 +69,6 @@ async function run(names: string[], options: Options): Promise<void> {
   const { spec } = stack.settings;
   if (options.dryRun !== true) {
     const question = questionOf(spec, names, options);
-    // Without a terminal, as in a pipeline, the command goes on without asking.
     await confirm({ cluster: spec, question, yes: options.yes, withoutTerminal: "go on" });
   }
   // `StackHosts` runs steps on the hosts over SSH. Its second argument is the message that the user gets after Ctrl-C.

@@ -95,7 +95,7 @@ hold_claim() {
 # is changed and not deleted. On a host without a marker, a teardown would remove the files of `registries`, and `prepare` would take over.
 mark_released() {
   local step
-  # Every step is started through $SCRIPTS/run, the installed copy of launch/run.sh.
+  # The steps that are installed on the host start through $SCRIPTS/run, a copy of launch/run.sh.
   write_if_changed "$SCRIPTS/run" 0755 "$(refusing_runner)"
   mark_done "$MARKER" "cluster=released-$CLUSTER_ID
 name=$HOST_NAME
