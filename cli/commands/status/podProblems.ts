@@ -29,7 +29,7 @@ export const podRules = {
     return [`no node accepts ordinary pods (${reasons.join("; ")}), and these wait: ${pods}`];
   },
   PodsUnreachable: unreachablePodTexts,
-} satisfies Partial<Record<ClusterProblem, (seen: Observations) => readonly string[]>>;
+} satisfies Partial<Record<ClusterProblem, (observations: Observations) => readonly string[]>>;
 
 /** A control plane node's attempt to reach a node through the pod network. */
 interface NetworkPath {
@@ -39,17 +39,17 @@ interface NetworkPath {
 }
 
 /** Returns the tested paths. Nodes whose kubelet or network pod is known to fail are left out, because other problems name them. */
-function networkPathsOf(seen: Observations): readonly NetworkPath[] {
-  const nodes = networkedNodes(seen).map(({ name }) => name);
-  return [...seen.readings.podsReached].flatMap(([from, reached]) =>
+function networkPathsOf(observations: Observations): readonly NetworkPath[] {
+  const nodes = networkedNodes(observations).map(({ name }) => name);
+  return [...observations.readings.podsReached].flatMap(([from, reached]) =>
     nodes
       .filter((to) => nodes.includes(from) && Object.hasOwn(reached, to))
       .map((to) => ({ from, to, works: reached[to] === true })),
   );
 }
 
-function unreachablePodTexts(seen: Observations): readonly string[] {
-  const paths = networkPathsOf(seen);
+function unreachablePodTexts(observations: Observations): readonly string[] {
+  const paths = networkPathsOf(observations);
   const workingPaths = paths.filter(({ works }) => works);
   // A node is cut off if some paths work, but none from or to that node.
   const connected = new Set(workingPaths.flatMap(({ from, to }) => [from, to]));
@@ -69,10 +69,10 @@ function unreachablePodTexts(seen: Observations): readonly string[] {
     const suspects = [...new Set(ends.map(({ name }) => name))];
     const onlyIpv6Fails = unreached.every((target) =>
       target.sources.every(({ name }) =>
-        seen.readings.reachedOnlyByIpv4.get(name)?.includes(target.name),
+        observations.readings.reachedOnlyByIpv4.get(name)?.includes(target.name),
       ),
     );
-    return `the pods on ${namesOf(unreached)} cannot be reached from ${sources}${onlyIpv6Fails ? " by IPv6" : ""}\n  fix: ${networkRestartAdvice(seen, suspects)}`;
+    return `the pods on ${namesOf(unreached)} cannot be reached from ${sources}${onlyIpv6Fails ? " by IPv6" : ""}\n  fix: ${networkRestartAdvice(observations, suspects)}`;
   });
 }
 

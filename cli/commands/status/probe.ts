@@ -40,20 +40,21 @@ export async function probe(
   }: SmokeTestOptions = {},
 ): Promise<SmokeTestResult> {
   const unreachable: string[] = [];
-  const outdated: string[] = [];
+  const withoutStep: string[] = [];
   for (const host of names) {
     const result = await hosts.run(host, "probe", values).catch(asFailure);
     if (!(result instanceof Failure)) return { host, failure: null, warnings: warningsIn(result) };
     // The next node is only tried if this node could not start the test. Any other failure is the test's result.
     if (result.isUnreachable) unreachable.push(result.message);
-    else if (result.code === "older-scripts" || result.code === "sudo-refused") outdated.push(host);
+    else if (result.code === "older-scripts" || result.code === "sudo-refused")
+      withoutStep.push(host);
     else return { host, failure: result.message, warnings: warningsIn(result.printed) };
   }
-  if (outdated.length === 0)
+  if (withoutStep.length === 0)
     throw new Failure(["no control plane can run the test pods", ...unreachable].join("\n  "));
   const fix = "run `pulumi up`; if you limit sudo, first update its rule (kubeadm-ha/SECURITY.md)";
   throw new Failure(
-    `no test pods were run: the step \`probe\` is not installed on ${outdated.join(", ")}, or sudo refuses it`,
+    `no test pods were run: the step \`probe\` is not installed on ${withoutStep.join(", ")}, or sudo refuses it`,
     { fix, code: "older-scripts" },
   );
 }

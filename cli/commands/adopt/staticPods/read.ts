@@ -49,9 +49,9 @@ export async function readPods(host: FoundHost, report: Report): Promise<FoundPo
       "$1$2",
     );
     const name = posix.basename(path).replace(/\.yaml$/, "");
-    const hindrance = whyManifestIsUnfit(path, name, text);
-    if (hindrance !== undefined) {
-      report("note", unmanagedText(`the static pod ${path}`, hindrance));
+    const whyUnfit = whyManifestIsUnfit(path, name, text);
+    if (whyUnfit !== undefined) {
+      report("note", unmanagedText(`the static pod ${path}`, whyUnfit));
       continue;
     }
     const files: PodFile[] = [];
@@ -117,10 +117,10 @@ async function mountedFiles(host: FoundHost, mounted: string, report: Report): P
   return listed.flatMap(({ path, mode, owner }) => {
     const text = texts.get(path);
     const file = { path, mode, text: text ?? "" };
-    const hindrance =
+    const whyUnfit =
       text === undefined ? "it is too large for a stack file" : whyFileIsUnfit(file, owner);
-    if (hindrance === undefined) return [file];
-    report("note", unmanagedText(`the file ${path}`, hindrance));
+    if (whyUnfit === undefined) return [file];
+    report("note", unmanagedText(`the file ${path}`, whyUnfit));
     return [];
   });
 }

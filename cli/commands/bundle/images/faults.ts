@@ -38,12 +38,12 @@ export function faultOf(message: string, host: string, isMirror: boolean): Regis
   const kind = (Object.keys(faultPatterns) as Kind[]).find((candidate) =>
     faultPatterns[candidate].test(message),
   );
-  const last = message.split(": ").at(-1);
+  const lastClause = message.split(": ").at(-1);
   const again = "and run the command again";
   const problems: Record<Kind, string> = {
     certificate: `the certificate of ${host} is not trusted (${/x509: (.*)/.exec(message)?.[1]})`,
     plainHttp: `${host} does not use TLS`,
-    unreachable: `${host} cannot be reached (${last})`,
+    unreachable: `${host} cannot be reached (${lastClause})`,
     limited: `${host} has had too many requests`,
     full: `no space left on device ${isMirror ? `or in the quota of ${host}` : "for the bundle"}`,
     refused: `${host} refuses the login, or wants one${isMirror ? " that may push" : ", or has no such image"}`,

@@ -87,9 +87,9 @@ export class Skopeo {
     const earlierFault = this.down.get(host);
     if (earlierFault !== undefined) throw earlierFault;
     const { flags, secrets } = this.accessTo(image);
-    const access = flags.map((flag) => prefix + flag);
+    const accessFlags = flags.map((flag) => prefix + flag);
     try {
-      return await run("skopeo", [...this.settings(), ...args, "--retry-times=2", ...access]);
+      return await run("skopeo", [...this.settings(), ...args, "--retry-times=2", ...accessFlags]);
     } catch (error) {
       // A server's answer may repeat the login that it was sent, so secrets are hidden. Control characters become spaces.
       const message = secrets.reduce(
