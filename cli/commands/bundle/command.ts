@@ -32,7 +32,10 @@ export function createCommand(): Command {
     .addCommand(pushSubcommand());
 }
 
-/** A subcommand that takes the bundle's directory, and either a stack or the settings of a future stack. */
+/**
+ * Declares a subcommand that takes the bundle's directory. The cluster's settings come from a stack, for which `stackCommand` adds the
+ * options, or from `--settings` if there is no stack yet.
+ */
 function directoryCommand(name: string, help: Help): Command {
   return stackCommand(name, help)
     .argument("<directory>", "the bundle")
@@ -64,6 +67,7 @@ function createSubcommand(): Command {
     .option(
       "--architecture <name>",
       "the hosts' processors: amd64 or arm64; can be repeated (default: amd64)",
+      // `repeated` appends the value to the values that the option got earlier on the command line.
       (name: string, earlier?: readonly string[]) => {
         if (name === "amd64" || name === "arm64") return repeated(name, earlier);
         throw new InvalidArgumentError("It must be amd64 or arm64.");
@@ -99,6 +103,7 @@ function unpackSubcommand(): Command {
   })
     .argument("<directory>", "the bundle")
     .action(async (directory: string) => {
+      // The bundle's manifest lists its contents. Only the two subdirectories that this command reads are checked for damage.
       const manifest = readManifest(directory);
       await requireUndamaged(directory, manifest, [layout.pulumi, layout.charts]);
       await installPlugins(directory, manifest);
@@ -131,6 +136,7 @@ function pushSubcommand(): Command {
     .action(pushBundle);
 }
 
+/** Parses an option's value as an HTTP or HTTPS URL, and removes trailing slashes. */
 function urlOf(text: string): string {
   const { data, error } = httpUrl.safeParse(text.replace(/\/+$/, ""));
   if (data !== undefined) return data;

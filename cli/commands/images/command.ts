@@ -31,6 +31,7 @@ async function run(options: StackOptions & { readonly json?: boolean }): Promise
   const downloads = downloadsOf(
     stack.settings.spec,
     await intermediateOf(stack),
+    // The charts are rendered, without their secrets, to find the images in them. The second argument names the settings in errors.
     shownCharts(stack.settings.spec, `the stack ${stack.name}`, stack.registryPasswords),
   );
   const json = jsonText(downloads);
@@ -39,11 +40,12 @@ async function run(options: StackOptions & { readonly json?: boolean }): Promise
 }
 
 /**
- * The release of etcd that the next run must install on its way to the wanted one, if any. The mirror needs that release too.
- * A stack whose state cannot be read, or has no cluster, needs none.
+ * Returns the intermediate release of etcd, if the next run must install one on its way to the wanted release. The mirror needs that
+ * release too. The result is also `undefined` if Pulumi's state cannot be read, or has no cluster yet.
  */
 async function intermediateOf(stack: Stack): Promise<string | undefined> {
   const cluster = await stack.state().catch(ignoreFailure);
+  // `appliedIn` returns what earlier runs have applied to the cluster.
   return cluster ? pendingIntermediate(appliedIn(cluster), stack.settings.spec) : undefined;
 }
 

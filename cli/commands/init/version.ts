@@ -14,19 +14,23 @@ import { say } from "../../shared/terminal/print";
 
 const timeoutMilliseconds = 3000;
 
-/** The proposal from the releases that kubeadm-ha knows, without network access. @param podNetwork the value of `network.cni.plugin`. */
+/**
+ * Proposes one of the releases that are built into kubeadm-ha (`knownMinors`), without network access.
+ *
+ * @param podNetwork the value of `network.cni.plugin`.
+ */
 export function knownProposal(podNetwork: string, now: Date): string {
   return preferred(candidatesFor(podNetwork, now));
 }
 
-/** The proposal from upstream's newest patch releases. If upstream does not answer, it prints a note, and uses the known releases. */
+/** Asks the Kubernetes project ("upstream") for its newest patch releases, and proposes one. A built-in release fills in for no answer. */
 export async function upstreamProposal(podNetwork: string, now: Date): Promise<string> {
   const candidates = candidatesFor(podNetwork, now);
   const answers = await Promise.all(
     candidates.map((known) => newestUpstreamRelease(minor(known), timeoutMilliseconds)),
   );
   const proposal = preferred(candidates.map((known, i) => answers[i] ?? known));
-  // A proposal that is not among the answers comes from our own list.
+  // If upstream has not named the proposal, it is a built-in release, which may be out of date.
   if (!answers.includes(proposal)) {
     say(
       `The Kubernetes project could not be asked for its newest patch release, so the proposal is ${proposal}, as known on ${knownAsOf}.`,
@@ -36,8 +40,8 @@ export async function upstreamProposal(podNetwork: string, now: Date): Promise<s
 }
 
 /**
- * The newest known releases of the two newest minor versions that still get fixes, the newer first. If the pod network is tested with
- * any such version, only those count.
+ * Returns the newest built-in release of each of the two newest minor versions that still get fixes, the newer first. With Cilium, only
+ * the minor versions that Cilium is tested with count, unless there are none.
  */
 function candidatesFor(podNetwork: string, now: Date): string[] {
   const maintained = knownMinors
@@ -47,7 +51,10 @@ function candidatesFor(podNetwork: string, now: Date): string[] {
   return (tested.length > 0 ? tested : maintained).toReversed().slice(0, 2);
 }
 
-/** A minor version is proposed from its first patch release on, which corrects the faults that its first users have found. */
+/**
+ * Picks the first release that is not an X.Y.0, because the first patch release corrects the faults that early users have found.
+ * `releases` is empty if every known minor version has reached its end of life.
+ */
 function preferred(releases: readonly string[]): string {
   return releases.find((release) => patch(release) > 0) ?? releases[0] ?? highestKnownMinor.newest;
 }

@@ -22,12 +22,12 @@ interface Options {
   readonly live?: true;
 }
 
-/** A plan as it is printed. With `--live`, it has the cluster's answers, unless it is refused or the run would delete its cluster. */
+/** A plan as it is printed. `--live` adds the running cluster's answers, except to a plan that is refused or that deletes its cluster. */
 type ShownPlan = Plan & LiveAnswers;
 
 const exitCodes = { accepted: 0, refused: 1, failed: 2 } as const;
 
-/** The exit code after an error, which cli/main.ts reads. */
+/** If this command throws, cli/main.ts exits with this code. The usual 1 would mean "refused" here. */
 export const failed: number = exitCodes.failed;
 
 /** `kubeadm-ha plan`. */
@@ -57,11 +57,13 @@ export function createCommand(): Command {
 
 async function run(options: Options): Promise<void> {
   const plans: ShownPlan[] = [];
-  // `run` has the questions for `--live`, and is not printed. It is missing for a cluster that the Pulumi program no longer creates.
+  // Each plan comes with a field `run`, which is not printed. It describes the planned run, so that `--live` can ask the cluster about it.
+  // The field is missing for a cluster that the Pulumi program no longer creates.
   for (const { run, ...plan } of await withProgress("running the preview", plansOf(options))) {
     const asksCluster = options.live === true && run !== undefined && !isRefused(plan);
     plans.push({ ...plan, ...(asksCluster && (await answersFor(run, options))) });
   }
+  // `sectionsOf` formats the answers of `--live`, each as a heading and its lines. Without `--live`, it returns nothing.
   const asText = (plan: ShownPlan): string =>
     [
       isRefused(plan) ? refusalText(plan) : planText(plan, plans.length > 1),
@@ -80,6 +82,7 @@ async function run(options: Options): Promise<void> {
     ? JSON.stringify({ version: 1, plans }, undefined, 2)
     : plans.map(options.markdown ? asMarkdown : asText).join("\n\n");
   print(text);
+  // `stopsTheRun` is true if `--live` has found an obstacle at which `pulumi up` would stop, such as an image that the mirror lacks.
   const stops = plans.some((plan) => isRefused(plan) || stopsTheRun(plan));
   process.exitCode = exitCodes[stops ? "refused" : "accepted"];
 }

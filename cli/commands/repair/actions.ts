@@ -5,7 +5,7 @@ const staticPods = ["kube-apiserver", "kube-controller-manager", "kube-scheduler
 /** What an action does, in words. */
 interface Description {
   readonly summary: string;
-  /** Continues the summary in the plan, and so begins with its own punctuation. */
+  /** The repair's plan appends this text directly to the summary, so the text begins with its own punctuation. */
   readonly detail?: string;
 }
 
@@ -14,9 +14,8 @@ const ifItFails = (part: string): Description => ({
 });
 
 /**
- * `step:NAME` repeats one of the host's steps as `pulumi up` called it. The other actions are routines of the step `repair`.
- * To "put aside" means to move files into a directory on the host, where they stay until the user deletes them.
- * `metadata` also runs a part of the step `reconcile-members`. That needs the API, so `metadata` waits until the host works.
+ * An action called `step:NAME` repeats the host's step NAME, with the parameters that `pulumi up` gave it. The other actions are routines
+ * of the step `repair`. To "put aside" means to move files into a directory on the host, where they stay until the user deletes them.
  */
 const descriptions = {
   binaries: { summary: "put the corrupt binaries aside, and take them from their packages again" },
@@ -73,6 +72,7 @@ const descriptions = {
   "step:verify": { summary: "check that the load balancer serves" },
   "step:etcd-guard": { summary: "set the API server's guard up again" },
   "step:schedule-backups": { summary: "schedule the backups again" },
+  // This action also runs a part of the step `reconcile-members`, which needs the Kubernetes API. So it waits until the host works.
   metadata: {
     summary: "give the Node the stack's labels and taints, if the kubelet has registered it anew",
   },

@@ -1,4 +1,4 @@
-// The command line of `kubeadm-ha repair HOST`. repair.ts has the course of a repair.
+// Declares the command line of `kubeadm-ha repair HOST`. The repair itself is in repair.ts.
 import { Option, type Command } from "commander";
 
 import { asFailure } from "../../../config/common/failure";
@@ -48,15 +48,17 @@ export function createCommand(): Command {
 }
 
 async function run(name: string, options: Options): Promise<void> {
+  // `repair` fills this report in as it goes. With --json, the report is printed even after a failure.
   const report = emptyReport(name);
   try {
     const stack = await readStack(options);
     const { spec } = stack.settings;
-    // The "patient" is the host as Pulumi's state describes it.
+    // The "patient" is the host to repair, as Pulumi's state describes it.
     const patient = patientOf(namedHost(stack.settings, name).host, await stack.state());
-    // This advice is printed if a signal, such as Ctrl-C, ends the command.
+    // `StackHosts` runs steps on the hosts over SSH. It prints this advice if a signal, such as Ctrl-C, ends the command.
     const advice = `\nThe repair is not finished. Run \`kubeadm-ha repair ${name}\` again.\n`;
     const hosts = new StackHosts(stack, options.dryRun ? "" : advice);
+    // The cluster's lock is refused while another operation is under way. A dry run changes nothing, and needs no lock.
     if (!options.dryRun) await hosts.lock("kubeadm-ha repair");
     await repair({
       spec,
@@ -68,6 +70,7 @@ async function run(name: string, options: Options): Promise<void> {
       say: options.json ? note : print,
       confirm: () =>
         confirm({
+          // The options are passed on for --yes, which skips the question.
           ...options,
           cluster: spec,
           question: `Repair ${name}?`,

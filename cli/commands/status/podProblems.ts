@@ -1,4 +1,6 @@
 // The checks of `kubeadm-ha status` for what keeps applications from running although the cluster's own components work.
+// Each check gets the `Observations`: `spec` has the settings, `cluster` says which hosts work, and `readings` has what the control plane
+// nodes have read from the Kubernetes API or have tested.
 import { networkDaemons } from "../../../components/network/daemons";
 import { isUp, namesOf } from "./cluster";
 import type { ClusterProblem } from "./clusterProblems";
@@ -12,12 +14,14 @@ export const podRules = {
     const nodes = (readings.nodes ?? []).filter(({ name }) =>
       cluster.nodes.some((node) => node.name === name && isUp(node)),
     );
+    // `pressure` lists conditions such as DiskPressure. `groupsBy` leaves out the items whose key is `undefined`: here the healthy nodes.
     return [...groupsBy(nodes, ({ pressure }) => pressure?.join(" and "))].map(
       ([pressure, affected]) => `${pressure} on ${namesOf(affected)}`,
     );
   },
   NoNodeForPods({ spec, readings: { nodes, unplacedPods = [] } }) {
     if (nodes === undefined || unplacedPods.length === 0) return [];
+    // `closedBy` says what keeps ordinary pods off a node: a cordon or a taint. If any node is open, the pods wait for another reason.
     if (nodes.some(({ ready, closedBy }) => ready && closedBy === undefined)) return [];
     const reasons = [...groupsBy(nodes, obstacleOf)].map(
       ([why, affected]) => `${namesOf(affected)}: ${why}`,
@@ -41,6 +45,7 @@ interface NetworkPath {
 /** Returns the tested paths. Nodes whose kubelet or network pod is known to fail are left out, because other problems name them. */
 function networkPathsOf(observations: Observations): readonly NetworkPath[] {
   const nodes = networkedNodes(observations).map(({ name }) => name);
+  // `podsReached` maps each control plane node to its results, such as `{ w1: true, w2: false }`. A node without a result was not tested.
   return [...observations.readings.podsReached].flatMap(([from, reached]) =>
     nodes
       .filter((to) => nodes.includes(from) && Object.hasOwn(reached, to))
@@ -48,21 +53,23 @@ function networkPathsOf(observations: Observations): readonly NetworkPath[] {
   );
 }
 
+/** Returns the messages about nodes whose pods cannot be reached through the pod network, each with a fix. */
 function unreachablePodTexts(observations: Observations): readonly string[] {
   const paths = networkPathsOf(observations);
   const workingPaths = paths.filter(({ works }) => works);
   // A node is cut off if some paths work, but none from or to that node.
   const connected = new Set(workingPaths.flatMap(({ from, to }) => [from, to]));
   const isCutOff = (node: string): boolean => connected.size > 0 && !connected.has(node);
-  // A control plane node that is cut off reaches no node, which says nothing about those nodes.
+  // The failed attempts of a control plane node that is itself cut off say nothing about their targets, and are ignored.
   const brokenPaths = paths.filter(({ from, works }) => !works && !isCutOff(from));
   const targets = [...groupsBy(brokenPaths, ({ to }) => to)].map(([name, pathsToNode]) => ({
     name,
     sources: pathsToNode.map(({ from }) => ({ name: from })),
   }));
-  // Nodes that the same control plane nodes miss share one message.
+  // Nodes share one message if the same control plane nodes fail to reach them.
   return [...groupsBy(targets, ({ sources }) => namesOf(sources))].map(([sources, unreached]) => {
-    // A node that is cut off is the only suspect. Otherwise either end may have lost its route.
+    // The suspects are the nodes whose network pod should be restarted. If the target is cut off, it is the only suspect. Otherwise either
+    // end of a broken path may have lost its route.
     const ends = unreached.flatMap((target) =>
       isCutOff(target.name) ? [target] : [target, ...target.sources],
     );
@@ -85,6 +92,7 @@ function networkRestartAdvice(
   { readings, ownNetwork }: Observations,
   nodes: readonly string[],
 ): string {
+  // These are the DaemonSets of the pod networks that kubeadm-ha knows, and those in the user's own manifest. A pod's `app` names one.
   const apps = [...networkDaemons.map(({ daemonSet }) => daemonSet.name), ...ownNetwork];
   const pods = (readings.pods ?? [])
     .filter(({ app, node }) => apps.includes(app ?? "") && nodes.includes(node ?? ""))

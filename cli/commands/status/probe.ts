@@ -1,5 +1,5 @@
-// Runs the smoke test from the command line: test pods on all nodes must start, and reach each other, a Service and DNS. The host's step
-// for that, and the option of `kubeadm-ha status`, are called `probe`.
+// Runs the smoke test from the command line: test pods on all nodes must start, and reach each other, a Service and DNS.
+// "Probe" is another name for this test, as in `kubeadm-ha status --probe` and in the step `probe`, which runs the test on a host.
 import { isPartial, warningsIn } from "../../../components/programs/warnings";
 import { smokeTestParameters } from "../../../components/render/kubernetes/smokeTest";
 import type { Values } from "../../../components/steps/steps";
@@ -42,9 +42,11 @@ export async function probe(
   const unreachable: string[] = [];
   const withoutStep: string[] = [];
   for (const host of names) {
+    // `result` is the step's output, or a Failure.
     const result = await hosts.run(host, "probe", values).catch(asFailure);
     if (!(result instanceof Failure)) return { host, failure: null, warnings: warningsIn(result) };
-    // The next node is only tried if this node could not start the test. Any other failure is the test's result.
+    // The next node is only tried if this node could not start the test: it is unreachable, its scripts are too old to have the step, or
+    // sudo does not allow the step. Any other failure is the test's result.
     if (result.isUnreachable) unreachable.push(result.message);
     else if (result.code === "older-scripts" || result.code === "sudo-refused")
       withoutStep.push(host);
@@ -82,6 +84,7 @@ export async function requireSmokeTest(
       const { problem, fix } = splitFix(failure);
       throw new Failure(`the cluster does not work: ${problem}`, { fix });
     }
+    // The test is partial if a warning says that a check was left out.
     print(isPartial(warnings) ? "the probe has passed only in part" : "the probe has passed");
     return !isPartial(warnings);
   } catch (error) {

@@ -2,17 +2,19 @@
 import { isTree, valueAt, type Tree } from "../../../config/common/tree";
 import { groupOf, isCustom } from "../../../config/facts/kinds";
 
-/** What we take for an image in a custom resource. It needs a `/` or a `:`, because a single word there is more often something else. */
+/** In a custom resource, a text counts as an image if it matches this pattern. It needs a `/` or a `:`, since a single word rarely is one. */
 const imageReferencePattern =
   /^(?=.*[/:])[a-z0-9][\w.-]*(:\d+)?(\/[a-z0-9][\w.-]*)*(:\w[\w.-]*)?(@sha256:[\da-f]{64})?$/;
 
 /**
- * The images of containers and of image volumes at any depth, and those that a custom resource names in a field such as `spec.image`.
+ * Searches a value at any depth. Returns the images of containers and of image volumes, and the images that a custom resource names in a
+ * field such as `spec.image`.
  *
- * @param isInCustom whether the value is a part of a custom resource.
+ * @param isInCustom whether the value is a part of a custom resource. Only the recursive calls set it.
  */
 export function imagesIn(value: unknown, isInCustom = false): string[] {
   if (Array.isArray(value)) return value.flatMap((item) => imagesIn(item, isInCustom));
+  // A `Tree` is a plain object, as a YAML map gives it.
   if (!isTree(value)) return [];
   const isCustomPart = isInCustom || isCustomResource(value);
   const candidates = [...podImageFieldsOf(value), ...(isCustomPart ? customImagesOf(value) : [])];
@@ -48,7 +50,7 @@ function isCustomResource({ apiVersion, kind }: Tree): boolean {
   return isCustom({ kind, group: groupOf(apiVersion) });
 }
 
-/** Joins `{ registry, repository, tag }`, as charts and some operators write an image. It needs a tag or a digest. */
+/** Joins `{ registry, repository, tag }`, as some charts and operators write an image. Without a tag or a digest, there is no result. */
 function joinedReference({
   registry,
   repository,

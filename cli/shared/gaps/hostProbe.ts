@@ -12,13 +12,13 @@ type Parameters = Values<"read-route">;
 export interface HttpAnswer {
   /** Where the answer comes from, after redirects. */
   readonly url: string;
-  /** Whether the run may get another answer: the server is busy, or the host lacks a program for the request. */
+  /** Whether `pulumi up` may get another answer, as when the server is busy or the host still lacks a program for the request. */
   readonly isDoubtful: boolean;
   /** Whether the host does not trust the server's certificate. */
   readonly isUntrusted: boolean;
   /** The HTTP status; 0 if no server has answered. */
   readonly status: number;
-  /** The status, or why there is none. */
+  /** A text for messages: "status 404", or why no server has answered. */
   readonly reason: string;
   /** The body, without line breaks. */
   readonly body: string;
@@ -29,7 +29,7 @@ export interface HttpAnswer {
 export interface RequestCredentials {
   /** Certificates that are trusted besides the host's own. */
   readonly ca?: string | undefined;
-  /** The header `Authorization`, which a redirect does not take to another server. */
+  /** The value of the header `Authorization`. It is dropped at a redirect to another server. */
   readonly authorization?: string | undefined;
 }
 
@@ -38,7 +38,7 @@ export function linesAfter(word: string, lines: readonly string[]): string[] {
   return lines.flatMap((line) => (line.startsWith(`${word} `) ? line.slice(word.length + 1) : []));
 }
 
-/** A host that answers questions. All methods throw a Failure if the host does not answer. */
+/** Runs read-route.sh on one host. All methods throw a Failure if the host does not answer. */
 export class HostProbe {
   /** The HTTP requests that have not been sent to the host yet, and the output that will have their answers. */
   private batch: { readonly items: string[]; readonly lines: Promise<string[]> } | undefined;
@@ -49,7 +49,13 @@ export class HostProbe {
     private readonly hosts: Pick<StackHosts, "run">,
   ) {}
 
-  /** Runs the script with one of its questions, such as "packages" or "images". @returns the lines that it has printed. */
+  /**
+   * Runs the script, and returns the lines that it has printed.
+   *
+   * @param QUESTION what the script checks, such as "packages" or "images".
+   * @param items the things to check.
+   * @param more further parameters of the script.
+   */
   async ask(
     QUESTION: Parameters["QUESTION"],
     items: readonly string[],
@@ -58,6 +64,7 @@ export class HostProbe {
     const printed = await this.hosts.run(this.name, "read-route", {
       QUESTION,
       ITEMS: items.join("\n"),
+      // The host reaches these destinations without its HTTP proxy.
       PROXY_EXCEPTIONS: proxyExceptions(this.spec).join(","),
       ...more,
     });
@@ -85,7 +92,8 @@ export class HostProbe {
     const encode = (text = ""): string => (text ? Buffer.from(text).toString("base64") : "-");
     this.batch ??= this.nextBatch();
     const { items, lines } = this.batch;
-    // A request is a line `URL CA AUTHORIZATION`. The host answers with a line `INDEX RESPONSE`, with the response in base64.
+    // Each request is a line `URL CA AUTHORIZATION`, with the last two in base64, or `-` if unset. The host answers each request with a
+    // line `INDEX RESPONSE`, where INDEX is the request's position in the batch, and RESPONSE is in base64.
     const index = String(items.length);
     items.push(`${new URL(url).href} ${encode(ca)} ${encode(authorization)}`);
     const line = (await lines).find((printed) => printed.split(" ")[0] === index);
@@ -115,7 +123,8 @@ function answerIn(url: string, text: string): HttpAnswer {
   const isChunked = header("transfer-encoding") === "chunked";
   // The first form is openssl's message about a certificate that it does not trust, and the second is curl's.
   const untrusted = /(?:verify error:num=\d+:|^curl: \(60\) )(.*)/m.exec(text)?.[1];
-  // Without a response, the reason is the sixth field of openssl's `ID:error:…`, or else what follows the last colon in a line.
+  // Without a response, the text has an error. An error of openssl, `ID:error:CODE:LIBRARY:FUNCTION:REASON`, gives its REASON. Any other
+  // error gives the end of its line, after the last colon.
   const [, opensslReason, otherReason] =
     /^[0-9A-F]+:error:(?:[^:]*:){3}([^:\n]*)|([^:\n]+)$/m.exec(text) ?? [];
   const whyNoAnswer = untrusted
@@ -128,7 +137,7 @@ function answerIn(url: string, text: string): HttpAnswer {
     isUntrusted: status === "0" && untrusted !== undefined,
     status: Number(status),
     reason: status === "0" ? whyNoAnswer : `status ${status}`,
-    // A chunked body has the length of each chunk on a line of its own, in hexadecimal.
+    // In a chunked body, each chunk follows a line with its length in hexadecimal. These lines are removed.
     body: (isChunked ? body.replaceAll(/^[0-9a-f]{1,6}$/gim, "") : body).replaceAll("\n", ""),
     header,
   };

@@ -17,6 +17,7 @@ import { readPulumiYaml } from "./pulumiYaml";
  * Returns a stack file as Pulumi would pass it to the program, with the defaults of Pulumi.yaml, but with its secrets sealed.
  *
  * @param file an absolute path.
+ * @param names the file's name for messages, and the cluster's name if the file sets none.
  * @throws Failure if Pulumi could not read the file.
  */
 export function sealedStackFile(
@@ -25,6 +26,7 @@ export function sealedStackFile(
   names: Pick<StackFile, "fileName" | "defaultName">,
 ): StackFile {
   const { fileName } = names;
+  // `top` is the parsed top-level map of the stack file.
   const { text, top } = readPulumiYaml(file, fileName);
   const config = top["config"] ?? {};
   if (!isTree(config)) {
@@ -57,20 +59,22 @@ export function sealedStackFile(
       {
         ...names,
         encryptedKeys: [...encryptedKeys],
+        // The parsed values no longer show how they were written. These two fields keep that, including the YAML tags that Pulumi drops.
         text: parseStackText(text, project.name),
         tags: stackTagsIn(text, project.name),
       },
       Object.fromEntries(passedValues),
     ),
-    // The contents of an "unread" secret are not validated. A secret is unread if it is encrypted as a whole. If its entries are encrypted
-    // one by one, as in `secretFiles`, their names can still be checked. `pki` is unread even then, because its checks need the contents.
+    // Validation skips the "unread" secrets, whose contents are unknown here. A secret is unread if it is encrypted as a whole. If its
+    // entries are encrypted one by one, as in `secretFiles`, their names can still be validated. The exception is `pki`: its checks need
+    // the contents, so it is unread if any part is encrypted.
     unreadSecrets: secretKeys.filter((key) =>
       key === "pki" ? encryptedKeys.has(key) : isSecret(written.get(key)),
     ),
   };
 }
 
-/** Replaces each secret in a value with the placeholder. Maps get sorted keys, because Go writes them that way. */
+/** Replaces each secret in a value with the placeholder. Maps get sorted keys, as in the JSON that Pulumi's engine passes to a program. */
 function withSealedSecrets(value: unknown): unknown {
   if (isSecret(value)) return sealedValue;
   if (Array.isArray(value)) return value.map(withSealedSecrets);
@@ -102,7 +106,7 @@ function projectEntriesOf(
   });
 }
 
-/** In Pulumi.yaml, a setting is either a plain value or a declaration such as `{ type: string, default: x }`. */
+/** Returns the defaults in Pulumi.yaml. A setting there is a plain value, or a declaration such as `{ type: string, default: x }`. */
 function defaultsOf({ config }: Project): Project["config"] {
   const values = Object.entries(config).map(
     ([key, declaration]) =>

@@ -25,7 +25,7 @@ export interface FoundPod {
   /** Its name in the stack file. */
   readonly name: string;
   readonly manifest: PodFile;
-  /** The manifest's text on the host. `manifest` differs from it if that text mounts super-admin.conf. */
+  /** The manifest's text on the host. Where this text mounts super-admin.conf, `manifest` mounts admin.conf. */
   readonly textOnHost: string;
   readonly files: readonly PodFile[];
 }
@@ -34,16 +34,16 @@ export interface FoundPod {
 const largestBytes = 24 * 1024;
 const mostFiles = 20;
 
-/** Returns the pods that a stack file can hold. Each other pod gets a note. */
+/** Returns the pods that a stack file can hold. For each of the user's other pods, it reports a note that says why the pod is left out. */
 export async function readPods(host: FoundHost, report: Report): Promise<FoundPod[]> {
   const pods: FoundPod[] = [];
   for (const [path, textOnHost] of await host.readFiles([`${manifestsDirectory}/*`])) {
     const podName = valueAt(podIn(textOnHost), "metadata.name");
-    // kubeadm's own pods are described in ../controlPlanes/, and those named kubeadm-ha-* are not the user's.
+    // Skip the control plane's `components`, such as kube-apiserver, which ../controlPlanes/ imports, and kubeadm-ha's own pods.
     if (typeof podName !== "string" || Object.hasOwn(components, podName)) continue;
     if (podName.startsWith("kubeadm-ha-")) continue;
-    // Guides for kube-vip mount super-admin.conf, because admin.conf has no rights yet during `kubeadm init`. Only the first node has
-    // that file, so the stack's copy of the manifest mounts admin.conf.
+    // Guides for kube-vip mount super-admin.conf, because admin.conf has no rights yet during `kubeadm init`. But only the first node has
+    // super-admin.conf, and the stack's manifest must work on every control plane node. So the path is changed to admin.conf.
     const text = textOnHost.replace(
       /(\bpath"?: *["']?\/etc\/kubernetes\/)super-(admin\.conf)/g,
       "$1$2",
@@ -69,6 +69,7 @@ export function unmanagedText(what: string, reason: string): string {
   return `you still manage ${what}, because ${reason}: a control plane that is added or reset later does not get it`;
 }
 
+/** Says why the setting `staticPods` cannot hold this manifest; `undefined` if it can. `staticPods` is that setting's schema. */
 function whyManifestIsUnfit(path: string, name: string, text: string): string | undefined {
   if (!/\.(ya?ml|json)$/.test(path) || !staticPods.safeParse([{ name, manifest: text }]).success)
     return "its name is not that of a file in YAML or JSON";
@@ -85,19 +86,21 @@ function whyTextIsUnfit(text: string): string | undefined {
   // U+FFFD stands for bytes that were not valid UTF-8.
   if (text.includes("\0") || text.includes("\uFFFD")) return "it is not text";
   if (Buffer.byteLength(text) > largestBytes) return "it is too large for a stack file";
+  // A run would take a text such as {{host.name}} for a placeholder, and replace it.
   return text.search(placeholders) < 0 ? undefined : "it has text that looks like a placeholder";
 }
 
 function whyFileIsUnfit(file: PodFile, owner: string | undefined): string | undefined {
   if (owner !== "0:0") return "it does not belong to root";
-  // The schema checks the file's path and mode as a part of a made-up pod.
+  // Only the file's path and mode are to be checked here. The schema takes whole pods, so the file is put into a made-up pod.
   const trial = [{ name: "pod", manifest: "pod", files: [{ ...file, text: "" }] }];
   if (!staticPods.safeParse(trial).success) return "a stack file cannot have its name or its mode";
   return whyTextIsUnfit(file.text);
 }
 
-/** Reads the files below a mounted path. It skips sockets, data, and the files of the system and of Kubernetes: each host has its own. */
+/** Reads the files at or below a path that a pod mounts. A file that a stack file cannot hold is left out, with a note. */
 async function mountedFiles(host: FoundHost, mounted: string, report: Report): Promise<PodFile[]> {
+  // `isPodFilePath` only allows places such as /etc and /opt, and not the files there that the system or Kubernetes owns.
   if (!isPodFilePath(mounted) || mounted === "/etc/kubernetes") return [];
   const printed = await host.inspect("list-files", { FILE_PATH: mounted });
   // The script prints a line `MODE UID:GID BYTES PATH` for each file.

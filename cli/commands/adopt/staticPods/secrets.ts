@@ -4,10 +4,10 @@ import { posix } from "node:path";
 
 import { redactor } from "../../../shared/secrets/redact";
 
-/** Replaces whatever looks like a secret in a text. */
+/** Replaces whatever looks like a secret in a text. The empty list means that no secrets are known in advance. */
 const redact = redactor([]);
 
-/** The name of a container's variable whose value is secret. kube-vip's list of BGP peers has their passwords. */
+/** Matches the line `name: X` of an environment variable whose value is secret. kube-vip's `bgp_peers` has the peers' passwords. */
 const secretVariable = /\bname"?: *["']?\w*(pass(word|wd)?|secret|token|bgp_peers)["',]*\s*$/i;
 
 /** Collects the secrets of all static pods. Equal secrets share one name. */
@@ -15,7 +15,7 @@ export class PodSecrets {
   /** The placeholders' names, by the secret's text. */
   private readonly names = new Map<string, string>();
 
-  /** A file's text with placeholders for its secrets. */
+  /** Returns a text with placeholders for its secrets, at most one in each line. The file's `path` only serves to name them. */
   hide(path: string, text: string): string {
     return text
       .split("\n")
@@ -30,7 +30,7 @@ export class PodSecrets {
       .join("\n");
   }
 
-  /** The text of a file that a pod mounts, with placeholders for its secrets. The file may be a key as a whole. */
+  /** Like `hide`, for a file that a pod mounts. If the file has a private key, one placeholder replaces its whole text. */
   hideInFile(path: string, text: string): string {
     return text.includes("PRIVATE KEY") ? this.placeholder(path, text) : this.hide(path, text);
   }
@@ -40,6 +40,7 @@ export class PodSecrets {
     return Object.fromEntries([...this.names].map(([secret, name]) => [name, secret]));
   }
 
+  /** Stores a secret, and returns its placeholder. The file's name is shortened, since a name in `secretFiles` has at most 100 characters. */
   private placeholder(path: string, secret: string): string {
     const file = posix
       .basename(path)
@@ -57,16 +58,17 @@ function secretIn(
   previousLine: string,
   nextLine: string,
 ): readonly [number, number] | undefined {
-  // A container's variable has the lines `name: X` and `value: Y`. The name is the second line if the item begins with `- value:`.
+  // An environment variable has the lines `name: X` and `value: Y`, in either order. If this line is `- value: Y`, it begins the list item,
+  // and the name is on the next line. `prefix` is all that stands before Y.
   const [, prefix = "", value = ""] =
     /^(\s*(?:- )?"?value"?: *["']?)(.*?)["']?,?\s*$/.exec(line) ?? [];
   const nameLine = prefix.includes("-") ? nextLine : previousLine;
   if (value !== "" && secretVariable.test(nameLine))
     return [prefix.length, prefix.length + value.length];
-  // An image's digest looks like a key.
+  // A line with an image is not redacted, because the image's digest would be mistaken for a key.
   const redacted = /\bimage"?:/.test(line) ? line : redact(line);
   if (redacted === line) return undefined;
-  // The secret is what lies between the common beginning and the common end of the line and its redacted form.
+  // `redact` does not say what it has replaced. So skip what both lines share at their beginning and at their end: the rest is the secret.
   let start = 0;
   let suffixLength = 0;
   while (start < line.length && line[start] === redacted[start]) start++;

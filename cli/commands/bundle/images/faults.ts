@@ -17,7 +17,7 @@ const faultPatterns = {
 
 type Kind = keyof typeof faultPatterns;
 
-/** skopeo has failed. The message is the same for all images with the same cause. */
+/** A failure of skopeo. Its message is the same for all images with the same cause. `kind` is `undefined` if no pattern has matched. */
 export class RegistryFault extends Failure {
   constructor(
     readonly kind: Kind | undefined,
@@ -38,6 +38,7 @@ export function faultOf(message: string, host: string, isMirror: boolean): Regis
   const kind = (Object.keys(faultPatterns) as Kind[]).find((candidate) =>
     faultPatterns[candidate].test(message),
   );
+  // skopeo joins its causes with colons, and the innermost cause, such as "connection refused", comes last.
   const lastClause = message.split(": ").at(-1);
   const again = "and run the command again";
   const problems: Record<Kind, string> = {

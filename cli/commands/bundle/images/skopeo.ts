@@ -21,11 +21,12 @@ export interface Remote {
   readonly isPlainHttp?: boolean;
 }
 
-/** The program skopeo, with the CAs and logins of the setting `registries` in a private directory. */
+/** Calls skopeo. The CAs and logins of the setting `registries` reach it as files in a private temporary directory. */
 export class Skopeo {
   private readonly directory = mkdtempSync(path.join(tmpdir(), "kubeadm-ha-skopeo-"));
   /** The registries that were unreachable. Further images from them fail at once, without waiting again. */
   private readonly down = new Map<string, RegistryFault>();
+  /** The output of `skopeo copy --help`, which is only requested once. */
   private help: Promise<string> | undefined;
 
   private constructor(
@@ -33,7 +34,11 @@ export class Skopeo {
     private readonly side: "origin" | "mirror",
   ) {}
 
-  /** Does some work with skopeo. The private directory is deleted afterward, and also at an interruption. */
+  /**
+   * Calls `work` with a new Skopeo. The private directory is deleted afterward, and also at an interruption.
+   *
+   * @param side "origin" to download images into the bundle, or "mirror" to push them from the bundle.
+   */
   static async with<T>(
     logins: RegistryLogins,
     side: "origin" | "mirror",
@@ -41,7 +46,8 @@ export class Skopeo {
   ): Promise<T> {
     const skopeo = new Skopeo(logins, side);
     const remove = (): void => rmSync(skopeo.directory, { recursive: true, force: true });
-    // A signal would end Node.js without the event "exit", and leave the passwords on disk. 130 is the usual exit code after Ctrl-C.
+    // A signal would end Node.js without the event "exit", and leave the passwords on disk. So a signal calls `process.exit`, which emits
+    // that event. 130 is the usual exit code after Ctrl-C.
     const stop = (): never => process.exit(130);
     process.once("exit", remove);
     for (const signal of endingSignals) process.once(signal, stop);
@@ -80,7 +86,7 @@ export class Skopeo {
   /**
    * Runs skopeo against a registry, and turns its error into a RegistryFault without secrets.
    *
-   * @param prefix what comes before the flags for the registry: `--`, `--src-` or `--dest-`, as in `--src-cert-dir`.
+   * @param prefix how the flags for the registry's CA and login begin: `--`, `--src-` or `--dest-`, as in `--src-cert-dir`.
    */
   private async run(image: Remote, prefix: string, args: readonly string[]): Promise<string> {
     const { host } = image;
@@ -102,7 +108,7 @@ export class Skopeo {
     }
   }
 
-  /** skopeo's global flags. Downloads obey this machine's signature policy and registries.conf. A push must not be redirected by those. */
+  /** Returns skopeo's global flags. A download obeys this machine's signature policy and registries.conf, and a push ignores both. */
   private settings(): string[] {
     if (this.side === "mirror") return ["--insecure-policy", `--registries-conf=${devNull}`];
     const directories = [path.join(homedir(), ".config"), "/etc"];
@@ -111,7 +117,10 @@ export class Skopeo {
     return hasPolicy ? [] : ["--insecure-policy"];
   }
 
-  /** The flags for a registry's CA and login, and the secrets to hide. Without a password in the stack, `skopeo login` applies. */
+  /**
+   * Writes a registry's CA and login into files. Returns the flags that name these files, without their leading dashes, and the texts to
+   * hide in errors. If the stack has no password for the registry, skopeo uses the login of an earlier `skopeo login`.
+   */
   private accessTo({ host, isPlainHttp }: Remote): { flags: string[]; secrets: string[] } {
     if (isPlainHttp) return { flags: ["tls-verify=false"], secrets: [] };
     const { registries, passwords } = this.logins;
@@ -120,7 +129,7 @@ export class Skopeo {
       username,
       caFile,
     } = registryEntryFor(originOf(host), registries) ?? {};
-    // Each call has its own files, because other calls are reading theirs.
+    // Each call gets its own directory, so that it does not overwrite the files of a skopeo that is still running.
     const directory = mkdtempSync(path.join(this.directory, "call-"));
     const flags = [];
     if (caFile !== undefined) {

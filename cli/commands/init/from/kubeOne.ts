@@ -4,7 +4,7 @@ import { keyFileFrom, notImportedLine, Section, type HostList } from "./hostList
 
 /** Reads the hosts of a KubeOne manifest for `kubeadm-ha init --from`, and lists the settings that are not imported. */
 export function kubeOneHosts(manifest: unknown, file: string): HostList {
-  // A `Section` remembers which keys were read, so that the others can be listed. `peek` does not count a key as read.
+  // A `Section` wraps one map of the YAML, and remembers which keys were read. The unread keys are reported as not imported.
   const top = new Section(manifest, file);
   top.markAsRead("apiVersion", "kind");
   const controlPlanes = top.section("controlPlane").list("hosts");
@@ -15,7 +15,8 @@ export function kubeOneHosts(manifest: unknown, file: string): HostList {
   }
   const hosts = [
     ...controlPlanes.map((entry): WantedHost => {
-      // KubeOne taints a control plane node, unless its entry has an empty list of taints.
+      // KubeOne taints a control plane node, unless its entry has `taints: []`. Only that empty list is imported. `peek` does not count
+      // the key as read, so any other taints are reported.
       const taints = entry.peek("taints");
       const schedulable = Array.isArray(taints) && taints.length === 0;
       if (schedulable) entry.markAsRead("taints");
@@ -29,6 +30,7 @@ export function kubeOneHosts(manifest: unknown, file: string): HostList {
   return { hosts, notImported: notImportedLine("settings", top.unreadKeys) };
 }
 
+/** Converts one entry of `hosts`. `target` is the SSH login at the host, and `jump` is the SSH login at its bastion. */
 function hostOf(entry: Section, file: string): Omit<WantedHost, "role"> {
   const user = entry.text("sshUsername") ?? "root";
   const bastion = entry.text("bastion");
@@ -43,6 +45,7 @@ function hostOf(entry: Section, file: string): Omit<WantedHost, "role"> {
     ),
     name: entry.text("hostname"),
     address: entry.address("privateAddress"),
+    // A relative path is searched for in the manifest's directory, and in the directories above it.
     keyFile: keyFileFrom(file, entry.text("sshPrivateKeyFile")),
     jump: bastion === undefined ? undefined : entry.target(bastion, bastionUser, bastionPort),
   };
