@@ -33,13 +33,13 @@ export function controlPlaneFilesProblems(
   controlPlanes: readonly Entry[] = [],
 ): Problem[] {
   const addCommand = setSecretCommand("secretFiles NAME < FILE");
-  const { data: secret } = fileTexts.safeParse(jsonIn(text ?? "{}"));
-  if (secret === undefined) {
+  const { data: secretFiles } = fileTexts.safeParse(jsonIn(text ?? "{}"));
+  if (secretFiles === undefined) {
     const message = `must have a text for each file name; remove it, and add each file with ${addCommand}`;
     return [{ path: "secretFiles", message }];
   }
-  const fileNames = new Set([...Object.keys(files), ...Object.keys(secret)]);
-  const duplicates = Object.keys(secret).filter((name) => Object.hasOwn(files, name));
+  const fileNames = new Set([...Object.keys(files), ...Object.keys(secretFiles)]);
+  const duplicates = Object.keys(secretFiles).filter((name) => Object.hasOwn(files, name));
   const sections = [
     ["kubernetes", { cluster, patches }] as const,
     ...controlPlanes.map((entry, i) => [`controlPlanes[${i}]`, entry] as const),
@@ -52,7 +52,7 @@ export function controlPlaneFilesProblems(
     ),
   );
   const reservedNameProblem = {
-    path: Object.hasOwn(secret, encryptionFile) ? "secretFiles" : "kubernetes.files",
+    path: Object.hasOwn(secretFiles, encryptionFile) ? "secretFiles" : "kubernetes.files",
     message: `the name ${encryptionFile} is reserved for the generated key; give your file another one`,
   };
   return [

@@ -48,7 +48,7 @@ const forbiddenKeys: Readonly<Record<string, string>> = {
 export function decidedSettingProblems({ kubernetes }: Settings<"kubernetes">): Problem[] {
   const { version, certificates } = kubernetes;
   const isHours = (count: number) => (value: unknown) => secondsOf(value) === count * 3600;
-  const noValue = (): boolean => false;
+  const nothingAllowed = (): boolean => false;
   const tenYearsInHours = 87_600;
   return [
     ...Object.entries(allowedValues).flatMap(([path, values]) =>
@@ -60,7 +60,7 @@ export function decidedSettingProblems({ kubernetes }: Settings<"kubernetes">): 
       ),
     ),
     ...Object.entries(forbiddenKeys).flatMap(([path, instead]) =>
-      refuseUnless(kubernetes, path, noValue, `set ${instead} instead`),
+      refuseUnless(kubernetes, path, nothingAllowed, `set ${instead} instead`),
     ),
     ...refuseUnless(
       kubernetes,
