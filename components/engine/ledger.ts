@@ -1,8 +1,10 @@
 // The ledger lists the steps that the program has asked for in a run, and finds those that Pulumi has not done.
 //
 // With --target, --exclude or --continue-on-error, Pulumi goes on after a step that it has left out or that has failed, and does not tell
-// the program. It could then erase a removed worker that no step has drained. So the ledger compares the inputs that it has asked of each
-// Command with the Command's outputs, which repeat the inputs of its last run (docs/develop/design.md#runs-that-leave-steps-out).
+// the program. Pulumi could then erase a removed worker that no step has drained.
+//
+// Each step is a Command resource, whose outputs repeat the inputs with which it last ran. So a step is done if its outputs equal the
+// inputs that the program has asked for in this run (docs/develop/design.md#runs-that-leave-steps-out).
 import type { remote } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 
@@ -10,7 +12,7 @@ import { isInCluster, nameIn, typeIn } from "../state/urns";
 import { runError } from "./plainError";
 import { settle } from "./settle";
 
-/** The inputs of a Command. Its outputs have the same values once it has run. */
+/** The inputs that this run gives a Command: `create` is the command line, and `stdin` has the step's parameters. */
 export interface RequestedInputs {
   readonly create: string | undefined;
   readonly stdin: pulumi.Output<string>;
@@ -20,8 +22,9 @@ export interface RequestedInputs {
 export const runWithoutTargetFix =
   "  fix: run `pulumi up` without --target and --exclude, or revert the settings; leave out --run-program in `refresh` and `destroy`";
 
-/** Knows which steps of one cluster a run has done, and stops a run that would do harm without the others. */
+/** Knows which steps of one cluster a run has done. It fails the run before a later step or a deletion goes ahead without a needed step. */
 export class Ledger {
+  /** The option `dependsOn` of each resource of this run. */
   private readonly dependencies = new Map<pulumi.Resource, pulumi.ResourceOptions["dependsOn"]>();
   /** Each resource of this run, as its type and name. Resources of different types can have the same name. */
   private readonly registered = new Set<string>();
@@ -30,7 +33,7 @@ export class Ledger {
   private readonly checks: Promise<void>[] = [];
   /** The steps that Pulumi has begun to run, by name. */
   private readonly begun = new Set<string>();
-  /** The steps that are due and not done, with their names. */
+  /** The steps that have failed or that Pulumi has left out, with their names. */
   private readonly undone = new Map<pulumi.Resource, string>();
   private hook?: pulumi.ResourceHook;
 
@@ -52,7 +55,7 @@ export class Ledger {
   /**
    * Begins to watch whether Pulumi runs a step.
    *
-   * @param asked `undefined` for a step that ignores changes, and so is done once it exists.
+   * @param asked the step's inputs in this run; `undefined` for a step that ignores changes of its inputs, and so is done once it exists.
    */
   watch(name: string, step: remote.Command, asked: RequestedInputs | undefined): void {
     if (pulumi.runtime.isDryRun()) return;
@@ -63,7 +66,7 @@ export class Ledger {
     this.checks.push(check);
   }
 
-  /** Returns the hooks that fail a step if a step before it is not done. The cluster is then as after an interrupted run. */
+  /** Returns hooks for a step's options. Pulumi calls them just before it runs the step, and they fail if a dependency is not done. */
   inOrder(): pulumi.ResourceHookBinding {
     this.hook ??= new pulumi.ResourceHook(`kubeadm-ha-order-${this.cluster}`, async ({ name }) => {
       this.begun.add(name);
@@ -83,8 +86,8 @@ export class Ledger {
    * Waits for all steps. Call this method when the last step has been registered.
    *
    * @returns whether all steps are done; true in a preview.
-   * @throws RunError if a step has failed, or if Pulumi would delete a resource of the cluster although steps were left out. Pulumi deletes
-   *   nothing after a program has failed.
+   * @throws RunError if a step has failed, or if steps were left out and Pulumi would delete a resource of the cluster. The error prevents
+   *   the deletion, because Pulumi deletes nothing after a program has failed.
    */
   async close(): Promise<boolean> {
     // The loop also sees the checks that are added while it waits. `Promise.all` would not.
@@ -123,7 +126,7 @@ export class Ledger {
     for (const next of reached) {
       const name = this.undone.get(next);
       if (name !== undefined) return name;
-      // `dependsOn` may be an Output, and may have one resource or a list.
+      // `dependsOn` may be an Output, with one resource or a list. `settle` awaits it, and `known` is `undefined` for an unknown value.
       const { known } = await settle(pulumi.output(this.dependencies.get(next) ?? []));
       for (const earlier of [known?.value ?? []].flat()) reached.add(earlier);
     }
@@ -139,8 +142,9 @@ export class Ledger {
 }
 
 /**
- * A step that Pulumi has left out has its previous outputs, or unknown outputs if it is new. The outputs of a step that has failed, or that
- * follows a failed step, are unknown. With SDK 3.270, reading them throws.
+ * Waits for a step's outputs, and says whether they match the inputs of this run. They do not in two cases:
+ * - Pulumi has left the step out. It then has its previous outputs, or unknown outputs if it is new.
+ * - The step has failed, or follows a failed step. Its outputs are then unknown, and with version 3.270 of Pulumi's SDK, reading them throws.
  */
 async function isDone(step: remote.Command, asked: RequestedInputs | undefined): Promise<boolean> {
   const outputsMatch = pulumi

@@ -1,12 +1,14 @@
-// Defines the steps with which the CLI inspects a host. A step is a script that runs on a host, and `parameters` are the script's
-// variables. definition.ts explains the other fields.
+// Defines the steps with which the CLI inspects a host. Their scripts are in components/scripts/inspection/steps/.
+// `parameters` are a script's variables. A `required()` parameter is always passed, even if it is empty. `ADDRESS` is the host's own
+// address. `needs` names further scripts whose functions the step calls.
 import { defineSteps, required } from "./definition";
 
+/** With this `program`, a step is sent to the host with a few shared scripts. So it also works on a host that no run has prepared. */
 const program = "inspection";
 
-/** Steps that only read. Each is sent with a few shared scripts and those in `needs`, so it also works on a host that no run prepared. */
+/** The steps that only read, by name. */
 export const inspectionSteps = defineSteps({
-  /** `PATTERNS` has a line for each absolute path, in which `*` stands for any part of a name. */
+  /** Prints files. `PATTERNS` has a line for each absolute path, in which `*` stands for any part of a name. */
   "read-files": { program, parameters: { PATTERNS: required() } },
   /** Prints the mode, owner and size of up to a hundred files at or below a path, for `kubeadm-ha adopt`. */
   "list-files": { program, parameters: { FILE_PATH: required() } },
@@ -16,12 +18,12 @@ export const inspectionSteps = defineSteps({
   "try-test-pods": { program, needs: ["test-objects"], parameters: { IMAGE: required() } },
   /** Prints the members of a stacked etcd in JSON, for `kubeadm-ha adopt`. */
   "list-stacked-members": { program, parameters: { ADDRESS: required() } },
-  /** Prints the digest of the host's settings, which `kubeadm-ha adopt` writes into the stack file. */
+  /** Prints a digest of the host's settings. `kubeadm-ha adopt` stores it, so that the takeover notices a change that was made since. */
   "digest-settings": { program, parameters: {} },
   /** Prints or follows a host's journal and log files, for `kubeadm-ha logs`. */
   "show-logs": {
     program,
-    // A person may follow a log.
+    // The step gets an hour instead of 15 minutes, because a person may follow a log.
     isLong: true,
     parameters: {
       /** The options of journalctl that select entries, separated by spaces; empty for no journal. */
@@ -35,7 +37,10 @@ export const inspectionSteps = defineSteps({
       FOLLOW: required<"yes" | "no">(),
     },
   },
-  /** Prints what rebuilds a stack whose state was lost. `FILES` has names in /etc/kubernetes/pki, separated by spaces; it may be empty. */
+  /**
+   * Prints what `kubeadm-ha adopt` needs to rebuild a stack whose state was lost. `FILES` names the keys and certificates to print from
+   * /etc/kubernetes/pki, separated by spaces. It may be empty.
+   */
   "read-identity": { program, parameters: { ADDRESS: required(), FILES: required() } },
   /** Prints the static pod manifests that the host's kubeadm would render. */
   "render-manifests": {
@@ -62,9 +67,9 @@ export const inspectionSteps = defineSteps({
       KEY_FILE: required(),
     },
   },
-  /** `NAMES` has DNS names, separated by spaces. */
+  /** Prints the IPv4 addresses to which the host resolves these DNS names. `NAMES` is separated by spaces. */
   "resolve-names": { program, parameters: { NAMES: required() } },
-  /** This step and the next one print what `kubeadm-ha support` collects. */
+  /** Prints what `kubeadm-ha support` collects of a host. */
   "describe-host": {
     program,
     parameters: {

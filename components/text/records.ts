@@ -1,9 +1,11 @@
 import type { Role } from "../../config/facts/topology";
 import type { HostAddress } from "../../config/schema/spec";
 
-// Writes the lists that steps get as parameters: one line for each entry, with spaces between its columns, such as `cp1 10.0.0.1`. A layout
-// is a named order of columns, and components/scripts/lib/records.sh reads the lists by the same names. A layout must not change: the
-// cluster stores its members in one, hosts may still have the scripts of an earlier release, and a changed parameter runs its step again.
+// Writes the lists that steps get as parameters: one line for each entry, with spaces between its columns, such as `cp1 10.0.0.1`.
+// A layout is a named order of columns. components/scripts/lib/records.sh reads the lists by the same layouts.
+//
+// A layout must not change, for three reasons. The cluster stores its list of members in such lines. Hosts may still have the scripts of
+// an earlier release. And Pulumi runs a step again if the text of a parameter changes.
 
 /** `maintenance` for a host that no step may contact now. */
 type Mode = "normal" | "maintenance";
@@ -14,7 +16,7 @@ export interface EtcdMemberRecord extends HostAddress {
   readonly identity: string;
 }
 
-/** A node, as the stack file wants it. */
+/** A node, as the stack file wants it. It extends EtcdMemberRecord only to share the name, the address and the identity. */
 export interface MemberRecord extends EtcdMemberRecord {
   readonly role: Role;
   /** The node's IPv6 address. Without dual stack, the line has no such column. */
@@ -77,7 +79,7 @@ export interface PodNetworkRecord {
   readonly removal: string;
 }
 
-/** Replaces each character that no id contains, so that a host's output cannot begin another column or another line. */
+/** Makes an id that a host has printed safe for a column. It replaces spaces, line breaks, and all other characters that no id contains. */
 export function asWord(printed: string): string {
   return printed.replaceAll(/[^\w.-]/g, "_");
 }

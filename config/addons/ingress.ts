@@ -30,7 +30,8 @@ const metadata = { name, namespace, labels };
 /**
  * The objects of the setting `ingress`: Traefik on the host ports of each node that the load balancers forward to.
  *
- * @param hasNginxClass whether another add-on has the IngressClass of ingress-nginx. If not, `nginxClass: instead` creates that class.
+ * @param hasNginxClass whether another add-on already has the IngressClass `nginx`. With `nginxClass: instead`, Traefik replaces
+ *   ingress-nginx, and this add-on creates that class unless another add-on has it.
  */
 export function ingressObjects(spec: Spec, settings: IngressSpec, hasNginxClass = false): object[] {
   const gatewayClass = {
@@ -46,6 +47,7 @@ export function ingressObjects(spec: Spec, settings: IngressSpec, hasNginxClass 
     // The policies come first, so that they are in force when Traefik starts.
     ...ingressPolicies(settings),
     { apiVersion: "v1", kind: "ServiceAccount", metadata },
+    // `grant` returns a role with these rules, and its binding to the ServiceAccount.
     ...grant("ClusterRole", name, accessRules),
     {
       apiVersion: "v1",
@@ -83,7 +85,7 @@ const ingressAccess = [
 /** Traefik's providers for the Gateway API and for the class `nginx` also watch ConfigMaps and Namespaces. */
 const namespaceAccess = { apiGroups: [""], resources: ["configmaps", "namespaces"], verbs: read };
 
-/** The annotation keeps this class when `ingress.nginxClass` is removed, because ingress-nginx needs the class if the user goes back. */
+/** The annotation keeps this class in the cluster when `ingress.nginxClass` is removed: a user who returns to ingress-nginx needs it. */
 const nginxIngressClass = {
   apiVersion: "networking.k8s.io/v1",
   kind: "IngressClass",
@@ -97,16 +99,18 @@ const gatewayAccess = [
 ];
 
 /**
- * Traefik's /ping succeeds before Traefik has read the cluster's routes, while clients would still get 404. So the health checks ask an
- * Ingress. Its middlewares (traefik.ts) answer by themselves: `not-stopping` fails while Traefik shuts down, and `to-ping` otherwise
- * answers with a redirect. The Service only exists because an Ingress needs a backend.
+ * Builds the route that the health checks ask. Traefik's /ping will not do: it succeeds before Traefik has read the cluster's routes, while
+ * clients would still get 404. An Ingress only answers after Traefik has read the routes.
+ *
+ * Two middlewares (traefik.ts) give the answer: `not-stopping` fails while Traefik shuts down, and otherwise `to-ping` answers with a
+ * redirect. No request reaches the Service, which only exists because an Ingress needs a backend.
  */
 function healthRoute(): object[] {
   const healthMetadata = { ...metadata, name: healthIngress };
   const annotations = {
     "traefik.ingress.kubernetes.io/router.entrypoints": "health",
     "traefik.ingress.kubernetes.io/router.middlewares": "not-stopping@file,to-ping@file",
-    // This priority outranks the routes of a Gateway that got a listener on this port before the admission policy forbade that.
+    // An admission policy forbids a Gateway to listen on the health port, but an older Gateway may. This priority outranks its routes.
     "traefik.ingress.kubernetes.io/router.priority": "2000000000",
   };
   const backend = { service: { name: healthMetadata.name, port: { number: entryPoints.health } } };
@@ -130,6 +134,7 @@ function healthRoute(): object[] {
 }
 
 function daemonSet(spec: Spec, settings: IngressSpec): object {
+  // With `ingress.pool`, Traefik only runs on the workers of that pool, and tolerates their taints.
   const pool = spec.pools?.find((candidate) => candidate.name === settings.pool);
   const tolerations = (pool?.taints ?? []).map(({ key, effect }) => ({
     key,
@@ -142,7 +147,7 @@ function daemonSet(spec: Spec, settings: IngressSpec): object {
     metadata,
     spec: {
       selector: { matchLabels: labels },
-      // The load balancers must see a new pod before the next pod stops.
+      // In a rolling update, this gives the load balancers time to see a new pod as healthy before the next old pod stops.
       minReadySeconds: 5,
       template: {
         metadata: { labels },
@@ -151,7 +156,7 @@ function daemonSet(spec: Spec, settings: IngressSpec): object {
           priorityClassName: "system-cluster-critical",
           nodeSelector: { "kubernetes.io/os": "linux", ...pool?.labels },
           ...(tolerations.length > 0 && { tolerations }),
-          // Traefik gets both phases of its shutdown, and five seconds to spare.
+          // In a shutdown, Traefik goes on accepting requests for a while, and then finishes the open ones. It gets five seconds to spare.
           terminationGracePeriodSeconds: stopSeconds.accepting + stopSeconds.finishing + 5,
           securityContext: {
             // This lets Traefik listen on the ports 80 and 443 without root.
@@ -169,8 +174,9 @@ function daemonSet(spec: Spec, settings: IngressSpec): object {
 }
 
 /**
- * The sources of the volume with Traefik's files. The default certificate shares that volume, because Traefik only reads a renewed
- * certificate in the directory that it watches. Without a certificate, the ConfigMap's `certificate.yaml`, which names it, is left out.
+ * Returns the sources of the volume with Traefik's files. The default certificate shares that volume, because Traefik only notices a
+ * renewed certificate in the directory that it watches. The ConfigMap's `certificate.yaml` refers to the certificate's files, so it is
+ * only mounted if there is a certificate.
  */
 function configSources({ defaultCertificate }: IngressSpec): object[] {
   const files = (...keys: string[]): object[] => keys.map((key) => ({ key, path: key }));
@@ -189,7 +195,7 @@ function container(spec: Spec, settings: IngressSpec): object {
   });
   const resources = traefikResources(settings);
   const volumeMounts: object[] = [{ name: "config", mountPath: traefikDirectory, readOnly: true }];
-  // The annotations of ingress-nginx for buffering make Traefik write bodies to files.
+  // If an Ingress asks for buffering with ingress-nginx's annotations, Traefik writes bodies to files, and needs a writable /tmp.
   if (settings.nginxClass) volumeMounts.push({ name: "buffers", mountPath: "/tmp" });
   return {
     name,
@@ -201,6 +207,7 @@ function container(spec: Spec, settings: IngressSpec): object {
         name: "GOMEMLIMIT",
         value: `${Math.floor((coresOrMibOf(resources.limits.memory) * 1800) / 2048)}MiB`,
       },
+      // With `failover: fast`, these variables make Traefik give up a dead connection to the Kubernetes API sooner.
       ...clientEnvironmentOf(spec),
     ],
     ports: [

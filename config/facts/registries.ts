@@ -1,4 +1,5 @@
-// Works out at which URLs nodes look for images, from the settings `registries` and `mirror.images`.
+// Works out at which URLs nodes look for images, from the settings `registries` and `mirror.images`. It also recognizes logins that expire.
+// The "root of the API" is the URL to which containerd appends an image's path, such as `https://harbor/v2`.
 import type { RegistrySpec } from "../schema/registries";
 import type { Spec } from "../schema/spec";
 
@@ -23,7 +24,7 @@ export function comparableHostOf(url: string): string {
   return server.replace(defaultPort, "").replace(/^\w+:\/\//, "");
 }
 
-/** The entry of `registries` with the CA and the login for a URL. Plain HTTP has neither. */
+/** Finds the entry of `registries` that has the CA and the login for a URL. A URL with plain HTTP gets no entry, and so no login. */
 export function registryEntryFor(
   url: string,
   registries: readonly RegistrySpec[],
@@ -39,8 +40,10 @@ export function registryApiOf(url: string): string {
 }
 
 /**
- * The possible API roots of `mirror.images`, whose path can be meant in two ways. For `https://host/a` they are `https://host/a/v2` (a
- * whole registry below that path, as containerd reads it) and `https://host/v2/a` (a prefix of the images' paths).
+ * Returns the roots of the API for `mirror.images`, the default mirror of all registries. The URL `https://host/a` is ambiguous, and gives
+ * two roots:
+ * - `https://host/a/v2`, if a whole registry is served below /a. This is how containerd reads the URL.
+ * - `https://host/v2/a`, if `a` is a prefix of the images' paths.
  */
 export function defaultMirrorApis(url: string | undefined): readonly string[] {
   if (url === undefined) return [];
@@ -49,7 +52,7 @@ export function defaultMirrorApis(url: string | undefined): readonly string[] {
   return isRootAlready ? [url] : [...new Set([`${url}/v2`, asPrefix])];
 }
 
-/** The roots of the APIs that nodes ask for a registry's images before the registry itself, in that order. */
+/** Returns the mirrors' API roots that nodes try, in order, before the registry itself. An entry's own `mirrors` replace `mirror.images`. */
 export function mirrorApisOf(
   host: string,
   { registries, mirror }: ImageSources,
@@ -71,6 +74,7 @@ export function isDockerHubAlias(host: string): boolean {
 /** Amazon's registries, such as `123.dkr.ecr.eu-west-1.amazonaws.com` or `public.ecr.aws`. */
 const amazonHosts =
   /(^|\.)(dkr[.-])?ecr(-fips|-public)?\.(.+\.(amazonaws\.com(\.cn)?|on\.aws)|aws(\.com)?)(:443)?$/;
+// Google and Azure require these fixed usernames when the password is an access token.
 const googleTokenUser = "oauth2accesstoken";
 const azureTokenUser = "00000000-0000-0000-0000-000000000000";
 

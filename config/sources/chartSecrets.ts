@@ -9,10 +9,13 @@ import { namedTextsIn } from "./namedTexts";
 /** The secret values of charts, by name. */
 export type ChartSecrets = Readonly<Record<string, string>>;
 
-/** What a chart gets in place of a secret, for previews. It needs no quotes in YAML, is valid base64, and is as long as an AES-256 key. */
+/**
+ * The text that fills a chart's placeholders when the real secrets must not appear, as in a preview. To suit most charts, it needs no
+ * quotes in YAML, is valid base64, and is as long as an AES-256 key.
+ */
 export const standIn = "SecretOfTheStackThatIsNotShown00";
 
-/** Reads the secret `chartSecrets`. Without it, or if it is invalid, there are no values. */
+/** Parses the decrypted JSON of `chartSecrets`. If it is missing or invalid, there are no values: `chartSecretsProblems` reports that. */
 export function parseChartSecrets(text: string | undefined): ChartSecrets {
   return namedTextsIn(text) ?? {};
 }
@@ -32,12 +35,17 @@ export function valuesWith(values: unknown, secrets: ChartSecrets): unknown {
   );
 }
 
-/** Reports the secrets that charts name and the stack lacks. No message contains a value. */
+/**
+ * Reports an invalid `chartSecrets`, and each placeholder in a chart for which it has no entry. No message contains a secret's value.
+ *
+ * @param text the decrypted JSON of `chartSecrets`; `undefined` if the stack has no such secret.
+ */
 export function chartSecretsProblems(
   charts: readonly ChartEntry[],
   text: string | undefined,
 ): Problem[] {
   const setCommand = (name: string): string => setSecretCommand(`chartSecrets ${name}`);
+  // A missing secret gives an empty map, and an invalid one gives `undefined`.
   const secrets = namedTextsIn(text);
   if (secrets === undefined) {
     const message = `must have a text for each name; remove it, and add each value with ${setCommand("NAME")}`;

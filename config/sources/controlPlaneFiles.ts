@@ -10,21 +10,22 @@ import { fileTexts } from "../schema/values";
 /** The directory of these files on the control plane nodes. The components' arguments name the files with this path. */
 export const controlPlaneFilesPath = "/etc/kubernetes/files";
 
-/** The name of the file with the generated key for Secrets (components/scripts/control-plane/encryption.sh). */
+/** The file in that directory with the key that kubeadm-ha generates to encrypt Secrets in etcd. No file of the user may have this name. */
 export const encryptionFile = "kubeadm-ha-encryption.yaml";
 
 /** The contents of files on the control plane nodes, by name. */
 export type ControlPlaneFiles = Readonly<Record<string, string>>;
 
-/** Reads the secret `secretFiles`. Without it, or if it is invalid, there are no secret files. */
+/** Parses the decrypted JSON of `secretFiles`. The schema `fileTexts` maps file names to texts. A missing or invalid secret has no files. */
 export function parseSecretFiles(text: string | undefined): ControlPlaneFiles {
   return fileTexts.safeParse(jsonIn(text ?? "{}")).data ?? {};
 }
 
 /**
- * Reports a secret that is not a set of files, and settings that name a file which does not exist. No message contains a value of the
- * secret.
+ * Reports an invalid `secretFiles`, a file name that is reserved or is used twice, and settings that name a file which does not exist.
+ * No message contains the text of a secret file.
  *
+ * @param text the decrypted JSON of `secretFiles`; `undefined` if the stack has no such secret.
  * @param controlPlanes the entries of the control plane nodes, whose own settings can name files, too.
  */
 export function controlPlaneFilesProblems(
@@ -40,6 +41,8 @@ export function controlPlaneFilesProblems(
   }
   const fileNames = new Set([...Object.keys(files), ...Object.keys(secretFiles)]);
   const duplicates = Object.keys(secretFiles).filter((name) => Object.hasOwn(files, name));
+  // A file can be named in `cluster` (kubeadm's configuration) or in `patches`, for all nodes or in one entry. Each section comes with its
+  // path in the stack file, for messages.
   const sections = [
     ["kubernetes", { cluster, patches }] as const,
     ...controlPlanes.map((entry, i) => [`controlPlanes[${i}]`, entry] as const),

@@ -7,14 +7,18 @@ import type { StackState } from "../../state/state";
 import { addonsPart } from "../../steps/repeats";
 import { manifestParameters } from "./parameters";
 
-/** The add-ons that a run applies. The step adds those that a failed run has touched, which only the cluster knows. */
+/** The add-ons that a run applies. The step `apply-manifests` also applies any that a failed run has touched: only the cluster knows those. */
 export interface DueAddons {
   readonly addons: readonly AddonSummary[];
-  /** Why even the unchanged add-ons are applied; `undefined` if they are not. */
+  /** The reason to apply all add-ons, even unchanged ones; `undefined` if only new and changed add-ons are applied. */
   readonly allBecause: "restore" | "upgrade" | "failure" | undefined;
 }
 
-/** Finds the add-ons that must be applied. A bootstrap is never due: it is only installed if the cluster shows that it is missing. */
+/**
+ * Finds the add-ons that must be applied. A bootstrap is never due: it is only installed if the cluster shows that it is missing.
+ *
+ * @param wanted the add-ons of the stack file. An add-on is unchanged if an add-on of the last run had the same `digest`.
+ */
 export function dueAddons(
   state: StackState,
   spec: Spec,
@@ -27,15 +31,20 @@ export function dueAddons(
   return { addons: wanted.filter((addon) => !addon.bootstrap && isDue(addon)), allBecause };
 }
 
-/** Whether the step `apply-manifests` is sure to run. It can also run for another login, or for new keys or replicas of metrics-server. */
+/**
+ * Predicts whether the step `apply-manifests` runs. `true` is certain, but `false` is not: the step may still run because the SSH login
+ * has changed, or because metrics-server gets new keys or another number of replicas.
+ */
 export function mustApplyManifests(
   state: StackState,
   spec: Spec,
   wanted: readonly AddonSummary[],
 ): boolean {
   const lastParameters = state.applied("apply-manifests");
+  // A step that has never run only runs if there is something to install.
   if (lastParameters === undefined) return spec.metricsServer || wanted.length > 0;
-  // metrics-server's manifest depends on its keys, so it is not rendered here. Only whether it is switched on is compared.
+  // `() => ""` stands in for the rendering of metrics-server's manifest, which would need its keys. So for metrics-server, the comparison
+  // only sees whether it is switched on. MAY_DELETE is the setting `addonsMayDelete`.
   const { ADDONS, MAY_DELETE } = manifestParameters(spec, wanted, () => "");
   return (
     lastParameters.ADDONS !== ADDONS ||
@@ -46,7 +55,8 @@ export function mustApplyManifests(
 }
 
 /**
- * Finds the charts to uninstall. A chart that becomes a bootstrap is not uninstalled, and neither is one that moves to another namespace.
+ * Finds the charts that the last run had, and that this run must uninstall. Only an add-on that is a chart has a `release`.
+ * A chart is not uninstalled if it was a bootstrap, becomes one, or moves to another namespace.
  */
 export function removedReleases(
   previous: readonly AddonSummary[],
@@ -74,13 +84,16 @@ export function removedReleases(
 function reasonToApplyAll(state: StackState, spec: Spec): DueAddons["allBecause"] {
   const lastParameters = state.applied("apply-manifests");
   if (lastParameters === undefined) return undefined;
+  // Each restore of etcd has an id, which is empty without a restore. RESTORED is the id that the step got when it last ran.
   const wantedRestore = restoreId(spec.restore);
   if (wantedRestore !== "" && wantedRestore !== lastParameters.RESTORED) return "restore";
   // An upgrade replaces kubeadm's own objects, which an add-on may have patched.
   if (lastParameters.KUBERNETES_VERSION !== spec.kubernetes.version) return "upgrade";
-  // Older versions of kubeadm-ha (state formats up to 12) kept the manifests in the state, and did not record how far a failed run got.
+  // `inState` is only filled if an older kubeadm-ha has written the state. Such a version did not record how far a failed run got. So
+  // after its failed change of the add-ons, all add-ons are applied.
   const hasOldFormat = appliedAddons(state).inState.length > 0;
-  // A change of the add-ons has failed if the last run that began asked for other add-ons than the last run that ended.
+  // The state records what the last run that began has asked for, and what the last run that ended has asked for. If their add-ons differ,
+  // a run has begun to change the add-ons, and has failed.
   const { begun, ended } = state.runs;
   const hasFailed = begun?.asked[addonsPart] !== ended?.asked[addonsPart];
   return hasOldFormat && hasFailed ? "failure" : undefined;

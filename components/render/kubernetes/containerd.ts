@@ -21,12 +21,11 @@ export const sandboxImagePlaceholder = "@SANDBOX_IMAGE@";
 /** The directory with one `hosts.toml` for each registry. */
 export const registryConfigPath = "/etc/containerd/certs.d";
 
-/** The host's own additions, which no run changes. `components/scripts/host/drop-ins.sh` checks them. */
+/** Files that the host's administrator may add, and that containerd imports. No run changes them; scripts/host/drop-ins.sh checks them. */
 const dropIns = "/etc/containerd/conf.d/*.toml";
 
 /**
- * Builds the file for containerd 1 (format version 2), with kubeadm's sandbox image and the systemd cgroup driver, which the kubelet uses
- * too.
+ * Builds the file for containerd 1, whose format has the version 2.
  *
  * @param settings the user's `containerd.settings`, merged into the CRI plugin's section.
  */
@@ -36,19 +35,21 @@ export function containerdConfig(settings: Tree): string {
 
 /** Builds the file for containerd 2 (format version 3). Each setting goes where containerd's own conversion would put it. */
 export function containerd2Config(settings: Tree): string {
-  // containerd 2 has divided the CRI plugin's section among three plugins: the server, the images and the runtime.
+  // containerd 2 has divided the CRI plugin's section among three plugins: the server, the images and the runtime. Lists of keys say what
+  // goes to the server and to the images (`newImageKeys` are unknown to containerd 1). All other keys go to the runtime.
   const { sandbox_image: sandboxImage, cni, containerd, ...topLevel } = criSettings(settings);
   const [serverSettings, notForServer] = splitByKeys(topLevel, serverKeys);
   const [imageSettings, runtimeSettings] = splitByKeys(notForServer, [
     ...imageKeys,
     ...newImageKeys,
   ]);
+  // The section's table `containerd` is divided too: the snapshotter's keys go to the images, and the rest stays with the runtime.
   const [snapshotSettings, { runtimes, ...runtimeDefaults }] = splitByKeys(
     containerd,
     snapshotKeys,
   );
 
-  // `sandbox_image` becomes `pinned_images.sandbox`, and the snapshotter's settings move to the images.
+  // In containerd 2, `sandbox_image` becomes `pinned_images.sandbox`.
   const pinned = sandboxImage === undefined ? {} : { pinned_images: { sandbox: sandboxImage } };
   const imagesPlugin = merge({ ...pinned, ...snapshotSettings }, imageSettings);
   const runtimePlugin = {
@@ -78,7 +79,7 @@ function convertedRuntimes(runtimes: unknown): Tree {
   return Object.fromEntries(entries);
 }
 
-/** Builds the parameters with both files. */
+/** Builds the two parameters in which a step gets these files. */
 export function configParameters(settings: Tree): {
   CONTAINERD_CONFIG: string;
   CONTAINERD_2_CONFIG: string;
@@ -95,6 +96,7 @@ export function lowestVersionParameter({ kubernetes }: Spec): { LOWEST_CONTAINER
   return lowest === undefined ? {} : { LOWEST_CONTAINERD: lowest };
 }
 
+/** Merges the user's settings over our defaults, which include the systemd cgroup driver, because the kubelet uses that driver too. */
 function criSettings(settings: Tree): Tree {
   return merge(
     {
@@ -127,8 +129,9 @@ function splitByKeys(table: unknown, keys: readonly string[]): [Tree, Tree] {
 /** Builds a `hosts.toml` that pulls the images of all registries from a mirror, which has them under their original paths. */
 export function registryMirror(url: string): string {
   const capabilities = ["pull", "resolve"];
-  // containerd appends `/v2` to the URL unless it ends with that. This is right for a URL without a path. Any other path is ambiguous: it
-  // may be a prefix of the images' names (`/v2/PATH`), or the place of a whole registry (`/PATH/v2`). Both are then listed.
+  // containerd appends `/v2` to a URL that does not end with it. That is right for a URL without a path. Any other path is ambiguous: it
+  // may be a prefix of the images' names (`/v2/PATH`), or the place of a whole registry (`/PATH/v2`). `defaultMirrorApis` returns both
+  // URLs, and `override_path` makes containerd use them as they are.
   const [, path] = splitUrl(url);
   const isUnambiguous = path === "" || url.endsWith("/v2");
   const tables = isUnambiguous

@@ -1,6 +1,8 @@
-// Takes all hosts from their entries in the stack file to prepared machines, in two phases. First every host is checked by its preflight,
-// and the results are compared. Only then is each host claimed, and gets its packages.
-// To claim a host is to register the Commands that erase it when its entry leaves the stack file (removable.ts).
+// Registers the Pulumi resources that check and prepare all hosts, in two phases:
+// 1. Each entry of the stack file becomes a `Machine`, which runs its preflight. The outputs of all preflights are compared. A machine that
+//    seems to conflict with another, for example by its hostname, gets a "recheck": a second preflight, which fails if the conflict is real.
+// 2. Each machine is claimed, and becomes a `Host`, whose step `prepare` installs the packages. To claim a machine is to register the
+//    Commands that erase it when its entry leaves the stack file (removable.ts).
 import * as pulumi from "@pulumi/pulumi";
 import * as random from "@pulumi/random";
 
@@ -59,7 +61,7 @@ export class Hosts {
 
   private readonly byName: ReadonlyMap<string, Host>;
 
-  /** @param waiting the workers that are not registered yet. */
+  /** @param waiting the workers that wait for a restore, and are not registered yet. */
   private constructor(
     private readonly name: string,
     private readonly parent: pulumi.Resource,
@@ -115,7 +117,7 @@ export class Hosts {
     const checked = await checkMachines(name, [...this.waiting.values()], parent, earlier);
     const workers = await inBatches(
       checked.machines,
-      // Workers never wait in a takeover, so they need no protection (`[]`).
+      // `[]` stands for no resource that protects a takeover (see `prepareMachines`). Workers never wait in a takeover.
       (machine) => new Host(machine, claimMachine(machine, checked.ready), []),
       (host) => host.prepared,
     );
@@ -156,7 +158,8 @@ async function checkMachines(
   parent: pulumi.Resource,
   earlier?: CheckedMachines & { readonly after: pulumi.Resource },
 ): Promise<CheckedMachines> {
-  // `inBatches` works like `map`, and saves memory in a preview. Its last argument picks the resource that each batch waits for.
+  // `inBatches` works like `map`, but registers the resources in batches, which saves memory in a preview. Its last argument picks the
+  // resource of each item that a batch waits for.
   const machines = await inBatches(
     hosts,
     (args) => new Machine(`${name}-${args.host.name}`, args, { parent }, earlier?.after),
@@ -164,6 +167,7 @@ async function checkMachines(
   );
   const results = checkTogether(machines, earlier);
   const preflights = machines.map(({ preflight }) => preflight);
+  // Some machines have two more checks: of the logins in `registries`, and of a rollback of Kubernetes. The others get `undefined`.
   const checks = [
     ...preflights,
     ...machines.flatMap((machine) => checkRegistries(machine) ?? []),
@@ -174,7 +178,7 @@ async function checkMachines(
   const ready = new random.RandomId(
     `${name}-${earlier === undefined ? "hosts" : "workers"}-ready`,
     { byteLength: 4 },
-    // The results are only known when the rechecks have passed, so this also waits for the rechecks.
+    // `results.apply` adds a wait for the rechecks, which are not in `checks`: `results` only gets its value when they have passed.
     { parent, dependsOn: results.apply(() => checks), ignoreChanges: ["*"] },
   );
   return { machines, results, ready };
@@ -187,8 +191,9 @@ async function checkMachines(
  * @returns the output of each host's last preflight, by name. The value is known when all hosts have passed.
  */
 function checkTogether(machines: readonly Machine[], earlier?: CheckedMachines): PreflightOutputs {
-  // Of two hosts with the same machine-id or hostname, the later one in the list is checked again. So hosts in maintenance, which cannot be
-  // checked, come first. Hosts that were rechecked before come last, because their first output may show a conflict that has been fixed.
+  // Of two hosts with the same machine-id or hostname, the later one in the list is rechecked. So the hosts are sorted:
+  // - Hosts in maintenance (`isOutOfReach`) come first, because they cannot be rechecked.
+  // - Hosts that an earlier run has rechecked come last, because their first output may show a conflict that has since been fixed.
   const comparisonRank = ({ target, wasRechecked }: Machine): number => {
     if (target.isOutOfReach) return 0;
     return wasRechecked ? 2 : 1;
@@ -207,7 +212,7 @@ function checkTogether(machines: readonly Machine[], earlier?: CheckedMachines):
       printed: earlierOutputs[name] ?? "",
     }));
     const presentHosts = hosts.map(({ name, role, address, target, wasRechecked }, i) => {
-      // If a host in maintenance was rechecked before, its first output is out of date, and it cannot be asked again. So it is left out.
+      // The first output of a rechecked host is out of date, and a host in maintenance cannot be asked again. Such an output is ignored.
       const isOutdated = target.isOutOfReach && wasRechecked;
       return { name, role, address, printed: isOutdated ? "" : (printed[i] ?? "") };
     });
@@ -229,8 +234,9 @@ async function prepareMachines(
   { config, state, isAdopted, parent }: HostsArgs,
   { machines, ready }: CheckedMachines,
 ): Promise<Host[]> {
-  // In a takeover, the resource with the setting `protect` must depend on all claims, and exist before any preparation. So all claims are
-  // registered here. In any other cluster, each claim is registered with its host, in batches.
+  // In a takeover, `protectAdopted` registers the resource through which the setting `protect` keeps the hosts from being erased. That
+  // resource depends on all claims, and must exist before any preparation. So a takeover registers all claims first. In any other
+  // cluster, `prepare` below registers each claim together with its host.
   const earlyClaims = new Map(
     isAdopted ? machines.map((machine) => [machine, claimMachine(machine, ready)]) : [],
   );
@@ -245,7 +251,8 @@ async function prepareMachines(
   // and images are available, and whether containerd works with a new proxy.
   const { name: firstName } = firstControlPlaneOf(config.spec);
   const isCanary = (machine: Machine): boolean => machine.name === firstName && machine.wasPrepared;
-  // With the setting `firewall`, the other hosts drop a new host's packets until their preparations have admitted the new host.
+  // With the setting `firewall`, a host drops the packets of a new host until its own preparation has added the new host to its rules.
+  // `notAdmitted` are the new hosts that must wait for this.
   const notAdmitted = awaitingAdmission(machines, state);
   const admitted = machines.filter((machine) => !notAdmitted.has(machine));
   const canaries = admitted.filter(isCanary).map((machine) => prepare(machine));
@@ -256,7 +263,8 @@ async function prepareMachines(
     (host) => host.prepared,
   );
 
-  // New hosts come last, when the firewalls of the other hosts admit them.
+  // New hosts come last, when the other firewalls admit them. That includes hosts that this run removes: a new etcd member, for example,
+  // must reach the member that it replaces.
   const admissions = [...canaries, ...others].map((host) => host.prepared);
   if (notAdmitted.size > 0)
     admissions.push(...admitOnRemovedHosts(state, config, { parent, dependsOn: [ready] }));
@@ -268,7 +276,10 @@ async function prepareMachines(
   return [...canaries, ...others, ...newcomers];
 }
 
-/** A host is lost if it has `gone: true`, or if its entry was deleted and another entry has its address. Lost hosts are not contacted. */
+/**
+ * Registers the hosts that Pulumi must forget without contacting or erasing them. A host is lost if it has `gone: true`, or if its entry
+ * was deleted and another entry, its successor, has its address.
+ */
 function registerLostHosts(name: string, args: HostsArgs, ready: pulumi.Resource): void {
   const { config, state, parent } = args;
   for (const entry of config.lostHosts) {
@@ -282,11 +293,12 @@ function registerLostHosts(name: string, args: HostsArgs, ready: pulumi.Resource
   }
 }
 
+/** `configOfHost` returns `config` itself, except that a host of `formerLoadBalancer` may get the settings from before the endpoint moved. */
 function hostArgsOf(entry: HostEntry, { config, state, clusterId }: HostsArgs): HostArgs {
   return { ...entry, config: configOfHost(config, entry), state, clusterId };
 }
 
-/** Warns of the user's own firewall. Only a new host gets the warning, because the state keeps a preflight's output for later runs. */
+/** Warns if a preflight has found the user's own firewall. Only a new host gets the warning: later runs would see the same stored output. */
 function warnOfUsersFirewall({ name, role, args, wasPrepared }: Machine, printed: string): void {
   const advice = wasPrepared
     ? undefined
@@ -294,7 +306,7 @@ function warnOfUsersFirewall({ name, role, args, wasPrepared }: Machine, printed
   if (advice !== undefined) void pulumi.log.warn(advice);
 }
 
-/** Pulumi shows the warning at the end of previews, too. */
+/** Warns of the hosts in maintenance, in every run and every preview. */
 function warnOfMaintenance(entries: readonly HostEntry[]): void {
   const names = entries.filter(({ host }) => host.maintenance).map(({ host }) => host.name);
   if (names.length === 0) return;

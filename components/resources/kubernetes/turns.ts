@@ -23,11 +23,12 @@ import type { ClusterContext } from "./clusterContext";
 export class Turns {
   /** The turns of the plan, by their step and node, such as `update-w1`. */
   private readonly planned: ReadonlyMap<string, PlannedTurn>;
-  /** The nodes that this run restores, or returns to their previous settings. No check may block that, so the plan gives them no turn. */
+  /** The nodes that this run restores, or returns to their previous settings. They get no turn, because its checks could block the repair. */
   private readonly repaired: ReadonlySet<string>;
   /** The component that groups all these Commands in Pulumi's display. The first turn creates it. */
   private part?: pulumi.Resource;
 
+  // A `Rollout` is the part of the plan that says what the run does to the nodes.
   /** @param firstControlPlane the node that runs both Commands of each turn, once it has the administrator's credential. */
   constructor(
     private readonly cluster: ClusterContext,
@@ -60,19 +61,20 @@ export class Turns {
     // A step that has never had a turn runs alone. After a turn, both Commands stay registered, because Pulumi would otherwise delete them.
     if (!isPlanned && !hasHadTurn) return register(dependencies);
 
-    // `state.registered` returns the parameters that a Command has in the state. Each planned turn gets a new number, so that `begin-turn`
-    // also runs again before the retry of a step that has failed.
+    // `state.registered` returns the parameters that a Command has in Pulumi's state. Each planned turn gets a new number, even if it only
+    // retries a step that has failed. So `begin-turn` checks the applications before the retry, too.
     const lastBeginParameters = state.registered(`begin-${key}`);
     const lastNumber = Number(lastBeginParameters?.TURN_NUMBER ?? 0);
     const turnNumber = String(isPlanned ? lastNumber + 1 : lastNumber);
-    // A planned turn has a new number, and so has not ended.
+    // The turn has ended if `end-turn` already has this number. That is never true of a planned turn, whose number is new.
     const hasEnded = state.registered(`end-${key}`)?.TURN_NUMBER === turnNumber;
     // These are the user's commands of `rollout.beforeNode` and `rollout.afterNode`.
     const { BEFORE_NODE, AFTER_NODE } = userCommandsOf(spec.kubernetes.rollout);
     const shared = { NODE: node.name, CALLER: "pulumi up", ...rulesParameter(turnRulesOf(spec)) };
-    // Without a planned turn, `pulumi up --replace` still runs the two Commands. The kind `none` makes them do nothing.
+    // Without a planned turn, the two Commands normally do not run. If `pulumi up --replace` forces them to, `none` makes them do nothing.
     const kind = turn?.kind ?? "none";
-    // `forCluster` leaves the host's name out of the Commands' names, so that another control plane node can take them over.
+    // Both Commands run on the first control plane node. `forCluster` leaves that host's name out of the Commands' names, so that they
+    // stay the same resources when another control plane node becomes the first.
     const site = this.firstControlPlane.host.forCluster;
     const beforeBegin = [...dependencies, this.firstControlPlane.secretsInstalled];
     const begin = runStep(site, "begin-turn", {
@@ -81,6 +83,7 @@ export class Turns {
         ...shared,
         KIND: kind,
         DRAIN_SECONDS: String(spec.kubernetes.rollout.drainSeconds),
+        // These are the kubelet's new limits for pods, such as `maxPods`, if the turn changes them.
         KUBELET: turn?.kubelet && JSON.stringify(turn.kubelet),
         BEFORE_NODE,
         // `begin-turn` only checks that it can parse these commands. `end-turn` runs them.
@@ -93,7 +96,8 @@ export class Turns {
 
     // The end of a leftover turn needs the kind with which that turn began.
     const isLeftOver = !isPlanned && !hasEnded;
-    // For a node in `repaired` or in maintenance, `end-turn` gets TURN_BEGUN=no. It then closes an open turn, and waits for no application.
+    // With TURN_BEGUN=no, `end-turn` only closes a turn that is still open, and waits for no application. A node in `repaired` or in
+    // maintenance always gets that. For any other node, `hasBegun` reads the value from the output of `begin-turn`.
     const skipsWait = !isPlanned && (this.repaired.has(node.name) || node.mode === "maintenance");
     return runStep(site, "end-turn", {
       resource: `end-${key}`,

@@ -1,15 +1,21 @@
 # Checks that the pods of the setting staticPods work after a change, and puts their previous files back if the change has broken the pods
-# or the endpoint. The last functions let such a pod (kube-vip) serve the endpoint during `kubeadm init`.
+# or the API's endpoint. A pod such as kube-vip may serve that endpoint, and the last functions let it do so during `kubeadm init`.
+# WANTED_PODS and PRESENT_PODS are files that list the parts of the pods: as the stack file wants them, and as this host may have them.
+# `parts_in FILE KIND NAMES` prints these pods' parts of one kind from such a list: the paths of their files, or their containers.
 # Uses control-plane/static-pods.sh (running_containers, without_kubelet).
 # Uses control-plane/user-pods.sh (copy_below, install_user_pods, parts_in, pods_in, put_pod_file, replace_user_pods).
 # Uses lib/commands.sh (run_logged), lib/files.sh (write_if_changed), lib/flush.sh (end_work, flush_to_disk), lib/lib.sh (die, note).
 # Uses lib/wait.sh (wait_until), node/node.sh (api_answers, kube).
 
-# While pods change, this directory has what worked before: the pods' `names`, a copy of PRESENT_PODS as `traces`, the `paths` that may
-# change, and below `files` a copy of each path that existed. The file `served` says that the API has answered at the endpoint.
+# While pods change, this directory keeps what a rollback needs:
+#   names   the pods that change
+#   traces  a copy of PRESENT_PODS
+#   paths   the paths that may change
+#   files/  a copy of each of these paths that existed
+#   served  an empty file, if the API answered at the endpoint before the change
 FORMER_PODS=$USER_PODS/former
 
-# keep_former_pods NAMES: copies the files of these pods into FORMER_PODS. The copies of an interrupted run stay.
+# keep_former_pods NAMES: copies the files of these pods into FORMER_PODS. Copies from an interrupted run are older, and are not replaced.
 keep_former_pods() {
   local path
   install -d -m 0700 "$FORMER_PODS" "$FORMER_PODS/files"
@@ -17,7 +23,7 @@ keep_former_pods() {
   [[ -f $FORMER_PODS/traces ]] || write_if_changed "$FORMER_PODS/traces" 0600 "$(<"$PRESENT_PODS")"
   if api_answers "${ENDPOINT:?}" /readyz; then touch "$FORMER_PODS/served"; fi
   printf '%s\n' "$1" >>"$FORMER_PODS/names"
-  # PRESENT_PODS lists the files that these pods have now, and WANTED_PODS those that they will get (user-pods.sh).
+  # The loop covers the files that these pods have now, and the files that they will get.
   for path in $(parts_in "$PRESENT_PODS" file "$1") $(parts_in "$WANTED_PODS" file "$1"); do
     if grep -qsxF "$path" "$FORMER_PODS/paths"; then continue; fi
     [[ ! -f $path ]] || copy_below "$FORMER_PODS/files" "$path"
@@ -26,8 +32,10 @@ keep_former_pods() {
   flush_to_disk "$FORMER_PODS"
 }
 
+# return_to_former_pods: rolls back to what keep_former_pods has kept, and then deletes FORMER_PODS.
 return_to_former_pods() {
   note "rolling back to the previous static pods"
+  # The kubelet is stopped, the pods are ended, write_former_pod_files puts their files back, and the kubelet starts again.
   without_kubelet replace_user_pods "$(<"$FORMER_PODS/names")" write_former_pod_files
   write_if_changed "$PRESENT_PODS" 0600 "$(<"$FORMER_PODS/traces")"
   # This only gives the endpoint time to return. The caller reports the failure that has led here.
@@ -55,7 +63,8 @@ endpoint_still_answers() {
   [[ ! -f $FORMER_PODS/served ]] || wait_until 60 "the endpoint" api_answers "$ENDPOINT" /readyz
 }
 
-# user_pods_work NAMES: waits until all containers of these pods have stayed up for ten seconds. Otherwise it sets FAULT.
+# user_pods_work NAMES: waits until all containers of these pods have stayed up for ten seconds. If they do not, it fails, and leaves the
+# reason in the global variable FAULT.
 user_pods_work() {
   local containers failing=''
   containers=$(parts_in "$WANTED_PODS" container "$1")
@@ -67,6 +76,7 @@ user_pods_work() {
 
 # containers_stay_up CONTAINERS: succeeds if all of them run for ten seconds. Otherwise the caller's `failing` names the first that did not.
 containers_stay_up() {
+  # The loop variable `failing` is deliberately not local. A container that has restarted during the sleep has another id.
   local -A ids=()
   for failing in $1; do
     ids[$failing]=$(running_containers "$failing") && [[ -n ${ids[$failing]} ]] || return 1
@@ -78,7 +88,7 @@ containers_stay_up() {
 }
 
 # container_logs NAMESPACE/POD/CONTAINER: copies the end of the container's log into the step's log, because the kubelet deletes logs with
-# the pod. It prints where the copy is, and does not quote the log, which may repeat a line with a secret.
+# the pod. It prints a phrase that says where the copy is. The phrase does not quote the log, because the log may contain a secret.
 container_logs() {
   local namespace pod container
   IFS=/ read -r namespace pod container <<<"$1"
@@ -97,8 +107,8 @@ start_user_pods() {
 }
 
 # with_early_admin_binding KUBEADM-INIT...: runs the command, and gives admin.conf its rights as soon as this host's API server answers.
-# kube-vip needs these rights to bring the endpoint up, but some releases of kubeadm create them through that endpoint. Our binding has
-# another name than kubeadm's, because kubeadm fails if its own binding appears while it creates it.
+# This breaks a deadlock: kube-vip needs these rights to bring the endpoint up, but some releases of kubeadm grant them through the endpoint.
+# Our ClusterRoleBinding has another name than kubeadm's, because kubeadm fails if somebody else creates its binding at the same moment.
 with_early_admin_binding() {
   # The loop tries to create the binding until that succeeds or kubeadm has ended. `wait` then returns kubeadm's exit code.
   "$@" &
@@ -112,7 +122,7 @@ with_early_admin_binding() {
   wait $!
 }
 
-# delete_early_admin_binding: deletes our binding. kubeadm's own binding exists when `kubeadm init` has ended.
+# delete_early_admin_binding: deletes our binding after `kubeadm init`, when kubeadm's binding exists. Without pods, ours was never created.
 delete_early_admin_binding() {
   has_user_pods || return 0
   run_logged kube delete clusterrolebinding kubeadm-ha:early-admins --ignore-not-found

@@ -1,16 +1,19 @@
-# Updates the ConfigMap from which aggregated API servers, such as metrics-server, get the CAs of their clients. The API servers add their
-# CAs to it, but only remove expired ones, so after a rotation the old CA would stay. The ConfigMap is never deleted, because admission
-# could keep it from being created again.
+# Updates the ConfigMap from which aggregated API servers, such as metrics-server, get the CAs of their clients. kube-apiserver adds its
+# CAs to the ConfigMap, but only removes expired ones. So after a rotation, the old CA would stay trusted. These functions patch the
+# ConfigMap and never delete it, because admission (a webhook or a policy) could keep it from being created again.
 # Uses lib/lib.sh (die), lib/wait.sh (wait_until), node/node.sh (kube), smoke-test/test-objects.sh (refusal_in).
 
 CLIENT_AUTHORITIES=extension-apiserver-authentication
 
 # publish_client_authorities: leaves only those CAs in the ConfigMap that the API servers have now.
 publish_client_authorities() {
-  # FINAL_ERRORS keeps `kube` from retrying a refusal by admission.
+  # ADMISSION_REFUSES is a pattern for the errors with which admission refuses a request. In FINAL_ERRORS, it keeps `kube`, our kubectl
+  # with retries, from retrying such an error.
   local error='' action=read refusal what FINAL_ERRORS=$ADMISSION_REFUSES
-  # A webhook may not answer for a while after the API servers have restarted. The wait also ends at a refusal, which leaves an `error`.
+  # This waits, because a webhook may not answer for a while after the API servers have restarted. The wait also ends with success if
+  # admission refuses the change. Only an empty `error` shows that the ConfigMap is right.
   if wait_until 120 "the ConfigMap of the clients' CAs" client_authorities_answered && [[ -z $error ]]; then return; fi
+  # refusal_in prints the part of the error that begins with this pattern. It fails if the error has another cause than admission.
   refusal=$(refusal_in "$error" "$ADMISSION_REFUSES|failed calling webhook") ||
     die "cannot $action the ConfigMap $CLIENT_AUTHORITIES in kube-system: $error" "see what \`kubeadm-ha status\` reports, then $RUN_AGAIN"
   if [[ $action == update ]]; then
@@ -21,16 +24,18 @@ publish_client_authorities() {
   die "$what: $refusal" "let that policy or webhook leave this ConfigMap out, because the API servers must write it too, then $RUN_AGAIN"
 }
 
-# client_authorities_answered: makes one attempt, and succeeds if the ConfigMap is right or admission has refused the change. It sets the
-# caller's `action` to read, create or update, and the caller's `error`, which is empty after a success.
+# client_authorities_answered: makes one attempt, and succeeds if there is no point in another: the ConfigMap is right, or admission has
+# refused the change. It sets the caller's `action` to read, create or update, and the caller's `error` to kubectl's error, if any.
 client_authorities_answered() {
   local found patch clients
   clients=$(authority_file client-ca-file ca.crt)
   action="read"
+  # ANSWER is a scratch file. It gets the ConfigMap, so that `error` only gets kubectl's standard error.
   error=$(kube -n kube-system get configmap "$CLIENT_AUTHORITIES" --ignore-not-found -o json 2>&1 >"$ANSWER") || return 1
   found=$(<"$ANSWER")
   if [[ -z $found ]]; then
-    # The API servers add the other keys at once. Their own attempts to create the ConfigMap may be minutes apart, and fail unseen.
+    # The ConfigMap is missing. kube-apiserver would create it too, but its attempts may be minutes apart, and nobody sees their errors.
+    # One key is enough, because kube-apiserver adds the other keys at once.
     action=create
     if error=$(kube -n kube-system create configmap "$CLIENT_AUTHORITIES" "--from-file=client-ca-file=$clients" 2>&1); then error=''; fi
   else
@@ -45,8 +50,8 @@ client_authorities_answered() {
 }
 
 # client_authorities_patch CLIENTS-FILE PROXY-FILE < CONFIGMAP: prints the patch that gives the ConfigMap exactly the certificates of these
-# files, or nothing if it has them. A front proxy's CA is only replaced, never added, because it must not be there without the names that it
-# may certify.
+# files, or nothing if it has them. The front proxy's CA (PROXY-FILE) is only set if the ConfigMap already has its key. That CA must not be
+# there without the list of the names that it may certify, which this patch does not write.
 client_authorities_patch() {
   # jq compares the sets of certificates, whatever their order and their white space.
   jq -c --rawfile clients "$1" --rawfile proxy "$2" '
@@ -57,8 +62,9 @@ client_authorities_patch() {
     | select(length > 0) | {data: .}'
 }
 
-# authority_file ARGUMENT STACK-FILE: prints the file that the user has given the API server in this argument, or else the stack's. If the
-# user's file has another path on the host, the API servers add its CAs again.
+# authority_file ARGUMENT STACK-FILE: prints the path of the CA file that kube-apiserver's manifest names in --ARGUMENT. If the host has no
+# file at that path, it prints the path of the stack's own CA, STACK-FILE. That happens if the user mounts a file from another path on the
+# host. No CA is lost then, because kube-apiserver adds the CAs of the user's file again.
 authority_file() {
   local file
   file=$(sed -n "s/^ *- --$1=//p" "$MANIFESTS/kube-apiserver.yaml" 2>>"$LOG" | tail -n 1) || true

@@ -1,23 +1,24 @@
 # Reads and writes the record of a node's turn, the time during which kubeadm-ha drains or restarts the node (docs/develop/design.md#turns).
 # The record is an annotation of the Node, so it outlives an interruption, and every caller finds it. It is JSON with these fields:
-#   kind       restart, drain, remove or pods while the node is disturbed; leaving before a removal; returned afterwards
-#   by, since  the command that has begun the turn, and the time in seconds since 1970
-#   cordon     whether the turn has cordoned the Node, which the user had not
-#   ready      for each application with a Ready pod on the node, how many Ready pods it had
-#   disturbs   the UIDs of the pods that a restart disturbs
-#   drained    the pods have left
-#   emergency  a restart was not checked, so the kubelet may end pods
-#   undrainable  the applications that a drain would interrupt or that would block it, if the turn is only for a restart
+#   kind         restart (of the kubelet, without a drain), drain, remove (a drain before a removal), pods (pods restart for new keys),
+#                leaving (the node waits for its removal), or returned (the node takes pods again, and the turn waits for applications)
+#   by, since    the command that has begun the turn, and the time in seconds since 1970
+#   cordon       true if the turn has cordoned the Node, and so must uncordon it; false if the user had cordoned it
+#   ready        for each application with a Ready pod on the node, how many Ready pods it had
+#   disturbs     the UIDs of the pods that a restart disturbs
+#   drained      true once the pods have left
+#   emergency    true if a restart has skipped the checks of the applications; the smoke test then accepts that the kubelet ends pods
+#   undrainable  only for a restart: the applications that an unplanned drain would interrupt, or that would block it
 # A kubelet can write its Node's annotations, so no field may reach the shell unchecked.
 # Uses lib/lib.sh (die), lib/wait.sh (awaiting), lib/words.sh (last_words), node/api-requests.sh (api_get, patch_node).
 # Uses turns/served-ports.sh (open_served_ports).
 TURN=kubeadm-ha/turn
 
-# The jq function `turn` reads the record of a Node, and replaces its control characters.
+# These jq definitions are put before a filter. `turn` takes a Node, and returns its record or null, without control characters.
 # - `well_typed` drops the fields that are unknown or have another type.
 # - `by_us` only allows our own commands in `by`, because messages tell the user to run that command again.
-# - The annotations `leaving` and `converting` come from earlier releases, and count if there is no record.
-# - If the user has uncordoned the Node, the turn counts as `returned`.
+# - Earlier releases wrote the annotations `leaving` and `converting`. If there is no record, one is made from them.
+# - If the record implies a cordon and the Node has none, the user has uncordoned it. The turn then counts as `returned`.
 # shellcheck disable=SC2016 # These variables are jq's.
 TURN_OF_NODE='
   def well_typed: with_entries(select((.value | type) == {kind: "string", by: "string", since: "number", cordon: "boolean", ready: "object",
@@ -37,9 +38,9 @@ read_turn() {
   api_get "/api/v1/nodes/$1" | jq -c "$TURN_OF_NODE turn"
 }
 
-# change_turn NODE FILTER [JQ-OPTION...]: gives the record to jq's filter, and stores the result; `null` deletes the record. The filter
-# also gets $cordoned. The Node is cordoned or uncordoned in the same request if the field `cordon` changes. A refusal is retried,
-# because it may come from a webhook whose pod has just been evicted.
+# change_turn NODE FILTER [JQ-OPTION...]: passes the record through a jq filter, and stores the result; `null` deletes the record. In the
+# filter, $cordoned says whether the Node is cordoned now. If the field `cordon` changes, the same request cordons or uncordons the Node.
+# A failed request is retried for three minutes, because the cause may be a webhook whose pod has just been evicted.
 change_turn() {
   local said='' begin=$SECONDS
   until said=$(patch_turn "$@" 2>&1); do
@@ -56,6 +57,8 @@ change_turn() {
 patch_turn() {
   local node patch
   node=$(api_get "/api/v1/nodes/$1") || return 1
+  # The patch is empty if the filter changes nothing. Otherwise it writes the new record, deletes the annotations of earlier releases, and
+  # makes `unschedulable` follow the field `cordon`.
   patch=$(jq -c "${@:3}" --arg key "$TURN" "$TURN_OF_NODE"' turn as $old | (.spec.unschedulable == true) as $cordoned
     | ($old | '"$2"') as $new | select($new != $old)
     | {metadata: {annotations: {($key): ($new | if . then tojson else . end), "kubeadm-ha/leaving": null, "kubeadm-ha/converting": null}}}
@@ -70,7 +73,7 @@ cordon_node() {
   change_turn "$1" '{by: $by, since: (now | floor)} + . + {kind: $kind, cordon: (.cordon or ($cordoned | not))}' --arg kind "$2" --arg by "$3"
 }
 
-# This filter keeps the record of a node that has returned, if the end of the turn has applications to wait for.
+# This filter drops `cordon`, which uncordons the Node. It keeps a record only if `ready` is set: the turn's end waits for those applications.
 RETURNED_FILTER='if .ready then {kind: "returned", by, since, ready} else null end'
 
 # return_node NODE: lets the node take pods again, if a turn has cordoned it.
@@ -83,9 +86,10 @@ close_turn() {
   change_turn "$1" null
 }
 
+# return_this_node: puts this host back into service. It opens the ports that the load balancers forward to, and calls return_node.
 return_this_node() {
   open_served_ports
-  # A cordon of an earlier release is first entered in the record, so that return_node takes it back.
+  # If an earlier release has cordoned the node, that cordon is first entered in the record, so that return_node removes it.
   if [[ -f $CORDONED ]]; then
     change_turn "$HOST_NAME" '. + {cordon: true}'
     rm "$CORDONED"

@@ -1,5 +1,6 @@
-// Validation rules for the keys of kubeadm, the kubelet and kube-proxy whose values kubeadm-ha decides: from other settings, or because
-// the steps on hosts need the default. Users paste such keys from their kubeadm files, so the same value is allowed, and no other value.
+// Validation rules for the keys of kubeadm, the kubelet and kube-proxy whose values kubeadm-ha decides. Such a value follows from another
+// setting, or is a default on which the steps rely. Users paste these keys from their own kubeadm files. So a key is accepted if it has
+// the value that kubeadm-ha would give it, and is refused with any other value.
 import { isDeepStrictEqual } from "node:util";
 
 import type { Problem } from "../../common/problem";
@@ -19,7 +20,7 @@ import type { Settings } from "./rule";
 
 const criSockets = ["run", "var/run"].map((run) => `unix:///${run}/containerd/containerd.sock`);
 
-/** The values that each of these settings can have. The message names the first one. */
+/** The allowed values of each key, by its path below `kubernetes`. `cluster` is kubeadm's ClusterConfiguration. */
 const allowedValues: Readonly<Record<string, readonly string[]>> = {
   "cluster.apiVersion": ["kubeadm.k8s.io/v1beta4", "kubeadm.k8s.io/v1beta3"],
   "cluster.kind": ["ClusterConfiguration"],
@@ -36,7 +37,7 @@ const allowedValues: Readonly<Record<string, readonly string[]>> = {
   "kubeletArguments.pod-manifest-path": ["/etc/kubernetes/manifests", "/etc/kubernetes/manifests/"],
 };
 
-/** The keys that allow no value, since they differ on each node or replace a whole configuration. Each has the setting to use instead. */
+/** The keys that must not be set, since they differ on each node or replace a whole configuration. Each maps to what to set instead. */
 const forbiddenKeys: Readonly<Record<string, string>> = {
   "kubeProxy.hostnameOverride": "the node's name",
   "kubeletArguments.config": "kubernetes.kubelet",
@@ -96,6 +97,7 @@ export function networkingProblems({
   kubernetes,
   network,
 }: Settings<"kubernetes" | "network">): Problem[] {
+  // With dual stack, kubeadm's subnet is a list such as `10.244.0.0/16,fd00::/56`. `canonicalList` normalizes the spelling of IPv6.
   return (["podSubnet", "serviceSubnet", "dnsDomain"] as const).flatMap((key) =>
     refuseUnless(
       kubernetes,
@@ -117,6 +119,7 @@ export function controlPlaneEndpointProblems(
   const isInstalledByUs = "hosts" in loadBalancer;
   if (isInstalledByUs && loadBalancerHostsOf(settings).length === 0) return [];
   const { host, port } = endpointOf(settings);
+  // kubeadm's endpoint may leave out the default port.
   const values = [`${host}:${port}`, ...(port === apiServerPort ? [host] : [])];
   const setting = loadBalancer.kind === "existing" ? "loadBalancer.endpoint" : "endpoint";
   const message = `differs from the cluster's endpoint, ${host}:${port}; remove it, and set ${setting} or loadBalancer.port instead`;

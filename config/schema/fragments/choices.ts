@@ -1,8 +1,8 @@
-// Restrictions on the settings of kubeadm, the kubelet, kube-proxy and containerd that their Go types do not show, and that the generated
-// keys.json therefore lacks. readFragment.ts applies them to the user's settings.
+// The user's settings for kubeadm, the kubelet, kube-proxy and containerd are checked against keys.json, which is generated from the Go
+// types of these programs. This file has the restrictions that those types do not show. readFragment.ts applies them.
 import { isQuantity } from "./scalars";
 
-/** Keys whose Go type is text, but which have only a few values. The empty text always selects the default. */
+/** The allowed values of some keys whose Go type is `string`. The empty text is allowed too. In a path, `*` is any item of a list. */
 export const choices: Readonly<Record<string, readonly string[]>> = {
   "kubernetes.cluster.encryptionAlgorithm": [
     "RSA-2048",
@@ -39,17 +39,17 @@ export const choices: Readonly<Record<string, readonly string[]>> = {
   "kubernetes.kubeProxy.mode": ["iptables", "ipvs", "nftables"],
 };
 
-/** Keys whose Go type is text, and which their program parses as a duration. */
+/** The keys whose Go type is `string`, but whose value must be a duration, such as `5m`. */
 export const durations: readonly string[] = [
   "stream_idle_timeout",
   "image_pull_progress_timeout",
   "drain_exec_sync_io_timeout",
 ].map((key) => `containerd.settings.${key}`);
 
-/** A map that has only a few keys. */
+/** The keys and values that a map allows. */
 interface LimitedMap {
   readonly keys: readonly string[];
-  /** A description of the valid values for messages, and a test for them. */
+  /** A description of the valid values for messages, and a test for them. Without this field, the values are not restricted here. */
   readonly values?: readonly [wanted: string, isRight: (value: string) => boolean];
 }
 
@@ -76,7 +76,7 @@ const thresholds: LimitedMap = {
   ],
 };
 
-/** Keys whose Go type is a map of texts, but which have only a few keys. */
+/** The settings whose Go type is `map[string]string`, but which allow only certain keys. */
 export const limitedMaps: Readonly<Record<string, LimitedMap>> = {
   "kubernetes.kubelet.systemReserved": resources,
   "kubernetes.kubelet.kubeReserved": resources,
@@ -92,7 +92,7 @@ export const requiredKeys: Readonly<Record<string, readonly string[]>> = {
   extraEnvs: ["name"],
 };
 
-/** The options of containerd's runc shim with their types. The CRI plugin passes them on as they are, and the shim ignores others. */
+/** The options of containerd's runc shim, with their types. containerd does not check these names, and the shim ignores an unknown one. */
 export const runcOptions: Readonly<Record<string, string>> = {
   SystemdCgroup: "boolean",
   NoPivotRoot: "boolean",
