@@ -144,7 +144,7 @@ export class Ledger {
 /**
  * Waits for a step's outputs, and says whether they match the inputs of this run. They do not in two cases:
  * - Pulumi has left the step out. It then has its previous outputs, or unknown outputs if it is new.
- * - The step has failed, or follows a failed step. Its outputs are then unknown, and with version 3.270 of Pulumi's SDK, reading them throws.
+ * - The step has failed, or follows a failed step. Its outputs are then unknown. With Pulumi's SDK 3.270, reading them throws.
  */
 async function isDone(step: remote.Command, asked: RequestedInputs | undefined): Promise<boolean> {
   const outputsMatch = pulumi

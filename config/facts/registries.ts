@@ -52,7 +52,7 @@ export function defaultMirrorApis(url: string | undefined): readonly string[] {
   return isRootAlready ? [url] : [...new Set([`${url}/v2`, asPrefix])];
 }
 
-/** Returns the mirrors' API roots that nodes try, in order, before the registry itself. An entry's own `mirrors` replace `mirror.images`. */
+/** Returns the mirrors' API roots that nodes try, in order, before the registry itself. An entry's `mirrors` replace `mirror.images`. */
 export function mirrorApisOf(
   host: string,
   { registries, mirror }: ImageSources,

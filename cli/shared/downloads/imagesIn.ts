@@ -2,7 +2,7 @@
 import { isTree, valueAt, type Tree } from "../../../config/common/tree";
 import { groupOf, isCustom } from "../../../config/facts/kinds";
 
-/** In a custom resource, a text counts as an image if it matches this pattern. It needs a `/` or a `:`, since a single word rarely is one. */
+/** In a custom resource, only such a text counts as an image. It needs a `/` or a `:`, since a single word is rarely an image. */
 const imageReferencePattern =
   /^(?=.*[/:])[a-z0-9][\w.-]*(:\d+)?(\/[a-z0-9][\w.-]*)*(:\w[\w.-]*)?(@sha256:[\da-f]{64})?$/;
 

@@ -7,7 +7,7 @@ import type { StackState } from "../../state/state";
 import { addonsPart } from "../../steps/repeats";
 import { manifestParameters } from "./parameters";
 
-/** The add-ons that a run applies. The step `apply-manifests` also applies any that a failed run has touched: only the cluster knows those. */
+/** The add-ons that a run applies. The step `apply-manifests` adds any that a failed run has touched, which only the cluster knows. */
 export interface DueAddons {
   readonly addons: readonly AddonSummary[];
   /** The reason to apply all add-ons, even unchanged ones; `undefined` if only new and changed add-ons are applied. */

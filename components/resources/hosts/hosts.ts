@@ -1,6 +1,6 @@
 // Registers the Pulumi resources that check and prepare all hosts, in two phases:
 // 1. Each entry of the stack file becomes a `Machine`, which runs its preflight. The outputs of all preflights are compared. A machine that
-//    seems to conflict with another, for example by its hostname, gets a "recheck": a second preflight, which fails if the conflict is real.
+//    seems to conflict with another, as by its hostname, gets a "recheck": a second preflight, which fails if the conflict is real.
 // 2. Each machine is claimed, and becomes a `Host`, whose step `prepare` installs the packages. To claim a machine is to register the
 //    Commands that erase it when its entry leaves the stack file (removable.ts).
 import * as pulumi from "@pulumi/pulumi";
@@ -293,12 +293,12 @@ function registerLostHosts(name: string, args: HostsArgs, ready: pulumi.Resource
   }
 }
 
-/** `configOfHost` returns `config` itself, except that a host of `formerLoadBalancer` may get the settings from before the endpoint moved. */
+/** `configOfHost` returns `config`, except that a host of `formerLoadBalancer` may get the settings from before the endpoint moved. */
 function hostArgsOf(entry: HostEntry, { config, state, clusterId }: HostsArgs): HostArgs {
   return { ...entry, config: configOfHost(config, entry), state, clusterId };
 }
 
-/** Warns if a preflight has found the user's own firewall. Only a new host gets the warning: later runs would see the same stored output. */
+/** Warns if a preflight has found the user's own firewall. Only new hosts get the warning: later runs would see the same stored output. */
 function warnOfUsersFirewall({ name, role, args, wasPrepared }: Machine, printed: string): void {
   const advice = wasPrepared
     ? undefined

@@ -23,13 +23,16 @@ import type { ClusterContext } from "./clusterContext";
 export class Turns {
   /** The turns of the plan, by their step and node, such as `update-w1`. */
   private readonly planned: ReadonlyMap<string, PlannedTurn>;
-  /** The nodes that this run restores, or returns to their previous settings. They get no turn, because its checks could block the repair. */
+  /** The nodes that this run restores, or returns to their previous settings. They get no turn, whose checks could block the repair. */
   private readonly repaired: ReadonlySet<string>;
   /** The component that groups all these Commands in Pulumi's display. The first turn creates it. */
   private part?: pulumi.Resource;
 
-  // A `Rollout` is the part of the plan that says what the run does to the nodes.
-  /** @param firstControlPlane the node that runs both Commands of each turn, once it has the administrator's credential. */
+  /**
+   * The `Rollout` is the part of the plan that says what the run does to the nodes.
+   *
+   * @param firstControlPlane the node that runs both Commands of each turn, once it has the administrator's credential.
+   */
   constructor(
     private readonly cluster: ClusterContext,
     { turns, repaired }: Rollout,

@@ -107,7 +107,7 @@ start_user_pods() {
 }
 
 # with_early_admin_binding KUBEADM-INIT...: runs the command, and gives admin.conf its rights as soon as this host's API server answers.
-# This breaks a deadlock: kube-vip needs these rights to bring the endpoint up, but some releases of kubeadm grant them through the endpoint.
+# This breaks a deadlock: kube-vip needs these rights to serve the endpoint, but some releases of kubeadm grant them through the endpoint.
 # Our ClusterRoleBinding has another name than kubeadm's, because kubeadm fails if somebody else creates its binding at the same moment.
 with_early_admin_binding() {
   # The loop tries to create the binding until that succeeds or kubeadm has ended. `wait` then returns kubeadm's exit code.

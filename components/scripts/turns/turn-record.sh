@@ -73,7 +73,8 @@ cordon_node() {
   change_turn "$1" '{by: $by, since: (now | floor)} + . + {kind: $kind, cordon: (.cordon or ($cordoned | not))}' --arg kind "$2" --arg by "$3"
 }
 
-# This filter drops `cordon`, which uncordons the Node. It keeps a record only if `ready` is set: the turn's end waits for those applications.
+# This filter drops `cordon`, which uncordons the Node. It keeps the record only if `ready` is set, because the end of the turn must then
+# wait for those applications.
 RETURNED_FILTER='if .ready then {kind: "returned", by, since, ready} else null end'
 
 # return_node NODE: lets the node take pods again, if a turn has cordoned it.

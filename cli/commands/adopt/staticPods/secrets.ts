@@ -40,7 +40,7 @@ export class PodSecrets {
     return Object.fromEntries([...this.names].map(([secret, name]) => [name, secret]));
   }
 
-  /** Stores a secret, and returns its placeholder. The file's name is shortened, since a name in `secretFiles` has at most 100 characters. */
+  /** Stores a secret, and returns its placeholder. The file's name is cut, since a name in `secretFiles` has at most 100 characters. */
   private placeholder(path: string, secret: string): string {
     const file = posix
       .basename(path)

@@ -108,7 +108,10 @@ export class Skopeo {
     }
   }
 
-  /** Returns skopeo's global flags. A download obeys this machine's signature policy and registries.conf, and a push ignores both. */
+  /**
+   * Returns skopeo's global flags. A download obeys this machine's signature policy and registries.conf. A push ignores both, so that
+   * nothing redirects it.
+   */
   private settings(): string[] {
     if (this.side === "mirror") return ["--insecure-policy", `--registries-conf=${devNull}`];
     const directories = [path.join(homedir(), ".config"), "/etc"];
