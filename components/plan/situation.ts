@@ -32,8 +32,8 @@ export function situationOf(state: StackState, wanted: Wanted): Situation {
   const hasOneStayingHost = (hosts: readonly { readonly name: string }[]): boolean =>
     hosts.filter(({ name }) => stayingNames.has(name)).length === 1;
   // A step records the id of the last restore in which it has taken part. `state.applied` returns the parameters of its last success.
-  const isPending = (reached: string | undefined): boolean =>
-    spec.restore !== undefined && reached !== restoreId(spec.restore);
+  const isPending = (lastRestoreId: string | undefined): boolean =>
+    spec.restore !== undefined && lastRestoreId !== restoreId(spec.restore);
   const replacesEtcdData = isPending(state.applied("restore")?.RESTORE);
   return {
     ...members,

@@ -17,13 +17,13 @@ function linesOf({ actions, behind = [] }: Plan): string[] {
   const isNew = actions.some(({ text }) => text.startsWith("create a cluster"));
   const reassurance = `restart none of the cluster's services${actions.length === 0 ? ", and erase nothing" : ""}`;
   // `behind` has the pools of workers whose kubelets stay at an older version.
-  const held = behind.map(({ pool, kubeletVersion, hosts }) => {
+  const poolLines = behind.map(({ pool, kubeletVersion, hosts }) => {
     const kubelets = hosts.length === 1 ? "1 kubelet" : `${hosts.length} kubelets`;
     return `hold the pool ${pool} behind the control planes: ${kubelets} at ${kubeletVersion}`;
   });
   return [
     ...actions.map(({ text }) => text),
-    ...held,
+    ...poolLines,
     ...(restartsNothing && !isNew ? [reassurance] : []),
   ];
 }

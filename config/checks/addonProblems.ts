@@ -12,7 +12,10 @@ const maxFaultsShown = 5;
 /** Checks the manifests in the stack file's `addons`, and names the file and the line of each problem. Charts are checked elsewhere. */
 export function addonProblems({ addons }: Settings<"addons">): Problem[] {
   // This map has the first appearance of each object in any add-on. An object may appear again, but only with the same contents.
-  const seen = new Map<string, { readonly place: string; readonly object: ManifestObject }>();
+  const firstAppearances = new Map<
+    string,
+    { readonly place: string; readonly object: ManifestObject }
+  >();
   // `addonsOf` keeps the entries' order and reads their files, so `addons[index]` is the entry that `addon` comes from.
   return addonsOf({ addons }).flatMap((addon, index) => {
     if (addons[index]?.chart !== undefined) return [];
@@ -33,8 +36,8 @@ export function addonProblems({ addons }: Settings<"addons">): Problem[] {
       const place = placeOf(object.line);
       const title = `the ${object.kind} ${object.name}`;
       const key = [object.group, object.kind, object.namespace, object.name].join("/");
-      const first = seen.get(key) ?? { place, object };
-      seen.set(key, first);
+      const first = firstAppearances.get(key) ?? { place, object };
+      firstAppearances.set(key, first);
       if (!isDeepStrictEqual(first.object.value, object.value)) {
         messages.push(`${place}: ${title} differs from that in ${first.place}; keep one of them`);
       }

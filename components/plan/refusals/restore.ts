@@ -57,7 +57,11 @@ function otherSource(situation: Situation): Objection[] {
 
 /** Refuses a new minor version. If a host has that version already, an upgrade was interrupted, and the restore is accepted. */
 function minorUpgrade(situation: Situation): Objection[] {
-  const check = (setting: string, version: string, running: readonly string[]): Objection[] => {
+  const checkVersion = (
+    setting: string,
+    version: string,
+    running: readonly string[],
+  ): Objection[] => {
     const hasBegunUpgrade = running.some((present) => minor(present) >= minor(version));
     if (running.length === 0 || hasBegunUpgrade) return [];
     return [
@@ -70,9 +74,9 @@ function minorUpgrade(situation: Situation): Objection[] {
   const { spec } = situation.wanted;
   const { kubernetes, etcd } = runningVersions(situation);
   return [
-    ...check("kubernetes.version", spec.kubernetes.version, kubernetes),
+    ...checkVersion("kubernetes.version", spec.kubernetes.version, kubernetes),
     ...(spec.etcd.topology === "external"
-      ? check("etcd.version", etcdVersionOf(spec, spec.etcd), etcd)
+      ? checkVersion("etcd.version", etcdVersionOf(spec, spec.etcd), etcd)
       : []),
   ];
 }

@@ -22,8 +22,8 @@ export function argumentNameProblems({ kubernetes }: Settings<"kubernetes">): Pr
     const problem = nameProblem(list, name, `kubernetes.${parent}.${name}`, context);
     return problem === undefined ? [] : [problem];
   };
-  const checkArguments = (list: NameList, parent: string, component: unknown): Problem[] =>
-    argumentsOf(component).flatMap(([name, value]) => {
+  const checkArguments = (list: NameList, parent: string, componentSettings: unknown): Problem[] =>
+    argumentsOf(componentSettings).flatMap(([name, value]) => {
       // etcd has gates of its own, which are not checked.
       const gates = name === "feature-gates" && list !== "etcd" ? gatesIn(String(value)) : [];
       return [

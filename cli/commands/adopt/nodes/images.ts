@@ -66,9 +66,9 @@ function wantedImages(
   { version, configuration }: FoundCluster,
   addons: readonly Tree[],
 ): readonly string[] {
-  const setting = (key: string): unknown =>
+  const clusterSetting = (key: string): unknown =>
     addons.map((addon) => valueAt(addon, `kubernetes.cluster.${key}`)).find(Boolean);
-  const planned = { ...configuration, dns: setting("dns"), proxy: setting("proxy") };
+  const planned = { ...configuration, dns: clusterSetting("dns"), proxy: clusterSetting("proxy") };
   const all = kubeadmImages(version, planned, !isStacked(configuration));
   return host.role === "worker"
     ? all.filter((image) => /\/(coredns|kube-proxy|pause):/.test(image))
