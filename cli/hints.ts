@@ -38,7 +38,7 @@ const hints: readonly (readonly [tried: readonly string[], fix: string])[] = [
   [["version"], "run `kubeadm-ha --version`; `kubeadm-ha status` shows the version of Kubernetes"],
 ];
 
-/** Throws a Failure with a hint if the arguments begin with one of the commands above. Two words match before one. */
+/** Throws a Failure with a hint if the arguments begin with one of the commands above. "delete node" is tried before "delete". */
 export function refuseWithHint(args: readonly string[]): void {
   const words = args[0] === "help" ? args.slice(1) : args;
   for (const length of [2, 1]) {

@@ -38,7 +38,7 @@ export const commandNames: readonly string[] = Object.values(commandGroups).flat
 
 /** What the command.ts in each command's directory exports. */
 interface CommandModule {
-  /** @param wholeProgram creates `kubeadm-ha` with all its commands. */
+  /** @param wholeProgram creates `kubeadm-ha` with all its commands, for a command that has to know the others. */
   createCommand(wholeProgram: () => Command): Command;
   /** The exit code after an error. Default: 1. */
   readonly failed?: number;
@@ -65,7 +65,7 @@ export function createProgram(names: readonly string[] = commandNames): Command 
       `\nThe manual, which messages call kubeadm-ha/docs: ${path.join(packageDirectory, "docs")}`,
     )
     .version(packageVersion())
-    // What follows a command's name belongs to that command, even `--version`.
+    // Options after a command's name belong to that command, even `--version`.
     .enablePositionalOptions();
   for (const [heading, members] of Object.entries(commandGroups)) {
     program.commandsGroup(heading);
@@ -73,8 +73,9 @@ export function createProgram(names: readonly string[] = commandNames): Command 
       if (names.includes(name)) program.addCommand(loadCommand(name).createCommand(createProgram));
     }
   }
-  // This puts `help` into the last group.
+  // commander puts `help` below the heading that was set last, "Other commands:".
   program.helpCommand("help [command]", "explain a command");
+  // Each command and subcommand needs these settings itself. In a list of commands, the help shows only their names, without arguments.
   for (const command of commandsIn(program)) {
     command.configureHelp({ boxWrap, subcommandTerm: (subcommand) => subcommand.name() });
     command.exitOverride().showHelpAfterError(`  fix: see \`${fullCommandName(command)} --help\``);

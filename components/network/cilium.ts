@@ -38,8 +38,8 @@ interface ChartObject extends Tree {
 const objects = chart.objects as readonly ChartObject[];
 
 /**
- * Cilium's manifest: its rendered chart with the stack's settings. tests/validation/cilium.test.ts compares the effect of each setting
- * with that of the chart's value.
+ * Returns Cilium's manifest: its rendered chart with the stack's settings. tests/validation/cilium.test.ts checks that each setting has the
+ * same effect as the chart's corresponding value.
  */
 export function ciliumManifest(cilium: CiliumSpec, spec: Spec): string {
   const data = merge(
@@ -57,6 +57,7 @@ export function ciliumManifest(cilium: CiliumSpec, spec: Spec): string {
       switch (object.kind) {
         case "ConfigMap":
           return { ...object, data };
+        // The DaemonSet runs Cilium's agents, and the Deployment its operator.
         case "DaemonSet":
           return configuredWorkload(object, cilium.image);
         case "Deployment":
@@ -71,11 +72,11 @@ export function ciliumManifest(cilium: CiliumSpec, spec: Spec): string {
   );
 }
 
-/** Returns the keys of Cilium's ConfigMap that differ from the chart's. The value `null` removes a key. */
+/** Returns the keys of Cilium's ConfigMap that differ from the chart's. A key with the value `null` is removed by `merge`. */
 function configurationOf(cilium: CiliumSpec, spec: Spec): Tree {
   const { network } = spec;
   return {
-    // Without this key, Cilium ignores that the DNS Service prefers the pod on the client's own node.
+    // With `failover: fast`, the DNS Service prefers the DNS pod on the client's own node. Cilium only follows that with this key.
     ...(hasFastFailover(spec) && { "enable-service-topology": "true" }),
     ...(cilium.mtu !== undefined && { mtu: String(cilium.mtu) }),
     ...(network.ipv6 && { "enable-ipv6": "true" }),
@@ -93,7 +94,7 @@ function configurationOf(cilium: CiliumSpec, spec: Spec): Tree {
     ...(cilium.replaceKubeProxy && {
       "kube-proxy-replacement": "true",
       "kube-proxy-replacement-healthz-bind-address": "",
-      // Cilium then serves hostPort itself, and the plugin portmap is not chained.
+      // Without kube-proxy, Cilium serves hostPort itself. So the next three keys, which chain the CNI plugin portmap, are removed.
       "cni-chaining-mode": null,
       "enable-host-legacy-routing": null,
       "enable-route-mtu-for-cni-chaining": null,
@@ -127,8 +128,8 @@ function containersOf(object: ChartObject, image: string, spec: Spec): Tree {
 }
 
 /**
- * Places Cilium's operator. It may create DaemonSets and read all Secrets, so it runs only on control plane nodes. No agent starts without
- * the operator, so it tolerates those nodes' taints. Its two replicas need two nodes.
+ * Places Cilium's operator. The operator is allowed to create DaemonSets and to read all Secrets, so it runs only on control plane nodes.
+ * No agent starts without it, so it also tolerates the taints that the stack file gives to those nodes. Its two replicas need two nodes.
  */
 function operatorPlacement(operator: ChartObject, spec: Spec): Tree {
   const chartTolerations = operator.spec?.template.spec.tolerations ?? [];

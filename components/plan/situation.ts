@@ -6,19 +6,21 @@ import type { StackState } from "../state/state";
 import { membersOf, namesOf, type Members } from "./members";
 import type { Wanted } from "./wanted";
 
-/** What every part of a plan looks at. */
+/** What every part of a plan looks at. `Members` adds the lists of hosts, such as `stayingHosts`. */
 export interface Situation extends Members {
+  /** What earlier runs have applied. */
   readonly state: StackState;
+  /** What the stack file asks for. */
   readonly wanted: Wanted;
   /** Whether the stack has created its cluster, or has taken it over. */
   readonly clusterExists: boolean;
   /** Whether the stack file asks for a restore that has not replaced etcd's data yet. */
   readonly replacesEtcdData: boolean;
-  /** Whether the stack file asks for a restore after which no run has verified the cluster yet. It outlasts `replacesEtcdData`. */
+  /** Whether the stack file asks for a restore whose smoke test has not passed yet. This stays true after etcd's data are replaced. */
   readonly isRestoring: boolean;
   /** How this run rolls Kubernetes back: node by node, or as a part of a restore; `undefined` if it does not. */
   readonly rollback: RollbackMode | undefined;
-  /** The names of the nodes among {@link Members.stayingHosts}, control plane nodes first. */
+  /** The names of the nodes that keep their machines and are not in maintenance (`stayingHosts`), control plane nodes first. */
   readonly stayingNodeNames: readonly string[];
   /** For each service, whether only one of the staying hosts runs it. The API is unavailable while such a service restarts. */
   readonly hasOnlyOne: Readonly<Record<"apiServer" | "etcd" | "loadBalancer", boolean>>;
@@ -31,7 +33,8 @@ export function situationOf(state: StackState, wanted: Wanted): Situation {
   const stayingNames = new Set(members.stayingHosts.map(({ host }) => host.name));
   const hasOneStayingHost = (hosts: readonly { readonly name: string }[]): boolean =>
     hosts.filter(({ name }) => stayingNames.has(name)).length === 1;
-  // A step records the id of the last restore in which it has taken part. `state.applied` returns the parameters of its last success.
+  // `state.applied` returns the parameters with which a step has last succeeded. They have the id of the last restore in which the step
+  // took part: in `RESTORE` for the step `restore`, and in `RESTORED` for the smoke test, `verify`. Another id means work is pending.
   const isPending = (lastRestoreId: string | undefined): boolean =>
     spec.restore !== undefined && lastRestoreId !== restoreId(spec.restore);
   const replacesEtcdData = isPending(state.applied("restore")?.RESTORE);
@@ -52,7 +55,7 @@ export function situationOf(state: StackState, wanted: Wanted): Situation {
   };
 }
 
-/** Returns the versions that the control plane nodes and the members of an external etcd have. */
+/** Returns the versions that earlier runs have applied to the staying control plane nodes, and to the members of an external etcd. */
 export function runningVersions({
   state,
   stayingHosts,

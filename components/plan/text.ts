@@ -3,9 +3,10 @@ import { objectionText, type Objection } from "../../config/common/failure";
 import { printableLine } from "../text/printable";
 import type { Action, Plan } from "./plan";
 
-/** The beginning of the line about a cluster that was removed from the Pulumi program. */
+/** The beginning of the action's text for a cluster that was removed from the Pulumi program, and is therefore erased. */
 export const wholeCluster = "ERASE THE WHOLE CLUSTER";
 
+/** Whether an action may restart a service. `restarts` lists the certain restarts, and `mayRestart` those that the host decides on. */
 function mayRestartAnything({ kind, text, restarts, mayRestart }: Action): boolean {
   if (kind === "restore" || kind === "restart" || text.startsWith(wholeCluster)) return true;
   return restarts.length + mayRestart.length > 0;
@@ -44,16 +45,21 @@ export function refusalText({ cluster, refusals }: Plan): string {
 }
 
 /**
- * Matches a code span, a character of Markdown's markup, or an `@` that could begin a mention. A code span must begin the text, or follow a
- * space or " (". Anywhere else, a link or an earlier backtick could swallow the span's opening backtick.
+ * Matches what `escaped` has to look at: a code span, a character of Markdown's markup, or an `@` that could begin a mention.
+ * A code span only counts at the text's beginning, or after a space or " (". Elsewhere, a renderer might take its opening backtick for a
+ * part of a link or for the end of an earlier span. The span's contents would then be markup.
  */
 const codeOrMarkup = /(?<=^|\s\(?)`[^`]+`(?!`)|[\\`*_<>[\]|~#&]|(?<![a-z\d])@/gi;
 
-/** A backslash does not work for these two: an automatic link would swallow it before `<`, and only a zero-width space stops a mention. */
+/**
+ * The characters that a backslash does not escape reliably. After a URL, the backslash before `<` would become a part of the link.
+ * A mention is only stopped by a zero-width space after the `@`.
+ */
 const replacements: Readonly<Record<string, string>> = { "<": "&lt;", "@": "@&#8203;" };
 
 /**
- * Escapes a text as one line of Markdown, whose only markup is code. The text may quote the cluster, and bots obey a line such as `/close`.
+ * Escapes a text for Markdown, and leaves only its code spans as markup. The text may quote what the cluster has answered, which is not
+ * trusted. It is also joined into one line, because bots on a pull request obey a line such as `/close`.
  */
 function escaped(text: string): string {
   // A longer match is a code span, which stays as it is.

@@ -1,5 +1,7 @@
 // Builds the SSH command and the standard input that run a step on a host, such as `sudo -n timeout -k 30 900 …/scripts/run join`
-// with the parameters as shell assignments. Pulumi's Commands and the kubeadm-ha commands both use these functions.
+// with the parameters as shell assignments. Both the Command resources of `pulumi up` and the CLI use these functions.
+// The field `program` in a step's definition says how its script reaches the host. Without that field, the step runs from the scripts that
+// are installed there. With it, the step's program, which is its script with the functions that it uses, is sent on standard input.
 import type { Role } from "../../config/facts/topology";
 import { steps, writtenValues, type Step, type Values } from "../steps/steps";
 import { assignments, shellQuote } from "../text/assignments";
@@ -8,7 +10,7 @@ import { markBeginning } from "./ownOutput";
 
 /** How long a step may run before it is ended on its host, in seconds. */
 export function timeLimit(step: Step): number {
-  // A step of the kind `stream` transfers data of any size, and gets a week.
+  // A step with `program: "stream"` transfers data of any size, and gets a week.
   if (steps[step].program === "stream") return 7 * 24 * 3600;
   return steps[step].isLong ? 3600 : 900;
 }
@@ -39,9 +41,11 @@ export function standardInputStep(step: Step, user: string): string {
 }
 
 /**
- * Returns the command and the standard input that run a step outside Pulumi. Most steps run from the scripts that are installed on the
- * host. A step whose definition has `program` is sent as a whole on standard input, and so works whichever release has prepared the host.
- * The output begins with the line that `ownOutput` looks for, unless `isMarked` is false, as for output that the user reads.
+ * Returns the command and the standard input that run a step outside Pulumi. A step that is sent on standard input works whichever release
+ * of kubeadm-ha has prepared the host.
+ *
+ * Such a step first prints a line of white space, at which `ownOutput` cuts off what the login shell has printed. With `isMarked: false`
+ * that line is left out, for output that goes straight to the user.
  */
 export function stepCall<S extends Step>(
   host: { readonly name: string; readonly user: string },
@@ -51,11 +55,11 @@ export function stepCall<S extends Step>(
 ): { readonly command: string; readonly input: string } {
   const { program } = steps[step];
   const parameters = stepInput(step, { ...values, HOST_NAME: host.name });
-  // `formatGuard` is a line of bash that refuses a host which a later release has prepared. The installed `run` evaluates its whole input,
-  // so that line works with the scripts of any release.
+  // `formatGuard` is a line of bash that refuses a host which a later release has prepared. The check is sent with the parameters, because
+  // the installed script `run` of every release evaluates its whole input.
   if (program === undefined)
     return { command: installedStep(step, host.user), input: parameters + formatGuard() };
-  // A program of the kind `role` has all scripts of a role. In other locales than C, bash is slow with such long texts.
+  // With `program: "role"`, the text has all scripts of the host's role. Bash is slow with such a long text, except in the locale C.
   const locale = program === "role" ? "LC_ALL=C\n" : "";
   const text = programOf(step, (values as { ROLE?: Role }).ROLE);
   return {
@@ -65,8 +69,9 @@ export function stepCall<S extends Step>(
 }
 
 /**
- * Returns a line to put in front of a preflight's program, which starts sudo and explains its refusal. The login user's bash reads only
- * this line, and sudo's bash reads the rest. The line is not part of the command, because a failure would show the command's whole text.
+ * Returns the first line of a preflight's standard input. The line starts sudo, and prints advice if sudo refuses. The login user's bash
+ * reads only this line, and the bash that sudo starts reads the rest of the input. The line is not sent as the SSH command, because the
+ * message of a failure shows that command's whole text.
  */
 export function withSudo(host: string, user: string): string {
   const hint = [

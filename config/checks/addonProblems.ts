@@ -6,7 +6,7 @@ import { hasSecretData, readManifest, type ManifestObject } from "../sources/man
 import { whyUnreadable } from "../sources/readLocalFile";
 import type { Settings } from "./rules/rule";
 
-/** The limit for each add-on. A file that is no manifest at all would otherwise get a message for each of its documents. */
+/** The most messages for one add-on. A file that is no manifest at all would otherwise get a message for each of its documents. */
 const maxFaultsShown = 5;
 
 /** Checks the manifests in the stack file's `addons`, and names the file and the line of each problem. Charts are checked elsewhere. */
@@ -32,6 +32,7 @@ export function addonProblems({ addons }: Settings<"addons">): Problem[] {
     if (objects.length + faults.length === 0) {
       messages.push(`${file ?? name} has no objects; to remove an add-on, delete its entry`);
     }
+    // `objectsOf` gives the add-on's namespace to the objects that have none, so the comparison sees them as they are applied.
     for (const object of objectsOf(addon, { objects, faults })) {
       const place = placeOf(object.line);
       const title = `the ${object.kind} ${object.name}`;
@@ -42,7 +43,7 @@ export function addonProblems({ addons }: Settings<"addons">): Problem[] {
         messages.push(`${place}: ${title} differs from that in ${first.place}; keep one of them`);
       }
     }
-    // A manifest that is written in the stack file is plain text in Pulumi's state, so it must contain no Secret.
+    // Without `file`, the manifest is written in the stack file. It is then plain text in Pulumi's state, and must contain no Secret.
     for (const object of file === undefined ? objects : []) {
       if (!hasSecretData([object])) continue;
       messages.push(

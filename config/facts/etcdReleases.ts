@@ -12,8 +12,8 @@ export function defaultEtcdVersion(kubernetesVersion: string): string {
 }
 
 /**
- * The lowest version of an external etcd that kubeadm accepts: `MinExternalEtcdVersion` in `cmd/kubeadm/app/constants`, compared in
- * the releases before and after each change.
+ * The lowest version of an external etcd that kubeadm accepts. The numbers are those of `MinExternalEtcdVersion` in Kubernetes'
+ * `cmd/kubeadm/app/constants`, read in the releases before and after each change of that constant.
  *
  * Kubernetes 1.30 accepts 3.4.13, but this product supports only 3.5 and later. 1.31 to 1.33 started with 3.5.11, and 1.34 with 3.5.21.
  * The patch releases 1.31.14, 1.32.10, 1.33.6 and 1.34.2 raised all of them to 3.5.24, which still applies in 1.38.0-rc.0.
@@ -29,15 +29,18 @@ export function lowestEtcdVersion(kubernetesVersion: string): string {
 }
 
 /**
- * The oldest release from which etcd's upgrade guides allow an upgrade to this release's minor version; `undefined` if they name none.
- * `lowest_etcd_before` in the hosts' scripts has the same releases.
+ * The oldest release from which etcd's upgrade guides allow an upgrade to the minor version of `release`; `undefined` if they name none.
+ * The shell function `lowest_etcd_before` in components/scripts has the same table, and must be changed with it.
  */
 export function requiredIntermediateEtcd(release: string): string | undefined {
   // The keys are etcd's minor versions: 3.6 needs 3.5.32 first, and 3.7 needs 3.6.11.
   return { 6: "3.5.32", 7: "3.6.11" }[minorOf(release)];
 }
 
-/** The release that a member must run on its way to the wanted release; `undefined` if it is new enough, or too many minor versions old. */
+/**
+ * The release that a member must run first, on its way from `running` to `wanted`: for example 3.5.32 between 3.5.21 and 3.6.5.
+ * It is `undefined` if the member is new enough, and also if it is more than one minor version behind, which one such step cannot bridge.
+ */
 export function intermediateBetween(running: string, wanted: string): string | undefined {
   const release = requiredIntermediateEtcd(wanted);
   if (release === undefined) return undefined;
@@ -45,7 +48,11 @@ export function intermediateBetween(running: string, wanted: string): string | u
   return isEarlierPatch ? release : undefined;
 }
 
-/** The command that adds a release's checksums to the user's file. @param file the file's path, already quoted for the shell. */
+/**
+ * The command that appends a release's checksums to the user's file of checksums for etcd's downloads.
+ *
+ * @param file the file's path, already quoted for the shell.
+ */
 export function addChecksumsCommand(release: string, file: string): string {
   return `curl -fL https://github.com/etcd-io/etcd/releases/download/v${release}/SHA256SUMS >> ${file}`;
 }

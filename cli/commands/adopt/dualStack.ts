@@ -1,5 +1,6 @@
-// Reads the IPv4 and IPv6 networks of a cluster for `kubeadm-ha adopt`. kubeadm's record (the ConfigMap kubeadm-config) lists both in one
-// value, such as "10.244.0.0/16,fd00:10:244::/56". A stack file has the IPv6 networks in a section of their own.
+// Reads the IPv4 and IPv6 networks of a cluster for `kubeadm-ha adopt`. "The record" and the parameter `configuration` are kubeadm's
+// ClusterConfiguration in the ConfigMap kubeadm-config. It lists both networks in one value, such as "10.244.0.0/16,fd00:10:244::/56".
+// A stack file has the IPv6 networks in a section of their own.
 import { isIPv6 } from "node:net";
 
 import { merge } from "../../../components/text/merge";
@@ -14,7 +15,10 @@ import { endpointIn, textAt } from "./record";
 
 const subnetKeys = ["podSubnet", "serviceSubnet"] as const;
 
-/** Spells the record's IPv6 networks as the stack file will, so that whatever `pulumi up` renders differently is noticed. */
+/**
+ * Returns the record with its IPv6 networks in the canonical spelling, which the stack file will have. Another spelling of the same network
+ * then does not count as a difference from what `pulumi up` renders.
+ */
 export function withCanonicalSubnets(configuration: Tree): Tree {
   const lists = subnetKeys
     .map((key) => [key, textAt(configuration, `networking.${key}`)] as const)
@@ -39,7 +43,10 @@ export function isDualStack(configuration: Tree): boolean {
   return ipv6SubnetIn(configuration, "serviceSubnet") !== "";
 }
 
-/** The obstacles in a cluster's IP families: IPv6 alone or first, IPv6 for only pods or only Services, or a Node without IPv6. */
+/**
+ * Returns the obstacles, which prevent a takeover, in a cluster's IP families. These are refused: IPv6 alone or first, IPv6 for only pods
+ * or only Services, and a Node without IPv6 in a cluster with dual stack.
+ */
 export function familyRefusals(
   configuration: Tree,
   nodes: readonly Pick<FoundNode, "name" | "node">[],
@@ -78,7 +85,7 @@ export function ipv6AddressIn({ node }: Pick<FoundNode, "node">): string | undef
   return found && canonicalAddress(found);
 }
 
-/** Describes the IPv6 networks, and the nodes' IPv6 addresses. */
+/** Returns what goes into the stack file for dual stack: the IPv6 networks, and each node's IPv6 address. */
 export function describeDualStack({
   configuration,
   controlPlanes,

@@ -1,5 +1,6 @@
-// `kubeadm-ha etcd defragment` works on one member at a time, because a member does not answer meanwhile. With an external etcd, each
-// control plane node "holds" that member: its guard, our service beside the API server, keeps requests away from the member.
+// `kubeadm-ha etcd defragment` works on one member at a time, because a member does not answer while it is defragmented.
+// With an external etcd, the control plane nodes "hold" the member for that time. To hold a member means that the node's guard, our service
+// beside the API server, keeps the API server's requests away from the member.
 import { warningsIn, withoutWarnings } from "../../../components/programs/warnings";
 import { yesIf } from "../../../components/steps/definition";
 import type { Values } from "../../../components/steps/steps";
@@ -11,13 +12,13 @@ import type { StackHosts } from "../../shared/hosts/stackHosts";
 import { warn, write } from "../../shared/terminal/print";
 import { withProgress } from "../../shared/terminal/progress";
 
-/** A line `member ID ADDRESS NAME` of the step `defragment-etcd`. */
+/** Matches a line `member ID ADDRESS NAME` in the output of the step `defragment-etcd`. */
 const memberLine = /^member (\S+) (\S+) (\S+)\n/gm;
 
 /**
  * Defragments the members, one at a time.
  *
- * @param host the host that runs etcdctl. No other host tries after a failure, because this host may still be at work.
+ * @param host the host that runs etcdctl. After a failure no other host takes its place, because the work may still be going on.
  * @throws Failure at the first member that fails.
  */
 export async function defragment(hosts: StackHosts, spec: Spec, host: string): Promise<void> {
@@ -57,7 +58,7 @@ async function runAndPrint(
   throw new Failure(result.message, `the work may go on there; see \`kubeadm-ha logs ${host}\``);
 }
 
-/** Returns the control plane nodes that are asked to keep requests away from a member, and warns about what they cannot cover. */
+/** Returns the control plane nodes that are to hold each member. Warns if requests cannot be kept away from a member. */
 function nodesThatHold(spec: Spec, memberCount: number): readonly string[] {
   if (memberCount === 1) warn("etcd has only one member, so the API pauses meanwhile");
   if (memberCount === 1 || spec.etcd.topology !== "external") return [];
@@ -78,7 +79,7 @@ async function whileHeld(
 ): Promise<void> {
   const memberValues = { MEMBER_NAME: member.name, MEMBER_ADDRESS: member.address };
   const release = { ...memberValues, ACTION: "release" } as const;
-  // This map has each node that has confirmed its hold, with the number of connections that its API server had to the member.
+  // A node confirms its hold by printing how many connections its API server had to the member. This map keeps that number for each node.
   const connectionsBeforeHold = new Map<string, string>();
 
   const holdOn = async (node: string): Promise<void> => {
@@ -93,7 +94,7 @@ async function whileHeld(
   };
   const releaseOn = async (node: string, waitsForConnections: boolean): Promise<void> => {
     const CONNECTIONS = waitsForConnections ? connectionsBeforeHold.get(node) : undefined;
-    // The time limit covers the 180 seconds for which the step waits for these connections.
+    // With CONNECTIONS, the step waits up to 180 seconds for the API server's connections to return. The time limit must cover that wait.
     const seconds = CONNECTIONS === undefined ? 30 : 240;
     const result = await runHold(hosts, node, { ...release, CONNECTIONS }, seconds);
     if (!(result instanceof Failure)) return;
@@ -104,7 +105,7 @@ async function whileHeld(
     warn(failureText(problem, result.fix, node));
   };
 
-  // After Ctrl-C, the block `finally` does not run, so the holds are also released when this process exits.
+  // After Ctrl-C, the block `finally` does not run, so a release is also registered for the exit of this process. `cancels` undoes that.
   const cancels = nodes.map((node) => hosts.runAtExit(node, "hold-etcd-member", release));
   let hasSucceeded = false;
   try {

@@ -9,7 +9,7 @@ import type { SurveyedHost } from "../../shared/setup/survey";
 /** The size of a machine. */
 export type Size = Pick<SurveyFacts, "memoryMib" | "cpus">;
 
-/** The comments above these settings in the stack file. */
+/** The comments that `init` writes above these settings in the stack file. */
 export const reservationComments = {
   "kubernetes.kubelet":
     "Pods leave this much memory to the system, and a shutdown waits for them: docs/configure/failover.md.",
@@ -20,11 +20,11 @@ export const reservationComments = {
 export interface Reservations {
   /** The settings for the section `kubernetes`. They fit the smallest node. */
   readonly shared: Tree;
-  /** The own settings of a node that is larger than the smallest; otherwise empty. */
+  /** Returns the own settings of a node that needs a larger reservation than the smallest node; otherwise nothing. */
   ofNode(host: SurveyedHost): Tree;
 }
 
-/** The reservations for these hosts. What the user has chosen with `--set` or `--settings` replaces ours whole. */
+/** Returns the reservations for these hosts. Ours are left out where the user has given a value with `--set` or `--settings`. */
 export function reservationsFor(
   hosts: readonly SurveyedHost[],
   overrides: Overrides,
@@ -42,6 +42,7 @@ export function reservationsFor(
     ...(reservesMemory && smallestReservation),
     ...(delaysShutdown && gracefulShutdown),
   };
+  // Only a control plane node that also runs the user's pods is `schedulable`. On the others, no such pods compete with the control plane.
   const schedulableControlPlanes = nodes.filter(({ schedulable }) => schedulable === true);
   // etcd is stacked unless there are dedicated etcd hosts, or the user has named an existing etcd.
   const isEtcdStacked =
@@ -81,8 +82,8 @@ export function systemReservation(size: Size): { readonly systemReserved: { memo
 }
 
 /**
- * The patches with which the API server and a stacked etcd request their share. They are pods, so no reservation covers them. kubeadm
- * requests 100 MiB for etcd and no memory for the API server, so the scheduler would give their memory to other pods.
+ * Returns the patches that give the API server and a stacked etcd resource requests. Both are pods, so `systemReserved` does not cover
+ * them. kubeadm requests only 100 MiB for etcd and no memory for the API server. The scheduler would give the rest to other pods.
  */
 export function controlPlaneRequests(size: Size, isEtcdStacked: boolean): Tree {
   const cpu = size.cpus < 4 ? "250m" : "500m";

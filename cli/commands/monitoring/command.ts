@@ -53,6 +53,7 @@ async function run({ out: directory, runbooks, ...options }: Options): Promise<v
       "add `monitoring: { scrapers: [ADDRESS] }` with the address of your Prometheus, and run `pulumi up`",
     );
   }
+  // This is the stack's output `monitoring`: the certificate and the key with which Prometheus reads the metrics.
   const access = await stack.monitoringAccess();
   if (access === undefined)
     throw new Failure("the last `pulumi up` ran without `monitoring`", "run `pulumi up`");
@@ -60,7 +61,7 @@ async function run({ out: directory, runbooks, ...options }: Options): Promise<v
   mkdirSync(directory, { recursive: true });
   for (const [name, text] of Object.entries(files)) {
     const file = path.join(directory, name);
-    // An existing file is removed first, because only a new file gets the mode.
+    // An existing file is removed first, because `writeFileSync` only applies `mode` to a file that it creates.
     rmSync(file, { force: true });
     writeFileSync(file, text, { mode: name.endsWith(".key") ? 0o600 : 0o644 });
   }

@@ -14,7 +14,7 @@ import { documentedCommand } from "../../shared/terminal/commandLine";
 import { print } from "../../shared/terminal/print";
 import { readValue } from "./readValue";
 
-/** The secrets that have entries, each with an example of an entry's name. */
+/** Some secrets are maps, such as one password for each registry. An entry is a key of such a map. Each has an example of a key here. */
 const entryExamples: Partial<Record<SecretKey, string>> = {
   secretFiles: "encryption.yaml",
   registryPasswords: "harbor.example.com",
@@ -57,13 +57,14 @@ async function run(
   const value = await readValue(secret);
   const { text } = readPulumiYaml(file, stackFile.fileName);
   const secrets = { [secret]: entry === undefined ? value : { [entry]: value } };
+  // `withSecrets` returns the file's text with the encrypted value added.
   writePrivateFile(file, await withSecrets(text, options.stack ?? name, secrets));
   // `writePrivateFile` has made the file private, so it gets its previous permissions back.
   chmodSync(file, mode);
   print(`saved the secret ${secret} in ${stackFile.fileName}; the next \`pulumi up\` uses it`);
 }
 
-/** The messages do not repeat the entry, because somebody may have put the secret's value there. */
+/** Refuses an entry that is missing, malformed or not expected. No message quotes it, because the user may have typed the secret there. */
 function checkEntry(secret: SecretKey, entry: string | undefined): void {
   const example = entryExamples[secret];
   if (example === undefined && entry !== undefined) {

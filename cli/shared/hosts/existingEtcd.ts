@@ -27,8 +27,10 @@ export function refuseExistingEtcd(
 /**
  * Protects the quorum of an existing etcd, whose members may run on any host of the stack. With another topology this does nothing.
  *
- * @param name the host that is about to restart, is about to get a fault in a drill, or has come back.
- * @throws Failure if etcd cannot do without that host, or if its member does not serve again.
+ * @param name the host that is about to go out of service, or has come back.
+ * @param action `restart` checks that etcd can stand a restart of the host. `fault` checks, before a drill, that etcd has a quorum without
+ *   the host. `return` waits until the host's member serves again.
+ * @throws Failure if the check fails, or if the member does not serve again.
  */
 export async function guardExistingEtcd(
   spec: Spec,
@@ -37,10 +39,11 @@ export async function guardExistingEtcd(
   action: Values<"guard-existing-etcd">["ACTION"],
 ): Promise<void> {
   const { ETCD_ENDPOINTS, ETCD_PREFIX } = existingEtcdParameters(spec);
+  // These parameters are only set for an existing etcd.
   if (ETCD_ENDPOINTS === undefined || ETCD_PREFIX === undefined) return;
   const guarded = hostsOf(spec).find((host) => host.name === name);
   if (guarded === undefined) throw new Error(`the stack has no host ${name}`);
-  // The check runs on a control plane node: on the host itself if it is one, and otherwise on the first.
+  // Only control plane nodes can log in to etcd. The check runs on the guarded host if it is such a node, and otherwise on the first one.
   const controlPlane =
     spec.controlPlanes.find((host) => host.name === name) ?? firstControlPlaneOf(spec);
   await hosts.run(controlPlane.name, "guard-existing-etcd", {

@@ -1,13 +1,13 @@
-// Removes secrets from text that leaves the cluster, such as the archive of `kubeadm-ha support`. That archive only gets files that should
-// have no secret. This is the second line of defense, for what programs and people put into logs.
+// Removes secrets from text that leaves the cluster, such as the archive of `kubeadm-ha support`. The first line of defense is that the
+// archive gets no files that are meant to have secrets. This file is the second, for secrets that programs and people put into logs.
 
 const mark = "[redacted]";
 
 /** The endings of names whose values are secret. `tokenFile` and `secretName` do not match. */
 const secretName = String.raw`(?:pass(?:word|wd|phrase)|_pass|secret|token|credentials?|auth|signature|\bsig|_sas|key-data|(?:api|access|account|application|private|certificate|secret|client)[-_]?key(?:_id)?)`;
-/** Text in quotes, which may themselves be escaped in a log's message. */
+/** Matches a text in double or single quotes. The first form, `\"text\"`, occurs where a log's message is itself in quotes. */
 const quoted = String.raw`\\"(?:(?!\\").)*\\"|"(?:\\.|[^"\\\n])*"|'[^'\n]*'`;
-/** Excludes values that are not secret: a boolean, a file's path, an empty string, or nested settings. */
+/** A lookahead that skips values that are no secret: a boolean, null, a path, nested settings, an empty string, or YAML's `|` and `>`. */
 const harmless = String.raw`(?!["']?(?:(?:true|false|null)\b|\/(?:etc|run|var)\/)|[{[]|""|''|[|>][+-]?$)`;
 
 /** The rules are applied in their order. A pattern's first group, if it has one, is the text in front of the secret, which stays. */
@@ -22,14 +22,14 @@ const redactValue = (_: string, prefix = "", text = ""): string => {
 };
 
 const rules: readonly Rule[] = [
-  // PEM, also with escaped line breaks or with a journal's prefix on each line.
+  // A private key in PEM, also with escaped line breaks or with a journal's prefix on each line.
   [
     /-----BEGIN[^\n]{0,30}?PRIVATE.{1,3}KEY[^]{0,30000}?-----END[^\n]{0,30}?PRIVATE.{1,3}KEY[A-Z ]*-*/g,
     () => mark,
   ],
-  // A line with three bytes that are not UTF-8 may be a key in binary form.
+  // A line with three or more bytes that are not UTF-8, which are decoded as U+FFFD, may be a key in binary form.
   [/^[^\n\uFFFD]*\uFFFD[^\n\uFFFD]*\uFFFD[^\n\uFFFD]*\uFFFD.*$/gm, () => "[binary data]"],
-  // Passwords in URLs, and in a proxy's address without a scheme.
+  // The login in a URL, and in a proxy's address without a scheme. The `@sha256:` of an image's digest does not end a login.
   [/(:\/\/)[^\s/"]{0,200}:[^\s"]{1,500}(?=@(?!sha256:))/g, redactAfterPrefix],
   [/(_proxy=["']?)(?!\w+:\/\/)\S{1,700}(?=@)/gi, redactAfterPrefix],
   // The value of a header `Authorization`, but no ordinary word, as in "Basic authentication".
@@ -65,19 +65,19 @@ const rules: readonly Rule[] = [
     ),
     redactValue,
   ],
-  // Tokens of service accounts, and bootstrap tokens.
+  // Tokens of service accounts (JWTs, which begin with `eyJ`), and bootstrap tokens.
   [/\beyJ[\w-]{8,}\.[\w-]{8,}\.[\w-]*/g, () => mark],
   [/(?<![\w-])[a-z0-9]{6}\.[a-z0-9]{16}\b/g, () => mark],
-  // Bytes as openssl and Go print them.
+  // Bytes as openssl prints them (`3f:a0:…`), and as Go prints them (`[63 160 …]` or `{0x3f, 0xa0, …}`).
   [/(?:[0-9a-f]{2}:){9,}[0-9a-f]{0,2}/gi, () => mark],
   [/(?<=[[{])(?:(?:0x[0-9a-f]{1,2}|\d{1,3})(?:, ?| )){23,}\w*/g, () => mark],
-  // A key in hexadecimal looks like a container's id, whose first digits are enough to recognize it.
+  // A key in hexadecimal cannot be told from a container's id. Both are cut to 12 digits, which are enough to recognize a container.
   [/[0-9a-f]{32,}/gi, (found) => `${found.slice(0, 12)}…`],
   // Base64: a whole key or kubeconfig, or a line of a key whose beginning was cut off.
   [/(?<!\\)[\w+/-]{32,}={0,2}/g, (found) => (looksRandom(found) ? mark : found)],
 ];
 
-/** Paths and names consist of base64's characters, too, but they have few capital letters, or no lowercase ones. */
+/** Tells base64 from long paths and names, which have the same characters. Those have few capital letters, or no lowercase ones. */
 function looksRandom(text: string): boolean {
   const share = (pattern: RegExp): number => (text.match(pattern)?.length ?? 0) / text.length;
   const capitals = share(/[A-Z]/g);

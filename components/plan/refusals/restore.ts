@@ -22,7 +22,8 @@ export function restoreRefusals(situation: Situation): Objection[] {
 /** Refuses to remove the section `restore` while its restore has begun and has not ended. */
 function abandonedRestore(situation: Situation): Objection[] {
   const { state, stayingHosts } = situation;
-  // A restore has begun when its snapshot was accepted. The steps that follow record the restore's id in `RESTORED`.
+  // A restore has begun when the step `fetch-snapshot` has accepted its snapshot. `state.applied` returns the parameters with which a step
+  // has last succeeded. Those of the later steps have the restore's id in `RESTORED`.
   const { RESTORE: id } = lastSnapshotParameters(state);
   const hasRejoined = (name: string): boolean => state.applied(`${name}-join`)?.RESTORED === id;
   const isVerified = state.applied("verify")?.RESTORED === id;
@@ -38,7 +39,8 @@ function abandonedRestore(situation: Situation): Objection[] {
 }
 
 /**
- * Refuses another snapshot or host for a restore that has begun. Each host takes part once, and would keep its role of the first attempt.
+ * Refuses another snapshot, or another host to restore it on, for a restore that has begun. Each host takes part in a restore only once,
+ * so it would keep the role that it had in the first attempt.
  */
 function otherSource(situation: Situation): Objection[] {
   const { spec } = situation.wanted;
@@ -55,7 +57,10 @@ function otherSource(situation: Situation): Objection[] {
   ];
 }
 
-/** Refuses a new minor version. If a host has that version already, an upgrade was interrupted, and the restore is accepted. */
+/**
+ * Refuses an upgrade to a new minor version in the same run as a restore. The exception is an interrupted upgrade, in which a host has
+ * that version already.
+ */
 function minorUpgrade(situation: Situation): Objection[] {
   const checkVersion = (
     setting: string,
@@ -81,7 +86,10 @@ function minorUpgrade(situation: Situation): Objection[] {
   ];
 }
 
-/** Refuses to remove a quorum of etcd's members. A restore only stops the members in the stack file, so the others would keep running. */
+/**
+ * Refuses to remove so many of etcd's members that they are a quorum. A restore only stops the members in the stack file, so the removed
+ * members would keep running as a second etcd.
+ */
 function removedQuorum({ state, erasedHosts, wanted: { spec } }: Situation): Objection[] {
   const members = state.hosts.filter(({ role, isMember }) => isMember && hasEtcd(role, spec));
   const removed = members.filter((host) => erasedHosts.includes(host)).map(({ name }) => name);
@@ -94,12 +102,13 @@ function removedQuorum({ state, erasedHosts, wanted: { spec } }: Situation): Obj
   ];
 }
 
-/** Refuses new addresses for all etcd hosts. API servers only learn them in their update, which needs a working API. */
+/** Refuses new addresses for all etcd hosts at once. An API server only learns them in the step `update`, which needs a working API. */
 function movedEtcd({ state, stayingHosts, wanted }: Situation): Objection[] {
   const { spec } = wanted;
   const knownAddresses = state.hosts.flatMap(
     ({ role, machine }) => (role === "etcd" && machine?.address) || [],
   );
+  // An address that a preview does not know yet (`isUnknown`) may turn out to be an old address.
   const keepsAnAddress = etcdMembersOf(spec).some(
     ({ address }) => knownAddresses.includes(address) || wanted.isUnknown(address),
   );
@@ -118,7 +127,10 @@ function movedEtcd({ state, stayingHosts, wanted }: Situation): Objection[] {
   ];
 }
 
-/** Refuses to begin encrypting on a new node. It would write Secrets with a key that the other nodes only get after their return. */
+/**
+ * Refuses to turn on the encryption of Secrets while the snapshot is restored on a new node. That node would encrypt Secrets with a key
+ * that the surviving control plane nodes only get after they have rejoined.
+ */
 function newEncryption({ state, stayingHosts, wanted }: Situation): Objection[] {
   const survivors = namesOf(stayingHosts, "control-plane");
   const restoredHost = restoredMember(wanted.spec) ?? "";

@@ -1,5 +1,5 @@
 // A turn is the time in which a node may be drained or restarted. This file builds the parameters that tell the steps `begin-turn` and
-// `end-turn` the user's rules from `kubernetes.rollout`. The run and the CLI share it.
+// `end-turn` the user's rules from `kubernetes.rollout`. Both `pulumi up` and the CLI use it.
 import { nodesForPods } from "../../../config/facts/topology";
 import type { Spec } from "../../../config/schema/spec";
 import { userCommands } from "../../steps/common";
@@ -7,19 +7,22 @@ import type { ValuesOf } from "../../steps/steps";
 
 type Rollout = Spec["kubernetes"]["rollout"];
 
-/** The rules for when a turn may begin, and when it has ended. The steps get them in JSON, without those that have their defaults. */
+/**
+ * The rules for when a turn may begin, and when it has ended. The fields from `Rollout` are the user's settings of the same names.
+ * The steps get the rules in JSON. A rule that is not set is `undefined`, and so is left out.
+ */
 export interface TurnRules extends Pick<
   Rollout,
   "readySeconds" | "mayInterrupt" | "mayLoseVolumes" | "emergency"
 > {
-  /** Whether no other node could take the pods. An interruption is then only reported, and does not stop the turn. */
+  /** Whether no other node could take the pods. That an application goes down is then only reported, and does not stop the turn. */
   readonly alone?: boolean | undefined;
 }
 
-/** Returns the rules of a stack file. With `isRemoval`, they are for a node that has left the stack file, and so is not counted in it. */
+/** Returns the rules for a node's turn. `isRemoval` says that the node has left the stack file, and is being removed. */
 export function turnRulesOf(spec: Spec, isRemoval = false): TurnRules {
   const { readySeconds, mayInterrupt, mayLoseVolumes, emergency } = spec.kubernetes.rollout;
-  // The node whose turn it is does not count. A node that is removed is not in the stack file anyway.
+  // `nodesForPods` has the stack file's nodes that take ordinary pods. The node whose turn it is gets subtracted, unless it has left.
   const otherNodes = nodesForPods(spec).length - (isRemoval ? 0 : 1);
   const alone = otherNodes <= 0 ? true : undefined;
   return { readySeconds, mayInterrupt, mayLoseVolumes, emergency, alone };
@@ -31,12 +34,12 @@ export function rulesParameter(rules: TurnRules): { readonly RULES?: string } {
   return text === "{}" ? {} : { RULES: text };
 }
 
-/** Whether the output of `begin-turn` says that `end-turn` has something to do. */
+/** Whether `begin-turn` has printed that a turn has begun, which `end-turn` then has to end. The result has a parameter's form. */
 export function hasBegun(printed: string): "yes" | "no" {
   return /^begun$/m.test(printed) ? "yes" : "no";
 }
 
-/** Builds the parameters with the user's commands for the beginning and the end of a turn. */
+/** Builds the parameters with the user's commands for the beginning and the end of a turn. Each command is a line of JSON. */
 export function userCommandsOf({
   beforeNode = [],
   afterNode = [],

@@ -1,4 +1,4 @@
-// The step `join`, which `ControlPlaneNode` and `WorkerNode` share.
+// Registers the step `join`, for the components `ControlPlaneNode` and `WorkerNode`.
 import type { remote } from "@pulumi/command";
 import type * as pulumi from "@pulumi/pulumi";
 
@@ -17,7 +17,7 @@ import type { ClusterContext } from "./clusterContext";
 export interface JoinedNode {
   readonly spec: NodeSpec;
   readonly host: Host;
-  /** The join, which does nothing on a host that is a member already. */
+  /** The resource of the step `join`. The step does not join a host again that is a member already. */
   readonly joined: remote.Command;
   /** The UID of the Node object. A new UID means that the host has joined again. It is `-` if the join has never run. */
   readonly uid: pulumi.Output<string>;
@@ -38,11 +38,12 @@ export function joinCluster(
   { spec, host, secretsInstalled }: HostWithSecrets & { readonly spec: NodeSpec },
   { parent, dependsOn, credential = "" }: JoinOptions,
 ): JoinedNode {
-  // This is the setting `keys.credentials`, which the user raises to revoke the join credential. The default, 1, adds no input.
+  // The user raises the number `keys.credentials` to revoke the join credential. Its default, 1, is left out of `runsAgainFor`.
   const { credentials } = cluster.pki.keys;
   const joined = runStep(host, "join", {
     parameters: joinParameters(cluster, { spec, host }),
     parent,
+    // The script does not read these values. Pulumi runs the step again when one of them changes.
     runsAgainFor: {
       RESTORED: cluster.restoreId,
       CREDENTIAL: credential,
@@ -64,7 +65,8 @@ export function joinParameters(
   // These are kubeadm's patches for the static pods and the kubelet.
   const patches = firstPatches(cluster.spec, spec);
   const { kubernetes } = specWithOverrides(cluster.spec, spec);
-  // A worker's join only needs the section `rollback` if the cluster has also been restored.
+  // A rollback of Kubernetes may restore a snapshot that lacks a worker's Node. That worker must join again with the older kubelet, for
+  // which it needs the last three parameters below. `restoreId` is empty if the cluster has never been restored.
   const isRestoredWorker = role === "worker" && cluster.restoreId !== "";
   const rollback = isRestoredWorker ? kubernetes.rollback : undefined;
   return {
@@ -86,13 +88,14 @@ export function joinParameters(
  * Returns a value for `runsAgainFor` that changes when a node returns from maintenance. The node then gets the join credential and runs its
  * join once more, because its Node may have been deleted meanwhile.
  *
- * The value is a digest of the last smoke test that has left the node out. Later runs copy the value from the node's join in the state, so
- * they do not repeat these steps.
+ * The value is a digest of the output of the last smoke test (the step `verify`) that has left the node out. Once the node is back, later
+ * runs copy the value from the node's last join in the state. So the value stays the same, and the join does not run again.
  *
  * @returns `undefined` for a node that has never been in maintenance.
  */
 export function afterMaintenance({ state }: ClusterContext, host: Host): string | undefined {
-  // The last smoke test has a line for each node, which begins with its name, and ends with `maintenance` if the node was left out.
+  // `state.registered` returns a step's parameters in the state. The smoke test's parameter NODES has a line for each node. The line begins
+  // with the node's name, and ends with `maintenance` if the node was left out.
   const nodes = state.registered("verify")?.NODES ?? "";
   const maintenanceLine = new RegExp(`^${host.name.replaceAll(".", "\\.")} .* maintenance$`, "m");
   if (maintenanceLine.test(nodes)) return digestOf(JSON.stringify(state.printed("verify")));

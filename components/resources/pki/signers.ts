@@ -15,13 +15,13 @@ import type { Authority, Certificates } from "./certificates";
 
 /** A CA, or the key of the service accounts, whose `certificate` is its public key. */
 export interface Signer extends Authority {
-  /** The suffix of the resource names of the certificates that this signer issues. A new suffix means new certificates. */
+  /** Each certificate that this signer issues has this suffix in its resource name. So a new suffix makes Pulumi issue new certificates. */
   readonly suffix: string;
 }
 
 /** The versions of one signing key that are in use. Outside a rotation, there is only one. */
 export interface Trust {
-  /** The version that signs what the hosts use. */
+  /** The version that signs the hosts' certificates. In a rotation, it stays the old version until the hosts trust both. */
   readonly signer: Signer;
   /** The version that signs what people get, such as the kubeconfig. It is the new version from the beginning of a rotation. */
   readonly newest: Signer;
@@ -31,12 +31,12 @@ export interface Trust {
 
 const commonNames = { ca: "kubernetes", "front-proxy-ca": "front-proxy-ca", "etcd/ca": "etcd-ca" };
 
-/** Registers the versions of one signing key, except those that the user supplies. */
+/** Registers the resources that generate the versions of one signing key. A version that the user supplies needs no resources. */
 export function trustOf(certificates: Certificates, state: KeyState, name: OwnKeyName): Trust {
   const { signer, newest, trusted } = keysInUse(state, name);
-  // The run that ends a rotation deletes one of the two keys.
+  // Keys are normally protected from deletion. During a rotation they are not, because the run that ends it deletes one of the two.
   const creator = trusted.length > 1 ? certificates.deletable() : certificates;
-  // `trusted` has the signing version, and during a rotation also the other version.
+  // `trusted` has the signing version first, and during a rotation the other version second.
   const [signing, other] = trusted.map((version) => signerOf(creator, name, version)) as [
     Signer,
     Signer?,
@@ -55,6 +55,7 @@ export function trustWithoutKey(authorities: pulumi.Output<string>): Trust {
   return { signer, newest: signer, bundle: authorities };
 }
 
+/** Returns one version of a key. It is generated, unless the user has `given` it in the secret `pki`. */
 function signerOf(certificates: Certificates, name: OwnKeyName, version: KeyVersion): Signer {
   const { given } = version;
   const suffix = certificateSuffix(version);
@@ -65,8 +66,9 @@ function signerOf(certificates: Certificates, name: OwnKeyName, version: KeyVers
     const resource = certificates.rsaKey(keyName);
     return { key: resource.privateKeyPem, certificate: resource.publicKeyPem, resource, suffix };
   }
-  // Two CAs in one file are told apart by their names.
+  // Each version gets its own common name, such as `kubernetes-3`, because two CAs in one file are told apart by their names.
   const commonName = commonNames[name] + keySuffix(version);
-  // An extension of the CA changes only `suffix`, so the same key gets a new certificate.
+  // The last argument names the certificate's resource. When the CA's validity is extended, `suffix` changes and `keyName` does not, so the
+  // same key gets a new certificate.
   return { ...certificates.authority(keyName, commonName, generatedNames[name] + suffix), suffix };
 }

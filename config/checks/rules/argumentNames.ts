@@ -5,7 +5,7 @@ import { readKubernetes } from "../../schema/fragments/fragments";
 import { nameProblem, type NameList } from "../../schema/fragments/knownNames";
 import type { Settings } from "./rule";
 
-/** kubeadm's components with arguments. Each has the key of its list of known names (knownNames.ts), and its path below `kubernetes`. */
+/** The control plane's components. Each row names the component's list of known arguments (knownNames.ts), and its path in `kubernetes`. */
 const components: readonly (readonly [NameList, path: string])[] = [
   ["apiServer", "cluster.apiServer"],
   ["controllerManager", "cluster.controllerManager"],
@@ -13,11 +13,15 @@ const components: readonly (readonly [NameList, path: string])[] = [
   ["etcd", "cluster.etcd.local"],
 ];
 
-/** Checks that each component knows its arguments and feature gates. kubeadm passes any name on, and the component would not start. */
+/**
+ * Checks that each component knows the arguments and feature gates that the stack file gives it. kubeadm passes any name on, and a
+ * component does not start with a name that it does not know.
+ */
 export function argumentNameProblems({ kubernetes }: Settings<"kubernetes">): Problem[] {
   // `readKubernetes` drops the malformed arguments, which another rule reports.
   const { settings } = readKubernetes(kubernetes);
   const context = { version: kubernetes.version, allowed: kubernetes.allowUnknownKeys ?? [] };
+  // `list` says in which list of known names to look `name` up. `parent` is the path, in `kubernetes`, of the setting that has the name.
   const unknownNameProblems = (list: NameList, parent: string, name: string): Problem[] => {
     const problem = nameProblem(list, name, `kubernetes.${parent}.${name}`, context);
     return problem === undefined ? [] : [problem];
@@ -48,7 +52,7 @@ export function argumentNameProblems({ kubernetes }: Settings<"kubernetes">): Pr
   ];
 }
 
-/** The names in a value such as `A=true,kube:B=false`. */
+/** Returns the gates' names in a value of `--feature-gates`. For `A=true,kube:B=false`, they are A and B. */
 function gatesIn(value: string): readonly string[] {
   return value
     .split(",")

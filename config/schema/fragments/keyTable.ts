@@ -3,7 +3,7 @@
 import keys from "./keys.json";
 import { minorsOf, type Minors } from "./knownNames";
 
-/** A configuration of another program, of which the stack file has a part. */
+/** A section of the stack file that is a part of another program's configuration. `cluster` is kubeadm's ClusterConfiguration. */
 export type Fragment = "cluster" | "kubelet" | "kubeProxy" | "containerd";
 
 /** The path of each fragment in the stack file. */
@@ -20,30 +20,37 @@ export interface Key {
   readonly path: string;
   /** An `object` has fixed keys, and a `map` has any keys. tools/fragmentKeys/main.go lists the other types. */
   readonly type: string;
+  /** The first and the last minor version of Kubernetes that have this key. */
   readonly minors: Minors;
   readonly children: Map<string, Key>;
 }
 
+/** All keys of the trees that have been built so far. */
 const byPath = new Map<string, Key>();
 
-/** The root of a fragment's keys. The tree is built at the first call. */
+/** Returns the root of a fragment's tree of keys. The first call for a fragment builds the tree. */
 export function keyTable(fragment: Fragment): Key {
   const root = fragmentPaths[fragment];
   const known = byPath.get(root);
   if (known !== undefined) return known;
   const table = addKey(root, "object");
-  // The file is sorted, so a key comes after its parent.
+  // keys.json is sorted, so each parent is added before its children.
   for (const [path, text] of Object.entries(keys[fragment])) addKey(`${root}.${path}`, text);
   return table;
 }
 
 /** The paths of the objects that have a key of this name, in all fragments. They tell the user where a misplaced key belongs. */
 export function parentPathsOfKey(name: string): readonly string[] {
+  // This builds all trees, so that `byPath` is complete.
   for (const fragment of Object.keys(fragmentPaths)) keyTable(fragment as Fragment);
   return [...byPath.values()].filter(({ children }) => children.has(name)).map(({ path }) => path);
 }
 
-/** @param text the key's value in keys.json: its type, then optionally its first and its last minor version. */
+/**
+ * Adds a key to `byPath`, and to its parent's children.
+ *
+ * @param text the key's value in keys.json: its type, then optionally its first and its last minor version, separated by spaces.
+ */
 function addKey(path: string, text: string): Key {
   const [type = "", ...versions] = text.split(" ");
   const key: Key = { path, type, minors: minorsOf(versions), children: new Map() };

@@ -9,10 +9,13 @@ import { linesOf, type Inventory } from "./inventory";
 import { leafPathOf } from "./leaves";
 
 /**
- * Checks, for `kubeadm-ha adopt`, that a node can get kubeadm's images. `pulumi up` pulls missing images with ctr, which does not use the
- * kubelet's logins, containerd's HTTP proxy or another directory of registries. A node that has any of these must have the images already.
+ * Checks, for `kubeadm-ha adopt`, that a node can get kubeadm's images. `pulumi up` pulls missing images with ctr. ctr does not use the
+ * kubelet's registry logins, containerd's HTTP proxy, or a custom `registry.config_path`. So a node that has any of these must have the
+ * images already.
  *
- * @param addons the settings for kube-proxy and CoreDNS.
+ * @param inventory what the node has reported about itself.
+ * @param containerd the node's settings of containerd that go into the stack file. Each of its `leaves` is one setting with its value.
+ * @param addons the parts of the new stack file that have the settings for kube-proxy and CoreDNS.
  */
 export function imageRemarks(
   inventory: Inventory,
@@ -20,7 +23,7 @@ export function imageRemarks(
   cluster: FoundCluster,
   addons: readonly Tree[],
 ): Finding[] {
-  // `proxies` says who has an HTTP proxy: "containerd", and "host" for /etc/environment, whose proxy our pulls do use.
+  // `proxies` has "containerd" if containerd has an HTTP proxy, and "host" if /etc/environment has one. Our pulls do use the host's proxy.
   const proxies = inventory.facts("proxy");
   const logins = inventory.facts("logins");
   const unusedByCtr = [
@@ -58,8 +61,8 @@ export function imageRemarks(
 }
 
 /**
- * The images that `pulumi up` wants on a node, as in `nodeParameters` of components/render/hosts/preparation.ts. A stacked etcd has its
- * image already. With an etcd that the user manages, the image is needed for its etcdctl.
+ * Returns the images that `pulumi up` wants on a node, as `nodeParameters` in components/render/hosts/preparation.ts does. etcd's image
+ * is left out with a stacked etcd, because the running member has it already. With any other etcd, that image is needed for its etcdctl.
  */
 function wantedImages(
   { host }: Inventory,
