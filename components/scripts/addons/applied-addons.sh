@@ -1,13 +1,17 @@
 # Records which add-ons have been applied, for the step apply-manifests. The record is in Secrets of kube-system, so that every control
-# plane node has it, and a restore takes it back together with the objects. It has two parts:
-# - An add-on's mark is the digest of what was applied last, or `stale` while a run may change its objects. An add-on whose mark differs is
-#   applied again. An add-on without a mark is not: it was renamed, or an earlier release has applied it.
-# - The manifests are kept for `kubeadm-ha drift`. They are PACKED by gzip and base64, and may have secrets.
+# plane node has it, and a restore of etcd rolls it back together with the objects. It has two parts:
+# - An add-on's mark is the digest of what was applied last, or `stale` while a run may change its objects. An add-on is applied again if
+#   its mark differs from its wanted digest. A missing mark does not count as a difference, because the add-on may only have been renamed,
+#   or have been applied by an earlier release of kubeadm-ha.
+# - The manifests are kept for `kubeadm-ha drift`, and may have secrets. An argument PACKED is a manifest after gzip and base64.
+# A function that writes the record leaves the reason of a failure in the file $ANSWER, where until_written reads it.
 # Uses addons/manifests.sh (censor_secret_errors), lib/commands.sh (run_logged), lib/lib.sh (die), node/node.sh (kube).
 
 # A run delivers its manifests to this file, from which apply-manifests reads them.
 DELIVERY_FILE=/run/kubeadm-ha/addons
+# This Secret has all marks, each under its add-on's name.
 MARKS_SECRET=kubeadm-ha-addons
+# On a stored manifest, this label has the add-on's name.
 ADDON_LABEL=kubeadm-ha/addon
 # A Secret holds 1 MiB, so a manifest is split into parts of this many characters. The parts are Base64, hence a multiple of four.
 PART_CHARACTERS=1000000
@@ -34,7 +38,7 @@ store_manifest() {
     kube -n kube-system delete secrets -l "$ADDON_LABEL=$1,kubeadm-ha/parts!=$count" --wait=false &>"$ANSWER"
 }
 
-# stored_manifest NAME: prints the add-on's manifest, or fails if the cluster does not have all its parts.
+# stored_manifest NAME: prints the add-on's manifest. If a part is missing, gzip fails, and so does the function.
 stored_manifest() {
   kube -n kube-system get secrets -l "$ADDON_LABEL=$1" -o json |
     jq -j '.items | sort_by(.metadata.name | split(".")[-1] | tonumber)[].data.manifest' | unpacked 2>/dev/null
@@ -52,8 +56,7 @@ unpacked() {
   base64 -d | gzip -d
 }
 
-# write_secrets < OBJECTS: applies the Secrets. If that fails, the file $ANSWER has the reason for until_written. The API's error may quote
-# the Secrets, so the file only gets known phrases of the error.
+# write_secrets < OBJECTS: applies the Secrets. The API's error may quote the Secrets, so $ANSWER only gets known phrases of the error.
 write_secrets() {
   local said
   said=$(kube -n kube-system apply --server-side --force-conflicts --field-manager=kubeadm-ha -f - 2>&1) && return
@@ -61,13 +64,14 @@ write_secrets() {
   return 1
 }
 
-# until_written COMMAND...: repeats a write of this record while a webhook does not answer yet, and ends the step if the write fails.
+# until_written COMMAND...: runs a command that writes this record. It repeats the command after an error that may go away, such as a
+# webhook that does not answer yet. Any other error ends the step.
 until_written() {
   local begin=$SECONDS said
   until "$@"; do
     said=$(<"$ANSWER")
     [[ $said != *"database space exceeded"* ]] || die "the record of the add-ons cannot be written" "$ETCD_IS_FULL"
-    # TRANSIENT_ERRORS matches the errors that may go away, and APPLY_SECONDS is how long to wait for that (both in manifests.sh).
+    # TRANSIENT_ERRORS matches the errors that may go away, and APPLY_SECONDS is how long to keep trying (both in manifests.sh).
     [[ $said =~ $TRANSIENT_ERRORS && $((SECONDS - begin)) -lt $APPLY_SECONDS ]] ||
       die "the add-ons were applied, but their record cannot be written: ${said%%;*}" \
         "see that no webhook or policy refuses Secrets in kube-system, then $RUN_AGAIN"

@@ -4,8 +4,10 @@
 #   an argument.
 # - WHAT names the add-on in messages. OWNER says whose objects they are, such as `addons` or `pod-network` (manifests.sh).
 #
-# The record is a Secret in the release's namespace, which is written when the last hook has succeeded. So it is missing after a first
-# installation that has failed, it goes with its namespace, and a restore takes it back to the time of the objects.
+# The record is a Secret in the release's namespace, and is written when the last hook has succeeded. So it is missing after a first
+# installation that has failed. It is deleted with its namespace, and a restore of etcd rolls it back together with the objects.
+#
+# In this file, a takeover means that Helm has installed the release, and that kubeadm-ha now makes it its own (helm-release.sh).
 # Uses addons/helm-release.sh (helm_objects, helm_revisions, take_fields), addons/manifests.sh (apply_manifest, objects_in).
 # Uses addons/pod-security.sh (require_admitted_pods), addons/prune.sh (find_object, is_deleted, on_object).
 # Uses addons/uninstall.sh (uninstall_data), addons/workloads.sh (pause_unless, read_states, wait_for_workloads).
@@ -25,8 +27,8 @@ addon_objects() {
   placed_objects "$2" <<<"$objects"
 }
 
-# placed_objects ADDON < OBJECTS: prints the objects without the skipped hooks. An object without a namespace gets the add-on's namespace,
-# which kubectl removes again if the kind has none.
+# placed_objects ADDON < OBJECTS: prints the objects, without the hooks whose events the add-on lists in `skippedHooks`. An object without a
+# namespace gets the add-on's namespace. kubectl ignores that namespace for a kind that has none.
 placed_objects() {
   jq -c --argjson addon "$(jq -c '{namespace, skippedHooks}' <<<"$1")" '
     select(.metadata.annotations["helm.sh/hook"] | IN($addon.skippedHooks[]?) | not)
@@ -48,7 +50,7 @@ may_be_chart() {
 # release_record ADDON: prints the Secret that records the chart's release, or nothing if the add-on is no chart.
 release_record() {
   may_be_chart "$1" || return 0
-  # The data are the revision, which identifies this rendering of the chart, and the uninstall hooks, if the chart keeps any.
+  # The Secret has the revision, which identifies this rendering of the chart. uninstall_data adds the uninstall hooks, if any are kept.
   jq -c --arg prefix "$RECORD_PREFIX" --slurpfile hooks <(uninstall_data "$1") 'select(.release) | {apiVersion: "v1", kind: "Secret",
     type: "kubeadm-ha/release", metadata: {name: ($prefix + .release.name), namespace}, data: ({revision: (.release.revision | @base64)} + $hooks[0])}' <<<"$1"
 }
@@ -70,19 +72,20 @@ release_change() {
   local record change revisions
   record=$(release_record "$1") || return 1
   [[ -n $record ]] || return 0
-  # jq compares the data of the cluster's record with the wanted data. The revision TAKING_OVER is left by an interrupted takeover.
+  # jq compares the data of the cluster's record with the wanted data. During a takeover the record's revision is TAKING_OVER, so that the
+  # next run resumes a takeover that was interrupted.
   change=$(jq -c 'del(.data)' <<<"$record" | kube get --ignore-not-found -o json -f - |
     jq -rn --arg taking "$TAKING_OVER" --slurpfile wanted <(printf %s "$record") '[inputs | .items[]? // . | select(.kind == "Secret").data][0]
     | if . == null then "install" elif .revision == ($taking | @base64) then "takeover"
       elif .revision != $wanted[0].data.revision then "upgrade" elif . != $wanted[0].data then "record" else empty end') || return 1
-  # Without our record the chart is only new if Helm has no release of that name either.
+  # Without our record, the chart is only new if Helm has no release of that name either. Otherwise this is a takeover.
   [[ $change != install ]] || revisions=$(helm_revisions "$1") || return 1
   if [[ -n ${revisions:-} ]]; then echo takeover; else echo "$change"; fi
 }
 
-# install_with OWNER WHAT ADDON OBJECTS COMMAND...: runs the command, which applies the objects, and waits for them if the add-on asks for
-# that. The hooks of a chart that is new or has changed run before and after it. A takeover ends with end_takeover, unless the caller has
-# named another function in AFTER_TAKEOVER, which gets the same arguments.
+# install_with OWNER WHAT ADDON OBJECTS COMMAND...: installs or upgrades an add-on. COMMAND applies the objects. For a chart that is new or
+# has changed, the hooks run before and after COMMAND, and the record is written last. If the add-on has `wait`, its workloads are awaited.
+# After a takeover, end_takeover writes the record. The caller may name another function with the same arguments in AFTER_TAKEOVER.
 install_with() {
   local for_owner=$1 label=$2 addon_json=$3 change event='' waits record installed_by_helm=''
   # The functions called here read HAS_SECRETS and LIMIT.
@@ -91,6 +94,7 @@ install_with() {
   LIMIT=$(time_limit "$addon_json")
   waits=$(jq -r .wait <<<"$addon_json")
   record=$(release_record "$addon_json")
+  # MOST_HOOK_BYTES is what fits into a Secret.
   ((${#record} <= MOST_HOOK_BYTES)) || die "the uninstall hooks of $label are too large for a Secret" "remove its \`uninstallHooks\`, then $RUN_AGAIN"
   change=$(release_change "$addon_json") || die "the record of $label cannot be read" "$RUN_AGAIN when the API answers"
   # The event chooses the hooks. No hook runs if only the record changes.
@@ -107,6 +111,7 @@ install_with() {
       ;;
   esac
   [[ -z $event ]] || run_hooks "$for_owner" "$label" "$addon_json" "pre-$event"
+  # `${@:1:4}` is OWNER WHAT ADDON OBJECTS, and `${@:5}` is COMMAND. take_fields gives the fields that Helm owns to our field manager.
   [[ $change != takeover ]] || take_fields "${@:1:4}" "$installed_by_helm"
   "${@:5}"
   [[ $waits != true ]] || wait_for_workloads "$label" "$4" "$LIMIT"
@@ -133,7 +138,7 @@ run_hooks() {
   local objects hooks hook title problem='' advice succeeded=()
   objects=$(addon_objects "$2" "$3" ".release.hooks[\"$4\"]") || exit
   [[ -n $objects ]] || return 0
-  # A Job that Kubernetes deletes right at its end would not tell whether it has failed, so it stays for at least a minute.
+  # A Job that Kubernetes deletes as soon as it ends would not show whether it has failed. So its time to live is raised to a minute.
   objects=$(jq -c 'if .kind == "Job" and .spec.ttlSecondsAfterFinished then .spec.ttlSecondsAfterFinished |= ([., 60] | max) else . end' <<<"$objects")
   mapfile -t hooks <<<"$objects"
   for hook in "${hooks[@]}"; do
@@ -141,12 +146,14 @@ run_hooks() {
     note "running $title"
     delete_hook "$hook" before-hook-creation
     apply_manifest "$1" "$title" "$hook"
+    # This sets `problem` if the hook fails.
     wait_for_hook "$hook"
     if [[ -n $problem ]]; then
       advice=$(hook_advice "$hook")
       delete_hook "$hook" hook-failed
       break
     fi
+    # The hook goes to the front, so the hooks are deleted in reverse order.
     succeeded=("$hook" "${succeeded[@]}")
   done
   for hook in "${succeeded[@]}"; do delete_hook "$hook" hook-succeeded; done
@@ -174,8 +181,10 @@ wait_for_hook() {
   fi
 }
 
-# has_ended OBJECT: sets STATES (workloads.sh), and succeeds if the hook has ended, has failed or is gone.
+# has_ended OBJECT: succeeds if the hook has ended, has failed or is gone. It sets STATES to a line that begins with the hook's state, such
+# as `ended` or `failed` (workloads.sh). The state `ready` means that the hook still runs, or is a suspended Job.
 has_ended() {
+  # The number of nodes that are down only matters for a DaemonSet.
   local nodes_down=0
   read_states "$1" "$nodes_down" && [[ $STATES != waiting* && $STATES != ready* ]]
 }
@@ -187,11 +196,13 @@ hook_advice() {
       else "`\($kubectl) logs \($name)` and `\($kubectl) describe \($name)` show why" end' <<<"$1"
 }
 
-# delete_hook OBJECT POLICY: deletes the hook if it has this delete policy. Unlike with Helm, an earlier Job or Pod is always deleted before
-# the hook runs, so that a run can be repeated, and an object that holds data always stays.
+# delete_hook OBJECT POLICY: deletes the hook if it has this delete policy. There are two differences from Helm:
+# - An earlier Job or Pod is always deleted before the hook runs, so that a run can be repeated.
+# - An object that holds data is never deleted.
 delete_hook() {
   local entry found
-  # `entry` is the hook as `KIND GROUP NAMESPACE NAME`, or empty if the hook stays. DATA_KINDS are the kinds that hold data (prune.sh).
+  # The jq function `entry` (OBJECT_FUNCTIONS in manifests.sh) prints the hook as `KIND GROUP NAMESPACE NAME`. Nothing is printed for a hook
+  # that stays. DATA_KINDS are the kinds that hold data (prune.sh).
   entry=$(jq -r --arg policy "$2" --arg data "$DATA_KINDS" "$OBJECT_FUNCTIONS$HOOK_FUNCTIONS"'
     select(.kind | IN($data | splits(" ")) | not) | select(has_policy($policy) or (runs and $policy == "before-hook-creation")) | entry' <<<"$1")
   [[ -n $entry ]] || return 0

@@ -14,9 +14,11 @@ wait_for_workloads() {
   # A workload whose pods Pod Security refuses would never get ready.
   require_admitted_pods "$workloads"
   down=$(nodes_down | wc -l)
+  # have_settled sets STATES and CRASHING.
   wait_until "$seconds" "the workloads of $what" pause_unless have_settled "$workloads" "$down" "$what" ||
     die "$what is not ready after $seconds s: $(titles_in_state waiting)" \
       "\`kubectl describe\` and \`kubectl logs\` show why; $fix, then $RUN_AGAIN"
+  # CRASHING names a pod of Traefik, the built-in ingress controller, that keeps crashing.
   [[ -z $CRASHING ]] || refuse_crashing_traefik "$CRASHING"
   failed=$(titles_in_state failed)
   [[ -z $failed ]] ||
@@ -38,8 +40,8 @@ pause_unless() {
   return 1
 }
 
-# have_settled OBJECTS NODES-DOWN WHAT: sets STATES, and succeeds if a workload has failed, or if there is none left to wait for. For the
-# ingress it also succeeds if a pod of Traefik keeps crashing, which it then names in CRASHING.
+# have_settled OBJECTS NODES-DOWN WHAT: sets STATES, and succeeds when there is no reason to wait any longer. That is so in three cases:
+# a workload has failed, no workload is waiting, or a pod of the ingress add-on keeps crashing. In the last case, CRASHING names the pod.
 have_settled() {
   if read_states "$1" "$2"; then
     if any_in_state failed || ! any_in_state waiting; then return 0; fi
@@ -51,16 +53,19 @@ any_in_state() {
   grep -q "^$1 " <<<"$STATES"
 }
 
-# titles_in_state STATE: prints the workloads of STATES that are in this state, in one line.
+# titles_in_state STATE: prints KIND/NAMESPACE/NAME of the workloads that are in this state, in one line. If STATES is empty, it says that
+# the API has listed no workloads.
 titles_in_state() {
   [[ -n $STATES ]] || printf 'the API does not list its workloads'
   sed -n "s/^$1 //p" <<<"$STATES" | paste -sd , | sed 's/,/, /g'
 }
 
 # read_states OBJECTS NODES-DOWN: sets STATES to a line `STATE KIND/NAMESPACE/NAME` for each object that exists. STATE is `waiting`,
-# `ready`, `ended` or `failed`. A paused Deployment and a suspended Job count as ready.
-# - A DaemonSet with a toleration without a key still wants pods on the nodes that are down, so it may lack NODES-DOWN pods.
-# - With the strategy OnDelete, Kubernetes replaces no pod by itself, so old pods count too.
+# `ready`, `ended` or `failed`. NODES-DOWN is the number of nodes that are down. There are three special cases:
+# - A paused Deployment and a suspended Job count as ready.
+# - A DaemonSet that tolerates all taints, by a toleration without a key, also wants pods on the nodes that are down (`wants_down_nodes`).
+#   It counts as ready without that many pods.
+# - With the update strategy OnDelete, Kubernetes replaces no pod by itself. So the pods need not have the newest template.
 read_states() {
   local names found
   names=$(jq -c '{apiVersion, kind, metadata: (.metadata | {name, namespace} | del(.[] | nulls))}' <<<"$1") || return 1

@@ -4,8 +4,8 @@
 # Uses lib/records.sh (pick), lib/versions.sh (minor_of), network/cilium.sh (cilium_daemon).
 # Uses network/pod-networks.sh (is_left_to_user, network_daemons), node/node.sh (kube).
 
-# check_network: runs these checks. NETWORK_PLUGIN is the stack file's choice. With `manifest`, `chart` or `none`, kubeadm-ha does not know
-# which files the network has.
+# check_network: runs all checks of this file. NETWORK_PLUGIN is the stack file's `network.cni.plugin`. The last check looks at the files in
+# /etc/cni/net.d. It is skipped for `manifest`, `chart` and `none`, because kubeadm-ha does not know which files such a network has.
 check_network() {
   refuse_other_networks
   [[ $NETWORK_PLUGIN != cilium ]] || check_cilium
@@ -16,20 +16,21 @@ check_network() {
 # not chosen, each with its DaemonSet and the advice for its removal.
 refuse_other_networks() {
   local name namespace daemon removal found
+  # `pick` below prints these four columns of each line of OTHER_NETWORKS.
   while read -r name namespace daemon removal; do
     found=$(kube -n "$namespace" get daemonset "$daemon" --ignore-not-found -o 'jsonpath={.metadata.name} {.spec.template.metadata.annotations}')
     [[ -n $found ]] || continue
-    # If the stack file has no pod network, only a network that we have installed is refused. Such a network has our annotation.
+    # With the plugin `none`, the user installs the network. Only a network with our annotation, which we have installed, is then refused.
     if [[ $NETWORK_PLUGIN == none && $found != *kubeadm-ha/configuration* ]]; then continue; fi
-    # For some networks, kubeadm-ha always leaves the user's own installation alone (network/pod-networks.sh).
+    # Some networks are never refused here if the user has installed them. NETWORK_DAEMONS_LEFT_TO_USER lists their DaemonSets.
     if is_left_to_user "$namespace/$daemon"; then continue; fi
     if [[ $NETWORK_PLUGIN == none ]] && network_came_with_cluster; then continue; fi
     refuse_network "$name is the cluster's pod network, and the stack file has another one, or none" "$name" "$removal"
   done < <(pick pod-network 'name namespace daemon removal' <<<"$OTHER_NETWORKS")
 }
 
-# network_came_with_cluster: succeeds if the stack has adopted the cluster, and has never applied a pod network. The annotation cannot tell
-# that, because a cluster that another stack has released still has it.
+# network_came_with_cluster: succeeds if the stack has adopted the cluster, and has never applied a pod network. The network may have our
+# annotation all the same, from another stack that has installed it and has then released the cluster.
 network_came_with_cluster() {
   local adopted applied
   { adopted=$(cluster_record adopted) && applied=$(recorded_objects pod-network); } ||
@@ -38,10 +39,11 @@ network_came_with_cluster() {
 }
 
 # refuse_unknown_network: before flannel or Cilium is first installed, ends the step if this node has the configuration of any other pod
-# network. The files of pod networks begin with a low number, so that they come before those of podman and containerd.
+# network. Only files whose names begin with 00 to 19 count. Pod networks use these numbers, to come before podman's and containerd's files.
 refuse_unknown_network() {
   local files daemons
   files=$(find /etc/cni/net.d -maxdepth 1 -regex '.*/[01].-.*\.\(conf\|conflist\|json\)' 2>>"$LOG" | sort | paste -sd ' ') || true
+  # If a file or a DaemonSet has the wanted network's name, that network is installed already.
   [[ -n $files && $files != *"$NETWORK_PLUGIN"* ]] || return 0
   daemons=$(network_daemons)
   [[ $daemons == *"$NETWORK_PLUGIN"* ]] ||
@@ -85,8 +87,8 @@ refuse_cilium_jump() {
     "first run \`pulumi up\` with a release of kubeadm-ha that has Cilium 1.$((to > from ? from + 1 : from - 1)): kubeadm-ha/CHANGELOG.md"
 }
 
-# refuse_cilium_change SETTING KEY WANTED: ends the step if Cilium's ConfigMap has another value under KEY. If somebody has deleted the
-# ConfigMap, the run restores it.
+# refuse_cilium_change SETTING KEY WANTED: ends the step if Cilium's ConfigMap has another value than WANTED under KEY. SETTING is the name
+# in the stack file. A missing value passes, because somebody may have deleted the ConfigMap, which the run then restores.
 refuse_cilium_change() {
   local now
   now=$(cilium_setting "$2")
@@ -95,11 +97,11 @@ refuse_cilium_change() {
       "revert it, or create a new cluster"
 }
 
-# refuse_encryption_change WANTED: ends the step if the encryption would change. An agent with WireGuard sends all packets of the tunnel
-# through WireGuard, also to nodes that have no key, so the first node with the new setting would be cut off. The ConfigMap lacks
-# enable-wireguard if WireGuard is off, so routing-mode shows whether the ConfigMap exists.
+# refuse_encryption_change WANTED: ends the step if the encryption would change, with `routing: tunnel`. An agent with WireGuard sends all
+# packets of the tunnel through WireGuard, even to nodes that have no key. So the first node with the new setting would be cut off.
 refuse_encryption_change() {
   local exists enabled now=none wanted=false
+  # enable-wireguard is missing both if WireGuard is off and if the ConfigMap is deleted. routing-mode is in every ConfigMap.
   exists=$(cilium_setting routing-mode)
   enabled=$(cilium_setting enable-wireguard)
   [[ $enabled != true ]] || now=wireguard

@@ -1,17 +1,18 @@
 # The cluster's lock, which admits one disruptive operation at a time (docs/develop/design.md#the-clusters-lock). The lock is the Lease
 # kube-system/kubeadm-ha. These functions also run on control plane nodes that no stack has prepared, so they use only kubectl and kubeadm's
-# own credential.
+# own credential. That is also why they read JSON without jq. HOLDER is the text that identifies a caller in the Lease.
 # Uses lib/lib.sh (as_number), lib/words.sh (last_words).
 
 LEASES=/apis/coordination.k8s.io/v1/namespaces/kube-system/leases
 LEASE_CREDENTIAL=/etc/kubernetes/admin.conf
 
+# own_api_server: prints the URL of this host's API server, with the address from its static pod's manifest.
 own_api_server() {
   sed -n 's|.*--advertise-address=\([0-9.]*\).*|https://\1:6443|p' /etc/kubernetes/manifests/kube-apiserver.yaml 2>/dev/null
 }
 
-# ask_own_api ARGUMENTS...: runs kubectl against this host's API server, and prints the answer or the error. The endpoint is not used,
-# because the operation may be changing it.
+# ask_own_api ARGUMENTS...: runs kubectl against this host's API server, and prints the answer or the error. The cluster's endpoint is not
+# used, because the operation that has the lock may be changing the endpoint.
 ask_own_api() {
   kubectl --kubeconfig "$LEASE_CREDENTIAL" --request-timeout=5s --server="$(own_api_server)" "$@" 2>&1
 }
@@ -29,7 +30,8 @@ lease_field() {
   [[ ! $LEASE =~ $pattern ]] || printf '%s' "${BASH_REMATCH[2]}${BASH_REMATCH[3]}"
 }
 
-# lease_holds: succeeds if LEASE has not expired. A time far in the future comes from a wrong clock, and must not lock everybody out.
+# lease_holds: succeeds if LEASE has not expired. A renewal that is more than the Lease's duration in the future also counts as expired,
+# because it comes from a wrong clock, and must not lock everybody out.
 lease_holds() {
   local renewed seconds age
   renewed=$(lease_field renewTime) seconds=$(lease_field leaseDurationSeconds | as_number)
@@ -38,12 +40,13 @@ lease_holds() {
   ((${age#-} < ${seconds:-0}))
 }
 
-# write_cluster_lock HOLDER SECONDS [RENEWAL-TIME]: writes the Lease. The API refuses that if another caller has written it since LEASE was
-# read.
+# write_cluster_lock HOLDER SECONDS [RENEWAL-TIME]: creates or replaces the Lease, for a duration of SECONDS. The request has the
+# resourceVersion of LEASE, so the API refuses it if another caller has written the Lease since LEASE was read.
 write_cluster_lock() {
   local format=+%Y-%m-%dT%H:%M:%S.000000Z request=(create --raw "$LEASES") since
   since=$(date -u "$format")
   [[ -z $LEASE ]] || request=(replace --raw "$LEASES/kubeadm-ha")
+  # A renewal keeps the time at which the holder has taken the lock.
   [[ $(lease_field holderIdentity) != "$1" ]] || since=$(lease_field acquireTime)
   ask_own_api "${request[@]}" -f - <<END
 {"apiVersion":"coordination.k8s.io/v1","kind":"Lease","metadata":{"name":"kubeadm-ha","resourceVersion":"$(lease_field resourceVersion)"},
@@ -52,7 +55,7 @@ END
 }
 
 # take_cluster_lock HOLDER SECONDS: takes or renews the lock, and prints a line with tabs between its fields:
-#   taken HOLDER SINCE         the holder of the former Lease, if there was one
+#   taken HOLDER SINCE RENEWED the caller has the lock now; the fields describe the previous Lease, and are empty if there was none
 #   held HOLDER SINCE RENEWED  another caller has the lock
 #   unavailable REASON         the API does not answer, or does not store the Lease
 take_cluster_lock() {
@@ -80,11 +83,11 @@ describe_lease() {
   printf '%s\t%s\t%s\t%s\n' "$1" "$(lease_field holderIdentity)" "$(lease_field acquireTime)" "$(lease_field renewTime)"
 }
 
-# end_cluster_lock HOLDER [unfinished]: gives the lock up, if this holder has it. An unfinished operation leaves an expired Lease, which
-# makes the next holder look for what the operation has left. There are two attempts, because the holder's last renewal may write the Lease
-# at the same time.
+# end_cluster_lock HOLDER [unfinished]: gives the lock up, if this holder has it. Normally the Lease is deleted. With `unfinished`, an
+# expired Lease stays, which tells the next holder to look for what the operation has left behind.
 end_cluster_lock() {
   local LEASE _
+  # There are two attempts, because the holder's last renewal may write the Lease at the same time.
   for _ in 1 2; do
     read_cluster_lock || return 1
     [[ $(lease_field holderIdentity) == "$1" ]] || return 0

@@ -1,5 +1,6 @@
 # The remedies of `kubeadm-ha repair` for the kubelet's files, the node's place in the cluster, and a control plane node's certificates.
-# /var/lib/kubelet/pods, with the pods' volumes, is never touched.
+# /var/lib/kubelet/pods, with the pods' volumes, is never touched. No damaged file is deleted either: `put_aside DIRECTORY PATH...` moves
+# the paths to DIRECTORY/kubeadm-ha-aside/TIME/.
 # Uses control-plane/certificate-dates.sh (refuse_wrong_clock), control-plane/join-control-plane.sh (mark_control_plane).
 # Uses control-plane/kubeadm-certificates.sh (restart_with_renewed_certificates), control-plane/kubeadm-upgrade.sh (use_own_api_server).
 # Uses failover/failover-server.sh (return_to_chosen_server), keys/key-files.sh (trust_in_kubeconfigs).
@@ -13,18 +14,22 @@
 # repair_checkpoints: puts the kubelet's damaged state files aside, so that it starts without them.
 repair_checkpoints() {
   local files
+  # A state file counts as damaged if it is no JSON, or if the kubelet's error names it.
   mapfile -t files < <(damaged_checkpoints "$(service_log kubelet | best_error_line)")
   run_logged systemctl stop kubelet
   put_aside /var/lib/kubelet "${files[@]}"
   restart_service kubelet
 }
 
-# repair_credential: lets the node join again in place. The Node stays, unlike after `kubeadm reset`.
+# repair_credential: gives the kubelet a new credential, by letting the node join again in place. The Node stays, unlike after
+# `kubeadm reset`. KUBELET_CONF is the kubelet's kubeconfig, and KUBELET_CONFIG_FILE and KUBEADM_FLAGS_FILE have its settings.
 repair_credential() {
   local has_files=yes
   if lacks_kubelet_files; then has_files=no; fi
+  # These paths may be put aside below, which does not work for a mount point.
   refuse_mounts /var/lib/kubelet/pki "$KUBELET_CONFIG_FILE" "$KUBEADM_FLAGS_FILE" "$KUBELET_CONF"
   if [[ $ROLE == worker ]]; then
+    # JOIN_KUBECONFIG is the join credential, and JOIN_CONF is the file in which kubeadm expects it.
     write_if_changed "$JOIN_CONF" 0600 "$JOIN_KUBECONFIG"
     wait_until 30 "the API" api_answers "$(sed -n 's|^ *server: https://||p' "$JOIN_CONF")" /readyz ||
       die "the node cannot join again, because the Kubernetes API does not answer this host; nothing was changed" \
@@ -36,33 +41,36 @@ repair_credential() {
   [[ $has_files == yes ]] || put_aside /var/lib/kubelet "$KUBELET_CONFIG_FILE" "$KUBEADM_FLAGS_FILE"
   write_patches "$PATCHES"
   if [[ $ROLE == worker ]]; then request_credential; else issue_credential "$has_files"; fi
-  # kubeadm may have written other settings than this node's last update did, of which BASELINE_COPIES has a copy.
+  # kubeadm may have written other settings than the node's last update did. So the copy from that update is put back, if there is one.
   [[ ! -f $BASELINE_COPIES$KUBELET_CONFIG_FILE ]] || write_file "$KUBELET_CONFIG_FILE" 0600 <"$BASELINE_COPIES$KUBELET_CONFIG_FILE" || true
   restart_service kubelet
 }
 
 # request_credential: lets kubeadm write a worker's files, and waits until the kubelet has got a new certificate from the cluster.
 request_credential() {
+  # JOIN_CONFIG is the configuration of `kubeadm join`. It is not the credential's file, JOIN_CONF.
   rejoin_worker "$JOIN_CONFIG"
   wait_until 180 "the kubelet's new certificate" has_credential ||
     die "the kubelet gets no new certificate: $(service_log kubelet | best_error_line)" "see \`kubectl get csr\`, then $RUN_AGAIN"
   rm -f /etc/kubernetes/bootstrap-kubelet.conf
 }
 
-# issue_credential HAS-FILES: signs the kubelet's certificate on a control plane node itself, because its API server may be the only one,
-# and needs a kubelet to start. HAS-FILES is `no` if kubeadm must also write the kubelet's settings.
+# issue_credential HAS-FILES: signs the kubelet's certificate locally, on a control plane node. The node cannot ask the API for it, because
+# its own API server may be the only one, and needs a kubelet to start. HAS-FILES is `no` if kubeadm must also write the kubelet's settings.
 issue_credential() {
+  # ASIDE_TIME is the time of this repair. kubeadm embeds the new certificate and key in the kubeconfig, from where they go into this file.
   local file=${KUBELET_CERTIFICATE%/*}/kubelet-client-$ASIDE_TIME.pem
   issue_again kubeconfig kubelet
   write_if_changed "$file" 0600 "$(embedded certificate "$KUBELET_CONF" && embedded key "$KUBELET_CONF")"
   # The kubelet only rotates a certificate behind a link.
   run_logged ln -sfn "$file" "$KUBELET_CERTIFICATE"
-  # kubeadm has written a plain kubeconfig. These calls give it back the rotating certificate, this node's server, and all trusted CAs.
+  # kubeadm has written a plain kubeconfig. These calls restore our changes to it: the rotating certificate, the node's own API server or
+  # the server that the failover has chosen, and all trusted CAs.
   use_rotated_certificate
   use_own_api_server
   return_to_chosen_server kubelet
   trust_in_kubeconfigs
-  # This marker says that the kubelet has yet to read new CAs, which it does at the restart that follows.
+  # The marker KUBELET_RESTART says that the kubelet has yet to read new CAs. It is removed, because the caller restarts the kubelet anyway.
   end_work "$KUBELET_RESTART"
   [[ $1 == yes ]] || rejoin_control_plane "$KUBEADM_CONFIG"
 }
@@ -71,8 +79,8 @@ has_credential() {
   [[ -z $(credential_problem) ]]
 }
 
-# repair_registration: brings back a deleted Node. It restarts the kubelet, which only registers its Node when it starts, and the pod
-# network's pod, which only then writes its addresses into the Node. The new Node may get another range of pod addresses.
+# repair_registration: brings back a deleted Node. The kubelet is restarted, because it only registers its Node when it starts. So is the
+# pod network's pod, because it only writes its addresses into the Node when it starts. own_node succeeds if the Node exists.
 repair_registration() {
   local created
   own_node &>/dev/null || restart_service kubelet
@@ -81,6 +89,7 @@ repair_registration() {
   [[ $ROLE == worker ]] || mark_control_plane
   created=$(kube get node "$HOST_NAME" -o 'jsonpath={.metadata.creationTimestamp}')
   repair_pod_network "$created"
+  # The new Node may have got another range of pod addresses, with which flannel and the pods must then be restarted.
   follow_pod_range
 }
 
@@ -100,6 +109,7 @@ repair_pod_network() {
 repair_certificates() {
   local name
   refuse_wrong_clock
+  # A name is a path below /etc/kubernetes without its extension: `pki/apiserver` for a certificate, or `scheduler` for a kubeconfig.
   for name in $(broken_certificates | cut -d ' ' -f 1); do
     if [[ $name == pki/* ]]; then
       put_aside /etc/kubernetes "/etc/kubernetes/$name".{crt,key}
@@ -108,13 +118,13 @@ repair_certificates() {
       issue_again certs "${name/\//-}"
     else
       put_aside /etc/kubernetes "/etc/kubernetes/$name.conf"
-      # The components whose files RENEWING_FILE names are restarted at the end.
+      # restart_with_renewed_certificates below restarts the components whose files are listed in RENEWING_FILE.
       echo "$name.conf" >>"$RENEWING_FILE"
       issue_again kubeconfig "$name"
       return_to_chosen_server "$name"
     fi
   done
-  # SIGNER_CERTIFICATE exists during a rotation, while there are two CAs. kubeadm leaves only the signing CA in a kubeconfig.
+  # SIGNER_CERTIFICATE only exists during a rotation, while there are two CAs. kubeadm has written only one of them into the kubeconfigs.
   if [[ -f $SIGNER_CERTIFICATE ]]; then trust_in_kubeconfigs; fi
   restart_with_renewed_certificates
 }

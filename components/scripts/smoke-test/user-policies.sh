@@ -1,6 +1,8 @@
 # Lets the cluster's smoke test (cluster-smoke-test.sh) cope with the user's admission policies and NetworkPolicies. A check that such a
 # policy prevents is left out, and reported as not checked. It must not end the run, because the add-ons are applied afterwards, and they
 # may be what corrects the policy.
+# In names, a probe is a test pod. PROBE is the name in the labels of all test objects, and PROBE_RUN identifies the current test. A check
+# that fails leaves its message in FAULT, and the advice in FIX.
 # Uses lib/lib.sh (not_checked, note), network/pod-networks.sh (network_daemons), node/node.sh (kube).
 # Uses smoke-test/policy-smoke-test.sh (apply_probe_policy), smoke-test/test-objects.sh (probe_labels, refusal_in).
 
@@ -8,10 +10,12 @@
 declare -gA SKIPPED_CHECKS=() SKIPPED_CHECK_FIXES=()
 # What admission has answered, if it has refused the last test object.
 REFUSAL=''
-# A step sets this to `yes` if the add-ons are applied after it.
+# A step sets this to `yes` if the run applies the add-ons after that step.
 ADDONS_FOLLOW=no
+# The advice for a policy that refuses the test objects.
 EXEMPT_PROBES="let that policy leave out what has the label app.kubernetes.io/name=$PROBE in kube-system; a quota or a LimitRange must\
  leave room for a pod on each node (kubeadm-ha/docs/operate/operations.md#the-smoke-test)"
+# The advice that goes with REFUSAL.
 REFUSAL_FIX=$EXEMPT_PROBES
 
 # skip_check CHECK WHAT FIX: notes that this check was left out, with the texts for its warning.
@@ -30,8 +34,11 @@ warn_of_skipped_checks() {
   for check in $(skipped_checks); do not_checked "${SKIPPED_CHECKS[$check]}" "${SKIPPED_CHECK_FIXES[$check]}"; done
 }
 
-# admission_fault WHAT ANSWER: sets FAULT and FIX if the answer comes from admission, and fails otherwise. REFUSAL is only set if the check
-# may be left out. A webhook that does not answer is a fault of the cluster, unless the add-ons that follow may remove or repair it.
+# admission_fault WHAT ANSWER: succeeds, and sets FAULT and FIX, if admission has caused the API's error ANSWER for the test object WHAT.
+# It also sets REFUSAL if the check may be left out, which is so in two cases:
+# - A policy has refused the object.
+# - A webhook does not answer, but belongs to an add-on, which this run may still repair or remove.
+# Any other webhook that does not answer is a fault of the cluster.
 admission_fault() {
   local said configuration owner
   if REFUSAL=$(refusal_in "$2"); then
@@ -39,13 +46,15 @@ admission_fault() {
     return
   fi
   said=$(refusal_in "$2" 'failed calling webhook') || return 1
+  # The webhook's name is the first text in quotes in the error.
   read -r configuration owner <<<"$(webhook_configuration "$(cut -d '"' -f 2 <<<"$said")")"
   FAULT="a webhook that must admit $1 does not answer: $said"
   FIX="see why the webhook's pods do not work (\`kubectl get pods -A\`), or \`kubectl delete ${configuration:-KIND/NAME}\`"
   if [[ $ADDONS_FOLLOW == yes && $owner == addons ]]; then REFUSAL=$said REFUSAL_FIX="$FIX, or correct or remove its add-on"; fi
 }
 
-# webhook_configuration WEBHOOK: prints KIND/NAME of the object that defines this webhook, and that object's owner (addons/manifests.sh).
+# webhook_configuration WEBHOOK: prints KIND/NAME of the object that defines this webhook, and then its owner: `addons` if an add-on has
+# applied it, or `-` if kubeadm-ha has not. The jq function `owner` of OBJECT_FUNCTIONS reads that from our annotation.
 webhook_configuration() {
   kube get validatingwebhookconfigurations,mutatingwebhookconfigurations -o json 2>>"$LOG" | jq -r --arg name "$1" "$OBJECT_FUNCTIONS"'
     .items[] | select(any(.webhooks[]?; .name == $name)) | "\(.kind | ascii_downcase)/\(.metadata.name) \(owner // "-")"' || true
@@ -67,9 +76,11 @@ failed_creation() {
 read_network_policies() {
   local kind
   # Errors are ignored, because Cilium's kinds only exist with Cilium.
-  # In jq, `selects` says whether a policy selects a pod of kube-system with these labels and this service account. Cilium's selectors also
-  # see the three labels added there, and may have `k8s:` or `any:` in front of a key. An empty rule allows everything in a NetworkPolicy,
-  # and nothing in Cilium's kinds.
+  # In the jq program:
+  # - `selects` says whether a policy selects a pod of kube-system with these labels and this service account. It adds three labels that
+  #   Cilium's selectors can see, and drops their prefixes `k8s:` and `any:`.
+  # - Our own policy for the test pods, which is called PROBE, is skipped.
+  # - An empty rule allows everything in a NetworkPolicy, and nothing in Cilium's kinds. So it only counts as `allows` in the former.
   NETWORK_POLICIES=$(for kind in networkpolicies.networking.k8s.io cilium{,clusterwide}networkpolicies.cilium.io; do
     kube -n kube-system get "$kind" -o json 2>>"$LOG" || true
   done | jq -r --arg own "$PROBE" --argjson test "$(probe_labels "$PROBE_RUN")" '
@@ -87,7 +98,7 @@ read_network_policies() {
     | select($words != []) | "\($kind)/\(.metadata.name) \($words | unique | join(" "))"')
 }
 
-# policies_with PATTERN: prints KIND/NAME of the policies that have such a word, separated by commas.
+# policies_with PATTERN: prints KIND/NAME of the policies in NETWORK_POLICIES that have a word that matches, such as `denies|dns`.
 policies_with() {
   sed -nE "s/^([^ ]+) (.* )?($1)( .*)?$/\1/p" <<<"$NETWORK_POLICIES" | paste -sd , | sed 's/,/, /g'
 }
@@ -100,8 +111,8 @@ let_probes_through() {
   read_network_policies
   [[ -n $(policies_with test) ]] || return 0
   apply_probe_policy '{ingress: [{}], egress: [{}]}' && return
-  # Our policy was not created, so every policy that selects the test pods can block them. That is only a failure if admission is not the
-  # reason.
+  # Our policy was not created, so every policy that selects the test pods can block them. The function still succeeds if admission has
+  # refused our policy, and fails after any other error.
   BLOCKING="test"
   [[ -n $REFUSAL ]]
 }
@@ -112,7 +123,7 @@ check_or_skip_if_blocked() {
   local policies CHECK_SECONDS=$CHECK_SECONDS
   policies=$(policies_with "$3")
   if [[ -n $policies && $(network_daemons) == *flannel* ]]; then policies=''; fi
-  # A policy blocks at every run, so a long wait would only make each of them slow.
+  # CHECK_SECONDS is how long the command waits. A policy that blocks the check does so in every run, so the wait is shortened.
   if [[ -n $policies ]] && ((CHECK_SECONDS > 40)); then CHECK_SECONDS=40; fi
   "${@:4}" && return
   [[ -n $policies ]] || return 1

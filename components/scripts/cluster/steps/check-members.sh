@@ -1,6 +1,9 @@
 # Compares the stack file with the running cluster before any node joins or is updated. The step refuses what would break the cluster, and
 # removes what replaced machines have left in it. It runs on one control plane node, which need not have joined yet, and prints the time.
-# MEMBERS lists the wanted nodes, and an argument RECORD the nodes that the cluster has recorded (lib/members.sh).
+# The parameter MEMBERS lists the wanted nodes, and an argument RECORD the nodes in the cluster's record. Both have a line
+# `name address identity role ipv6` for each node. The identity changes when the machine is replaced.
+# `pick member name role=worker` prints the column `name` of the workers' lines. `among member name WORDS` keeps the lines with these names,
+# and `except` drops them. The first argument, such as `member`, only says which columns the list has (lib/records.sh).
 # Uses backup/snapshots.sh (snapshot_before), cluster/check-network.sh (check_network).
 # Uses cluster/check-pod-security.sh (check_pod_security, warn_of_pods_after_restore), cluster/check-upgrade.sh (check_upgrade).
 # Uses cluster/cluster.sh (cluster_record, find_stacked_etcd, unconfirmed_members, write_cluster_record).
@@ -26,7 +29,7 @@ main() {
     "bring back the load balancer and enough control plane nodes for etcd's quorum, then $RUN_AGAIN; if they are lost: kubeadm-ha/docs/repair/disaster-recovery.md"
   [[ $id == "$CLUSTER_ID" ]] || die "another cluster answers at the endpoint (id $id)" \
     "see that the endpoint leads to this stack's load balancer; no node was changed"
-  # Credentials are revoked first, because that must not wait for anything else to be in order.
+  # A higher number in CREDENTIALS revokes the earlier credentials. This comes first, so that no failed check can hold up a revocation.
   grant_access "$CREDENTIALS" "$ACCESS_RBAC"
   refuse_changed_settings
   check_network
@@ -43,11 +46,12 @@ main() {
   superseded=$(superseded_members "$recorded")
   STAYING=$(staying_members "$recorded")
   refuse_changed_ipv6 "$recorded"
-  # `pick` selects the names from the removed members' lines.
+  # `leaving` names the members whose recorded machines leave the cluster: the replaced and the removed members.
   leaving=$replaced$'\n'$(pick member name <<<"$removed")
   # An external etcd's members are checked on its own hosts (check-etcd-members).
   if [[ $ETCD_TOPOLOGY == stacked ]]; then
     # If no machine is replaced, etcd's members can leave one after the other, which needs fewer healthy members than all at once.
+    # IN_TURN tells that to refuse_majority_loss. It has nothing to do with a node's turn.
     # shellcheck disable=SC2034 # refuse_majority_loss reads it
     [[ -n $replaced ]] || local IN_TURN=yes
     # shellcheck disable=SC2046 # a list of addresses
@@ -58,18 +62,19 @@ main() {
   warn_of_lost_volumes "$recorded" "$replaced" "$superseded"
   for name in $replaced $superseded; do remove_old_machine "$name" "$recorded"; done
   if [[ $ETCD_TOPOLOGY == stacked ]]; then remove_dead_members "$(except member name "$superseded" <<<"$removed")"; fi
-  # The upgrade is checked only now, so that machines that this run replaces or removes are no obstacles. MEMBERS is not set in front of the
-  # call: that would export it, and a large cluster's list is too long for the environment.
+  # The upgrade is checked only now, so that machines that this run replaces or removes are no obstacles. check_upgrade needs MEMBERS as the
+  # stack file has it. `MEMBERS=… check_upgrade` would export the list, which in a large cluster is too long for the environment.
   local wanted=$MEMBERS
   MEMBERS=$in_stack_file
   check_upgrade
   MEMBERS=$wanted
   snapshot_before_second_member "$recorded"
   record_members "$recorded"
-  # In a rollback with a restore, a worker that the snapshot lacks needs these rights before the step `verify` would grant them.
+  # A rollback may restore a snapshot that lacks a worker. That worker needs the rights for its smoke test before `verify` grants them.
   [[ -z $ROLLBACK_FROM ]] || allow_node_smoke_tests
   confirm_members "$recorded" "$in_stack_file"
-  # The time makes later steps run again after each check, because a run that failed may have removed members that are wanted again.
+  # Later steps depend on this output, so a new time makes them run again after each check. They must, because a run that failed may have
+  # removed members that are wanted again.
   printf '%(%s)T' -1
 }
 
@@ -87,8 +92,8 @@ read_cluster_id() {
   id=$(cluster_record clusterId)
 }
 
-# check_existing_etcd RECORD NAMES: ends the step if the user's etcd would lose its quorum without these leaving nodes. Their teardown ends
-# etcd members that are pods, and the machines may be deleted afterwards.
+# check_existing_etcd RECORD NAMES: ends the step if the user's etcd would lose its quorum without these leaving nodes. Members of that etcd
+# may run on the nodes. The teardown stops those that are pods, and the user may delete the machines afterwards.
 check_existing_etcd() {
   local leaving
   leaving=$(among member name "$2" <<<"$1")
@@ -97,7 +102,8 @@ check_existing_etcd() {
   require_existing_majority "$(pick member name <<<"$leaving" | paste -sd ' ')" "$(pick member address <<<"$leaving" | paste -sd ' ')" no
 }
 
-# refuse_changed_settings: compares SETTINGS with the record. Each line is `key=value`, and was fixed when the cluster was initialized.
+# refuse_changed_settings: ends the step if a setting has changed that is fixed at the cluster's creation. SETTINGS has the stack file's
+# values as lines `key=value`, and the cluster's record has the original values.
 refuse_changed_settings() {
   local recorded line key was moving='' changed=()
   recorded=$(cluster_record settings)
@@ -106,7 +112,7 @@ refuse_changed_settings() {
     was=$(sed -n "s|^$key=||p" <<<"$recorded")
     [[ $was == "${line#*=}" ]] || changed+=("$key is ${was:-unset} in the cluster, ${line#*=} in the stack file")
   done <<<"${SETTINGS%$'\n'}"
-  # These keys only exist with dual stack.
+  # The keys network.ipv6.* only exist with dual stack. The loop above misses their removal, because they are then not in SETTINGS.
   while IFS='=' read -r key was; do
     [[ $key != network.ipv6.* || $SETTINGS == *"$key="* ]] || changed+=("$key is $was in the cluster, unset in the stack file")
   done <<<"$recorded"
@@ -121,6 +127,7 @@ refuse_changed_ipv6() {
   local name address node
   local -A recorded_ipv6=()
   index_by_name recorded_ipv6 member ipv6 "$(among member name "$STAYING" <<<"$1")"
+  # The loop reads the wanted members that have an IPv6 address (`ipv6!=` means that this column is not empty).
   while read -r name address; do
     [[ ${recorded_ipv6[$name]:-$address} != "$address" ]] || continue
     node=$(kube get node "$name" --ignore-not-found -o name)
@@ -138,6 +145,8 @@ addresses_of_leaving() {
 check_stacked_etcd() {
   local leaving voters
   (($# > 0)) || return 0
+  # find_stacked_etcd chooses a healthy member for the requests that follow. leaving_ids prints the ids of the members at these addresses,
+  # except members with a name in STAYING.
   find_stacked_etcd
   leaving=$(leaving_ids "$STAYING" "$@")
   voters=$(etcd_members | among etcd id "$leaving" | pick etcd id learner=false)
@@ -151,14 +160,14 @@ remove_old_machine() {
   local name=$1 address role unconfirmed
   address=$(recorded_address "$name" "$2")
   role=$(pick member role name="$name" <<<"$2")
-  # An unconfirmed member is only known from a restored snapshot. If its machine was replaced after the snapshot was taken, the new machine
-  # renews the lease, so a running kubelet is no reason to refuse.
+  # An unconfirmed member is only known from a restored snapshot. Its machine may have been replaced after the snapshot was taken. It is
+  # then the new machine that renews the Node's lease, so a running kubelet is no reason to refuse.
   unconfirmed=$(unconfirmed_members)
   grep -qxF "$name" <<<"$unconfirmed" || refuse_running_machine "$name" "$2"
   note "$name was replaced: removing what the old machine left in the cluster"
   if [[ $role == control-plane && $ETCD_TOPOLOGY == stacked ]]; then
-    # After a restore, the only etcd member may be the new one at this address. So any member is asked first, and a member at another
-    # address is only needed if there is something to remove.
+    # The first call takes any healthy member, because after a restore the only member may be the new machine's, at this same address.
+    # If there is an old member to remove, the second call finds a healthy member at another address to remove it through.
     find_stacked_etcd
     if [[ -n $(leaving_ids "$STAYING" "$address") ]]; then
       find_stacked_etcd "$address"
@@ -187,8 +196,8 @@ remove_dead_members() {
   done < <(pick member 'name address' role=control-plane <<<"$1")
 }
 
-# refuse_running_machine NAME RECORD: ends the step if the old machine's kubelet still renews its lease. It does not wait for a lease that
-# ended long ago.
+# refuse_running_machine NAME RECORD: ends the step if the old machine's kubelet still renews its Node's lease. kubelet_runs has to wait for
+# a renewal, so it is skipped for a lease that ended long ago.
 refuse_running_machine() {
   local lease renewed duration
   lease=$(lease_of "$1")
@@ -220,14 +229,15 @@ snapshot_before_second_member() {
   snapshot_before "a second member joins"
 }
 
+# record_members RECORD: records the wanted members. The removed members stay in the record until they have left the cluster.
 record_members() {
   local members
   members=$(new_record "$1")
   [[ $members == "$1" ]] || write_cluster_record members "$members"
 }
 
-# confirm_members RECORD STACK-FILE-LINES: takes the members whose machines this step has compared off the list of unconfirmed members,
-# which are only known from a restored snapshot.
+# confirm_members RECORD STACK-FILE-LINES: updates the list of unconfirmed members, which are only known from a restored snapshot. A member
+# leaves the list once this step has seen its machine's identity. A host in maintenance has the identity `-`, and stays on the list.
 confirm_members() {
   local before left
   before=$(unconfirmed_members)

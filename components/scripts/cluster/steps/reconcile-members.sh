@@ -1,8 +1,14 @@
 # Gives the Nodes the labels and taints of the stack file, and drains and removes the nodes that have left it, with their stacked etcd
 # members. The step runs after the joins, on one control plane node, and prints warnings. Its parameters are these:
 # - NODES has a line `name uid labels taints` for each wanted node. A `-` means no labels, no taints, or as the uid that it has not joined.
-# - CONTROL_PLANES has lines `name scheduling`, and POOLS `name limit workers…`. NODES_IN_MAINTENANCE and LOST_HOSTS have names.
+# - CONTROL_PLANES has a line `name schedulable` or `name dedicated` for each control plane node.
+# - POOLS has a line `name limit workers…` for each pool of workers. The limit says how many of them may be drained at once.
+# - NODES_IN_MAINTENANCE names the nodes in maintenance, and LOST_HOSTS those that were given up with `gone: true`.
 # - ONLY_METADATA is set by `kubeadm-ha repair`, and keeps the step from removing nodes.
+#
+# `pick LAYOUT COLUMNS [CONDITION]` prints columns of such a list, where the column `line` is the whole line. `among LAYOUT COLUMN WORDS`
+# keeps the lines with one of the words, and `except` drops them. LAYOUT says which columns the list has (lib/records.sh): `node-metadata`
+# is for NODES, and `member` for the lines of the cluster's record (RECORD-LINES).
 # Uses cluster/cluster.sh (cluster_record, find_stacked_etcd, mark_node_dedicated, node_states, nodes_down, unconfirmed_members).
 # Uses cluster/cluster.sh (write_cluster_record), etcd/etcdctl.sh (remove_members_at), lib/commands.sh (repair_advice, run_logged).
 # Uses lib/lib.sh (as_number, die, note), lib/members.sh (removed_members), lib/records.sh (among, except, index_by_name, pick).
@@ -25,12 +31,14 @@ declare -gA ANNOTATIONS=()
 main() {
   local name labels taints
   local -A scheduling_of=()
-  # This selects the names of all Nodes.
+  # REGISTERED has the names of all Nodes in the cluster.
   REGISTERED=$(node_states | pick node-state name)
   refuse_missing_nodes
   read_annotations
+  # This fills scheduling_of from CONTROL_PLANES. Both the layout and the wanted column are called `scheduling`.
   index_by_name scheduling_of scheduling scheduling "$CONTROL_PLANES"
   while read -r name labels taints; do
+    # `#-` turns the `-` for "none" into an empty list.
     apply_metadata "$name" label "${labels#-}"
     apply_metadata "$name" taint "${taints#-}"
     [[ -z ${scheduling_of[$name]:-} ]] || set_scheduling "$name" "${scheduling_of[$name]}" "$labels"
@@ -40,13 +48,13 @@ main() {
   [[ -z $ONLY_METADATA ]] || return 0
   # Nodes are removed only now, when the others have the labels and taints with which they accept the drained pods.
   remove_unwanted_nodes
-  # CoreDNS is only placed when Cilium has started. If that fails, the verification says why.
+  # CoreDNS is only spread when Cilium's agents are ready, except on nodes that are down. If they are not, the smoke test reports why.
   if has_own_cilium; then wait_for_cilium nodes_down || true; fi
   spread_coredns
 }
 
 # has_abandoned_turn NODE: succeeds if an interrupted `pulumi up` has left the node cordoned, for a change that the stack file no longer
-# has. A node in maintenance does not count.
+# has. The annotation TURN records an open turn, and the command that began it. A node in maintenance does not count.
 has_abandoned_turn() {
   [[ ${ANNOTATIONS["$1 $TURN"]:-} == *'"by":"pulumi up"'* && " $NODES_IN_MAINTENANCE " != *" $1 "* ]]
 }
@@ -56,8 +64,8 @@ joined_nodes() {
   among node-metadata name "$REGISTERED" <<<"$NODES" | pick node-metadata line uid!=-
 }
 
-# refuse_missing_nodes: ends the step if a wanted node has no Node. Somebody has deleted the Node, or a run that failed has removed a node
-# that is in the stack file again. A node in maintenance joins again when its maintenance ends.
+# refuse_missing_nodes: ends the step if a wanted node has joined, but has no Node. Either somebody has deleted the Node, or a failed run has
+# removed it and the user has put its entry back. A node in maintenance passes, because it joins again when its maintenance ends.
 refuse_missing_nodes() {
   local missing
   mapfile -t missing < <(except node-metadata name "$REGISTERED $NODES_IN_MAINTENANCE" <<<"$NODES" | pick node-metadata name uid!=-)
@@ -95,7 +103,7 @@ remove_unwanted_nodes() {
   # FORCED_REMOVALS names the nodes whose applications and volumes cannot block their removal: lost hosts, and nodes of a restored snapshot,
   # which may have left long ago.
   FORCED_REMOVALS="$LOST_HOSTS $(unconfirmed_members | xargs)"
-  # The layout `host` also serves for a list that only has names.
+  # check_volumes takes the nodes that leave, and those of them that are lost already. The layout `host` also fits a list of names.
   check_volumes "$names" "$(among host name "$FORCED_REMOVALS" <<<"$names")"
   trap uncordon_leaving_nodes EXIT
   cordon_leaving "$(except host name "$FORCED_REMOVALS" <<<"$names" | among host name "$REGISTERED")"
@@ -110,6 +118,7 @@ cordon_leaving() {
   local name names
   [[ -n $1 ]] || return 0
   mapfile -t names <<<"$1"
+  # This waits until no application blocks the removal, and ends the step otherwise.
   await_clearance "$(describe_turn remove "${names[@]}")"
   for name in "${names[@]}"; do
     LEAVING[$name]=yes
@@ -169,8 +178,8 @@ remove_together() {
   [[ $failed == no ]] || exit 1
 }
 
-# empty_node NAME: drains the node. A node that is lost, or only known from a snapshot, may still run. Its pods are evicted as in an
-# emergency.
+# empty_node NAME: drains the node, in a turn of the kind `remove`. A node of FORCED_REMOVALS is drained too, because it may still run.
+# It gets the rule `emergency`, so that its applications cannot block the drain.
 empty_node() {
   local TURN_BEGUN
   # The function runs in a subshell, so these rules only apply to this node. begin_turn sets TURN_BEGUN.
@@ -184,6 +193,7 @@ remove_member() {
   local name=$1 recorded
   note "removing $name"
   if [[ $3 == control-plane && $ETCD_TOPOLOGY == stacked ]]; then
+    # This chooses a healthy member at another address, through which the leaving member is removed.
     find_stacked_etcd "$2"
     remove_members_at "$2" "$name" "$(pick node-metadata name <<<"$NODES")"
   fi
@@ -208,6 +218,8 @@ apply_metadata() {
 # read_annotations: fills ANNOTATIONS with one request.
 read_annotations() {
   local lines node key value
+  # The jq function `turn` (TURN_OF_NODE) gives the checked record of a Node's turn, which replaces the raw annotation. `as_line`
+  # (JQ_COLUMNS) keeps a value from beginning another line.
   lines=$(kube get nodes -o json | jq -r --arg turn "$TURN" "$JQ_COLUMNS $TURN_OF_NODE"'.items[]
     | "\(.metadata.name) \(.metadata.annotations + {($turn): turn} | to_entries[] | select(.key | startswith("kubeadm-ha/")) | "\(.key) \(.value | as_line)")"')
   while read -r node key value; do
@@ -215,8 +227,8 @@ read_annotations() {
   done <<<"$lines"
 }
 
-# still_needed NODE KIND < ARGUMENTS: prints kubectl's arguments without the removal of taints that are already gone, for which kubectl
-# would fail. For labels kubectl does not fail.
+# still_needed NODE label|taint < ARGUMENTS: filters the arguments for `kubectl taint`, which fails at the removal of a taint that is gone
+# already. Such removals are dropped. `kubectl label` does not mind them, so for labels all arguments pass.
 still_needed() {
   local present
   # This function runs in a pipeline, so `exec` only replaces that subshell.
@@ -226,8 +238,9 @@ still_needed() {
   awk 'NR == FNR { present[$0 "-"] = 1; next } !/-$/ || $0 in present' <(printf '%s\n' "$present") -
 }
 
-# set_scheduling NODE schedulable|dedicated LABELS: removes or sets kubeadm's taint and label of control plane nodes. The label stays if the
-# stack file has it in LABELS. An annotation records what was set last.
+# set_scheduling NODE schedulable|dedicated LABELS: removes or sets the taint and the label (EXCLUDING_LABEL) with which kubeadm keeps pods
+# and external load balancers off a control plane node. The label stays if the stack file has it in LABELS. An annotation records what was
+# set last. Without the annotation the node is dedicated, as kubeadm has left it.
 set_scheduling() {
   local name=$1 scheduling=$2 before present annotation=kubeadm-ha/control-plane
   before=${ANNOTATIONS["$name $annotation"]:-}
@@ -243,8 +256,8 @@ set_scheduling() {
 }
 
 # metadata_changes OLD NEW KIND: prints kubectl's arguments that lead from the old list to the new one: all of the new list, and `key-` for
-# what only the old list has. A label is identified by its key, and a taint (`key=value:effect`) by its key and effect. The old list is an
-# annotation, which a kubelet can write. So an entry that is no valid key is left out: kubectl might take it for an option.
+# what only the old list has. The old list comes from an annotation, which a kubelet can write. So an old entry that is no valid key is left
+# out, because kubectl might take it for an option.
 metadata_changes() {
   local entry key old
   local -A wanted=()
@@ -260,13 +273,14 @@ metadata_changes() {
   done
 }
 
+# key_of ENTRY label|taint: prints what identifies the entry: `key` for a label `key=value`, and `key:effect` for `key=value:effect`.
 key_of() {
   if [[ $2 == taint ]]; then printf '%s:%s' "${1%%[=:]*}" "${1##*:}"; else printf '%s' "${1%%=*}"; fi
 }
 
 # spread_coredns: replaces one of CoreDNS's pods if all are on one node. kubeadm's two replicas are scheduled while there is only one node,
-# and without that node the cluster would have no DNS. A single new pod avoids the other pod's node, but two new pods could share a node
-# again.
+# and without that node the cluster would have no DNS. Only one pod is deleted: its successor avoids the other pod's node, while two new
+# pods could share a node again. The DNS pods that run on every node have NODE_DNS_LABEL, and do not count.
 spread_coredns() {
   local nodes joined pod list=(kube -n kube-system get pods -l "k8s-app=kube-dns,!$NODE_DNS_LABEL")
   nodes=$("${list[@]}" -o 'jsonpath={range .items[*]}{.spec.nodeName}{"\n"}{end}' | sed '/^$/d')

@@ -26,10 +26,11 @@ main() {
     die "the Kubernetes API does not answer this stack's administrator: $(tail -n 1 "$LOG" | cut -c 1-300)" \
       "check the endpoint, and that the ClusterRoleBinding kubeadm:cluster-admins exists, then $RUN_AGAIN; the cluster was not changed"
   id=$(recorded_id)
-  # The cluster may have no record, ours, or ours with the id that kubeadm-ha 0.1.0 has given it (is_former_id).
+  # The takeover goes on if the cluster has no record, has our id, or has the id that kubeadm-ha 0.1.0 gave it (is_former_id).
   [[ -z $id || $id == "$CLUSTER_ID" ]] || is_former_id "$id" ||
     die "another stack of kubeadm-ha has this cluster (id $id); the cluster was not changed" \
       "go on with that stack, or run \`kubeadm-ha release\` there first"
+  # CREDENTIALS is the number `keys.credentials`. If the cluster has a higher number, it has revoked this stack's credentials.
   [[ -z $CREDENTIALS ]] || refuse_revoked_credentials "$CREDENTIALS"
   [[ $ETCD_TOPOLOGY != stacked ]] || snapshot_first "$id"
   # ETCD_ENDPOINTS is only given for an etcd that the user runs, and only with backups enabled. was_adopted succeeds if the step `prepare`
@@ -38,8 +39,8 @@ main() {
   record_adopted_cluster
 }
 
-# refuse_other_keys: ends the step unless the stack's keys are the cluster's. The updates copy the stack's keys over kubeadm's, so other
-# keys would break the cluster.
+# refuse_other_keys: ends the step unless the stack's keys are the cluster's. The step `update` later copies the stack's keys over
+# kubeadm's, so other keys would break the cluster.
 refuse_other_keys() {
   local ours used key
   # key_copies prints each key's path in our directory and in kubeadm's. Only the CAs' keys and the service accounts' key are compared.
@@ -52,12 +53,12 @@ refuse_other_keys() {
   done < <(key_copies)
 }
 
-# snapshot_first RECORDED-ID: takes a snapshot of the stacked etcd, unless backups are disabled. If the record has our id, the cluster was
-# already ours, and gets an ordinary snapshot, so that BEFORE_ADOPTION/etcd.db remains the copy from before its first adoption. Otherwise
-# snapshot_before_takeover also keeps the new snapshot as that file.
+# snapshot_first RECORDED-ID: takes a snapshot of the stacked etcd, unless backups are disabled. At a cluster's first adoption,
+# snapshot_before_takeover also keeps that snapshot as BEFORE_ADOPTION/etcd.db. A cluster that has our id already only gets an ordinary
+# snapshot, so that this file is not overwritten.
 snapshot_first() {
   serves "$ADDRESS" || die "the etcd member on this host does not serve; the cluster was not changed" "repair it, then $RUN_AGAIN"
-  # shellcheck disable=SC2034 # snapshot_before uses it
+  # shellcheck disable=SC2034 # snapshot_before takes the snapshot from the member at this address
   HEALTHY_MEMBER=$ADDRESS
   if [[ $1 == "$CLUSTER_ID" ]]; then snapshot_before "the first run"; else snapshot_before_takeover; fi
 }
