@@ -1,6 +1,6 @@
 # The cluster's lock, which admits one disruptive operation at a time (docs/develop/design.md#the-clusters-lock). The lock is the Lease
 # kube-system/kubeadm-ha. These functions also run on control plane nodes that no stack has prepared, so they use only kubectl and kubeadm's
-# own credential. That is also why they read JSON without jq. HOLDER is the text that identifies a caller in the Lease.
+# own credential. They read JSON without jq. HOLDER is the text that identifies a caller in the Lease.
 # Uses lib/lib.sh (as_number), lib/words.sh (last_words).
 
 LEASES=/apis/coordination.k8s.io/v1/namespaces/kube-system/leases

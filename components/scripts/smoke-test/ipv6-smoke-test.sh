@@ -39,7 +39,7 @@ check_dual_stack() {
 # check_ipv6_pods NAMES: checks that the test pods of these nodes have an IPv6 address, and pings them there.
 check_ipv6_pods() {
   local pods without
-  # `pods` gets a line `NODE ADDRESS` for each test pod, with `-` if the pod has no IPv6 address. PROBE_RUN is the label of this test's pods.
+  # `pods` gets a line `NODE ADDRESS` for each test pod, with `-` if the pod has no IPv6 address. PROBE_RUN labels this test's pods.
   pods=$(kube_at_tested_server -n kube-system get pods -l "run=$PROBE_RUN" -o json |
     jq -r '.items[] | "\(.spec.nodeName) \([.status.podIPs[]?.ip | select(contains(":"))][0] // "-")"') ||
     fail_check "not checked: the test pods' IPv6 addresses, because the API does not answer" "$RUN_AGAIN" || return 1

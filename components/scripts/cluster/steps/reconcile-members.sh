@@ -64,7 +64,7 @@ joined_nodes() {
   among node-metadata name "$REGISTERED" <<<"$NODES" | pick node-metadata line uid!=-
 }
 
-# refuse_missing_nodes: ends the step if a wanted node has joined, but has no Node. Either somebody has deleted the Node, or a failed run has
+# refuse_missing_nodes: ends the step if a wanted node has joined, but has no Node. Either somebody has deleted it, or a failed run has
 # removed it and the user has put its entry back. A node in maintenance passes, because it joins again when its maintenance ends.
 refuse_missing_nodes() {
   local missing
