@@ -55,11 +55,11 @@ export function validPartOf(input: unknown): Partial<Settings> {
       key === undefined ? withPlaceholders : { ...(section as object), [key]: withPlaceholders };
   }
   // The second pass parses each section alone, and keeps those that pass.
-  const valid = Object.entries(specSchema.shape).flatMap(([setting, schema]) => {
+  const validSections = Object.entries(specSchema.shape).flatMap(([setting, schema]) => {
     const parsed = schema.safeParse(values[setting]);
     return parsed.success ? [[setting, parsed.data] as const] : [];
   });
-  return { ...(Object.fromEntries(valid) as Partial<Settings>), hosts };
+  return { ...(Object.fromEntries(validSections) as Partial<Settings>), hosts };
 }
 
 /** Returns a section's list of hosts; `undefined` if it is missing, is no list, or is not allowed there. */

@@ -42,10 +42,11 @@ async function administratorFindings(cluster: FoundCluster): Promise<Finding[]> 
  */
 async function kubeletFindings(host: FoundHost): Promise<Finding[]> {
   const text = (await host.readFiles([kubeletConf])).get(kubeletConf) ?? "";
-  const [, data] = /^[ \t]*client-certificate-data: *["']?([\w+/=]+)/m.exec(text) ?? [];
+  const [, base64Certificate] =
+    /^[ \t]*client-certificate-data: *["']?([\w+/=]+)/m.exec(text) ?? [];
   // Without an embedded certificate, kubelet.conf names a file, and there is nothing to check.
-  if (data === undefined) return [];
-  const parsed = certificatesIn(Buffer.from(data, "base64").toString());
+  if (base64Certificate === undefined) return [];
+  const parsed = certificatesIn(Buffer.from(base64Certificate, "base64").toString());
   const [certificate] = "value" in parsed ? parsed.value : [];
   const hosts = [host.name];
   const fix = `let the kubelet use the certificate that it renews: \`ls ${rotatedCertificate} && sed -i -E 's#(client-(certificate|key))-data:.*#\\1: ${rotatedCertificate}#' ${kubeletConf} && systemctl restart kubelet\``;
@@ -53,8 +54,8 @@ async function kubeletFindings(host: FoundHost): Promise<Finding[]> {
   if (certificate === undefined) {
     return [note(`${problem}; its end could not be read`, fix, hosts)];
   }
-  const end = new Date(certificate.validTo);
-  const isSoon = end.getTime() - Date.now() < soonDays * 24 * 3600 * 1000;
-  const what = `${problem}, and the kubelet does not start after its end, ${end.toISOString().slice(0, 10)}`;
+  const expiry = new Date(certificate.validTo);
+  const isSoon = expiry.getTime() - Date.now() < soonDays * 24 * 3600 * 1000;
+  const what = `${problem}, and the kubelet does not start after its end, ${expiry.toISOString().slice(0, 10)}`;
   return [{ kind: isSoon ? "obstacle" : "note", hosts, what, fix }];
 }

@@ -30,22 +30,27 @@ export function createCommand(): Command {
 }
 
 async function run(
-  names: string[],
+  hostNames: string[],
   options: StackOptions & { readonly output?: string },
 ): Promise<void> {
   const stack = await readStack(options);
   const { settings } = stack;
-  const wanted =
-    names.length > 0
-      ? [...new Set(names)].map((name) => namedHost(settings, name))
+  const wantedHosts =
+    hostNames.length > 0
+      ? [...new Set(hostNames)].map((name) => namedHost(settings, name))
       : hostEntriesOf(settings.spec).filter(({ host }) => !host.maintenance);
   const time = new Date().toISOString().replace(/[-:]|\.\d+/g, "");
-  const name = `support-${settings.spec.name}-${time}`;
-  const file = options.output ?? `${name}.tar.gz`;
+  const archiveName = `support-${settings.spec.name}-${time}`;
+  const file = options.output ?? `${archiveName}.tar.gz`;
   if (existsSync(file)) throw new Failure(`${file} exists`, "choose another name");
   // A wrong directory is reported before the minutes that the collection may take.
   accessSync(path.dirname(file), constants.W_OK);
-  const { archive, missing } = await collect(stack, new StackHosts(stack), wanted, name);
+  const { archive, missing } = await collect(
+    stack,
+    new StackHosts(stack),
+    wantedHosts,
+    archiveName,
+  );
   archive.save(file);
   for (const item of missing) warn(`the archive lacks ${item}`);
   // The process exits at once, because a program that has passed its time limit may still be running.

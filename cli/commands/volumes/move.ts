@@ -113,8 +113,8 @@ async function awaitPods(
     const { problem, host, fix, code } = asFailure(error);
     // If no control plane node answers, the pods are not at fault, and nobody should be advised to give up the source.
     if (code === "no-host-left") throw error;
-    const waiver = `with --emergency, the move deletes the data on ${move.from} without waiting for the pods, and you can move the data again`;
-    throw new Failure(problem, { host, fix: `${fix}; ${waiver}` });
+    const emergencyAdvice = `with --emergency, the move deletes the data on ${move.from} without waiting for the pods, and you can move the data again`;
+    throw new Failure(problem, { host, fix: `${fix}; ${emergencyAdvice}` });
   }
 }
 

@@ -46,9 +46,9 @@ export function clusterIn(exported: string, wanted?: string): ClusterState | und
   refuseNewerState(all);
   const clusters = all.filter(({ type }) => type === clusterType);
   if (clusters.length === 0) return undefined;
-  const [root, ...more] =
+  const [root, ...otherMatches] =
     wanted === undefined ? clusters : clusters.filter(({ urn }) => nameIn(urn) === wanted);
-  if (root === undefined || more.length > 0) {
+  if (root === undefined || otherMatches.length > 0) {
     const problem = root === undefined ? `no cluster ${wanted ?? ""}` : "several clusters";
     const names = clusters.map(({ urn }) => nameIn(urn)).join(", ");
     throw new Failure(`the stack has ${problem}`, `choose one of ${names} with --cluster`);

@@ -38,20 +38,20 @@ export class Connections {
 
   /** Runs a script in bash, as the login user. */
   run(
-    access: SshRoute,
+    route: SshRoute,
     login: SshLogin,
     script: string,
     milliseconds = timeLimit,
   ): Promise<SshResult> {
-    const args = [...this.loginArguments(access, login), "bash -s"];
+    const args = [...this.loginArguments(route, login), "bash -s"];
     return runSsh(args, script, AbortSignal.timeout(milliseconds));
   }
 
   /** The arguments of `ssh` for a login, up to the command. */
-  loginArguments(access: SshRoute, login: SshLogin): string[] {
+  loginArguments(route: SshRoute, login: SshLogin): string[] {
     // Without a key file ssh would also try the default ones, which Pulumi does not.
-    const onlyAgent = access.keyFile === undefined ? ["-o", "IdentityFile=none"] : [];
-    return [...onlyAgent, ...this.arguments(access, login)];
+    const onlyAgent = route.keyFile === undefined ? ["-o", "IdentityFile=none"] : [];
+    return [...onlyAgent, ...this.arguments(route, login)];
   }
 
   /**
@@ -62,7 +62,7 @@ export class Connections {
    * @throws Failure if the server cannot be reached.
    */
   async scan(
-    access: SshRoute,
+    route: SshRoute,
     server: Omit<SshLogin, "hostKey">,
     algorithms: string,
   ): Promise<string | undefined> {
@@ -75,11 +75,11 @@ export class Connections {
       "PreferredAuthentications=none",
       "LogLevel=INFO",
     ].flatMap((option) => ["-o", option]);
-    const args = [...options, ...this.arguments(access, { ...server, hostKey: undefined }), "true"];
+    const args = [...options, ...this.arguments(route, { ...server, hostKey: undefined }), "true"];
     const { stderr } = await runSsh(args, "", AbortSignal.timeout(timeLimit));
     const [, key] = /^\S+ (\S+ \S+)$/m.exec(readLocalFile(file) ?? "") ?? [];
     if (key !== undefined || stderr.includes("no matching host key type")) return key;
-    throw cannotConnect(access, server, stderr);
+    throw cannotConnect(route, server, stderr);
   }
 
   private arguments({ keyFile, bastion }: SshRoute, login: SshLogin): string[] {

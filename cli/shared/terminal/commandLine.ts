@@ -19,13 +19,13 @@ export interface Help {
 /** Creates a command with its help. */
 export function documentedCommand(name: string, help: Help): Command {
   const { summary, description = summary, examples, exitStatus } = help;
-  const lines = examples.map(([line, what]) => `  # ${what}\n  kubeadm-ha ${line}`);
-  const exits =
+  const exampleLines = examples.map(([line, what]) => `  # ${what}\n  kubeadm-ha ${line}`);
+  const exitCodeText =
     exitStatus === undefined ? "" : `\n\n${new Layout().boxWrap(`Exit code: ${exitStatus}`, 80)}`;
   return new Command(name)
     .summary(summary)
     .description(description)
-    .addHelpText("after", `\nExamples:\n${lines.join("\n")}${exits}`);
+    .addHelpText("after", `\nExamples:\n${exampleLines.join("\n")}${exitCodeText}`);
 }
 
 /** Creates a command with its help, and with the options that choose a cluster. The command passes these options to `readStack`. */

@@ -26,10 +26,10 @@ export function virtualIpProblems({
   const virtualIp = managedLoadBalancerOf({ loadBalancer })?.virtualIp;
   if (virtualIp === undefined) return [];
   const path = "loadBalancer.virtualIp";
-  const owner = hosts.find(({ host }) => host.address === virtualIp)?.path;
-  const message = `${virtualIp} is already the address of ${owner ?? ""}; choose a free address`;
+  const ownerPath = hosts.find(({ host }) => host.address === virtualIp)?.path;
+  const message = `${virtualIp} is already the address of ${ownerPath ?? ""}; choose a free address`;
   return [
-    ...(owner === undefined ? [] : [{ path, message }]),
+    ...(ownerPath === undefined ? [] : [{ path, message }]),
     ...addressInSubnetProblems(network, path, virtualIp),
   ];
 }
@@ -68,9 +68,9 @@ export function loadBalancerPortProblems({
       ? problem("port", `nginx already uses port ${port} for its own health check`)
       : [];
   }
-  const metrics = loadBalancer.metrics.port;
-  if (metrics === port) return problem("metrics.port", `${port} is already loadBalancer.port`);
-  return used.includes(metrics) ? problem("metrics.port", takenMessage(metrics)) : [];
+  const metricsPort = loadBalancer.metrics.port;
+  if (metricsPort === port) return problem("metrics.port", `${port} is already loadBalancer.port`);
+  return used.includes(metricsPort) ? problem("metrics.port", takenMessage(metricsPort)) : [];
 }
 
 /** Checks that a load balancer that kubeadm-ha installs either has dedicated hosts or runs on the control plane nodes. */
@@ -143,15 +143,15 @@ export function endpointProblems({
     problems.push({ path: "endpoint", message });
   }
   const path = isExisting ? "loadBalancer.endpoint" : "endpoint";
-  const wanted = isExisting ? loadBalancer.endpoint : endpoint;
+  const chosenEndpoint = isExisting ? loadBalancer.endpoint : endpoint;
   const wrongHost = hosts.find(
     (entry) =>
       !servesEndpoint(entry, loadBalancer) &&
-      (entry.host.address === wanted || entry.host.name === wanted),
+      (entry.host.address === chosenEndpoint || entry.host.name === chosenEndpoint),
   )?.host;
   if (wrongHost !== undefined) {
-    const what = wanted === wrongHost.name ? "name" : "address";
-    const message = `${wanted ?? ""} is the ${what} of the host ${wrongHost.name}; the endpoint must point to the load balancer`;
+    const what = chosenEndpoint === wrongHost.name ? "name" : "address";
+    const message = `${chosenEndpoint ?? ""} is the ${what} of the host ${wrongHost.name}; the endpoint must point to the load balancer`;
     problems.push({ path, message });
   }
   return problems;

@@ -109,13 +109,13 @@ async function keyOnHosts(
     ...members.map(({ host, service }) => ({ host, path: pathIn(service, "trusted-ca-file") })),
     ...clients.map(({ host, authorities: { path } }) => ({ host, path })),
   ];
-  const read = await forAllHosts(places, ({ host, path }) => {
+  const filesPerPlace = await forAllHosts(places, ({ host, path }) => {
     const { dir, name } = posix.parse(path);
     // For ca.pem or ca-cert.pem, the stem is "ca", and the patterns find ca-key.pem and ca.key. The CA's file itself may have the key too.
     const stem = name.replace(/[-.](cert|crt)$/, "");
     return host.readFiles([path, `${dir}/${stem}*key*`, `${dir}/ca.key`]);
   });
-  const key = read
+  const key = filesPerPlace
     .flatMap((files) => [...files.values()])
     .map((text) => keyOf(authority, text))
     .find((match) => match !== undefined);

@@ -64,9 +64,10 @@ export function readKubelet(inventory: Inventory, cluster: FoundCluster): Progra
   };
   // In a stack file, the host's own address would keep the kubelet of any other machine from starting.
   const nodeAddress = { keys: ["address"], value: inventory.host.address };
-  const usual = [...leavesOf(kubeletConfiguration(kubeadmDefaults(cluster))), nodeAddress];
+  const defaultLeaves = [...leavesOf(kubeletConfiguration(kubeadmDefaults(cluster))), nodeAddress];
   const leaves = leavesOf(configuration).filter(
-    (leaf) => !isUnset(leaf) && !isAmong(leaf, usual) && !fixedKeys.some((key) => isAt(leaf, key)),
+    (leaf) =>
+      !isUnset(leaf) && !isAmong(leaf, defaultLeaves) && !fixedKeys.some((key) => isAt(leaf, key)),
   );
   const listensEverywhere = note(
     "the kubelet listens only on its Node's address, and will listen on all of the host's, as with kubeadm",
@@ -156,7 +157,7 @@ function obstacles(fileConfig: Tree, args: ReadonlyMap<string, string>): Finding
   const driver = args.get("cgroup-driver") ?? textAt(fileConfig, "cgroupDriver");
   const socket =
     args.get("container-runtime-endpoint") ?? textAt(fileConfig, "containerRuntimeEndpoint");
-  const pods = textAt(fileConfig, "staticPodPath");
+  const staticPodPath = textAt(fileConfig, "staticPodPath");
   const findings: Finding[] = [];
   if (driver !== "systemd") {
     findings.push(
@@ -179,11 +180,11 @@ function obstacles(fileConfig: Tree, args: ReadonlyMap<string, string>): Finding
       ),
     );
   }
-  if (!/^(\/etc\/kubernetes\/manifests\/?)?$/.test(pods)) {
+  if (!/^(\/etc\/kubernetes\/manifests\/?)?$/.test(staticPodPath)) {
     findings.push(
       obstacle(
-        `the kubelet's static pods are in ${pods}`,
-        `on the node, run \`cp -rT ${shellLine([pods])} /etc/kubernetes/manifests && sed -i 's|^staticPodPath:.*|staticPodPath: /etc/kubernetes/manifests|' ${shellLine([configFile])} && systemctl restart kubelet\``,
+        `the kubelet's static pods are in ${staticPodPath}`,
+        `on the node, run \`cp -rT ${shellLine([staticPodPath])} /etc/kubernetes/manifests && sed -i 's|^staticPodPath:.*|staticPodPath: /etc/kubernetes/manifests|' ${shellLine([configFile])} && systemctl restart kubelet\``,
       ),
     );
   }
