@@ -3,7 +3,7 @@
 import { controlPlanes, turnRules } from "./common";
 import { defineSteps, optional, required } from "./definition";
 
-/** What the step `volume-directories` does on a node. Its script explains each action. */
+/** What the step `volume-directories` does on a node. volume-directories.sh explains each action, and their order in a move. */
 export type DirectoryAction =
   | "look"
   | "measure"
@@ -21,23 +21,28 @@ export type DirectoryAction =
 
 /** The steps of `kubeadm-ha volumes`. */
 export const volumeSteps = defineSteps({
-  /** The part that talks to the Kubernetes API. Each action is a function `claims_ACTION` in the step's script. */
+  /** Works through the Kubernetes API, on PersistentVolumeClaims ("claims") and their pods. The script has a function `claims_ACTION`. */
   "volume-claims": {
     roles: controlPlanes,
+    // `isLong` allows an hour instead of 15 minutes. `disturbs` makes the command confirm first that it still holds the cluster's lock.
     isLong: true,
     disturbs: true,
     parameters: {
+      /** "judge" reports what a move would do to applications. "record" stores the move in a ConfigMap, and "forget" deletes that. */
       ACTION: required<
         "list" | "judge" | "record" | "stop" | "bind" | "restart" | "await" | "forget"
       >(),
       /** The action's argument in JSON. */
       REQUEST: required(),
+      /** How long the step may wait for pods. */
       DRAIN_SECONDS: required(),
+      // This adds RULES: the rules of `kubernetes.rollout`, such as which applications may be interrupted.
       ...turnRules,
     },
   },
-  /** The part that works on a node's directories. With `stream`, a volume's data can follow the script on standard input. */
+  /** Works on the volumes' directories on one node. */
   "volume-directories": {
+    // A `stream` program has only the scripts in `needs`, and a volume's data can follow it on standard input.
     program: "stream",
     needs: ["lib", "wait", "words", "lock", "flush", "local-volumes", "volume-archive"],
     disturbs: true,

@@ -1,5 +1,6 @@
 // Checks the user's configuration files for the API server, such as an audit policy, against config/facts/apiServerFiles.ts. An API server
 // that cannot parse one of its files does not start. No message here quotes a file's values, which may be secret.
+// A "fault" is the text that says what is wrong with a file. A `Problem` adds the path of the setting, for the user's report.
 import { YAMLException } from "js-yaml";
 import { minor as minorOf } from "semver";
 
@@ -27,12 +28,13 @@ interface ApiServer {
   readonly version: string;
   /** The arguments by name. If an argument is repeated, its last value counts. */
   readonly args: ReadonlyMap<string, string>;
-  /** The values of all arguments `feature-gates`. */
+  /** The values of all arguments `feature-gates`, joined with commas. */
   readonly gates: string;
 }
 
-/** What would keep the API server of a control plane node from starting with `kubernetes.files` and the secret `secretFiles`. */
+/** Lists the problems in the setting `kubernetes.files` and the secret `secretFiles` that would keep an API server from starting. */
 export function apiServerFileProblems(spec: Spec, secretFiles: ControlPlaneFiles): Problem[] {
+  // Each node is checked with the settings that it really gets: the shared ones, its own settings, and those of the `profile`.
   const problems = spec.controlPlanes.flatMap((node) =>
     problemsOnNode(withProfile(specWithOverrides(spec, node)), secretFiles),
   );
@@ -54,6 +56,7 @@ function problemsOnNode(spec: Spec, secretFiles: ControlPlaneFiles): Problem[] {
     // The API server reads some files only if a second argument is set too.
     const lacksSecondArgument = format.readWith !== undefined && !server.args.get(format.readWith);
     if (!file || lacksSecondArgument) continue;
+    // `excludes` matches the arguments that cannot be combined with this file.
     const conflictingArguments = [...server.args.keys()].filter((name) =>
       format.excludes?.test(name),
     );
@@ -67,9 +70,10 @@ function problemsOnNode(spec: Spec, secretFiles: ControlPlaneFiles): Problem[] {
     const name = Object.keys(providedFiles).find(
       (key) => file === `${controlPlaneFilesPath}/${key}`,
     );
+    // The argument may name a file that the stack does not provide, and whose text is therefore unknown.
     if (name === undefined) continue;
     const text = providedFiles[name];
-    // The text is unknown if the secret has not been decrypted.
+    // `sealedValue` stands in for a secret that has not been decrypted.
     if (text === undefined || text === sealedValue) continue;
     // The user can switch the check of a file off.
     if (allowUnknownKeys.includes(`kubernetes.files.${name}`)) continue;
@@ -84,7 +88,7 @@ function problemsOnNode(spec: Spec, secretFiles: ControlPlaneFiles): Problem[] {
   return problems;
 }
 
-/** Whether our descriptions cover this version. A later version may accept more, so only its files' syntax and `kind` are checked. */
+/** Whether facts/apiServerFiles.ts covers this version. A later version may accept more, so only the syntax and `kind` are checked then. */
 function hasKnownFormats(version: string): boolean {
   return minorOf(version) <= apiServerFilesKnownUpTo;
 }
@@ -99,15 +103,18 @@ function faultsIn(
   server: ApiServer,
   isSecret: boolean,
 ): string[] {
+  // A "strict" API server refuses unknown fields and repeated keys in this file. `strictFrom` is the first minor version that does.
   const isStrict = minorOf(server.version) >= (format.strictFrom ?? Infinity);
   let content: Tree;
   try {
-    // Only Kubernetes' strict decoder refuses a key that is there twice. js-yaml accepts such a key with `json: true`.
+    // js-yaml accepts a repeated key only with `json: true`.
     content = asTree(loadYamlDocuments(firstDocument(text), { schema, json: !isStrict })[0]);
   } catch (error) {
     if (!(error instanceof YAMLException)) throw error;
+    // js-yaml's types promise a `mark`, but not every error has one.
     const line = (error.mark as typeof error.mark | undefined)?.line;
     const place = line === undefined ? "" : ` in or before its line ${line + 1}`;
+    // `publicReason` gives the parser's reason without any text from the file.
     return [`it is not valid YAML${place}: ${publicReason(error)}`];
   }
   // A format without a `kind` only has to be YAML.
@@ -123,6 +130,7 @@ function faultsIn(
 
   const faults: string[] = [];
   const usableApiVersions = namesInVersion(format.apiVersions, server);
+  // Before the minor version `versionedFrom`, the API server ignores this file's apiVersion.
   const checksApiVersion = minorOf(server.version) >= (format.versionedFrom ?? 0);
   if (checksApiVersion && !usableApiVersions.some((name) => name === apiVersion)) {
     faults.push(
@@ -159,7 +167,10 @@ interface Field {
   readonly value: unknown;
 }
 
-/** The fields at all levels. Unknown fields are not entered, so a parent's path has only known names, and is safe to print. */
+/**
+ * Lists the fields at all levels. It only descends into known fields, so a parent's path has no text of the user's, and is safe to print.
+ * It does not descend into the field `format.opaque` either, below which any names are allowed.
+ */
 function fieldsIn(value: unknown, format: ApiServerFile, parent: string): Field[] {
   if (Array.isArray(value)) {
     return value.flatMap((item, i) => fieldsIn(item, format, `${parent}[${i}]`));
@@ -191,14 +202,17 @@ function unknownFieldFault(
     if (passesAsAlpha(field, firstMinor, server)) return undefined;
     return `Kubernetes has ${fieldPathOf(field)} only from 1.${firstMinor} on, and not in ${server.version}; remove that field`;
   }
-  // After a typo in a secret file, a key can be a part of the secret.
+  // A name is only printed if it cannot be a secret. After a typo in a secret file, a part of a secret may have become a key.
   const shownName = isSecret || !/^[A-Za-z]{1,50}$/.test(name) ? "" : ` ${name}`;
   const nearest = nearestKey(name, known);
   const advice = nearest ? `did you mean ${nearest}?` : "check its name and its indentation";
   return `it has an unknown field${shownName} ${parent === "" ? "at the top" : `in ${parent}`}; ${advice}`;
 }
 
-/** One minor version before its `firstMinor`, a field may be in alpha. It then passes if it is empty, or if its feature gate is on. */
+/**
+ * Whether the API server accepts a field although it is too new. One minor version before its `firstMinor`, a field may be in alpha. It is
+ * then accepted if its value is null, or if its feature gate is on.
+ */
 function passesAsAlpha({ name, value }: Field, firstMinor: number, server: ApiServer): boolean {
   const gate = alphaGates[name];
   if (gate === undefined || minorOf(server.version) !== firstMinor - 1) return false;
@@ -215,6 +229,7 @@ function valueFault(field: Field, format: ApiServerFile, { args }: ApiServer): s
   if (isUrl && typeof value === "string" && !isHttpsOrEmpty(value)) {
     return `${path} must begin with https://`;
   }
+  // `excludesWith` maps the path of a field to the argument that must not be set beside it.
   const conflictingArgument = new Map(Object.entries(format.excludesWith ?? {})).get(path);
   if (conflictingArgument === undefined || value === null || !args.has(conflictingArgument))
     return undefined;

@@ -14,7 +14,10 @@ import type { Settings } from "./rules/rule";
  */
 const placeholderHost = { name: "x", address: "192.0.2.1" };
 
-/** The lists of hosts in a stack file. A list without `key` is a setting itself (`workers`), and the others are nested (`etcd.hosts`). */
+/**
+ * Where a stack file has lists of hosts. `setting` is the top-level key. The list is either that setting itself (`workers`), or is below
+ * `key` in it (`etcd.hosts`). `entry` is the schema of one entry.
+ */
 const hostLists: readonly {
   readonly role: Role;
   readonly setting: keyof Settings;
@@ -32,9 +35,11 @@ const hostLists: readonly {
  * Returns the sections of a stack file that pass the schema, and leaves the others out. A list of hosts with an invalid entry counts as
  * valid: a placeholder takes the entry's place.
  *
- * The result also has `hosts`, which is not a setting. It lists the valid entries of all roles, each with its path, and no placeholders.
+ * The result also has `hosts`, which is not a setting. It lists the valid entries of all roles, each with its path, such as `workers[0]`.
+ * The placeholders are not in that list, so no rule reports their made-up name and address from there.
  */
 export function validPartOf(input: unknown): Partial<Settings> {
+  // `isTree` tests for a plain object. The copy keeps the placeholders out of the caller's input.
   const values = isTree(input) ? { ...input } : {};
   const hosts: HostEntry[] = [];
   // The first pass does two things with each list: it collects the valid entries in `hosts`, and puts placeholders into `values`.
@@ -73,7 +78,10 @@ function hostListIn(
   return Array.isArray(list) && !isUnknownKey(setting, key, section) ? list : undefined;
 }
 
-/** Whether the schema refuses this key in the section. For example, `loadBalancer` cannot have `hosts` with `kind: existing`. */
+/**
+ * Whether the schema refuses this key in the section `value`. For example, `loadBalancer` cannot have `hosts` with `kind: existing`. An
+ * issue with an empty path is about the section's own keys, and not about those of an object in it.
+ */
 function isUnknownKey(setting: keyof Settings, key: string, value: unknown): boolean {
   const schema = (specSchema.shape as Record<string, z.ZodType>)[setting];
   const issues = schema?.safeParse(value).error?.issues ?? [];

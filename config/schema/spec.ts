@@ -21,7 +21,8 @@ import { staticPods } from "./staticPods";
 import { dottedName, hostOrAddress } from "./values";
 
 /**
- * All settings of a stack file. The types, the validation and the reference documentation are all derived from this schema.
+ * All settings of a stack file; "spec" is the source's word for them. The types, the validation and the reference documentation are all
+ * derived from this schema. `describe` and `meta` give a setting's text and examples in that documentation.
  */
 export const specSchema = z.strictObject({
   name: dottedName
@@ -120,6 +121,7 @@ export const specSchema = z.strictObject({
     .meta({ examples: [[{ name: "cp1", address: "192.168.1.11" }]] }),
   workers: z
     .array(worker)
+    // `prefault` is zod's default for the input: unlike with `default`, the value is still parsed, which fills in nested defaults.
     .prefault([])
     .describe(
       "The workers. If you delete an entry, the node is drained and removed from the cluster, and its host is cleaned. To remove the last workers, write `workers: []`.",
@@ -201,7 +203,7 @@ export const specSchema = z.strictObject({
     ),
 });
 
-/** A stack file as the user writes it, without defaults. */
+/** The settings as the user writes them, before validation and without defaults. */
 export type SpecInput = z.input<typeof specSchema>;
 /** The validated settings with all defaults applied. */
 export type Spec = z.output<typeof specSchema>;
@@ -209,30 +211,30 @@ export type Spec = z.output<typeof specSchema>;
 export type NamedSpec = Spec & { readonly name: string };
 /** What the entries of all hosts have in common. */
 export type HostSpec = z.output<typeof host>;
-/** How other hosts know a host. */
+/** A host's name and address, which is all that other hosts need to know of it. */
 export type HostAddress = Pick<HostSpec, "name" | "address">;
-/** A control plane node or a worker. */
+/** The entry of a control plane node or a worker. */
 export type NodeSpec = z.output<typeof node>;
-/** A worker. In validated settings, it has the settings of its pool too. */
+/** The entry of a worker. After validation, it includes the settings of the worker's pool. */
 export type WorkerSpec = z.output<typeof worker>;
 /** A pool of workers. */
 export type PoolSpec = z.output<typeof pool>;
-/** A control plane node. */
+/** The entry of a control plane node. */
 export type ControlPlaneSpec = z.output<typeof controlPlane>;
-/** The pod network. */
+/** The settings of the pod network. */
 export type CniSpec = Spec["network"]["cni"];
 /** Where packages and images come from, if not from upstream. */
 export type MirrorSpec = Spec["mirror"];
-/** A load balancer that kubeadm-ha installs: `haproxy` or `nginx`. */
+/** The settings of a load balancer that kubeadm-ha installs: `haproxy` or `nginx`. Only these kinds have the key `hosts`. */
 export type ManagedLoadBalancerSpec = Extract<Spec["loadBalancer"], { readonly hosts: unknown }>;
-/** etcd on dedicated hosts. */
+/** The settings of an etcd that kubeadm-ha installs on dedicated hosts. */
 export type ExternalEtcdSpec = Extract<Spec["etcd"], { readonly topology: "external" }>;
-/** An etcd that the user runs. */
+/** The settings of an etcd that the user runs, outside of the stack. */
 export type ExistingEtcdSpec = Extract<Spec["etcd"], { readonly topology: "existing" }>;
 /** Whether etcd runs on the control plane nodes, on dedicated hosts, or outside of the stack. */
 export type EtcdTopology = Spec["etcd"]["topology"];
 
-/** The settings in a node's entry that override the settings which all nodes share. */
+/** A node's "own settings": those in its entry, or in its pool, that override the settings which all nodes share. */
 export type OwnSettings = Pick<
   ControlPlaneSpec,
   "kubelet" | "kubeletArguments" | "containerdSettings" | "cluster" | "patches"

@@ -1,5 +1,5 @@
 // Two checks of `kubeadm-ha adopt`: the API must accept the stack's administrator, and each kubelet must still have a valid certificate
-// when the adoption restarts it.
+// when the takeover restarts it. The checks return "findings" for the report: an obstacle stops the adoption, and a note only informs.
 import { certificatesIn } from "../../../config/sources/pem";
 import type { Describer, Finding } from "./description";
 import { note, obstacle, unchecked } from "./findings";
@@ -8,10 +8,10 @@ import { kubeletConf } from "./wayToApi";
 
 const adminsGroup = "kubeadm:cluster-admins";
 const rotatedCertificate = "/var/lib/kubelet/pki/kubelet-client-current.pem";
-/** A certificate that ends within so many days is an obstacle. A later end is only a note. */
+/** A certificate that expires within this many days is an obstacle. One that expires later only gets a note. */
 const soonDays = 30;
 
-/** Runs both checks. The result has only findings, and no settings. */
+/** Runs both checks. A `Describer` can also return settings for the stack file, but these checks have none. */
 export const describeCredentials: Describer = async (cluster) => {
   const nodes = [...cluster.controlPlanes, ...cluster.workers];
   const findings = await Promise.all([
@@ -21,6 +21,7 @@ export const describeCredentials: Describer = async (cluster) => {
   return { settings: {}, findings: findings.flat() };
 };
 
+/** Checks that the administrators' group is bound to a role. kubeadm gives the ClusterRoleBinding the same name as the group. */
 async function administratorFindings(cluster: FoundCluster): Promise<Finding[]> {
   const path = `/apis/rbac.authorization.k8s.io/v1/clusterrolebindings/${adminsGroup}`;
   try {
@@ -37,8 +38,8 @@ async function administratorFindings(cluster: FoundCluster): Promise<Finding[]> 
 }
 
 /**
- * Before Kubernetes 1.17, `kubeadm init` embedded a certificate in kubelet.conf. A running kubelet uses its rotated certificate instead,
- * but it does not start again once the embedded one has expired.
+ * Reports a client certificate that is embedded in kubelet.conf, as `kubeadm init` wrote it before Kubernetes 1.17. Nothing renews that
+ * certificate. A running kubelet uses its rotated certificate instead, but cannot start again once the embedded one has expired.
  */
 async function kubeletFindings(host: FoundHost): Promise<Finding[]> {
   const text = (await host.readFiles([kubeletConf])).get(kubeletConf) ?? "";

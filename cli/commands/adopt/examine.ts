@@ -13,23 +13,27 @@ import type { Logins } from "./logins";
 import { readCluster, type View } from "./readCluster";
 import { stackFileText } from "./stackFileText";
 
-/** What the examination of a cluster depends on, besides its logins. */
+/** The inputs of {@link examine}, besides the logins. */
 export interface Examiner {
+  /** Opens the SSH connections to the hosts. */
   readonly connections: Connections;
+  /** The settings that the user has chosen with `--settings` and `--set`. */
   readonly overrides: Overrides;
+  /** The stack that the adoption will create. */
   readonly stack: Pick<NewStack, "fileName" | "name">;
   /** The option `--etcd-ca-key`. */
   readonly etcdCaKey?: string | undefined;
-  /** Lets the checks see the hosts differently, as they will be after a conversion. By default they see the hosts as they are. */
+  /** Lets `convert` show the hosts to the checks as they will be after the conversion. By default the checks see them as they are. */
   readonly view?: View;
 }
 
 /** What `kubeadm-ha adopt` finds out about a cluster. */
 export interface Examination {
+  /** The entries of the report. A finding of the kind "obstacle" prevents the adoption. */
   readonly findings: readonly Finding[];
   /** Whether all checks could run. */
   readonly isChecked: boolean;
-  /** Missing if the obstacles prevent a closer look. `text` is the stack file without its secrets. */
+  /** The cluster, the settings that describe it, and the stack file's text without secrets. Missing if obstacles have ended the reading. */
   readonly found?: {
     readonly cluster: FoundCluster;
     readonly description: WholeDescription;
@@ -42,8 +46,10 @@ export async function examine(
   logins: Logins,
   { connections, overrides, stack, etcdCaKey, view }: Examiner,
 ): Promise<Examination> {
+  // `isDescribable` says whether a stack file can express the cluster's endpoint and its nodes.
   const { cluster, isDescribable, findings: nodeFindings } = await readCluster(logins, view);
   const obstacles = nodeFindings.filter(({ kind }) => kind === "obstacle");
+  // `merged` joins the findings that differ only in their hosts.
   if (cluster === undefined) return { findings: merged(obstacles), isChecked: false };
   const description = await describeCluster(cluster, overrides, etcdCaKey);
   const text = stackFileText(description, logins, overrides);
@@ -56,7 +62,7 @@ export async function examine(
     ...(isChecked
       ? await checkPlannedStackFile(file, cluster, description, [logins.access, connections])
       : []),
-    // After an obstacle, a name in --ssh may be unused only because we have not logged in to its host.
+    // A name in --ssh that has matched no host is a mistake. But an obstacle may have kept us from that host, so the name is spared then.
     ...(obstacles.length === 0 && isChecked ? logins.unusedNames.map(unknownName) : []),
   ]);
   return { findings, isChecked, found: { cluster, description, text } };

@@ -1,4 +1,5 @@
-// `kubeadm-ha bundle check`: compares the files of a bundle with its manifest.json, and that manifest with what the stack file needs.
+// `kubeadm-ha bundle check`. A bundle is a directory with the packages, images and charts for a site without internet access, and its
+// manifest.json lists them. The command compares the files with that manifest, and the manifest with what the stack file needs.
 import { gt } from "semver";
 
 import { kubernetesPackages } from "../../../components/render/hosts/packages";
@@ -12,7 +13,13 @@ import { bundleNeedsOf } from "./needs";
 import { platform } from "./pulumiMachine";
 import { readBundleSettings, type BundleSettings, type SourceOptions } from "./source";
 
-/** Prints each damaged or missing piece. @returns whether the bundle is whole and has all that the stack needs. @throws Failure */
+/**
+ * Prints each damaged or missing piece of a bundle.
+ *
+ * @param options say where the settings are: in a stack of this project, or in the file of `--settings`.
+ * @returns whether the bundle is undamaged and has all that the settings need.
+ * @throws Failure
+ */
 export async function checkBundle(directory: string, options: SourceOptions): Promise<boolean> {
   const manifest = readManifest(directory);
   const damage = await withProgress("checking the files", damageIn(directory, manifest));
@@ -33,6 +40,7 @@ export async function checkBundle(directory: string, options: SourceOptions): Pr
     print("Not checked: whether it fits a stack. Run this in a project, or with --settings.");
     return damage.size === 0;
   }
+  // A damaged chart cannot be rendered, so it counts as missing.
   const charts = manifest.charts.filter(({ file }) => !damage.has(file));
   // `lackingIn` renders the charts to find their images. Without internet access, the charts must be in this machine's cache for that.
   cacheCharts(directory, charts);
@@ -46,19 +54,21 @@ export async function checkBundle(directory: string, options: SourceOptions): Pr
   return damage.size === 0 && lacking.length === 0;
 }
 
-/** What the manifest lacks for the settings, both at their version of Kubernetes and at the bundle's later versions. */
+/** Lists what the settings need and the manifest lacks. The bundle's later versions of Kubernetes are checked too, for an upgrade. */
 function lackingIn(manifest: Manifest, source: BundleSettings): string[] {
   const { version } = source.spec.kubernetes;
   const versions = [version, ...manifest.kubernetes.filter((bundled) => gt(bundled, version))];
   const lackingCharts = chartsToBundle(source.spec).filter(
     ({ digest }) => !manifest.charts.some((bundled) => bundled.digest === digest),
   );
+  // Rendering finds the charts' images. If one chart is missing, no chart is rendered.
   const canRenderCharts = lackingCharts.length === 0;
   const needs = bundleNeedsOf(source, versions, manifest.architectures, canRenderCharts);
   const bundledVersionsOf = (name: string): string[] =>
     manifest.apt.packages
       .filter((bundled) => bundled.name === name)
       .map((bundled) => bundled.version);
+  // These packages must be there in an exact release. `needs.kubelets` has the older releases at which worker pools keep their kubelets.
   const pinnedPackages = [
     ...versions.flatMap((release) => kubernetesPackages.map((name) => ({ name, release }))),
     ...needs.kubelets.map((release) => ({ name: "kubelet", release })),

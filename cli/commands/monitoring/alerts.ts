@@ -1,4 +1,5 @@
-// Assembles the alerts that `kubeadm-ha monitoring` writes for Prometheus. An alert is named after the problem in `kubeadm-ha status`.
+// Assembles the alerts that `kubeadm-ha monitoring` writes for Prometheus. An alert has the name under which `kubeadm-ha status` reports
+// the same problem. Each name has a runbook, a section of docs/runbooks.md that says what to do.
 import type { NamedSpec } from "../../../config/schema/spec";
 import {
   clusterProblems,
@@ -22,8 +23,9 @@ export interface Alert {
 /**
  * Returns the alerts of a cluster, in the order of the runbooks.
  *
- * @param source with `hosts`, only the alerts that kube-prometheus-stack lacks, which need no scrape jobs but those of `hostJobs`.
- * @param runbooks the address of the page with the runbooks.
+ * @param source `all` gives every alert. `hosts` is for users of the chart kube-prometheus-stack, and gives only the alerts that this
+ *   chart lacks.
+ * @param runbooks the URL of the page with the runbooks.
  */
 export function alertsOf(
   spec: NamedSpec,
@@ -33,10 +35,13 @@ export function alertsOf(
     ...hostRules(spec),
     ...(source === "all" && { ...componentRules(spec), ...nodeAndPodRules(spec) }),
   };
+  // Both tables map a problem's name to its description. `lastingProblems` only show over time, so `status` cannot report them.
   const meanings: Readonly<Record<AlertName, string>> = { ...clusterProblems, ...lastingProblems };
   return (Object.keys(meanings) as AlertName[]).flatMap((name) => {
     const rule = rules[name];
+    // A problem has no rule if it does not apply to this cluster or to this `source`.
     if (rule === undefined) return [];
+    // `condition` has Prometheus' fields `expr` and `for`.
     const { severity, summary, ...condition } = rule;
     return {
       alert: name,

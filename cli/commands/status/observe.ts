@@ -1,5 +1,6 @@
-// Collects the facts for `kubeadm-ha status`, by running the step `observe` on the hosts. The first look has short time limits. If its
-// result is in doubt (secondLook.ts), some hosts get a second look with longer limits.
+// Collects the facts for `kubeadm-ha status`, by running the step `observe` on the hosts. One round of asking the hosts is a "look". The
+// first look has short time limits. If its result is in doubt (secondLook.ts), some hosts get a second look with longer limits.
+// The step's parameter PARTS says what a host examines, such as "etcd". Each fact that a host finds out is a "reading".
 import { gt, minor } from "semver";
 
 import { haproxyBackend } from "../../../components/render/loadBalancer/haproxy";
@@ -24,9 +25,9 @@ import type { NetworkDaemon } from "./networkDaemons";
 import { partFactsIn } from "./partAnswer";
 
 /**
- * The time limits of the first look, in seconds. As soon as one host has answered, the others get that host's time plus a grace period:
- * as long again, but at least `minGrace`. That makes 5 s after an answer in 1 s, and 12 s after an answer in 6 s. So a silent host delays
- * the status only a little, and slow connections to all hosts are no problem.
+ * The time limits of the first look, in seconds. At first, each host has `untilAnyAnswer`. Once one host has answered, the others get the
+ * time that this host took, plus a grace period. The grace period is that time again, but at least `minGrace`. An answer after 1 s thus
+ * sets the limit to 5 s, and an answer after 6 s sets it to 12 s. A silent host then costs little time, and a slow network still works.
  */
 const firstLookLimits = { untilAnyAnswer: 10, minGrace: 4 };
 
@@ -36,8 +37,9 @@ const secondLookLimits = { reading: 6, host: 20, silentHost: 6 };
 /**
  * Takes the first look: asks all hosts except the workers.
  *
- * @param ownNetwork the DaemonSets of a pod network that the user has brought.
- * @param withWaiting lets hosts also report pending updates and reboots if they know them at once, which spares a second login.
+ * @param ownNetwork the DaemonSets of the pod network, if the user has brought a network of their own.
+ * @param withWaiting adds the part "waiting": the updates and reboots that a host waits for. A host only reports them if it knows them at
+ *   once. That spares a second login.
  */
 export async function observe(
   spec: Spec,
@@ -45,13 +47,14 @@ export async function observe(
   ownNetwork: readonly NetworkDaemon[] = [],
   withWaiting = false,
 ): Promise<Answers> {
-  // Each host that still has the initial limit leaves a function here, which replaces that limit.
+  // Each host that is asked adds a function that replaces its time limit. An answer calls and removes all functions in this list.
   const limitSetters: ((milliseconds: number) => void)[] = [];
   const answers = await inPool(
     valuesByHost(spec, ownNetwork, withWaiting),
     async ([name, values]) => {
       const timeLimit = new AbortController();
       const askedAt = Date.now();
+      // Both the first limit and its replacement count from `askedAt`.
       const abortAfter = (milliseconds: number): NodeJS.Timeout =>
         setTimeout(
           () => timeLimit.abort(),
@@ -92,7 +95,11 @@ export async function observeAgain(
   return combinedAnswers(first, new Map(second));
 }
 
-/** Asks a host about a single part. A host that fails, or exceeds the time limit, has no facts. */
+/**
+ * Asks a host about a single part. A host that fails, or exceeds the time limit, has no facts.
+ *
+ * @param VOLUMES_DIRECTORY the directory of the local volumes, for the part "volumes". It is spelled like the step's parameter.
+ */
 export async function observePart(
   hosts: Pick<StackHosts, "run">,
   { name, address }: HostAddress,
@@ -103,12 +110,13 @@ export async function observePart(
   // The step requires these parameters, but a single part does not use them.
   const unused = { BACKEND: "", VIRTUAL_IP: "", NODE_NAMES: "", NETWORK_PODS: "" };
   const values = { ADDRESS: address, PARTS: part, VOLUMES_DIRECTORY, ...unused };
-  // Workers are trusted less, so `partFactsIn` validates every field. No worker is asked for the part "etcd".
+  // A worker may print anything, so `partFactsIn` validates every field. The part "etcd" never comes from a worker, and needs no such care.
   const read = part === "etcd" ? factsIn : partFactsIn;
   const answer = await askHost(hosts, name, values, AbortSignal.timeout(milliseconds), read);
   return answer instanceof Failure ? {} : answer;
 }
 
+/** Runs the step on one host, and parses its output with `read`. It adds `clockOffset`: how many ms the host's clock is ahead of ours. */
 async function askHost(
   hosts: Pick<StackHosts, "run">,
   name: string,
@@ -119,7 +127,7 @@ async function askHost(
   const asked = Date.now();
   const answer = await hosts.run(name, "observe", values, timeLimit).then(read, asFailure);
   if (answer instanceof Failure || answer.time === undefined) return answer;
-  // The host has read its clock at some moment between the question and the answer, and has cut off the fraction of the second.
+  // The offset is only known as a range. The host has read its clock between our question and its answer, and only in whole seconds.
   const time = answer.time * 1000;
   return { ...answer, clockOffset: { least: time - Date.now(), most: time + 1000 - asked } };
 }
@@ -138,8 +146,9 @@ function valuesByHost(
   if (portEntriesOf(spec).length > 0) add("forwarded-ports", loadBalancerHostsOf(spec));
   add("control-plane", spec.controlPlanes);
   add("etcd", etcdMembersOf(spec));
-  // Despite its name, this part is for an external etcd too. It tells whether an API server lacks nothing but etcd.
+  // The part "existing-etcd" tells whether an API server lacks nothing but etcd. Despite its name, it is for an external etcd too.
   if (spec.etcd.topology !== "stacked") add("existing-etcd", spec.controlPlanes);
+  // `keys.replace` is set while the cluster's keys are being rotated.
   if (spec.keys?.replace !== undefined) add("key-replacement", spec.controlPlanes);
   if (withWaiting) add("waiting", [...parts.keys()]);
   const nodes = nodesOf(spec).flatMap(({ name, maintenance }) => (maintenance ? [] : [name]));
@@ -164,7 +173,7 @@ function valuesByHost(
     ]);
 }
 
-/** Returns a newer patch release of the cluster's version, if any. A site with a package mirror may be offline, so nobody is asked then. */
+/** Returns a newer patch release of the cluster's version, if any. A site with a package mirror may be offline, so it gets no lookup. */
 export async function newerPatchOf({ kubernetes, mirror }: Spec): Promise<string | undefined> {
   const { version } = kubernetes;
   if (mirror.apt !== undefined) return undefined;
@@ -176,7 +185,7 @@ export async function newerPatchOf({ kubernetes, mirror }: Spec): Promise<string
 function combinedAnswers(first: Answers, second: Answers): Answers {
   const roles = [...second.keys()].flatMap((name) => factsOf(second, name).etcd?.role ?? []);
   const hasLostLeader = roles.length > 0 && roles.every((role) => role === "leaderless");
-  // If etcd has no leader now, the second answers replace the first ones.
+  // If etcd has lost its leader, the first look's readings are out of date. So each second answer replaces the first one as a whole.
   if (hasLostLeader) return new Map([...first, ...second]);
   return new Map(
     [...first].map(([name, before]) => {
@@ -196,7 +205,8 @@ function combinedFacts(before: HostFacts, after: HostFacts): HostFacts {
   return {
     ...before,
     ...Object.fromEntries(timelyReadings),
-    // A host does not mention a server that is back or a guard that runs again, so only the second answer counts here.
+    // `takenOut` lists the servers that a guard has taken out. A host omits these two lists if they are empty, so a missing list in the
+    // second answer must clear the list of the first.
     takenOut: after.takenOut ?? [],
     stoppedGuards: after.stoppedGuards ?? [],
     // A reading only stays slow if the first look has not read it either.

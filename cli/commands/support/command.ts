@@ -13,7 +13,7 @@ import { stackCommand } from "../../shared/terminal/commandLine";
 import { warn } from "../../shared/terminal/print";
 import { collect } from "./collect";
 
-/** `kubeadm-ha support`. */
+/** Defines the command, with its help and its options. */
 export function createCommand(): Command {
   return stackCommand("support", {
     summary: "collect logs and facts in one archive, without secrets",
@@ -39,11 +39,12 @@ async function run(
     hostNames.length > 0
       ? [...new Set(hostNames)].map((name) => namedHost(settings, name))
       : hostEntriesOf(settings.spec).filter(({ host }) => !host.maintenance);
+  // The time looks like 20270301T120000Z.
   const time = new Date().toISOString().replace(/[-:]|\.\d+/g, "");
   const archiveName = `support-${settings.spec.name}-${time}`;
   const file = options.output ?? `${archiveName}.tar.gz`;
   if (existsSync(file)) throw new Failure(`${file} exists`, "choose another name");
-  // A wrong directory is reported before the minutes that the collection may take.
+  // This throws if the directory is missing or not writable. The user should learn that now, and not after minutes of collecting.
   accessSync(path.dirname(file), constants.W_OK);
   const { archive, missing } = await collect(
     stack,
@@ -53,7 +54,7 @@ async function run(
   );
   archive.save(file);
   for (const item of missing) warn(`the archive lacks ${item}`);
-  // The process exits at once, because a program that has passed its time limit may still be running.
+  // A program that `collect` has given up on may still run, and would keep this process alive. So it exits once the line is written.
   process.stdout.write(`wrote ${file}; look through it before you pass it on\n`, () =>
     process.exit(0),
   );

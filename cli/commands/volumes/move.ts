@@ -1,6 +1,9 @@
 // Moves local volumes to another node for `kubeadm-ha volumes`: stop the pods, copy and verify the data, bind the claims to the copy, start
 // the pods, and only then delete the source. At each moment, pods can mount a volume on at most one node, and that node has the newest
 // data (docs/develop/design.md#moving-a-volume).
+//
+// A "claim" here is a PersistentVolumeClaim. The `site` has the tools: `site.claims` acts through the Kubernetes API, and
+// `site.directories` renames, copies and deletes directories on the nodes (the step volume-directories explains its actions).
 import { formatList } from "../../../components/plan/words";
 import { asFailure, Failure } from "../../../config/common/failure";
 import { print } from "../../shared/terminal/print";
@@ -11,19 +14,24 @@ import { claimsOf, type Move } from "./claims";
 import type { MovePlan } from "./plan";
 import type { VolumeSite } from "./site";
 
-/** The most bytes that an archive adds for each file, unless the file's name or attributes are very long. */
+/** The data travel as an archive. It adds at most this many bytes for each file, unless the file's name or attributes are very long. */
 const headerBytes = 4096;
 
-/** Does what is left of a move. If the copy fails, the move is called off. @throws Failure with the cause, and with how to go on. */
+/**
+ * Carries out a move, or the rest of an interrupted move. If the copy fails, the move is called off: the pods go back to the source.
+ *
+ * @throws Failure with the cause, and with how to go on.
+ */
 export async function carryOutMove(site: VolumeSite, plan: MovePlan): Promise<void> {
   const { claims, directories } = site;
   const { move } = plan;
+  // The commands in messages name the move by its first claim.
   const [claim = ""] = claimsOf(move.volumes);
   const say = (text: string): void => print(`${formatList(claimsOf(move.volumes))}: ${text}`);
   const begin = performance.now();
   // The cluster keeps a record of the move until it ends, so that the same command can continue it after an interruption.
   if (!plan.isRecorded) {
-    // A verified copy from an earlier move must go first. After the recording, it would pass for the copy of this move.
+    // An earlier move may have left a verified copy on the target. Once this move is recorded, that stale copy would pass for its own.
     if (plan.toCopy.length > 0)
       await directories.change("drop-copy", { ...move, volumes: plan.toCopy });
     await claims.record(move);
@@ -37,6 +45,7 @@ export async function carryOutMove(site: VolumeSite, plan: MovePlan): Promise<vo
   const finishCommand = site.command("move", claim, "--to", move.to);
   try {
     say(`binding to ${move.to}`);
+    // "to" selects the side of the move: the node `move.to`, and not `move.from`.
     await claims.bind(move, "to");
     // This gives the copy the volume's real name, so that pods can mount it.
     await directories.change("activate", move);
@@ -44,10 +53,12 @@ export async function carryOutMove(site: VolumeSite, plan: MovePlan): Promise<vo
     await claims.restart(move, "to");
     await awaitPods(site, plan);
     const seconds = Math.round((performance.now() - begin) / 1000);
+    // The source may have left the stack file, and such a machine is never contacted.
     if (site.hasNode(move.from)) {
       say(`deleting the data on ${move.from}`);
       await directories.change("drop-source", move);
     }
+    // This deletes the cluster's record of the move.
     await claims.forget(move);
     // The downtime is only known if this very call has stopped running pods.
     const knowsDowntime = !plan.isRecorded && plan.toCopy.length > 0 && move.running > 0;
@@ -74,7 +85,8 @@ async function copyData(
   await directories.change("put-aside", copying);
   await claims.stop(move);
   say(`copying ${sizeText(bytes)} to ${move.to}`);
-  // The source may send more than it has announced. The 64 further headers are a margin.
+  // The source may send more than the measured `bytes`, so the stream is limited to the target's free space (`room`) plus the archive's
+  // headers. The 64 further headers are a margin.
   const maxArchiveBytes = room + (files + 64) * headerBytes;
   let sent = 0;
   const countBytes = (chunkBytes: number): void => {
@@ -90,18 +102,21 @@ async function copyData(
     await withProgress(progress, directories.copy(move, volume, countBytes));
   say(`flushing the copy to its disk, and comparing both sides`);
   for (const volume of toCopy) await withProgress("comparing", directories.verify(move, volume));
-  // These two renames mark the copy as verified, and then the source as sent.
+  // Both actions rename a directory. "approve" marks the target's copy as verified, and "hand-over" marks the source's data as sent.
   await directories.change("approve", copying);
   await directories.change("hand-over", copying);
 }
 
-/** Waits until as many pods run and are Ready as before, but for no more pods than exist: the user may have scaled down meanwhile. */
+/**
+ * Waits until as many pods run, and are Ready, as before the move. The user may have scaled down meanwhile, so both numbers are limited to
+ * the pods that exist now. With `--emergency`, nothing is awaited.
+ */
 async function awaitPods(
   { claims, rules }: VolumeSite,
   { move, pods: podCount }: MovePlan,
 ): Promise<void> {
   if (rules.emergency) return;
-  // The applications that the user lets be interrupted (`mayInterrupt`) need not become Ready.
+  // `move.ready` names the application of each pod that was Ready. Those in the setting `mayInterrupt` need not become Ready again.
   const ready = move.ready.filter((application) => !rules.mayInterrupt?.includes(application));
   try {
     await claims.awaitPods(
@@ -111,7 +126,7 @@ async function awaitPods(
     );
   } catch (error) {
     const { problem, host, fix, code } = asFailure(error);
-    // If no control plane node answers, the pods are not at fault, and nobody should be advised to give up the source.
+    // This code means that no control plane node answers. The pods are not at fault then, so the advice to delete the source is wrong.
     if (code === "no-host-left") throw error;
     const emergencyAdvice = `with --emergency, the move deletes the data on ${move.from} without waiting for the pods, and you can move the data again`;
     throw new Failure(problem, { host, fix: `${fix}; ${emergencyAdvice}` });

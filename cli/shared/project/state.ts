@@ -17,7 +17,7 @@ export interface StateResource {
 
 /** What Pulumi's state has of one cluster. */
 export interface ClusterState {
-  /** The name of the cluster's component. The names of all its resources begin with this name. */
+  /** The name of the cluster's Pulumi component, such as `cluster`. The names of all its resources begin with this name. */
   readonly component: string;
   readonly resources: readonly StateResource[];
 }
@@ -67,20 +67,21 @@ export function clusterIn(exported: string, wanted?: string): ClusterState | und
   return { component: nameIn(root.urn), resources };
 }
 
-/** @throws Failure if a later release has written these resources of a state. */
+/** @throws Failure if a later release of kubeadm-ha has written these resources, in a format that this release cannot read. */
 export function refuseNewerState(resources: readonly StoredResource[]): void {
   const refusal = newerStateRefusal(resources);
   if (refusal !== undefined) throw new Failure(refusal);
 }
 
-/** Returns what the runs so far have done to the cluster, in the form in which our Pulumi component reads it (components/state). */
+/** Returns what earlier runs have applied to the cluster, as the `StackState` that our Pulumi component reads during a run. */
 export function appliedIn({ component, resources }: ClusterState): StackState {
-  // Only the types that later runs read are passed on, because resources of other types may have the same names.
+  // `StackState` finds resources by name alone, but a key may have the same name as a step. `isRemembered` keeps only the resources
+  // that later runs read.
   const remembered = resources.filter(isRemembered);
   return stackState(component, new Map(remembered.map(({ name, outputs }) => [name, outputs])));
 }
 
-/** Pulumi marks a secret in its state as an object that has this key with this value. */
+/** Pulumi exports a secret as `{ [signatureKey]: secretSignature, plaintext: "JSON of the value" }`. Both constants are Pulumi's. */
 const signatureKey = "4dabf18193072939515e22adb298388d";
 const secretSignature = "1b47061264138c4ac30d75fd1eb44270";
 

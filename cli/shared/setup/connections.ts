@@ -16,10 +16,11 @@ import { targetText } from "./target";
 export interface SshRoute {
   /** The file with the private key; `undefined` for the SSH agent. */
   readonly keyFile: string | undefined;
+  /** The login of the jump host; `undefined` if the hosts are reached directly. */
   readonly bastion: SshLogin | undefined;
 }
 
-/** Milliseconds for one connection. Nothing that only reads a host takes long. */
+/** The time limit for one connection, in milliseconds. It is enough for any script that only reads a host. */
 const timeLimit = 120_000;
 
 /** SSH connections to hosts that are in no stack yet. */
@@ -31,7 +32,7 @@ export class Connections {
   constructor() {
     process.once("exit", () => rmSync(this.directory, { recursive: true, force: true }));
     for (const signal of endingSignals) {
-      // A signal would end the process without running the listener above. 130 is the usual exit code after Ctrl-C.
+      // A signal would end the process without the "exit" event, and leave the directory behind. 130 is the usual exit code after Ctrl-C.
       process.once(signal, () => process.exit(130));
     }
   }
@@ -47,15 +48,15 @@ export class Connections {
     return runSsh(args, script, AbortSignal.timeout(milliseconds));
   }
 
-  /** The arguments of `ssh` for a login, up to the command. */
+  /** Returns the arguments of `ssh` for a login. The caller appends the remote command. */
   loginArguments(route: SshRoute, login: SshLogin): string[] {
-    // Without a key file ssh would also try the default ones, which Pulumi does not.
+    // Without a key file, ssh would try its default key files besides the agent. Pulumi only tries the agent, so this login must too.
     const onlyAgent = route.keyFile === undefined ? ["-o", "IdentityFile=none"] : [];
     return [...onlyAgent, ...this.arguments(route, login)];
   }
 
   /**
-   * Asks a server for its host key, without logging in. `ssh-keyscan` cannot go through a jump host.
+   * Asks a server for its host key, without logging in. This uses ssh itself, because `ssh-keyscan` cannot go through a jump host.
    *
    * @param algorithms as in ssh's HostKeyAlgorithms.
    * @returns a line such as `ssh-ed25519 AAAA…`; `undefined` if the server has no such key.
@@ -66,9 +67,10 @@ export class Connections {
     server: Omit<SshLogin, "hostKey">,
     algorithms: string,
   ): Promise<string | undefined> {
-    // For a server without a known key, ssh accepts any key, and writes it into this empty file. The login itself is meant to fail.
+    // The server is passed without a host key below. Our options then let ssh accept any key, and ssh writes it into this empty file.
+    // The login that follows is meant to fail.
     const file = this.knownHosts([]);
-    // Of two values for an option, ssh takes the first, so these options override the usual ones.
+    // ssh takes the first value of a repeated option, so these options override those of `this.arguments`.
     const options = [
       `UserKnownHostsFile="${file}"`,
       `HostKeyAlgorithms=${algorithms}`,
@@ -77,16 +79,19 @@ export class Connections {
     ].flatMap((option) => ["-o", option]);
     const args = [...options, ...this.arguments(route, { ...server, hostKey: undefined }), "true"];
     const { stderr } = await runSsh(args, "", AbortSignal.timeout(timeLimit));
+    // A line of known_hosts reads `HOST TYPE KEY`.
     const [, key] = /^\S+ (\S+ \S+)$/m.exec(readLocalFile(file) ?? "") ?? [];
     if (key !== undefined || stderr.includes("no matching host key type")) return key;
     throw cannotConnect(route, server, stderr);
   }
 
+  /** Returns the arguments of `ssh` that every connection has: the private key, the known host keys, the jump host and the server. */
   private arguments({ keyFile, bastion }: SshRoute, login: SshLogin): string[] {
     const knownHosts = this.knownHosts(bastion === undefined ? [login] : [login, bastion]);
     return sshArguments({ knownHosts, key: keyFile && absolutePath(keyFile), bastion }, login);
   }
 
+  /** Writes a new known_hosts file with the host keys of these logins, and returns its path. */
   private knownHosts(logins: readonly SshLogin[]): string {
     const file = path.join(this.directory, `known_hosts-${(this.fileCount += 1)}`);
     const lines = logins.map(({ host, port, hostKey }) =>

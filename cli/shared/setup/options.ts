@@ -3,14 +3,14 @@ import { Option, type Command } from "commander";
 
 import { Overrides } from "./overrides";
 
-/** The options of the commands that log in to hosts without a stack file. Their help describes them. */
+/** The options of the commands that log in to hosts without a stack file. {@link withLoginOptions} describes each of them. */
 export interface LoginOptions {
   readonly sshKey?: string;
   readonly sshAgent?: boolean;
   readonly jump?: string;
 }
 
-/** The options of the commands that write a stack file. */
+/** The options of the commands that write a stack file. Each command adds `--stack` and `--yes` itself. */
 export interface SetupOptions extends LoginOptions {
   readonly stack?: string;
   readonly settings?: readonly string[];
@@ -19,10 +19,10 @@ export interface SetupOptions extends LoginOptions {
   readonly yes?: boolean;
 }
 
-/** The name that is proposed for a new stack. */
+/** The name that a new stack gets unless the user chooses another. */
 export const proposedStack = "prod";
 
-/** Adds the options for the login. */
+/** Adds the options that say how to log in to the hosts by SSH. */
 export function withLoginOptions(command: Command): Command {
   return command
     .option(
@@ -45,12 +45,17 @@ export function withSetupOptions(command: Command): Command {
     .option("--secrets-provider <provider>", "as for `pulumi stack init`", "passphrase");
 }
 
-/** Collects the values of an option that can be repeated. */
+/** commander calls this for each use of a repeatable option, with the values so far. The option's result is the list of all values. */
 export function repeated(value: string, earlier: readonly string[] = []): string[] {
   return [...earlier, value];
 }
 
-/** Collects the settings that the options stand for. @throws Failure if a setting cannot be read or is not allowed. */
+/**
+ * Turns the options into `Overrides`: the settings that the user wants in the new stack file, in place of what the command proposes.
+ * `--ssh-key` and `--ssh-agent` are added last, so they win over `--settings` and `--set`.
+ *
+ * @throws Failure if a setting cannot be read or is not allowed.
+ */
 export function overridesOf({ settings, set, sshKey, sshAgent }: Partial<SetupOptions>): Overrides {
   const overrides = new Overrides(settings, set);
   if (sshKey !== undefined) overrides.set("ssh", { privateKeyFile: sshKey, agent: false });

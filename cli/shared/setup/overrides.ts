@@ -12,10 +12,12 @@ import { parseYaml, readUsersFile } from "./usersFile";
 /** The keys and indexes that lead to a setting: `workers[0].zone` is `["workers", 0, "zone"]`. */
 type Path = readonly (string | number)[];
 
+/** The command builds these lists from the hosts that it finds. The user may change an entry, but cannot set a whole list. */
 const hostLists = ["controlPlanes", "workers", "loadBalancer.hosts", "etcd.hosts"];
 
 /** The settings that the user has chosen. They override what the command proposes, and a later one overrides an earlier one. */
 export class Overrides {
+  /** Each entry is a path and the value to put there, in the order in which they apply. */
   private readonly entries: (readonly [Path, unknown])[] = [];
 
   /**
@@ -72,11 +74,12 @@ export class Overrides {
     throw new Failure(lines.join("\n"));
   }
 
-  /** Applies the user's choices to the proposed settings. @throws Failure if a path leads through something that they do not have. */
+  /** Applies the user's choices to the proposed settings. @throws Failure if a path does not fit, as with an index that is too high. */
   applyTo(settings: Tree): Tree {
     return applyEntries(settings, this.entries);
   }
 
+  /** Returns the user's value for a dotted path; `undefined` if it is not set, or was removed with `null`. */
   private valueAt(path: string): unknown {
     // Paths with an index are skipped, because the lists of hosts do not exist yet.
     const withoutIndexes = this.entries.filter(([keys]) =>
@@ -86,7 +89,10 @@ export class Overrides {
   }
 }
 
-/** Joins the `registries` of two files by host, so that a file with a mirror's settings does not replace the user's own list. */
+/**
+ * Joins the `registries` of two `--settings` files. Usually a later list replaces an earlier one, but then a file with a mirror's settings
+ * would drop the user's own registries. Of two entries for the same host, the later one wins.
+ */
 function joinRegistries(earlier: unknown, later: unknown): unknown {
   if (!Array.isArray(earlier) || !Array.isArray(later)) return later;
   const all = [earlier, later].flat() as unknown[];
@@ -100,7 +106,12 @@ function applyEntries(settings: Tree, entries: readonly (readonly [Path, unknown
   );
 }
 
-/** Returns a copy of `current` with the value at this path. @param place the path that leads to `current`, for messages. */
+/**
+ * Returns a copy of `current` with the value at this path. Each call follows one key of the path. At its end, two objects (`isTree`) are
+ * merged, and any other value is replaced.
+ *
+ * @param place the path that has led to `current`, such as `workers[0]`.
+ */
 function withValue(current: unknown, [key, ...rest]: Path, value: unknown, place: string): unknown {
   if (key === undefined) return isTree(current) && isTree(value) ? merge(current, value) : value;
   if (typeof key === "number") {
@@ -119,18 +130,18 @@ function withValue(current: unknown, [key, ...rest]: Path, value: unknown, place
       : `set ${place} itself`;
     throw new Failure(`--set: ${place} has no keys such as ${key}`, fix);
   }
-  // `null` removes the key.
+  // The value `null` removes the key, which `merge` does for us.
   if (value === null && rest.length === 0) return merge(section, { [key]: null });
   const below = place === "" ? key : `${place}.${key}`;
   return { ...section, [key]: withValue(section[key], rest, value, below) };
 }
 
-/** The index after the last entry appends an entry. That is not allowed in a list of hosts, which only the command makes. */
+/** Returns the highest index that `--set` may use. The index after the last entry appends an entry, except in a list of hosts. */
 function highestIndexOf(list: readonly unknown[], place: string): number {
   return hostLists.includes(place) ? list.length - 1 : list.length;
 }
 
-/** Paths are written as for `pulumi config set --path`: `a.b[0]["c.d"]`. */
+/** Splits `PATH=VALUE`, and parses the value as YAML. The path is written as for `pulumi config set --path`: `a.b[0]["c.d"]`. */
 function parseAssignment(text: string): readonly [Path, unknown] {
   const [, path, value] = /^([\w-]+(?:\.[\w/-]+|\[\d+\]|\["[^"]+"\])*)=([^]+)$/.exec(text) ?? [];
   if (path === undefined || value === undefined) {
@@ -138,13 +149,14 @@ function parseAssignment(text: string): readonly [Path, unknown] {
       fix: "write it like network.cni.mtu=1400, or 'workers[0].labels[\"example.com/disk\"]=ssd'",
     });
   }
+  // Each match is an index such as `[0]`, a quoted key such as `["c.d"]`, or a plain key.
   const keys = [...path.matchAll(/\[(\d+)\]|\["([^"]+)"\]|[\w/-]+/g)].map(
     ([word, index, quoted]) => (index === undefined ? (quoted ?? word) : Number(index)),
   );
   return [keys, parseSettings(value, `--set ${path}`)];
 }
 
-/** @param source the text's name in messages. */
+/** Parses YAML, and refuses an unquoted value such as `!abc`, which YAML takes for a tag. @param source names the text in messages. */
 function parseSettings(text: string, source: string): unknown {
   const [tag] = droppedTags(text);
   if (tag === undefined) return parseYaml(text, source);
@@ -154,7 +166,7 @@ function parseSettings(text: string, source: string): unknown {
   );
 }
 
-/** The file may be a stack file, with `config:` and Pulumi's prefixes. */
+/** Reads a file of `--settings`. It may be a whole stack file, whose settings are below `config:` with keys such as `kubeadm-ha:ssh`. */
 function settingsIn(file: string): [string, unknown][] {
   const top = parseSettings(readUsersFile(file), file) ?? {};
   const settings = isTree(top) && "config" in top ? (top["config"] ?? {}) : top;

@@ -10,9 +10,9 @@ export interface Help {
   readonly summary: string;
   /** The text above the options. Default: the summary. */
   readonly description?: string;
-  /** The command lines are written without `kubeadm-ha` in front. */
+  /** The examples below the options. Their command lines leave out the leading `kubeadm-ha`, which the help adds. */
   readonly examples: readonly Example[];
-  /** What the exit codes mean, unless there are only 0 and 1. */
+  /** What the exit codes mean. A command that only exits with 0 or 1 leaves this out. */
   readonly exitStatus?: string;
 }
 
@@ -20,6 +20,7 @@ export interface Help {
 export function documentedCommand(name: string, help: Help): Command {
   const { summary, description = summary, examples, exitStatus } = help;
   const exampleLines = examples.map(([line, what]) => `  # ${what}\n  kubeadm-ha ${line}`);
+  // `Layout` is commander's formatter of help texts. Its `boxWrap` breaks the text into lines of 80 columns.
   const exitCodeText =
     exitStatus === undefined ? "" : `\n\n${new Layout().boxWrap(`Exit code: ${exitStatus}`, 80)}`;
   return new Command(name)
@@ -28,7 +29,7 @@ export function documentedCommand(name: string, help: Help): Command {
     .addHelpText("after", `\nExamples:\n${exampleLines.join("\n")}${exitCodeText}`);
 }
 
-/** Creates a command with its help, and with the options that choose a cluster. The command passes these options to `readStack`. */
+/** Creates a command with its help, and with the options that choose a cluster. `readStack` (project/stack.ts) evaluates these options. */
 export function stackCommand(name: string, help: Help): Command {
   return documentedCommand(name, help)
     .option("-s, --stack <name>", "the Pulumi stack (default: the selected one)")
@@ -36,7 +37,7 @@ export function stackCommand(name: string, help: Help): Command {
     .option("--cluster <name>", "the component's name, if the program has several clusters");
 }
 
-/** A command, and all commands below it. */
+/** Lists a command and its subcommands, at all levels. */
 export function commandsIn(command: Command): readonly Command[] {
   return [command, ...command.commands.flatMap(commandsIn)];
 }

@@ -27,7 +27,7 @@ interface Minimum {
   readonly diskMib: number;
 }
 
-/** The CPUs and the memory of a control plane node are the limits of kubeadm's own preflight. */
+/** For a control plane node, the CPUs and the memory are the minimums that kubeadm's own preflight demands. */
 const minimums: Readonly<Record<Role, Minimum>> = {
   "load-balancer": { cpus: 1, memoryMib: 128, diskMib: 512 },
   etcd: { cpus: 1, memoryMib: 512, diskMib: 2048 },
@@ -42,10 +42,12 @@ export function preflightParameters(
 ): Omit<StepParameters["preflight"], "HOST_NAME" | "ADDRESS" | "ROLE" | "CLUSTER_ID"> {
   const { cpus, memoryMib, diskMib } = minimums[role];
   const isNode = isKubernetesNode(role);
+  // These are the user's own static pods, such as kube-vip. Their ports and files are checked too.
   const pods = role === "control-plane" ? allPodsOf(spec) : [];
   const podFiles = pods
     .flatMap(({ manifest, files }) => [manifest, ...files])
     .map((file) => file.path);
+  // The script takes an empty parameter for "nothing to check". Most checks only apply to Kubernetes nodes.
   return {
     PORTS: [...rolePortsOf(role, spec).listening, ...staticPodPortsOf(pods)].join(" "),
     MINIMUM_CPUS: String(cpus),
@@ -62,11 +64,13 @@ export function preflightParameters(
     POD_RESOLV_CONF: isNode
       ? String(kubeletConfiguration(spec.kubernetes.kubelet)["resolvConf"])
       : "",
+    // Some pod networks need the node's address on a network card, and not on the loopback interface. The value names that network.
     NETWORK_CARD_FOR: isNode && podNetworkOf(spec).needsNetworkCard ? spec.network.cni.plugin : "",
     KERNEL_NEEDS: isNode ? podNetworkOf(spec).kernelNeeds.join(" ") : "",
     ...(isNode ? endpointCheckParameters(spec) : { REACH: "", SUSPECTED: "" }),
     VIRTUAL_IP: loadBalancerOfRole(role, spec)?.virtualIp ?? "",
     ENDPOINT: role === "control-plane" ? endpointText(spec) : "",
+    // This adds the lowest version of containerd that the node needs.
     ...(isNode && lowestVersionParameter(spec)),
     ...(isNode && spec.localStorage?.enabled && { VOLUMES_DIRECTORY: spec.localStorage.directory }),
     ...firewallCheckParameters(spec),
@@ -74,7 +78,10 @@ export function preflightParameters(
   };
 }
 
-/** Whether a node starts on cgroup v1. Since 1.35, the kubelet and kubeadm's preflight refuse it, unless each has a setting for it. */
+/**
+ * Whether these settings let a node start on cgroup v1. Since 1.35, both the kubelet and kubeadm's preflight refuse it. The user must
+ * then turn off both refusals.
+ */
 export function startsOnCgroupV1({ kubernetes }: Spec): boolean {
   const { version, kubelet, ignorePreflightErrors } = kubernetes;
   return (
@@ -85,11 +92,13 @@ export function startsOnCgroupV1({ kubernetes }: Spec): boolean {
 }
 
 /**
- * Says how a node checks that it reaches the API's endpoint. The preflight connects to the address and the port in `REACH`. For a line
- * `peer ADDRESS` in `SUSPECTED`, it only looks for a route. The virtual IP gets such a line, because no host has that address yet.
+ * Says how the preflight checks that a node can reach the API's endpoint. There are two ways:
+ * - `REACH` is an address and a port, to which the preflight connects.
+ * - `SUSPECTED` lists suspected conflicts with other hosts. For a line `peer ADDRESS LABEL`, the preflight only looks for a route to the
+ *   address. A virtual IP is checked this way, because no host has that address yet.
  *
- * The routes to other hosts are compared when all preflights have passed (conflicts.ts). As parameters they would make all preflights
- * run again for each new host.
+ * The other hosts get no `peer` lines here, because each new host would then make all preflights run again. conflicts.ts checks the routes
+ * to them after all preflights have passed.
  */
 function endpointCheckParameters(
   spec: Spec,
@@ -98,7 +107,8 @@ function endpointCheckParameters(
   if (host === managedLoadBalancerOf(spec)?.virtualIp) {
     return { REACH: "", SUSPECTED: `peer ${host} the API's endpoint\n` };
   }
-  // Only our own load balancer is tested. Another one may be silent while it has no servers, and a name may have several addresses.
+  // Only the address of one of our load balancers is tested. The user's load balancer may be silent while it has no servers, and a DNS name
+  // may have several addresses.
   const isOurs = loadBalancerHostsOf(spec).some(({ address }) => address === host);
   return { REACH: isOurs ? `${host} ${port}` : "", SUSPECTED: "" };
 }

@@ -1,7 +1,8 @@
-// The setting `ssh.trustOnFirstUse`: a Command reads the SSH host key of each new machine, and all later connections require that key.
+// Implements `ssh.trustOnFirstUse`: a Command (Pulumi's resource that runs a script over SSH) reads the host key of each new machine. The
+// key is then "pinned": it is stored, and all later connections require it.
 //
-// The key is pinned in the state's list of machines (`StoredSettings`). The Command's output would not do, because `--replace` would make
-// the Command read and accept another key.
+// The resource `StoredSettings` stores the pinned keys in Pulumi's state. The Command's output is no safe place for them, because
+// `pulumi up --replace` would make the Command read and accept another key.
 import type { remote } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 
@@ -31,6 +32,7 @@ export function withStoredHostKeys(state: StackState, config: ClusterConfig): Cl
  * With `ssh.trustOnFirstUse`, reads the host keys that are not known yet, and pins all keys in the state.
  *
  * @param pinned the configuration with the keys of earlier runs, from {@link withStoredHostKeys}.
+ * @returns the configuration with the new keys too.
  */
 export async function trustNewHostKeys(
   state: StackState,
@@ -39,7 +41,7 @@ export async function trustNewHostKeys(
 ): Promise<ClusterConfig> {
   const { spec } = pinned;
   if (!spec.ssh.trustOnFirstUse) return pinned;
-  // The jump host comes first, because the connections to the hosts go through it and need its key.
+  // The jump host (`bastion`) comes first, because the connections to the hosts go through it and need its key.
   // Its Command is named `jump_host`, which cannot collide with a host's name: those have no underscores.
   const bastion =
     pinned.bastion &&
@@ -54,6 +56,7 @@ export async function trustNewHostKeys(
     ...config,
     logins: new Map([...config.logins, ...(await Promise.all(logins))]),
   };
+  // Creating this resource pins the keys.
   new StoredSettings(state.cluster, "trusted-keys", withAllKeys, { parent });
   return withAllKeys;
 }
@@ -64,10 +67,11 @@ function jumpHostTarget(config: ClusterConfig, login: SshLogin): StepTarget {
   const direct = { ...config, logins: new Map([[name, login]]), bastion: undefined };
   const connection = connectionOf(direct, name, retriesOfFirstLogin);
   const host = { name, login, usesAgent: config.spec.ssh.agent };
+  // The jump host has no entry in the stack file's lists of hosts. So it has no role, is never replaced, and is never in maintenance.
   return { connection, host, roles: [], generation: 1, isOutOfReach: false };
 }
 
-/** Returns the host's login with its host key. If the key is not known yet, a Command reads it. */
+/** Returns the login with its host key. If the key is not known yet, a Command reads it. @param host a host's name, or `jump_host`. */
 async function loginWithHostKey(
   state: StackState,
   host: string,
@@ -76,15 +80,17 @@ async function loginWithHostKey(
 ): Promise<SshLogin> {
   const name = `${state.cluster}-${host}-host-key`;
   const { login } = target.host;
-  // Nothing is read if the key is known, or if the host is in maintenance.
+  // Nothing is read if the key is known, or if this run must not contact the host (`isOutOfReach`), as in maintenance.
   if (login.hostKey !== undefined || target.isOutOfReach) {
-    // An existing Command stays, so that the second run has nothing to delete. Its output is not used, even if the Command is replaced.
+    // A Command from an earlier run is still declared, or Pulumi would show its deletion in a run that should change nothing. Its output
+    // is not used, even if the Command is replaced.
     if (state.has(`${host}-host-key`))
       readHostKey(name, target, { parent, dependsOn: [], options: { ignoreChanges: ["*"] } });
     return login;
   }
   const keyReader = readHostKey(name, target, { parent, dependsOn: [] });
   const { stdout } = keyReader;
+  // `settle` awaits an Output. `known` is `undefined` if Pulumi has no value for it, and otherwise has the value.
   const { known } = await settle(stdout);
   // A preview runs no Command, so a placeholder stands in for the key.
   if (known === undefined && pulumi.runtime.isDryRun()) {
@@ -99,7 +105,10 @@ async function loginWithHostKey(
   );
 }
 
-/** A Command that `--target` leaves out keeps its outputs. The previous machine's key must not be pinned for the new machine. */
+/**
+ * Whether the Command's output is from the machine that had this host's name before. That happens if `--target` leaves the Command out,
+ * because it then keeps its old outputs. The previous machine's key must not be pinned for the new machine.
+ */
 async function isOfPreviousMachine(
   keyReader: remote.Command,
   target: StepTarget,
@@ -108,6 +117,6 @@ async function isOfPreviousMachine(
   const { known } = await settle(pulumi.all([keyReader.stdin, keyReader.connection]));
   if (known === undefined) return false;
   const [stdin, connection] = known.value;
-  // The outputs repeat the inputs of the Command's last run. Its `stdin` has the machine's generation and id.
+  // These outputs repeat the inputs of the Command's last run. `stdin` has the text of `machineInput`, which identifies the machine.
   return stdin !== machineInput(target) || connection.host !== host || connection.port !== port;
 }

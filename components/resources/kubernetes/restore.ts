@@ -18,8 +18,8 @@ import { rollBackInPlace } from "./rollback";
  * One control plane node starts on the restored data. The other nodes that have survived then rejoin it, with the settings that they had.
  * Updates and the joins of new machines follow later in the run.
  *
- * @param initialized the initialization of the cluster, which a restore does not repeat.
- * @returns the last Command; `undefined` without a restore.
+ * @param initialized the step that runs `kubeadm init`. A restore waits for it, and does not make it run again.
+ * @returns the restore's last step, for later steps to depend on; `undefined` without a restore.
  */
 export function restoreCluster(
   cluster: Cluster,
@@ -27,17 +27,22 @@ export function restoreCluster(
 ): remote.Command | undefined {
   const { name, spec, kubeadm, etcd, state, controlPlanes, beforeJoins: parent } = cluster;
   if (spec.restore === undefined) return undefined;
-  // Pulumi starts no step after a failure. So everything else that can fail must have ended before etcd is stopped.
+  // After a failure, Pulumi starts no further step, and a stopped etcd would stay stopped. So whatever else can fail must end first.
   const after = [initialized, ...cluster.hosts.prepared, ...cluster.endpointReady];
-  // `EtcdCluster` restores an external etcd, on etcd's own hosts.
+  // `prepareRestore` compares the snapshot with the members' data, and stops all members but one. An external etcd needs nothing here,
+  // because `EtcdCluster` restores it on etcd's own hosts.
   const stackedRestore =
     spec.etcd.topology === "stacked"
       ? prepareRestore(name, spec.restore, controlPlanes, { parent, after, state })
       : undefined;
+  // The restore runs on the node of that one member, or else on the first control plane node. `secretsInstalled` is the step that has put
+  // the cluster's keys there.
   const { host, secretsInstalled } = stackedRestore?.member ?? firstAvailable(controlPlanes);
+  // The node gets the same kubeadm patches as when it joins.
   const patches = firstPatches(spec, host);
+  // These steps make a stacked etcd ready for the restore, or bring an external etcd back.
   const etcdReady = [...(stackedRestore?.prepared ?? []), ...(etcd?.joined ?? [])];
-  // `forCluster` names the Command after the cluster, and not after the host on which it runs.
+  // With `host.forCluster`, the step is named after the cluster, and not after the host on which it runs.
   const restored = runStep(host.forCluster, "restore-control-plane", {
     parameters: {
       ADDRESS: host.address,
@@ -48,8 +53,8 @@ export function restoreCluster(
       MEMBERS: wantedMembers(cluster),
       FROM: spec.restore.from,
       RESTORE: cluster.restoreId,
-      // The snapshot may be older than the present credentials, than the present CAs, or than the takeover. The next three groups of
-      // parameters let the step bring the restored objects up to date.
+      // The snapshot may be older than today's credentials, today's CAs, or the takeover. The next three lines cover these three cases, in
+      // this order. They let the step bring the restored objects up to date.
       ...accessParameters(cluster.pki.keys),
       ...(stackedRestore && cluster.pki.restoredKeys()),
       ...(cluster.pki.isAdopted && recordParameters(cluster)),
@@ -68,8 +73,9 @@ export function restoreCluster(
   let last = restored;
   for (const node of controlPlanes) {
     last = runStep(node.host, "join", {
+      // This runs the script `join` in a resource of its own, whose name ends in "return". Each new restore makes it run again.
       resource: "return",
-      // With ONLY_RETURN, the join leaves a host alone that has never been a member.
+      // With ONLY_RETURN, the script skips a host that has never been a member. That host joins later in the run.
       parameters: { ...joinParameters(cluster, node), ONLY_RETURN: "yes" },
       parent,
       runsAgainFor: { RESTORED: cluster.restoreId },

@@ -1,19 +1,19 @@
-# The part of the step check-members that finds the pods which Pod Security would refuse, before `profile: hardened` makes a running cluster
-# enforce it. Running pods are not affected, so nobody would notice until such a pod has to be created again, perhaps in a drain. A restore
-# repeats the check, because the snapshot may be older than the namespaces' labels.
+# Finds the pods that Pod Security would refuse, before `profile: hardened` makes a running cluster enforce it. The step check-members calls
+# this. Pod Security leaves running pods alone, so nobody would notice until such a pod has to be created again, perhaps in a drain.
+# A restore repeats the check, because the snapshot may be older than the namespaces' labels. The step then has ONLY_POD_SECURITY.
 # Uses cluster/check-upgrade.sh (ignored, problem, read_kubeadm_configmap), lib/lib.sh (die, not_checked, warn), node/node.sh (kube).
 
 ENFORCING_LABEL=pod-security.kubernetes.io/enforce
 POD_SECURITY_HELP="make the pods meet the Pod Security Standard restricted, or give their namespace another level with\
  \`kubectl label namespace NAME $ENFORCING_LABEL=baseline\` (or privileged)"
 
-# check_pod_security: ends the step if pods would be refused. It only checks until the first control plane node has the profile's admission
-# configuration.
+# check_pod_security: ends the step if pods would be refused. Only the run that turns the profile on is checked.
 check_pod_security() {
   local recorded problems=''
-  # EXEMPT_NAMESPACES is only given with the hardened profile. `ignored` asks the setting kubernetes.ignorePreflightErrors.
+  # EXEMPT_NAMESPACES is only given with the hardened profile. `ignored` succeeds if kubernetes.ignorePreflightErrors has this name.
   if [[ -z $EXEMPT_NAMESPACES ]] || ignored PodSecurity; then return; fi
   recorded=$(read_kubeadm_configmap)
+  # If kubeadm's ConfigMap names the profile's admission file, the first control plane node enforces Pod Security already.
   [[ $recorded != *"$USED_FILES/hardened-admission.yaml"* ]] || return 0
   find_refused_pods
   [[ -z $problems ]] || die "with the hardened profile, these pods could not be created again:$problems" \
@@ -33,19 +33,19 @@ warn_of_pods_after_restore() {
 # find_refused_pods: adds a line to the caller's `problems` for each group of pods that would be refused.
 find_refused_pods() {
   local namespaces namespace
-  # A namespace with the label keeps its level.
+  # The profile only sets the default level. A namespace with the label keeps its own level, and needs no check.
   namespaces=$(kube get namespaces -l "!$ENFORCING_LABEL" -o 'jsonpath={.items[*].metadata.name}')
   for namespace in $namespaces; do
     [[ " $EXEMPT_NAMESPACES " == *" $namespace "* ]] || add_refused_pods "$namespace"
   done
 }
 
-# add_refused_pods NAMESPACE: labels the namespace in a dry run, and adds each warning of the API to `problems`. With the dry run,
-# kubeadm-ha needs no copy of the Pod Security Standards. A warning names one pod for all that fail for the same reasons.
+# add_refused_pods NAMESPACE: sets the level `restricted` in a dry run. The API server then warns of the pods that it would refuse, and each
+# warning is added to `problems`. A warning names one pod for all that fail for the same reasons.
 add_refused_pods() {
   local said line labels=("$ENFORCING_LABEL=restricted")
-  # ONLY_POD_SECURITY marks the check after a restore, when the level is enforced already. The API server looks at the pods only if the
-  # labels change what it enforces, so that check also names a version. The server takes a version that does not exist yet for the newest.
+  # The API server only looks at the pods if the labels change what it enforces. After a restore it enforces `restricted` already, so a
+  # version label makes the change. v1.999 does not exist, and the server takes it for the newest version.
   [[ -z $ONLY_POD_SECURITY ]] || labels+=("$ENFORCING_LABEL-version=v1.999" --overwrite)
   if ! said=$(kube label namespace "$1" --dry-run=server "${labels[@]}" 2>&1); then
     if [[ $said == *NotFound* ]]; then
@@ -59,8 +59,9 @@ add_refused_pods() {
         "solve that, or set kubernetes.ignorePreflightErrors: [PodSecurity], then $RUN_AGAIN; no node was changed"
     fi
   fi
-  # Other admission plugins may warn too.
+  # Other admission plugins may warn too, so the output only counts if it has the heading of Pod Security's warnings.
   [[ $said == *"new PodSecurity enforce level"* ]] || return 0
+  # sed drops that heading, and keeps the text of the other warnings. `problem` only indents a line.
   while IFS= read -r line; do
     problems+=$'\n'$(problem "$1/$line")
   done < <(sed -n '/^Warning: existing pods in namespace/d; s/^Warning: //p' <<<"$said")

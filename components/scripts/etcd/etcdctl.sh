@@ -1,11 +1,14 @@
 # Reads and changes the membership of a stacked or an external etcd, without costing it its quorum. etcdctl talks to the members directly,
 # so this works while the API server is down, and from a host that is not a member yet.
-# ETCD_HOSTS has a line `NAME ADDRESS` for each host that may have a member. `pick` selects columns of such lists by name (lib/records.sh).
+# A "voter" is a full member, and a "learner" a new member without a vote. A member "serves" if it answers a read that needs quorum.
+# The step provides HOST_NAME and ADDRESS of this host, and ETCD_HOSTS: a line `NAME ADDRESS` for each host that may have a member.
+# `pick LAYOUT COLUMNS CONDITION...` prints columns of the matching lines of a list. The layout `host` names the columns of ETCD_HOSTS, and
+# `etcd` those of etcd_members. `among` keeps the lines that have one of some words in a column, and `except` drops them (lib/records.sh).
 # Uses backup/snapshots.sh (snapshot_before), etcd/voters.sh (refuse_lost_voters, secure_checkpoint), lib/commands.sh (attempt).
 # Uses lib/lib.sh (die, note), lib/ports.sh (tcp_open), lib/records.sh (among, except, pick), lib/wait.sh (wait_until).
 
 ETCD_DATA=/var/lib/etcd
-# This file marks the data of a stacked member that has joined. Data alone prove nothing: on a new disk etcd may create useless data.
+# This file is written when a stacked member has joined. Data alone do not prove a join: on a new disk, etcd may create useless data.
 COMPLETE_DATA=$ETCD_DATA/member/complete
 # On a host of an external etcd, this file says whose data the host holds: the cluster's id and the member's id.
 ETCD_MEMBER=$STATE/etcd-member
@@ -15,7 +18,8 @@ has_data() {
   compgen -G "$ETCD_DATA/member/wal/*.wal" >/dev/null
 }
 
-# etcdctl_at ADDRESS[:PORT] ARGUMENTS...: runs etcdctl against this member for at most ETCDCTL_SECONDS.
+# etcdctl_at ADDRESS[:PORT] ARGUMENTS...: runs etcdctl against this member. A caller may change the time limits, with ETCDCTL_SECONDS for
+# the whole call, and READ_SECONDS for the connection.
 etcdctl_at() {
   local address=$1
   shift
@@ -30,10 +34,10 @@ serves() {
   tcp_open "$1" 2379 && etcdctl_at "$1" get kubeadm-ha/cluster --keys-only >>"$LOG" 2>&1
 }
 
-# find_healthy_member [EXCEPT-ADDRESS]: sets HEALTHY_MEMBER, the address that the functions below ask.
+# find_healthy_member [EXCEPT-ADDRESS]: sets HEALTHY_MEMBER to the address of a member that serves, or fails. Most functions below talk to
+# that member, so a step calls this first.
 find_healthy_member() {
   local address
-  # `pick` selects the addresses in ETCD_HOSTS, a line `NAME ADDRESS` each, other than EXCEPT-ADDRESS.
   for address in $(pick host address address!="${1:-}" <<<"$ETCD_HOSTS"); do
     if serves "$address"; then
       HEALTHY_MEMBER=$address
@@ -43,7 +47,7 @@ find_healthy_member() {
   return 1
 }
 
-# etcd_record FIELD: prints a field of the record that kubeadm-ha keeps in etcd, or nothing if it is not set.
+# etcd_record FIELD: prints the value of kubeadm-ha's own key `kubeadm-ha/FIELD` in etcd, or nothing if it is not set.
 etcd_record() {
   etcdctl_at "$HEALTHY_MEMBER" get "kubeadm-ha/$1" --print-value-only
 }
@@ -61,8 +65,8 @@ member_ids() {
   etcd_members | among etcd peer "$(printf 'https://%s:2380 ' "$@")" | pick etcd id
 }
 
-# leaving_ids STAYING ADDRESS...: works like member_ids, without the members that have one of the names in STAYING. An address alone does
-# not say whose member it is: a host with another name may have got the address of a member that leaves.
+# leaving_ids STAYING ADDRESS...: prints the ids of the members with these peer addresses, except those whose names are in the list STAYING.
+# The address alone is not enough, because a host that stays may have been given the address of a member that leaves.
 leaving_ids() {
   etcd_members | except etcd name "$1" | among etcd peer "$(printf 'https://%s:2380 ' "${@:2}")" | pick etcd id
 }
@@ -82,8 +86,8 @@ promote() {
   [[ $(own_membership "$1") == voter ]] || etcdctl_at "$HEALTHY_MEMBER" member promote "$1"
 }
 
-# initial_cluster: prints the list of members with which a new member starts. etcd requires that their number and addresses match its own
-# list. The names only need to differ from each other.
+# initial_cluster: prints the value of --initial-cluster for this host's new member. etcd requires that the number of members and their
+# addresses match its own list. The names only need to differ from each other, so a member without a name gets its id.
 initial_cluster() {
   local id name peer
   etcd_members | pick etcd 'id name peer' | while read -r id name peer; do
@@ -104,13 +108,13 @@ host_of() {
   printf '%s' "${host%%[:,]*}"
 }
 
-# majority_without ID...: succeeds if a quorum of today's voters would serve without these members. Sets VOTERS, NEEDED (the quorum) and
-# LEFT (the other voters that serve). If etcd does not list its members, as during an election, VOTERS is 0.
+# majority_without ID...: succeeds if the voters that serve would still be a quorum without these members. It sets three counts: VOTERS (all
+# voters), NEEDED (their quorum) and LEFT (the other voters that serve). If etcd does not list its members, as in an election, VOTERS is 0.
 majority_without() {
   local list id peer
   VOTERS=0 NEEDED=1 LEFT=0
   list=$(etcd_members) || return 1
-  # The peer URL has the member's address. A member that has not been taken over yet may advertise any client URL, even a local one.
+  # The address comes from the peer URL. The client URL will not do: before its takeover, a member may advertise any, even localhost.
   while read -r id peer; do
     VOTERS=$((VOTERS + 1))
     if [[ " $* " != *" $id "* ]] && serves "$(host_of "$peer")"; then LEFT=$((LEFT + 1)); fi
@@ -119,8 +123,9 @@ majority_without() {
   ((LEFT >= NEEDED))
 }
 
-# refuse_majority_loss ID...: ends the step if etcd would have no quorum without these voters. The caller sets IN_TURN if no machine is
-# replaced. Then, if all members serve, any number can leave one after the other. That lets a user undo a failed growth from one member.
+# refuse_majority_loss ID...: ends the step if etcd would have no quorum without these voters.
+# The caller sets IN_TURN if the members leave one after the other, and no machine is replaced. The quorum then shrinks with each removal,
+# so more members can leave. For example, a user can go back to one member after a failed attempt to grow to three.
 refuse_majority_loss() {
   local names advice
   if (($# == 0)) || majority_without "$@"; then return; fi
@@ -140,7 +145,7 @@ refuse_majority_loss() {
     "$advice; no member was removed"
 }
 
-# all_serve: succeeds if every voter serves. The local variables keep the caller's counts for its message.
+# all_serve: succeeds if every voter serves. The counts are declared local, so that the caller's counts are not overwritten.
 all_serve() {
   local VOTERS NEEDED LEFT
   majority_without && ((LEFT == VOTERS))
@@ -171,14 +176,15 @@ is_learner() {
   [[ $(etcd_members | pick etcd learner id="$1") == true ]]
 }
 
-# removable ID: succeeds if the healthy members are a quorum of the members that would be left. So one of two members can leave.
+# removable ID: succeeds if etcd has quorum after this member's removal. A learner can always go. For a voter, the last condition uses the
+# quorum of the smaller cluster, which lets one of two members leave.
 removable() {
   is_learner "$1" || majority_without "$1" ||
     ((VOTERS > 0 && LEFT > (VOTERS - 1) / 2))
 }
 
-# remove_members_at ADDRESS NAME [STAYING]: removes every member with this address, unless its name is in STAYING. A leader that still runs
-# hands over first.
+# remove_members_at ADDRESS NAME [STAYING]: removes every member with this address, unless its name is in the list STAYING. NAME is for
+# messages. A leader that still runs first hands over its leadership.
 remove_members_at() {
   local id ids
   ids=$(leaving_ids "${3:-}" "$1")
@@ -189,9 +195,11 @@ remove_members_at() {
 }
 
 # release_member [CONDITION [despite-lost-voters]]: makes it safe to stop the member on this host; every planned stop begins here.
-# 1. It waits until the others have quorum. An update accepts less, and passes its own CONDITION, a function that gets the member's id.
-# 2. It sees that the member will start with the right voters (voters.sh).
-# 3. It lets another member lead.
+# 1. It waits until CONDITION, a function that gets the member's id, succeeds. The default demands quorum without this member. An update
+#    passes a weaker condition, such as can_restart.
+# 2. It guards against "lost voters": etcd 3.6 can save a checkpoint that lacks a voter, and ignore that voter after a restart (voters.sh).
+#    secure_checkpoint tries to get a correct checkpoint. If that fails, the step ends, unless the second argument is given.
+# 3. If this member leads, it hands the leadership to another.
 release_member() {
   local id peer peers condition=${1:-majority_without} despite_lost_voters=${2:-}
   id=$(member_ids "$ADDRESS")
@@ -203,7 +211,8 @@ release_member() {
   leads "$ADDRESS" || return 0
   peers=$(etcd_members | pick etcd peer id!="$id")
   hand_over_leadership "$id" "$ADDRESS"
-  # A member only serves if it and the leader count each other as voters, so the answers under the former leader prove nothing.
+  # The condition is checked again under the new leader. A member only serves if it and the leader count each other as voters, so a lost
+  # voter may only show now.
   if wait_until 30 "etcd's members to follow the new leader" "$condition" "$id"; then return; fi
   # Too few members serve under the new leader, so this member takes the leadership back.
   for peer in $peers; do
@@ -214,7 +223,7 @@ release_member() {
 }
 
 # can_restart ID: succeeds if a quorum serves without this member. It also accepts an etcd of one member, or of two if the other is healthy.
-# etcd is that small while members join or are replaced, and cannot restart a member without a short outage then.
+# etcd is that small while members join or are replaced. Any restart then causes a short outage, so waiting would not help.
 can_restart() {
   majority_without "$1" || ((VOTERS == 1 || (VOTERS == 2 && LEFT == 1)))
 }
@@ -247,12 +256,12 @@ healthy_successor() {
   done <<<"$(etcd_members | pick etcd 'id peer' id!="$1" learner=false)"
 }
 
-# status_field NAME < STATUS: prints a field of what `endpoint status -w fields` has printed as `"NAME" : VALUE`, without its quotes.
+# status_field NAME < STATUS: reads the output of `endpoint status -w fields`. It prints VALUE of the line `"NAME" : VALUE`, without quotes.
 status_field() {
   sed -n "s/^\"$1\" : \"\{0,1\}\([^\"]*\)\"\{0,1\}\$/\1/p" | tail -n 1
 }
 
-# quota_of ADDRESS: prints that member's quota in bytes. Before etcd 3.6 its status does not have it.
+# quota_of ADDRESS: prints the member's storage quota in bytes. It reads a metric, because `endpoint status` lacks the quota before 3.6.
 quota_of() {
   etcd_metric "$1" etcd_server_quota_backend_bytes
 }

@@ -1,6 +1,9 @@
 # shellcheck disable=SC2153 # ADDRESS is a parameter of repair.sh
-# The remedies of `kubeadm-ha repair` for etcd. The main remedy puts this member's data aside, and lets the member join again. That is only
-# safe while the other members' data are right.
+# The remedies of `kubeadm-ha repair` for etcd. The step steps/repair.sh calls repair_NAME for each remedy that the command has chosen.
+# repair_etcd "puts aside" this member's data: it moves them into another directory instead of deleting them. The member then joins again.
+# That is only safe while the other members' data are right, which guard_etcd checks first.
+# ADDRESS and ROLE are this host's. MEMBERS has a line `NAME ADDRESS` for each host with an etcd member. A member "serves" if it answers a
+# read that needs quorum.
 # Uses backup/snapshots.sh (member_revision), control-plane/join-control-plane.sh (return_to_etcd).
 # Uses control-plane/static-pods.sh (stop_stacked_etcd), etcd/etcd-member.sh (stop_external_etcd).
 # Uses etcd/etcdctl.sh (etcd_members, etcdctl_at, find_healthy_member, hand_over_leadership, host_of, leads, majority_without, member_ids).
@@ -11,11 +14,13 @@
 # guard_etcd: ends the step unless the other members have quorum without this one, and agree on their data.
 guard_etcd() {
   local id
+  # The data cannot be moved if their directory has a mount point.
   refuse_mounts "$ETCD_DATA/member"
-  # find_healthy_member looks among ETCD_HOSTS for another member, and sets HEALTHY_MEMBER. majority_without sets the message's counts.
+  # find_healthy_member looks in ETCD_HOSTS for a member other than this one that serves, and sets HEALTHY_MEMBER to its address.
   ETCD_HOSTS=$MEMBERS
   find_healthy_member "$ADDRESS" || die "no other etcd member has quorum; no data were put aside" "$RUN_AGAIN, which then names the newest data"
   id=$(member_ids "$ADDRESS")
+  # majority_without also sets NEEDED, VOTERS and LEFT. If etcd no longer lists this member, `none` stands for its id.
   majority_without "${id:-none}" ||
     die "etcd would lose its quorum: it needs $NEEDED of $VOTERS members, and only $LEFT others work; no data were put aside" \
       "first bring the other members back, as \`kubeadm-ha status\` says, then $RUN_AGAIN"
@@ -24,8 +29,8 @@ guard_etcd() {
 $HASHES" "restore a snapshot, or the member that is right (kubeadm-ha/docs/repair/disaster-recovery.md)"
 }
 
-# others_agree: succeeds if the other voters that serve have the same hash at one revision, and sets HASHES for a message. A compaction
-# between two questions changes the hash, so the caller repeats this.
+# others_agree: succeeds if the other voters that serve have the same hash of their data at one revision. It sets HASHES for a message. A
+# compaction between two requests can make the hashes differ, so the caller repeats this.
 others_agree() {
   local revision name address hash hashes=()
   HASHES=''
@@ -38,7 +43,7 @@ others_agree() {
     HASHES+=${HASHES:+$'\n'}"    $name has the hash ${hash:-(no answer)} at revision $revision"
     hashes+=("${hash:-none of $name}")
   done < <(etcd_members | pick etcd 'name peer' learner=false)
-  # A member without an answer has a text in place of its hash, so only a single number passes.
+  # After `sort -u`, exactly one number must be left. A member that has not answered has added a text, and so fails this test.
   [[ $(printf '%s\n' "${hashes[@]}" | sort -u) == +([0-9]) ]]
 }
 
@@ -46,16 +51,17 @@ others_agree() {
 repair_etcd() {
   local was_corrupt=no
   if is_reported_corrupt; then was_corrupt=yes; fi
-  # A learner that runs only needs time to get the data.
+  # A running learner is a member that has begun to join again. It only needs time to get the data, so it is not stopped.
   if ! is_running_learner; then
     if serves "$ADDRESS"; then hand_over_leadership "$(member_ids "$ADDRESS")" "$ADDRESS"; fi
     if [[ $ROLE == etcd ]]; then stop_external_etcd; else stop_stacked_etcd; fi
     put_aside "$ETCD_DATA" "$ETCD_DATA/member"
-    # The alarm outlasts its member, and etcd refuses all writes until it is disarmed.
+    # etcd's alarm CORRUPT stays after the member's data are gone, and etcd refuses all writes until the alarm is disarmed.
     [[ $was_corrupt == no ]] || run_logged etcdctl_at "$HEALTHY_MEMBER" alarm disarm
   fi
   [[ $ROLE == control-plane ]] || return 0
-  # The join needs etcd's manifest. If that is lost too, the copy from the last successful update is taken.
+  # The join needs etcd's manifest, which stop_stacked_etcd has moved from MANIFESTS to STOPPED_MANIFESTS. If neither has it, it is taken
+  # from BASELINE_COPIES, which has the files of the last successful update.
   [[ -s $STOPPED_MANIFESTS/etcd.yaml || -f $MANIFESTS/etcd.yaml ]] || run_logged cp "$BASELINE_COPIES$MANIFESTS/etcd.yaml" "$STOPPED_MANIFESTS/"
   return_to_etcd
   # This file marks the data as those of a member that has joined.
@@ -66,16 +72,18 @@ is_running_learner() {
   [[ $(own_membership "$(member_ids "$ADDRESS")") == learner ]] && tcp_open "$ADDRESS" 2379
 }
 
-# repair_leadership: moves the leadership away from this member, which other members no longer count as a voter (etcd/voters.sh). While
-# it leads, those members answer no read, so every voter is tried. They send nothing here, so etcdctl may report a failure after a success.
+# repair_leadership: moves the leadership away from this member. A bug of etcd can make other members forget that it is a voter
+# (etcd/voters.sh). While it leads, those members answer no read, so a healthy successor cannot be told, and every voter is tried.
 repair_leadership() {
   local id
   HEALTHY_MEMBER=$ADDRESS
   for id in $(etcd_members | pick etcd id learner=false peer!="https://$ADDRESS:2380"); do
+    # Those members send nothing to this one, so etcdctl may report a failure after a success. `attempt` ignores it, and `leads` decides.
     if leads "$ADDRESS"; then attempt etcdctl_at "$ADDRESS" move-leader "$id"; fi
   done
   ! leads "$ADDRESS" || die "no other etcd member takes the leadership" "bring the others back, as \`kubeadm-ha status\` says, then $RUN_AGAIN"
   ETCD_HOSTS=$MEMBERS
+  # The leadership has moved, so the repair has succeeded even if this wait runs out.
   wait_until 30 "etcd's new leader" majority_serves_without_this_member || true
 }
 

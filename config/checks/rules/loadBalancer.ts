@@ -1,4 +1,6 @@
-// Validation rules for the section `loadBalancer` and the setting `endpoint`.
+// Validation rules for the section `loadBalancer` and the setting `endpoint`. Each rule gets the sections that its `Settings<…>` names.
+// `hosts` is no section: it lists the hosts of all roles, each with its path in the stack file. A "managed" load balancer is one that
+// kubeadm-ha installs (`haproxy` or `nginx`), as opposed to the kinds `existing` and `none`.
 import type { Problem } from "../../common/problem";
 import { isOfFormerLoadBalancer } from "../../facts/formerLoadBalancer";
 import {
@@ -34,12 +36,15 @@ export function virtualIpProblems({
   ];
 }
 
-/** The ports that the cluster's other programs will use on the load balancers' hosts. Preflight would find them free on a new host. */
+/**
+ * Lists the ports that the cluster's other programs will use on the load balancers' hosts. The preflight cannot find a conflict with them,
+ * because on a new host these programs do not run yet.
+ */
 export function usedPorts({
   loadBalancer,
   etcd,
 }: Settings<"loadBalancer" | "etcd">): readonly number[] {
-  // The exporter's port is reserved even without `monitoring`, which may be added later.
+  // `metricsPorts.host` is the port of the host's metrics exporter. It is reserved even without `monitoring`, which may be added later.
   if (!loadBalancerOnControlPlanes({ loadBalancer })) return [metricsPorts.host];
   const ofEtcd = etcd.topology === "stacked" ? Object.values(etcdPorts) : [];
   return [apiServerPort, ...Object.values(metricsPorts), ...nodeHealthPorts, ...ofEtcd];
@@ -68,6 +73,7 @@ export function loadBalancerPortProblems({
       ? problem("port", `nginx already uses port ${port} for its own health check`)
       : [];
   }
+  // Only HAProxy is left, which has a second port for its metrics.
   const metricsPort = loadBalancer.metrics.port;
   if (metricsPort === port) return problem("metrics.port", `${port} is already loadBalancer.port`);
   return used.includes(metricsPort) ? problem("metrics.port", takenMessage(metricsPort)) : [];
@@ -91,6 +97,7 @@ export function missingLoadBalancerProblems({
   loadBalancer,
   hosts,
 }: Settings<"loadBalancer" | "hosts">): Problem[] {
+  // An entry with `gone: true` stands for a machine that no longer exists.
   const count = hosts.filter(({ role, host }) => role === "control-plane" && !host.gone).length;
   if (loadBalancer.kind !== "none" || count < 2) return [];
   const message = `is none, but ${count} control planes need a load balancer, such as { kind: haproxy, onControlPlanes: true, port: 8443, virtualIp: a free address }; see kubeadm-ha/docs/operate/endpoint.md`;
@@ -103,6 +110,7 @@ export function missingLoadBalancerProblems({
  */
 function servesEndpoint(entry: HostEntry, loadBalancer: Settings["loadBalancer"]): boolean {
   if (loadBalancer.kind === "none") return entry.role === "control-plane";
+  // The role is `load-balancer`, or it is `control-plane` and the load balancer runs on those nodes.
   const balances = loadBalancerOfRole(entry.role, { loadBalancer }) !== undefined;
   return balances && !isOfFormerLoadBalancer(entry);
 }
@@ -114,6 +122,7 @@ export function metricsAddressProblems({
 }: Settings<"loadBalancer" | "hosts">): Problem[] {
   if (loadBalancer.kind !== "haproxy") return [];
   const { address } = loadBalancer.metrics;
+  // All load balancers share this one address. A host's address therefore only works if there is no other load balancer.
   const hasOtherAddress = hosts.some(
     (entry) => servesEndpoint(entry, loadBalancer) && entry.host.address !== address,
   );
@@ -135,6 +144,7 @@ export function endpointProblems({
       "cannot be used with an existing load balancer; remove it and use loadBalancer.endpoint";
     problems.push({ path: "endpoint", message });
   }
+  // Several managed load balancers have several addresses, so a virtual IP or a DNS name must stand for all of them.
   const lacksVirtualIp = "hosts" in loadBalancer && loadBalancer.virtualIp === undefined;
   const endpointHosts = hosts.filter((entry) => servesEndpoint(entry, loadBalancer));
   if (endpoint === undefined && lacksVirtualIp && endpointHosts.length > 1) {

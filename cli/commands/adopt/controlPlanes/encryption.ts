@@ -20,11 +20,13 @@ import { flagOf, type StaticPod } from "./staticPod";
 const generatedFile = `${controlPlaneFilesPath}/${encryptionFile}`;
 
 /**
- * Makes sure that all API servers will get the same EncryptionConfiguration from the new stack.
+ * Reports an obstacle unless the new stack can give all API servers the same EncryptionConfiguration. It also recovers the keys of a
+ * cluster that kubeadm-ha has managed before, so that the new stack can generate the same file again.
  *
- * @param pods the static pods of all control plane nodes. If `adopt` could copy a file into the stack, its flag already names the copy.
- * @param filesPerNode each node's files in `controlPlaneFilesPath`: their texts, by path.
- * @returns the entry for the secret `pki` with the keys of `generatedFile`, or no entry if the nodes have no such keys.
+ * @param pods the static pods of all control plane nodes, as the stack will write them. If `adopt` could copy a file into the stack, the
+ *   flag for that file already names the copy in `controlPlaneFilesPath` (/etc/kubernetes/files).
+ * @param filesPerNode the files that each node has in that directory today: their texts, by path.
+ * @returns the recovered keys, as an entry for the secret `pki`. The result is empty if there are no keys to recover.
  */
 export function checkAndRecoverEncryptionKeys(
   pods: readonly StaticPod[],
@@ -45,11 +47,12 @@ export function checkAndRecoverEncryptionKeys(
     );
   }
 
+  // The rest recovers the keys from the nodes' copies of `generatedFile`.
   const generatedCopies = filesPerNode.flatMap((files) => files.get(generatedFile) ?? []);
   const copyWithKeys = generatedCopies.find((copy) => secretLinesOf(copy) !== "");
   if (copyWithKeys === undefined) return {};
   const keys = validKeysOf(copyWithKeys);
-  // A stack that has the keys encrypts with them, so it must not get them if the API servers do not encrypt now.
+  // A stack that has keys always encrypts with them. So the keys are only recovered if the API servers encrypt today.
   const isEncrypting = Boolean(firstPath);
   if (keys !== undefined && isEncrypting && haveExactlyKeys(generatedCopies, keys)) {
     return { [encryptionKeyFile]: keys };

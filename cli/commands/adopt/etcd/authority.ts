@@ -1,5 +1,5 @@
-// Finds the CA of an external etcd, and its key, for `kubeadm-ha adopt`. The stack must keep this CA: members are switched to our service
-// one at a time, and meanwhile old and new members must accept each other's certificates.
+// Finds the CA of an external etcd, and its key, for `kubeadm-ha adopt`. The stack must keep this CA. The takeover replaces the user's
+// systemd service for etcd with ours, one member at a time, and meanwhile all members must accept each other's certificates.
 import type { X509Certificate } from "node:crypto";
 import { posix } from "node:path";
 
@@ -15,12 +15,13 @@ import { pathIn } from "./service";
 import { Unmanageable } from "./unmanageable";
 
 /**
- * Returns the CA's certificate and key as entries of the secret `pki`.
+ * Returns the CA's certificate and key as entries of the secret `pki`. The findings name each member that trusts further CAs today. That
+ * trust is a "loss": something that the takeover ends.
  *
- * @param members etcd's members.
- * @param clients the API servers.
- * @param keyFile the option `--etcd-ca-key`.
- * @throws Unmanageable if no single CA has signed all certificates, or if no host has its key.
+ * @param members etcd's members, each with its certificates for clients (`server`) and for other members (`peer`).
+ * @param clients the API servers, each with the files of its --etcd-certfile (`certificate`) and --etcd-cafile (`authorities`).
+ * @param keyFile the option `--etcd-ca-key`. Without it, the key is looked for on the hosts.
+ * @throws Unmanageable if no single CA has signed all certificates, or if no host has its key. kubeadm-ha cannot manage such an etcd.
  * @throws Failure if `keyFile` is not the CA's key.
  */
 export async function describeAuthority(
@@ -28,15 +29,17 @@ export async function describeAuthority(
   clients: readonly Client[],
   keyFile: string | undefined,
 ): Promise<Pick<Description, "secrets" | "findings">> {
-  // `leaves` are the certificates that members and API servers show. Each of the `bundles` has the CAs in one file that they trust.
+  // `leaves` are the certificates that members and API servers present. An API server's own certificate is the first in its file.
   const leaves = [
     ...members.flatMap(({ server, peer }) => [server, peer]),
     ...clients.flatMap(({ certificate }) => validCertificatesIn(certificate.text).slice(0, 1)),
   ];
+  // A bundle is the list of CAs in one file that a member or an API server trusts.
   const bundles = [
     ...members.flatMap(({ trusted }) => trusted),
     ...clients.map(({ authorities }) => validCertificatesIn(authorities.text)),
   ];
+  // The CA must be in every bundle, so the first bundle has all candidates.
   const authority = bundles[0]?.find(
     (candidate) =>
       leaves.every((leaf) => leaf.verify(candidate.publicKey)) &&
@@ -89,7 +92,7 @@ function givenKey(authority: X509Certificate, file: string): string {
   const key = keyOf(authority, text);
   if (key !== undefined) return key;
   const parsed = privateKeyIn(text);
-  // A parser's `mistake` is "PROBLEM; FIX", and only the problem is used. A key that does parse must be that of another CA.
+  // If the text is no key, `mistake` reads "PROBLEM; FIX", and only the problem is used. If it is a key, it belongs to something else.
   const [mistake] =
     "mistake" in parsed
       ? parsed.mistake.split("; ")
@@ -106,6 +109,7 @@ async function keyOnHosts(
   clients: readonly Client[],
 ): Promise<string> {
   const places = [
+    // `pathIn` returns the file that this option of etcd names in the user's systemd service.
     ...members.map(({ host, service }) => ({ host, path: pathIn(service, "trusted-ca-file") })),
     ...clients.map(({ host, authorities: { path } }) => ({ host, path })),
   ];

@@ -1,5 +1,6 @@
 // Translates a node's kubelet configuration into the setting `kubelet`, for `kubeadm-ha adopt`. It keeps what differs from the file that
-// kubeadm would write anyway, and reports what cannot be kept. A "leaf" is one setting: its keys and its value.
+// kubeadm would write anyway. A "leaf" is one setting: its keys and its value. "Remarks" are the findings for the user's report: an
+// obstacle stops the adoption, a loss is something that the takeover ends, and a note only informs.
 import { kubeletConfiguration } from "../../../../components/render/kubernetes/kubeadm";
 import { isTree, listAt, valueAt, type Tree } from "../../../../config/common/tree";
 import { addressIn, cidr } from "../../../../config/schema/values";
@@ -25,7 +26,7 @@ import { yamlTree } from "./yamlTree";
 
 const configFile = "/var/lib/kubelet/config.yaml";
 
-/** The keys that never become settings: an adoption cannot change them, or they are reported separately below. */
+/** These keys are never copied to the stack file. Either an adoption cannot change them, or a function below reports them. */
 const fixedKeys = [
   "apiVersion",
   "kind",
@@ -47,7 +48,11 @@ const addedByKubeadm = [
   "authentication.x509.clientCAFile",
 ];
 
-/** Returns the settings with which kubeadm writes a configuration that means the same as this node's. */
+/**
+ * Returns the settings that make kubeadm write a configuration with the same meaning as this node's.
+ *
+ * @param inventory the files and facts that were read from the node.
+ */
 export function readKubelet(inventory: Inventory, cluster: FoundCluster): ProgramSettings {
   const fileConfig = yamlTree(inventory.files.get(configFile));
   if (fileConfig === undefined) {
@@ -56,13 +61,14 @@ export function readKubelet(inventory: Inventory, cluster: FoundCluster): Progra
   }
   const args = argumentsOf(inventory);
   const configuration = {
-    // With systemd-resolved, kubeadm would set `resolvConf` to that service's file. To prevent that, the kubelet's default is written out.
+    // The fact "resolver" means that the node uses systemd-resolved. kubeadm would then point an unset `resolvConf` at that service's
+    // file. Writing out the kubelet's default prevents that.
     ...(inventory.facts("resolver").length > 0 && { resolvConf: "/etc/resolv.conf" }),
     ...fileConfig,
     ...substitutesForEmptyValues(fileConfig),
     ...evictionThresholdsIn(args),
   };
-  // In a stack file, the host's own address would keep the kubelet of any other machine from starting.
+  // The node's own address is left out like a default. In a stack file, it would keep the kubelet of any other machine from starting.
   const nodeAddress = { keys: ["address"], value: inventory.host.address };
   const defaultLeaves = [...leavesOf(kubeletConfiguration(kubeadmDefaults(cluster))), nodeAddress];
   const leaves = leavesOf(configuration).filter(
@@ -101,6 +107,7 @@ function resolverRemarks({ files }: Inventory, configuration: Tree): Finding[] {
   );
 }
 
+/** The values that kubeadm puts into a kubelet's configuration by default. The cluster's DNS has the tenth address of the Services. */
 function kubeadmDefaults({ configuration }: FoundCluster): Tree {
   const services = ipv4SubnetIn(configuration, "serviceSubnet") || "10.96.0.0/12";
   return {
@@ -117,7 +124,10 @@ function kubeadmDefaults({ configuration }: FoundCluster): Tree {
   };
 }
 
-/** Whether a value only stands for "not set": kubeadm writes each duration and log setting. In other keys, false and 0 have a meaning. */
+/**
+ * Whether a value only stands for "not set". kubeadm writes out all durations and log settings, and gives the unset ones an empty value,
+ * such as "0s", 0 or false. In all other keys, 0 and false are real settings.
+ */
 function isUnset(leaf: Leaf): boolean {
   const { keys, value } = leaf;
   if (value === null) return true;
@@ -128,7 +138,7 @@ function isUnset(leaf: Leaf): boolean {
   return value === "0s" && (keys.length === 1 || keys[1] === "webhook");
 }
 
-/** An empty value turns off the defaults of these two keys, but kubeadm would drop it. So it is replaced by an equivalent value. */
+/** An empty value turns off the default of these two keys, but kubeadm would drop it. Returns equivalent values that are not empty. */
 function substitutesForEmptyValues({ evictionHard, enforceNodeAllocatable: enforced }: Tree): Tree {
   return {
     ...(isTree(evictionHard) &&
@@ -137,7 +147,10 @@ function substitutesForEmptyValues({ evictionHard, enforceNodeAllocatable: enfor
   };
 }
 
-/** Turns arguments such as `--eviction-hard=memory.available<100Mi` into the keys of the configuration. */
+/**
+ * Turns arguments such as `--eviction-hard=memory.available<100Mi` into keys of the configuration. They cannot stay arguments, because
+ * the setting `kubeletArguments` does not accept a `<`.
+ */
 function evictionThresholdsIn(args: ReadonlyMap<string, string>): Tree {
   const maps = Object.entries(thresholdArguments).flatMap(([name, key]) => {
     const value = args.get(name);

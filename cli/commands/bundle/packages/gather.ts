@@ -1,4 +1,5 @@
 // Downloads the Debian packages for `kubeadm-ha bundle create`, with their dependencies, and lays them out as a signed apt repository.
+// A bundle is the directory that carries all downloads to a site without internet access. `layout.apt` is the repository's place in it.
 import fs from "node:fs";
 import path from "node:path";
 
@@ -32,7 +33,7 @@ export const packagePrograms: readonly Program[] = [
 /**
  * Downloads the packages that the bundle lacks, and signs an index of them.
  *
- * @param previous the repository in the bundle's previous manifest. Its index and key stay if the packages are the same.
+ * @param previous the repository from the last `bundle create` in this directory. Its index and key stay if the packages are the same.
  * @returns the repository, and its files relative to the bundle's directory.
  */
 export async function gatherPackages(
@@ -42,7 +43,7 @@ export async function gatherPackages(
 ): Promise<{ repository: BundledRepository; files: string[] }> {
   const { system, architectures } = wanted;
   const groups = groupsOf(wanted);
-  // The previous index was signed after all its packages had been checked, so older files need no second check.
+  // InRelease is the signed index, which is written after all packages have been checked. A file that is older needs no second check.
   const checkedAt =
     previous && modifiedAt(path.join(directory, layout.apt, previous.suite, "InRelease"));
   const packageByPath = new Map<string, ResolvedPackage>();
@@ -64,7 +65,8 @@ export async function gatherPackages(
 
   const sorted = [...packageByPath].sort(([a], [b]) => (a < b ? -1 : 1));
   const indexText = sorted.map(([poolPath, { record }]) => recordFor(poolPath, record)).join("");
-  // Each new index has a new key, which users must put into their stack files. So an index that still fits is kept.
+  // Each new index is signed with a new key, which users must put into their stack files. So an unchanged index is kept.
+  // `suite` is the index's directory in the repository, and `fingerprint` identifies the key.
   const { suite, fingerprint } =
     previous !== undefined && (await hasIndex(directory, previous, indexText))
       ? previous
@@ -79,7 +81,10 @@ export async function gatherPackages(
   };
 }
 
-/** apt's arguments for each set of packages that is installed together. `kubelet=1.37.2-*` matches any revision, such as 1.37.2-1.1. */
+/**
+ * Returns apt's arguments for each group of packages that a host installs together: the packages without a version, those of each
+ * Kubernetes release, and each older kubelet that a worker pool keeps. `kubelet=1.37.2-*` matches any revision, such as 1.37.2-1.1.
+ */
 function groupsOf({ names, kubernetes, kubelets }: WantedPackages): string[][] {
   const wrong = names.find((name) => !/^[a-z\d][a-z\d+.-]*[a-z\d+]$/.test(name));
   if (wrong !== undefined) {
@@ -92,10 +97,10 @@ function groupsOf({ names, kubernetes, kubelets }: WantedPackages): string[][] {
   ];
 }
 
-/** Resolving takes seconds, so the last result is kept until the groups or the sources change. */
+/** Lists the groups' packages and their dependencies. That takes seconds, so the result is cached until groups or apt's sources change. */
 async function resolveCached(apt: Apt, groups: readonly string[][]): Promise<ResolvedPackage[]> {
   const file = path.join(apt.cache, "resolved");
-  // The file has two lines: a digest of the sources and the groups, and the result as JSON.
+  // The file has two lines: the cache key, and the result as JSON. `apt.state` is a digest of the contents of apt's sources.
   const cacheKey = sha256Of(JSON.stringify([apt.state, groups]));
   const [cachedKey, cachedJson] = readLocalFile(file)?.split("\n") ?? [];
   if (cachedKey === cacheKey && cachedJson !== undefined)
@@ -112,7 +117,10 @@ function fileNameOf({ name, version, architecture, sha256 }: ResolvedPackage): s
   return `${name}_${version.replace(/^\d+:/, "")}_${architecture}${build}.deb`;
 }
 
-/** A package's paragraph for our index: the origin's, with our path. Ubuntu's phasing is dropped, as a host has no other version. */
+/**
+ * Rewrites a package's paragraph from the upstream index for our index, with our path. Ubuntu's phasing, which holds an update back on
+ * some machines, is dropped: a host that installs from the bundle has no other version to take.
+ */
 function recordFor(poolPath: string, record: string): string {
   const kept = record
     .split("\n")

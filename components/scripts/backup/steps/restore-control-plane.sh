@@ -1,6 +1,7 @@
-# Brings the first control plane node back in a restore; the others then join it. With stacked etcd, its member is restored as a cluster of
-# one, and its API server is started. An external etcd was restored earlier, and the node is then only started if no API server answers.
-# FROM is restore.from, and RESTORE is the restore's id, by which a repeated run sees that the work is done.
+# Brings the first control plane node back in a restore; the others then join it. A stacked etcd is restored here as a cluster of one
+# member, and the node's API server is started. An external etcd was restored earlier; the node is then only started if the API is down.
+# FROM is the setting restore.from. RESTORE is the restore's id, by which a repeated run sees that the work is done.
+# MEMBERS has a line for each node of the stack file. Its column `identity` tells a machine from its replacement (lib/members.sh).
 # CREDENTIALS and ACCESS_RBAC describe the credentials that are valid today. CURRENT_CAS and CURRENT_PROXY_CAS are only given if the
 # cluster's keys have ever changed, and HAS_REVOKED if credentials were revoked.
 # Uses backup/restore.sh (disarm_former_alarm, put_data_aside, replace_data, took_part), cluster/check-upgrade.sh (write_kubeadm_configmap).
@@ -14,18 +15,20 @@
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${ENDPOINT:?}" "${KUBEADM_CONFIG:?}" "${ETCD_TOPOLOGY:?}"
 : "${MEMBERS:?}" "${FROM:?}" "${RESTORE:?}" "${PATCHES:=}" "${CREDENTIALS:=}" "${ACCESS_RBAC:=}" "${CURRENT_CAS:=}" "${HAS_REVOKED:=}"
 : "${CURRENT_PROXY_CAS:=}"
-# These are only given for a cluster that was taken over.
+# These are only given for an adopted cluster. record_adopted_cluster reads them.
 : "${CLUSTER_ID:=}" "${SETTINGS:=}" "${JOIN_RBAC:=}"
 
 # This file exists while `kubeadm init` runs, so that the next run notices an interruption.
 KUBEADM_RUNS=$STATE/kubeadm-restore
 
 main() {
+  # The restore is skipped if this host's file LAST_RESTORE has the id already (took_part), or if the cluster's record has it.
   took_part "$RESTORE" || cluster_is_restored || restore_control_plane
   mark_done "$LAST_RESTORE" "$RESTORE"
   rm -f "$FETCHED_SNAPSHOT"
 }
 
+# cluster_is_restored: succeeds if the cluster's record has this restore's id. The step ends if a running API does not tell.
 cluster_is_restored() {
   local restored
   wait_until 60 "the cluster's record of restores" read_restored_cluster ||
@@ -33,8 +36,8 @@ cluster_is_restored() {
   [[ $restored == "$RESTORE" ]]
 }
 
-# read_restored_cluster: sets the caller's `restored` to the id of the last restore, or to nothing if the API is down. A cluster that lacks
-# the record or the administrator's rights has not been restored.
+# read_restored_cluster: sets the caller's `restored` to the id of the last restore. It stays empty if the API is down, lacks the cluster's
+# record, or refuses our administrator, because such a cluster has not been restored. Any other error fails, so that the caller tries again.
 read_restored_cluster() {
   local error=/run/kubeadm-ha/record-error
   restored=''
@@ -44,13 +47,16 @@ read_restored_cluster() {
   grep -qE '\((NotFound|Forbidden|Unauthorized)\)' "$error"
 }
 
+# restore_control_plane: cleans up the node if necessary, starts it on the restored data, and brings the cluster's objects up to date.
 restore_control_plane() {
   if [[ -e $KUBEADM_RUNS ]]; then
     note "kubeadm was interrupted here: starting again"
     end_all_user_pods
     reset_kubeadm
+    # end_work flushes the disk, and removes the marker.
     end_work "$KUBEADM_RUNS"
   elif [[ -f $JOINED_FILE && ! -e /etc/kubernetes/kubelet.conf ]]; then
+    # JOINED_FILE says that this host has been a member.
     reset_former_member
   fi
   if [[ $ETCD_TOPOLOGY == stacked ]]; then
@@ -63,9 +69,10 @@ restore_control_plane() {
       "check the load balancer's journal, and journalctl -u kubelet on this host"
   # The snapshot may lack the role bindings of today's credentials.
   grant_access "$CREDENTIALS" "$ACCESS_RBAC"
-  # The snapshot may be older than the takeover.
+  # In an adopted cluster, the snapshot may be older than the takeover, and so lack the cluster's record.
   [[ -z $JOIN_RBAC ]] || record_adopted_cluster
   record_running_settings
+  # The snapshot may also lack the roles that the installed kubeadm expects.
   update_kubeadm_rbac
   accept_replaced_machines
 }
@@ -76,20 +83,22 @@ restore_stacked_etcd() {
   stop_stacked_etcd
   replace_data
   if [[ -n $CURRENT_CAS || -n $HAS_REVOKED ]]; then
-    # The snapshot may have objects with the old keys or credentials, which are deleted before an API server reads them. That takes an
-    # etcd of the member's version: find_own_etcd sets OWN_ETCD to it, and may unpack it into the directory ETCD_IMAGE.
+    # The snapshot may have objects with the old keys or credentials. They must be deleted before an API server reads them, which needs an
+    # etcd binary of the member's version. find_own_etcd sets OWN_ETCD to that binary, and may unpack it into the directory ETCD_IMAGE.
     find_own_etcd
     delete_outdated_objects "$OWN_ETCD" "$CURRENT_CAS" "$HAS_REVOKED" "$CURRENT_PROXY_CAS"
     rm -rf "$ETCD_IMAGE"
   fi
   start_control_plane
   wait_until 180 "etcd" serves "$ADDRESS" || die "etcd does not start with the restored data" "see /var/log/pods/kube-system_etcd-*"
+  # The snapshot may carry an alarm CORRUPT, with which etcd refuses all writes. The arguments are the command that runs etcdctl.
   disarm_former_alarm etcdctl_at "$ADDRESS"
   run_logged etcdctl_at "$ADDRESS" put kubeadm-ha/restored "$RESTORE"
 }
 
-# reset_former_member: resets a node without kubelet.conf, so that it is set up like a new machine, with manifests and certificates for
-# another address (docs/operate/endpoint.md#changing-ip-addresses). The reset empties etcd's directory, so the data are put aside first.
+# reset_former_member: resets a node that has joined once, but has no kubelet.conf. It is then set up like a new machine, with new manifests
+# and certificates, as a change of its address requires (docs/operate/endpoint.md#changing-ip-addresses). The reset empties etcd's
+# directory, so the data are first moved to a safe place.
 reset_former_member() {
   note "this host has no kubelet.conf: setting it up again"
   if [[ $ETCD_TOPOLOGY == stacked ]]; then
@@ -100,6 +109,7 @@ reset_former_member() {
   reset_kubeadm
 }
 
+# start_control_plane: starts the static pods that the node has, or runs `kubeadm init` on a node without kubelet.conf.
 start_control_plane() {
   # The user's static pods come first, because they may serve the API endpoint.
   install_user_pods
@@ -114,13 +124,13 @@ start_control_plane() {
   : >"$KUBEADM_RUNS"
   run_logged kubeadm init --config "$STATE/kubeadm-init.yaml" --skip-phases=bootstrap-token,addon,show-join-command
   end_work "$KUBEADM_RUNS"
-  # kubeadm has set the taint of a dedicated control plane. Without the annotation, reconcile-members applies the stack file's setting
-  # again.
+  # kubeadm has just tainted the node, whatever the stack file says. The trailing `-` removes our annotation, which makes the step
+  # reconcile-members apply the stack file's choice again.
   run_logged kube annotate node "$HOST_NAME" kubeadm-ha/control-plane-
 }
 
-# record_running_settings: writes kubeadm's ConfigMap, which nodes read when they join, because the snapshot may be older than a change of
-# settings or the last upgrade. The kubelets' settings follow with the first update, which tests them.
+# record_running_settings: rewrites the ConfigMap kubeadm-config, which nodes read when they join. The snapshot's copy may be older than a
+# change of settings or the last upgrade. The kubelets' shared settings are left to the first step `update`, which tests them.
 record_running_settings() {
   local version
   # The version is that of the running API server, because the stack file may already have the version of the next upgrade.
@@ -133,9 +143,11 @@ record_running_settings() {
 accept_replaced_machines() {
   local recorded name identified
   recorded=$(cluster_record members)
-  # MEMBERS has `-` for a machine whose identity this step does not know. Such members are `unconfirmed`, and left to check-members.
+  # `pick` and `except` filter lists whose columns are those of a `member` (lib/records.sh). The identity is `-` for a machine that this
+  # step does not know. A recorded member without a known identity is listed as `unconfirmed`, and the step check-members compares it later.
   identified=$(pick member name identity!=- <<<"$MEMBERS")
   write_cluster_record unconfirmed "$(except member name "$identified" <<<"$recorded" | pick member name)"
+  # wanted_members gives each host in maintenance its recorded line. replaced_members and new_record then compare MEMBERS with the record.
   MEMBERS=$(wanted_members "$recorded")
   for name in $(replaced_members "$recorded"); do
     [[ $name == "$HOST_NAME" ]] || delete_node "$name"
