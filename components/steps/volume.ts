@@ -34,7 +34,7 @@ export const volumeSteps = defineSteps({
       >(),
       /** The action's argument in JSON. */
       REQUEST: required(),
-      /** How long the step may wait for pods. */
+      /** The time limit for the evictions, from `kubernetes.rollout.drainSeconds`. */
       DRAIN_SECONDS: required(),
       // This adds RULES: the rules of `kubernetes.rollout`, such as which applications may be interrupted.
       ...turnRules,

@@ -67,7 +67,7 @@ function jumpHostTarget(config: ClusterConfig, login: SshLogin): StepTarget {
   const direct = { ...config, logins: new Map([[name, login]]), bastion: undefined };
   const connection = connectionOf(direct, name, retriesOfFirstLogin);
   const host = { name, login, usesAgent: config.spec.ssh.agent };
-  // The jump host has no entry in the stack file's lists of hosts. So it has no role, is never replaced, and is never in maintenance.
+  // The jump host has no entry in the stack file's lists of hosts. So it has no role, a fixed generation, and is never in maintenance.
   return { connection, host, roles: [], generation: 1, isOutOfReach: false };
 }
 
