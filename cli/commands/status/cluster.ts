@@ -1,5 +1,6 @@
 // Turns the hosts' answers into the state of each part of the cluster: load balancers, API servers, etcd members and nodes. The rest of
 // `kubeadm-ha status` finds its problems in these states. A part that is too slow to answer may still work, so it is not called down.
+// A host's answer is a Failure or its facts. The facts consist of "readings", such as `etcd` or `nodes`, each with its own time limit.
 import { Failure } from "../../../config/common/failure";
 import {
   etcdMembersOf,
@@ -18,12 +19,13 @@ export type PartState = "up" | "down" | "unknown" | "maintenance";
 export interface Part {
   readonly name: string;
   readonly state: PartState;
-  /** Marks a part that is too slow: the part, or its host, has accepted the connection and has not answered in time. */
+  /** Set if the state could not be read in time: the part or its host has accepted the connection, but has been too slow to answer. */
   readonly unread?: true;
 }
 
 /** A load balancer that kubeadm-ha has installed. */
 export interface LoadBalancerPart extends Part {
+  /** Whether this host holds the virtual IP right now. */
   readonly hasVirtualIp: boolean;
 }
 
@@ -51,12 +53,12 @@ export interface NodePart extends Part {
   readonly version?: string | undefined;
 }
 
-/** The cluster, in the order in which a request passes it. */
+/** The state of all parts, in the order in which a request passes through them. */
 export interface Cluster {
   readonly loadBalancers: readonly LoadBalancerPart[];
   /** Whether the API answers at its endpoint. */
   readonly apiAnswers: boolean;
-  /** Only there if the API has not answered in time, although nothing shows that it is down. */
+  /** Set if the API has been too slow to answer, and nothing shows that it is down. */
   readonly apiUnread?: true;
   /** `up` means that the API server is ready. */
   readonly apiServers: readonly Part[];
@@ -99,6 +101,7 @@ export function clusterOf(spec: Spec, answers: Answers): Cluster {
   // A host that has reached the API reports the Nodes. So the API answers if any host has this list.
   const nodes = [...answers.keys()].map((name) => factsOf(answers, name).nodes).find(Boolean);
   const apiAnswers = nodes !== undefined;
+  // An API that answers proves that etcd has quorum.
   const isEtcdLost = !apiAnswers && hasEtcdNoQuorum(spec, answers);
   const etcd = etcdMembersOf(spec).map((host) => etcdPartOf(answers, host, { isEtcdLost }));
   const apiServers = spec.controlPlanes.map((host) => {
@@ -131,7 +134,11 @@ function isSlowReading(answers: Answers, name: string, reading: keyof HostFacts)
   return factsOf(answers, name).slow?.includes(reading) === true;
 }
 
-/** Returns the state of a part on a host. The part is only up or down if both the host and the part have answered in time. */
+/**
+ * Returns the state of a part on a host. The part is only up or down if both the host and the part have answered in time.
+ *
+ * @param isOnlySlow whether the part's reading has timed out, and nothing else shows that the part is down.
+ */
 function partOf(
   answers: Answers,
   { name, maintenance }: Entry,
@@ -148,17 +155,24 @@ function knowsLeader(answers: Answers, { name }: Entry): boolean {
   return ["leader", "follower"].includes(factsOf(answers, name).etcd?.role ?? "");
 }
 
-/** Whether no etcd member knows a leader, and the members that were too slow to say could not form a quorum. */
+/**
+ * Whether etcd has lost its quorum. That is so if no member knows a leader. The members that were too slow to answer might still have
+ * one, so they must also be too few to form a quorum.
+ */
 function hasEtcdNoQuorum(spec: Spec, answers: Answers): boolean {
   const members = etcdMembersOf(spec);
   if (members.length === 0 || members.some((host) => knowsLeader(answers, host))) return false;
+  // The loss is not established yet, so `isEtcdLost: false` keeps the slow members apart from those that are down.
   const slowMembers = members
     .map((host) => etcdPartOf(answers, host, { isEtcdLost: false }))
     .filter(isTooSlow);
   return slowMembers.length < quorumOf(members.length);
 }
 
-/** A member that starts without quorum accepts connections and never answers. So if etcd is lost, a slow member counts as down. */
+/**
+ * Returns the state of a host's etcd member. If etcd has lost its quorum (`isEtcdLost`), a slow member counts as down, because a member
+ * that starts without quorum accepts connections and never answers.
+ */
 function etcdPartOf(
   answers: Answers,
   host: Entry,
@@ -175,9 +189,10 @@ function etcdPartOf(
   };
 }
 
-/** Whether the API may work, although no host has listed the Nodes. */
+/** Whether the API may work, although no host has listed the Nodes: the request for them has timed out, or its result is unknown. */
 function isApiOnlySlow(answers: Answers, apiServers: readonly Part[]): boolean {
   const anyServerMayWork = apiServers.some((server) => isUp(server) || isTooSlow(server));
+  // The control plane nodes ask the API for the Nodes. If none of them has reported anything, nothing is known of that request.
   const hasReported = ({ name }: Part): boolean => Object.keys(factsOf(answers, name)).length > 0;
   const nobodyHasTriedApi = !apiServers.some(hasReported);
   const listHasTimedOut = apiServers.some(({ name }) => isSlowReading(answers, name, "nodes"));
@@ -187,6 +202,7 @@ function isApiOnlySlow(answers: Answers, apiServers: readonly Part[]): boolean {
 function loadBalancerPartOf(spec: Spec, answers: Answers, host: Entry): LoadBalancerPart {
   const { loadBalancer: balancer } = factsOf(answers, host.name);
   const needsKeepalived = managedLoadBalancerOf(spec)?.virtualIp !== undefined;
+  // keepalived moves the virtual IP between the hosts. `fault` means that it runs, but is in its state FAULT.
   const keepalivedWorks = balancer?.keepalived && !balancer.fault;
   const works = balancer?.answers && (keepalivedWorks || !needsKeepalived);
   const isOnlySlow = isSlowReading(answers, host.name, "loadBalancer");

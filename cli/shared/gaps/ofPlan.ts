@@ -1,5 +1,5 @@
-// Finds and prints the "gaps" of a planned run: what it would download, and its hosts cannot get. A preview has written the plan, and
-// `kubeadm-ha plan --live` or `kubeadm-ha upgrade` calls this with it.
+// Finds and prints the "gaps" of a planned run: the packages, images and archives that the run would download, but its hosts cannot get.
+// `kubeadm-ha plan --live` and `kubeadm-ha upgrade` first run a preview, which writes the plan, and then pass that plan to `gapsOf`.
 import type { WrittenPlan } from "../../../components/plan/rollout";
 import { formatList } from "../../../components/plan/words";
 import { Failure, ignoreFailure } from "../../../config/common/failure";
@@ -27,6 +27,7 @@ export async function gapsOf(
   const { ssh } = spec;
   const hasSshKey = ssh.agent || (stack.sshPrivateKey ?? ssh.privateKeyFile) !== undefined;
   if (!hasSshKey) {
+    // The result is one gap that says what could not be checked. It is about no particular host.
     const why = "all downloads, because only your program has the SSH key before the first run";
     return mergedGaps([{ ...unchecked(why), hosts: [] }]);
   }
@@ -42,11 +43,14 @@ export async function gapsOf(
   const pulledByPreparation = new Set(
     hostEntriesOf(spec).flatMap((entry) => hostDownloadsOf(entry, spec, undefined).images),
   );
+  // `withNewPods` names the nodes on which the run may start pods. Without such nodes, no chart has to be rendered for its images.
   const allImages = downloads.withNewPods.length > 0 ? imagesOf(stack) : [];
   const found = await findGaps({
     spec,
     hosts: new StackHosts(stack),
+    // Some upgrades of etcd must pass through a patch release of the old minor version, which is then downloaded too.
     intermediate: downloads.intermediate,
+    // These are the hosts on which the step `prepare` will download something.
     prepared: downloads.prepared.filter(isKnown),
     withNewPods: downloads.withNewPods.filter(isKnown),
     podImages: allImages.filter((image) => !pulledByPreparation.has(image)),
@@ -55,7 +59,10 @@ export async function gapsOf(
   return mergedGaps([...found, ...uncheckedGaps]);
 }
 
-/** The passwords of `registries` that may be sent to a host. A host whose SSH key is only trusted on first use gets none from us. */
+/**
+ * Returns the passwords of `registries` that may be sent to a host. With `ssh.trustOnFirstUse`, a host whose host key is not known yet
+ * gets none, because nothing proves that it is the right machine.
+ */
 export function passwordsFor(
   { settings: { spec, logins }, registryPasswords }: SettingsAndSecrets,
   host: string,
@@ -65,15 +72,18 @@ export function passwordsFor(
     : registryPasswords;
 }
 
+/** Lists all images of the stack. `shownCharts` renders the Helm charts without their secret values, to find the images in them. */
 function imagesOf({ name, settings: { spec }, registryPasswords }: SettingsAndSecrets): string[] {
   const charts = shownCharts(spec, `the stack ${name}`, registryPasswords);
   return downloadsOf(spec, undefined, charts).images.map(({ source }) => source);
 }
 
 /**
- * Reads the settings and the secrets, usually from the stack file. If the user's Pulumi program passes the settings as arguments, they come
- * from the preview, because the state only has those of the last run. The SSH key then comes from the state, and is missing before the
- * first run.
+ * Reads the settings and the secrets, usually from the stack file.
+ *
+ * A user's own Pulumi program may pass the settings to our component as arguments instead. The plan then carries them in
+ * `downloads.settings`, because the state only has the settings of the last run. The secrets still come from the state, and so are
+ * missing before the first run.
  */
 async function settingsAndSecretsOf(
   { component, downloads }: WrittenPlan["run"],
@@ -87,7 +97,7 @@ async function settingsAndSecretsOf(
   return { name: settings.spec.name, settings, sshPrivateKey, registryPasswords };
 }
 
-/** A line for each gap. Only a complete check says that nothing is missing. */
+/** Returns a line for each gap. It only says that nothing is missing if everything could be checked. */
 export function gapLines({ missing, unchecked }: Gaps): string[] {
   const line = ({ problem, hosts }: Omit<Gap, "kind">): string =>
     hosts.length === 0 ? problem : `${formatList(hosts)}: ${problem}`;
