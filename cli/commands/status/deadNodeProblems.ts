@@ -9,26 +9,26 @@ import type { Observations } from "./observations";
 /** For each problem, a function that returns its messages. There are no messages if all is well. */
 export const deadNodeRules = {
   // `stuckPods` wait for a node whose kubelet is silent. Once the node is declared to be off, Kubernetes releases them by itself.
-  PodsStuck: (seen) =>
-    nodesInUse(seen).flatMap(({ name, outOfService }) => {
-      const pods = seen.readings.stuckPods?.filter(({ node }) => node === name) ?? [];
+  PodsStuck: (observations) =>
+    nodesInUse(observations).flatMap(({ name, outOfService }) => {
+      const pods = observations.readings.stuckPods?.filter(({ node }) => node === name) ?? [];
       if (pods.length === 0 || outOfService) return [];
       return failureText(
         `these pods or their volumes stay on ${name}, which may still run them: ${namesOf(pods)}`,
         `start the machine; or make sure that it is off, and run \`kubeadm-ha out-of-service ${name}\``,
       );
     }),
-  VolumesUnavailable: (seen) =>
-    nodesInUse(seen).flatMap(({ name, silent }) => {
-      const claims = seen.readings.localClaims?.filter(({ node }) => node === name) ?? [];
+  VolumesUnavailable: (observations) =>
+    nodesInUse(observations).flatMap(({ name, silent }) => {
+      const claims = observations.readings.localClaims?.filter(({ node }) => node === name) ?? [];
       if (claims.length === 0 || !silent) return [];
       return failureText(
         `only ${name} has the data of these claims: ${namesOf(claims)}`,
         "start the machine; or follow kubeadm-ha/docs/operate/volume-backups.md#after-the-death-of-a-node before you delete a claim",
       );
     }),
-  NodeOutOfService: (seen) =>
-    nodesInUse(seen)
+  NodeOutOfService: (observations) =>
+    nodesInUse(observations)
       .filter(({ outOfService }) => outOfService)
       .map(({ name, ready }) => {
         const end = `run \`kubeadm-ha out-of-service --end ${name}\``;
@@ -39,7 +39,7 @@ export const deadNodeRules = {
             )
           : failureText(`${name} is declared to be off`, `when the machine runs again, ${end}`);
       }),
-} satisfies Partial<Record<ClusterProblem, (seen: Observations) => readonly string[]>>;
+} satisfies Partial<Record<ClusterProblem, (observations: Observations) => readonly string[]>>;
 
 /** The Nodes of the stack that are not in maintenance. */
 function nodesInUse({ cluster, readings }: Observations): readonly NodeFacts[] {
