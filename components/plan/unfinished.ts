@@ -1,9 +1,9 @@
 // Lets the user undo a failed run by reverting the stack file (docs/develop/design.md#setting-the-stack-file-back).
 //
 // Pulumi keeps the inputs of a step's last success. If an update from A to B fails halfway and the user goes back to A, Pulumi sees no
-// change, and the half-made B would stay. So each run records a digest of what it asks of each part (a host, the cluster or the add-ons),
-// once when it begins and once when it ends. Where the two records differ, a later run that asks for something else repeats the part's
-// steps.
+// change, and the half-made B would stay. So each run records a digest of the settings that it asks of each part. A part is one host, the
+// cluster or the add-ons. The run writes one record when it begins, and one when it ends. A part whose two records differ is unfinished.
+// If a later run asks for other settings than the failed run did, it repeats the steps of that part.
 //
 //   run 1 asks for A, and succeeds:   begun = A, ended = A
 //   run 2 asks for B, and fails:      begun = B, ended = A   (the part is unfinished)
@@ -30,7 +30,7 @@ export interface Unfinished {
   readonly repeated: ReadonlySet<string>;
   /** The repeated parts for which the stack file is back at what the last successful run asked. */
   readonly setBack: ReadonlySet<string>;
-  /** What this run records. */
+  /** The two records that this run writes, at its beginning and at its end. */
   readonly next: { readonly begun: RunRecord; readonly ended: RunRecord };
 }
 
@@ -38,7 +38,7 @@ export interface Unfinished {
  * Finds the parts whose steps have to run again.
  *
  * @param asked the digest of what this run asks of each part: see {@link askedOf}.
- * @param postponed the parts that cannot run now. They stay unfinished for a later run.
+ * @param postponed the hosts whose steps should be repeated, but that do not answer now. They stay unfinished for a later run.
  */
 export function unfinishedOf(
   { begun, ended }: Runs,
@@ -46,7 +46,7 @@ export function unfinishedOf(
   postponed: readonly string[] = [],
 ): Unfinished {
   const lastBegun = begun ?? { asked: {}, repeats: {}, count: 0 };
-  // A repetition is pending if a run has begun it, and no run has ended since.
+  // A repetition is pending if the run that was to repeat the part has failed too.
   const hasPendingRepetition = (part: string): boolean =>
     lastBegun.repeats[part] !== ended?.repeats[part];
   const isUnfinished = (part: string): boolean =>
@@ -58,13 +58,15 @@ export function unfinishedOf(
   const newlyRepeated = parts.filter(
     (part) => lastBegun.asked[part] !== asked[part] && !postponed.includes(part),
   );
-  // The parts that are repeated now share the next number. The other parts keep their numbers, because a change would run their steps.
+  // `count` is the highest number that `repeats` has had, and the newly repeated parts get the next one. All other parts keep their
+  // numbers, because any change of a number would run the part's steps again.
   const count = lastBegun.count + (newlyRepeated.length > 0 ? 1 : 0);
   const keptRepeats = Object.entries(lastBegun.repeats).filter(([part]) => part in asked);
   const newRepeats = newlyRepeated.map((part) => [part, count] as const);
   const repeats = Object.fromEntries([...keptRepeats, ...newRepeats]);
 
-  // A postponed part gets two different words in place of its digest, one in each record, so that the next run still finds it unfinished.
+  // A postponed part must look unfinished to the next run, even if this run succeeds. So its two records get different values in place of
+  // a digest, "postponed" and "unknown". Only the difference matters.
   const recordWith = (postponedDigest: string): RunRecord => ({
     asked: { ...asked, ...Object.fromEntries(postponed.map((part) => [part, postponedDigest])) },
     repeats,
@@ -82,10 +84,10 @@ export function unfinishedOf(
 /** Leaves a setting out of a digest, because JSON drops a key with this value. */
 const omitted = undefined;
 
-/** Returns the stack file without the settings of `kubernetes` that leave nothing on a host. */
+/** Returns the stack file without the settings that only say when a run may go on. They leave nothing on a host. */
 function withoutRunConditions(spec: Wanted["spec"]) {
-  // Except for `workersAtOnce`, `rollout` has the conditions for disturbing a node. A user edits those to continue after a stop, which must
-  // repeat no step. `drainSeconds` is fixed at its default only because the digests of earlier releases include that key.
+  // Most of `rollout` says when a node may be disturbed. A user edits that after a run has stopped, and such an edit must repeat no step.
+  // `drainSeconds` stays, with its default as a constant, only so that the digests equal those that earlier releases have recorded.
   const rollout = { workersAtOnce: spec.kubernetes.rollout.workersAtOnce, drainSeconds: 300 };
   // `accept` only lists what a rollback may lose, so it is left empty.
   const rollback = spec.kubernetes.rollback && { ...spec.kubernetes.rollback, accept: [] };
@@ -98,6 +100,7 @@ function withoutRunConditions(spec: Wanted["spec"]) {
  */
 export function askedOf(wanted: Wanted): RunRecord["asked"] {
   const { cniManifest, secretFiles } = wanted;
+  // `cniManifest` is the user's manifest of the pod network. Any change of what is digested here changes the digests that states have.
   const spec = withoutRunConditions(wanted.spec);
   const clusterSettings = {
     ...spec,
@@ -107,14 +110,14 @@ export function askedOf(wanted: Wanted): RunRecord["asked"] {
     ingress: omitted,
     localStorage: omitted,
     protect: omitted,
-    // The workers' entries have the settings of their pools.
+    // The settings of a pool are already merged into its workers' entries, so neither the pools nor their names count.
     pools: omitted,
     workers: spec.workers.map((worker) => ({ ...worker, pool: omitted })),
   };
   const addresses = (hosts: readonly HostEntry["host"][]): string[] =>
     hosts.map(({ name, address }) => `${name} ${address}`);
 
-  // The hosts' digests begin with these settings, and each role blanks out or adds some more.
+  // The settings that count for all hosts. Each role below omits or adds some more.
   const hostSettings = {
     ...clusterSettings,
     restore: omitted,
@@ -161,6 +164,7 @@ export function askedOf(wanted: Wanted): RunRecord["asked"] {
     secretFiles,
     ...(loadBalancerOnControlPlanes(spec) ? ports : []),
   ]);
+  // An etcd host has no digest of its own, and counts the same settings as a control plane node.
   const digestByRole = {
     worker: workerDigest,
     "load-balancer": balancerDigest,

@@ -7,6 +7,7 @@ import { defineSteps, optional, required } from "./definition";
 /** The number of moves so far, which makes the steps run again for each move. */
 const move = { MOVE: required() };
 
+/** What `reach-endpoint` and `use-endpoint` share. `roles` are the kinds of hosts on which a step may run. */
 const moveNode = {
   roles: nodes,
   parameters: {
@@ -27,15 +28,16 @@ export const endpointSteps = defineSteps({
     parameters: {
       CLUSTER_ID: required(),
       ADDRESS: required(),
-      /** The next two parameters are as in `update-control-plane`. */
+      /** kubeadm's complete configuration for this host. */
       KUBEADM_CONFIG: required(),
+      /** The names and addresses that the certificate must have, separated by spaces. */
       CERTIFICATE_NAMES: required(),
     },
     runsAgainFor: { ENDPOINT: required(), ...move, MOVED_FROM: required() },
   },
   /** Checks that a node reaches the cluster at the new endpoint. No node moves before all have passed. */
   "reach-endpoint": moveNode,
-  /** Points a node's kubeconfigs at the new endpoint, and restarts the components that use them. */
+  /** Points a node's kubeconfigs at the new endpoint, and restarts what uses them. That includes the kubelet, so it runs in a turn. */
   "use-endpoint": { ...moveNode, turns: ["use-endpoint"] },
   /** Writes the new endpoint into the ConfigMaps from which joining nodes and kube-proxy take it. */
   "publish-endpoint": {
@@ -49,14 +51,17 @@ export const endpointSteps = defineSteps({
     isLong: true,
     parameters: {
       ENDPOINT: required(),
-      /** `host:port`. */
+      /** The endpoint that the cluster has left, `host:port`. */
       FORMER_ENDPOINT: required(),
       /** A regular expression that finds the former endpoint in a text; empty if only the load balancers have moved. */
       FORMER_PATTERN: required(),
       /** The addresses at which only the former load balancers answer, separated by spaces. */
       FORMER_ADDRESSES: required(),
     },
-    /** `KEPT` tells the next plan that the stack file still had `formerLoadBalancer`. `CHECKED` is the output of `check-members`. */
+    /**
+     * `KEPT` tells the next plan that the stack file still had the setting `formerLoadBalancer`. `CHECKED` is the output of the step
+     * `check-members`, and changes whenever that step runs. `afterRestore` changes with each restore of etcd.
+     */
     runsAgainFor: { ...move, KEPT: optional<"yes">(), CHECKED: required(), ...afterRestore },
   },
 });

@@ -1,6 +1,9 @@
 // Defines the steps for the load balancers in front of the API servers. A step is a script that runs on a host, and `parameters` are the
-// script's variables. Three wrappers tell the plan what a changed parameter does: with `harmless` it needs no line in the plan, with
-// `readByPlan` the plan's own code looks at the value, and with `restarts` it reloads a service. definition.ts explains the other fields.
+// script's variables. Three wrappers tell the plan what a change of a parameter means:
+// - `harmless`: the change needs no line of its own in the plan;
+// - `readByPlan`: the plan's own code looks at the value;
+// - `restarts(SERVICE, REASON, ...)`: the plan says that the service is reloaded, and gives this reason.
+// definition.ts explains the other fields.
 import type { ManagedLoadBalancerSpec } from "../../config/schema/spec";
 import { droppedKeys, loadBalancers } from "./common";
 import {
@@ -15,7 +18,7 @@ import {
 
 type Kind = ManagedLoadBalancerSpec["kind"];
 
-/** How the load balancers share a virtual IP. All three values are empty without one, and keepalived's configuration changes with them. */
+/** How the load balancers share a virtual IP; all empty without one. They are `harmless`, because `KEEPALIVED_CONFIG` changes with them. */
 const virtualIp = {
   VIRTUAL_IP: harmless(required()),
   /** `name address`, a line for each load balancer, this one included. */
@@ -29,6 +32,7 @@ export const loadBalancerSteps = defineSteps({
   /** Configures HAProxy or nginx without closing a connection, and then the virtual IP. */
   "configure-load-balancer": {
     roles: loadBalancers,
+    // The step's resource is called, for example, `cluster-lb1-configure`.
     resources: ["configure"],
     hasBaseline: true,
     parameters: {
@@ -38,18 +42,19 @@ export const loadBalancerSteps = defineSteps({
       PORT: harmless(required()),
       /** The certificate only changes with the cluster's keys, which have their own line in the plan. */
       CA_CERTIFICATE: harmless(required()),
+      // The digests of the old keys that a rotation has retired.
       ...droppedKeys,
       BALANCER_CONFIG: restarts("load-balancer", "its settings", required()),
       /** A program whose exit code says whether the load balancer on its host answers. */
       BALANCER_CHECK: harmless(required()),
       ...virtualIp,
-      /** Empty without a virtual IP; `@INTERFACE@` stands for the interface with the host's address. */
+      /** keepalived's configuration; empty without a virtual IP. In it, `@INTERFACE@` stands for the interface with the host's address. */
       KEEPALIVED_CONFIG: restarts("load-balancer", "the virtual IP", required()),
       /** A line for each forwarded port: its name, its number, and the names of its nodes. `BALANCER_CONFIG` changes with them. */
       FORWARDED_PORTS: readByPlan(optional()),
-      /** The program that keeps connections away from unhealthy API servers. Only given if `hasApiGuard`. */
+      /** The guard that keeps connections away from unhealthy API servers. Only nginx has one, and HAProxy with fast failover. */
       GUARD_PROGRAM: restarts("load-balancer", "its guard", optional()),
-      /** The program that closes the connections to a dead node. `BALANCER_CONFIG` changes with its nodes and ports. */
+      /** The guard that closes the connections to a dead node. It is `harmless`, because `BALANCER_CONFIG` changes with it. */
       NODE_GUARD_PROGRAM: harmless(optional()),
     } satisfies WithEffects<"load-balancer">,
   },

@@ -6,7 +6,10 @@ import type { IngressSpec } from "../schema/spec";
 import { namespace } from "./parts";
 import { nginxClass, nginxController } from "./traefikNginx";
 
-/** A kind of refused annotation. Its patterns must mean the same to CEL's RE2, to jq's Oniguruma, and to cli/commands/plan/ingresses.ts. */
+/**
+ * A kind of refused annotation. Its patterns are regular expressions, and must mean the same to three readers: the admission policy (RE2),
+ * ingress.sh (jq's Oniguruma), and cli/commands/plan/ingresses.ts.
+ */
 export interface AnnotationRule {
   /** The pattern of the annotation's name. */
   readonly key: string;
@@ -17,7 +20,7 @@ export interface AnnotationRule {
   readonly onlyWith?: "default-backend" | "any-host" | "passthrough";
   /** The namespaces to which the rule does not apply. */
   readonly exempt: readonly string[];
-  /** What is wrong, as the end of a sentence whose subject is the annotation. */
+  /** What is wrong. It continues a sentence about the annotation, as in "... asks for a deny list". */
   readonly problem: string;
   readonly fix: string;
 }
@@ -27,22 +30,22 @@ export interface IngressRules {
   readonly className: string;
   /** Whether Traefik also serves the Ingresses without a class. */
   readonly isDefault: boolean;
-  /** The Ingress of the health check, as `namespace/name`. No rule applies to it. */
+  /** kubeadm-ha's own Ingress, which answers the load balancers' health check, as `namespace/name`. No rule applies to it. */
   readonly own: string;
   readonly annotations: readonly AnnotationRule[];
   /** The rules for the class of ingress-nginx, if Traefik also serves that class. */
   readonly nginx?: {
     readonly className: string;
-    /** The controller of the IngressClass that Traefik's add-on creates, unless `needsClass` is set. */
+    /** The controller's name in the IngressClass that Traefik's add-on creates. With `needsClass`, the add-on creates none. */
     readonly controller: string;
-    /** Whether ingress-nginx must have installed its own IngressClass. */
+    /** True if Traefik runs beside ingress-nginx. The IngressClass must then come from ingress-nginx. */
     readonly needsClass: boolean;
     readonly annotations: readonly AnnotationRule[];
   };
 }
 
-// These are the usual patterns for a rule's `value` and `unless`. `\A` and `\z` are the start and the end of a text, so `noException` only
-// matches the empty value.
+// The usual patterns for a rule's `value` and `unless`. `\A` and `\z` are the start and the end of a text, so `noException` only matches
+// the empty value, which `anyValue` never matches.
 const anyValue = String.raw`\S`;
 const noException = String.raw`\A\z`;
 
@@ -52,15 +55,16 @@ const otherControllers = String.raw`(haproxy\.)?ingress\.kubernetes\.io|haproxy\
 /** The prefixes of {@link otherControllers}, and those of ingress-nginx and its relatives. */
 const allControllers = String.raw`([a-z]+\.)?ingress\.kubernetes\.io|haproxy\.org|haproxy-ingress\.github\.io|nginx\.(org|com)`;
 
-/** Traefik reads the names of its annotations in any case. */
+/** The pattern for one of Traefik's annotations `router.NAME`. It ignores case, as Traefik does. */
 const routerAnnotation = (name: string): string =>
   String.raw`(?i)\Atraefik\.ingress\.kubernetes\.io/router\.${name}`;
 
 const ignoredByTraefik = "which Traefik ignores, so it serves the Ingress to everybody";
+/** The end of a rule's `fix`. */
 const removalAdvice =
   "and remove the annotation, or set spec.ingressClassName to another controller";
 
-/** The protections that Traefik ignores in the annotations with these prefixes. */
+/** Returns the rules against protections that Traefik ignores. @param prefixes a pattern for the part of a name before the slash. */
 function ignoredProtections(prefixes: string): AnnotationRule[] {
   const keyOf = (names: string): string => String.raw`(?i)\A(${prefixes})/(${names})\z`;
   const protections = [
@@ -74,7 +78,7 @@ function ignoredProtections(prefixes: string): AnnotationRule[] {
     {
       key: keyOf("(white|allow)list-source-range|whitelist|allow-list"),
       value: anyValue,
-      // The load balancers have only IPv4, so this list allows everybody. The Ingresses of cert-manager's solver have it.
+      // A list with 0.0.0.0/0 protects nothing, because the load balancers have only IPv4. cert-manager's solver has such a list.
       unless: String.raw`(\A|,)\s*0\.0\.0\.0/0\s*(,|\z)`,
       problem: `asks for an allow list, ${ignoredByTraefik}`,
       fix: `let the application check the header X-Real-Ip ${removalAdvice}`,
@@ -97,6 +101,7 @@ function ignoredProtections(prefixes: string): AnnotationRule[] {
   return protections.map((protection) => ({ ...protection, exempt: [] }));
 }
 
+/** The pattern for annotations of ingress-nginx. @param names a pattern for the part of a name after the slash. */
 const nginxAnnotation = (names: string): string =>
   String.raw`\A${nginxAnnotationPrefix.replaceAll(".", "\\.")}(${names})\z`;
 
@@ -105,6 +110,7 @@ function nginxRules({ trustedNamespaces = [] }: IngressSpec): AnnotationRule[] {
   const defaults = { value: anyValue, unless: noException, exempt: [] };
   // Traefik honors these annotations, except in the two cases with `onlyWith` below.
   const loginOrAllowList = nginxAnnotation("auth-(type|url)|(white|allow)list-source-range");
+  // A route that outranks the others gets their requests (see `rankAnnotations`). Only trusted namespaces may have such a route.
   const outranking = {
     exempt: trustedNamespaces,
     problem: "can outrank the routes of all hosts",
@@ -157,6 +163,7 @@ function nginxRules({ trustedNamespaces = [] }: IngressSpec): AnnotationRule[] {
     },
     // An alias with `*` is a wildcard, and an alias with `~` is a regular expression.
     { ...defaults, ...outranking, key: nginxAnnotation("server-alias"), value: "[*~]" },
+    // These annotations make a route's rule longer, which raises its rank. That is only refused for a missing or wildcard host.
     {
       ...defaults,
       ...outranking,
@@ -180,6 +187,7 @@ const rankAnnotations = [
 
 /** Returns all rules for the section `ingress`. */
 export function ingressRulesOf(settings: IngressSpec): IngressRules {
+  // `health` is Traefik's entry point for the load balancers' health check. No user's Ingress may listen there.
   const healthCheck = {
     key: routerAnnotation("entrypoints"),
     value: "health",

@@ -20,10 +20,11 @@ const helmAdvice = "or install the chart with Helm itself";
 /**
  * Returns the warnings for a chart, each with its fix. A chart that uses none of the three features is not rendered again.
  *
- * @param shown the rendering that users see: it has stand-ins for the chart's secrets, and is known to be the same each time.
+ * @param shown the chart's ordinary rendering, as users see it. It has placeholders for the secret values, and is the same each time.
  */
 export function cautionsOf(chart: ChartWithValues, shown: Rendering): string[] {
   const templates = templatesOf(chart);
+  // The chart is only rendered as an upgrade if it asks whether it is one. If that works, the other checks render it as an upgrade too.
   const upgrade = usesWord(templates, upgradeWord) ? renderUpgrade(chart) : undefined;
   const canCheckUpgrade = upgrade !== undefined && !isHelmError(upgrade);
 
@@ -45,6 +46,7 @@ function renderUpgrade({ helm, entry, archive, call }: ChartWithValues): Renderi
     ...call,
     isUpgrade: true,
   });
+  // `renderingOf` takes Helm's output for an installation and for an upgrade. This one output serves as both.
   return error ?? renderingOf(stdout, stdout);
 }
 
@@ -58,7 +60,8 @@ function upgradeCautions(installation: Rendering, upgrade: Rendering | HelmError
 
 /** Warns of the objects that change if `.Release.Revision` is 2 instead of 1. */
 function revisionCautions(chart: ChartWithValues, shown: Rendering, isUpgrade: boolean): string[] {
-  // Helm has no flag for the revision, so a copy of the chart is edited. A copy lacks some files, so the comparison is with another copy.
+  // Helm has no flag for the revision, so `ChartCopy` rewrites each `{{ }}` action in a copy of the chart. A copy lacks some files, such as
+  // `crds/`. To compare like with like, revision 1 comes from an unchanged copy, and only from `shown` if that copy cannot be rendered.
   const firstRevision = new ChartCopy(chart, (action) => action).render(isUpgrade);
   const secondRevision = new ChartCopy(chart, withSecondRevision).render(isUpgrade);
   return differenceCautions(isHelmError(firstRevision) ? shown : firstRevision, secondRevision, {
@@ -69,12 +72,18 @@ function revisionCautions(chart: ChartWithValues, shown: Rendering, isUpgrade: b
 
 /** Replaces `.Release.Revision` with 2 in the text of one `{{ }}` action, but not inside quotes. */
 function withSecondRevision(action: string): string {
-  return tokensOf(action)
-    .map((token) => (/^[\w$.]/.test(token) && revisionWord.test(token) ? "2" : token))
-    .join("");
+  return (
+    tokensOf(action)
+      // Only a name begins with a letter, `$` or a dot. A quoted text begins with its quotation mark.
+      .map((token) => (/^[\w$.]/.test(token) && revisionWord.test(token) ? "2" : token))
+      .join("")
+  );
 }
 
-/** Warns if Helm's upgrade would differ from our rendering, or cannot be rendered. */
+/**
+ * Warns if Helm's upgrade would differ from our rendering, in its objects or its upgrade hooks, or if it cannot be rendered.
+ * `limitation` begins the warning, and `fix` ends it.
+ */
 function differenceCautions(
   ourRendering: Rendering,
   helmsRendering: Rendering | HelmError,
@@ -96,12 +105,14 @@ function differenceCautions(
   ];
 }
 
-/** Warns of calls of `lookup` whose result could matter. */
+/** Warns of calls of `lookup` whose result could matter. @param checksUpgrade whether the chart is also rendered as an upgrade. */
 function lookupCautions(
   chart: ChartWithValues,
   shown: Rendering,
   checksUpgrade: boolean,
 ): string[] {
+  // `outsideLookups` are the calls that look for objects which the chart does not create. `changesFromOwnObjects` says how the rendering
+  // changes if the other calls find the chart's own Secrets and ConfigMaps.
   const { outsideLookups, changesFromOwnObjects, whyIncomplete } = lookupsOf(
     chart,
     shown,
@@ -121,7 +132,10 @@ function lookupCautions(
   ];
 }
 
-/** Says which objects a template could change or add if its `lookup` found something; `undefined` for a hook that never runs. */
+/**
+ * Says which objects a template could change or add if its `lookup` found something. `source` is the template's path, and `wanted` names
+ * the object that it looks for. Returns `undefined` if the template is a hook that never runs.
+ */
 function describeLookup(
   { source, wanted }: Lookup,
   chart: ChartWithValues,
@@ -146,7 +160,8 @@ function titlesRenderedFrom(
   { archive, entry }: ChartWithValues,
   shown: Rendering,
 ): string[] {
-  // A subchart can appear under several aliases, so documents are matched by their file in the archive.
+  // With aliases, one template of a subchart has several paths, `charts/ALIAS/templates/...`. So a rendered document counts if its template
+  // has the same path inside the subchart, and comes from the same file of the archive.
   const fileOf = (template: string): string => templateOriginOf(template, archive.files).file;
   const file = fileOf(source);
   const pathInSubchart = source.replace(/^(charts\/[^/]+\/)*/, "");
@@ -163,6 +178,7 @@ function isOnlyUnusedHook(templateText: string, { entry }: ChartWithValues): boo
   const events = /helm\.sh\/hook"?: (.*)/.exec(templateText)?.[1];
   const objectCount = (templateText.match(/^kind:/gm) ?? []).length;
   if (events === undefined || objectCount > 1) return false;
+  // Events that a template action computes could be any, so such a hook may run.
   const hasComputedEvents = events.includes("{{");
   const runningEvents = entry.chart.uninstallHooks ? /install|upgrade|delete/ : /install|upgrade/;
   return !hasComputedEvents && !runningEvents.test(events);

@@ -1,5 +1,5 @@
 // A pool is a group of workers with shared settings. These are merged into the workers' entries when the stack file is read, so other code
-// sees ordinary workers. No step on a worker gets the pool's name, so a move into a pool with the same settings runs nothing there.
+// sees ordinary workers. No step on a worker gets the pool's name. So moving a worker to a pool with equal settings changes nothing on it.
 import { isTree, type Tree } from "../common/tree";
 import type { NodeNeeds } from "../schema/nodeNeeds";
 import type { HostAddress, PoolSpec, Spec, WorkerSpec } from "../schema/spec";
@@ -36,7 +36,7 @@ export interface HeldPool {
   readonly hosts: readonly string[];
 }
 
-/** The pools that hold workers back. A pool whose `kubeletVersion` equals the cluster's version does not count yet. */
+/** The pools that have workers and an older `kubeletVersion`. A pool whose version equals the cluster's is not held back. */
 export function heldPoolsOf(spec: Pick<Spec, "pools" | "workers" | "kubernetes">): HeldPool[] {
   const { version } = spec.kubernetes;
   return (spec.pools ?? []).flatMap(({ name: pool, kubeletVersion = version }) => {
@@ -57,13 +57,15 @@ export function withPoolsApplied(spec: Spec): Spec {
 }
 
 /**
- * A worker's entry as it would be if the user had written the pool's settings into it. Even the order of the keys must match, because
- * steps and digests get the entry as text.
+ * Returns a worker's entry as if the user had written the pool's settings into it. Even the order of the keys must be the same, because
+ * steps and digests get the entry as text, and another text would run steps again.
+ *
+ * `NodeNeeds` are the pool's `packages`, `kernelModules` and `sysctls`.
  */
 function withPool(worker: WorkerSpec, pool: PoolSpec | undefined): WorkerSpec & NodeNeeds {
   if (pool === undefined) return worker;
   const { labels, taints, kubelet, kubeletArguments, containerdSettings, ...host } = worker;
-  // A zone label in `labels` wins over the setting `zone`. So the pool's zone label is left out if the worker has a `zone` of its own.
+  // On a Node, a zone label in `labels` wins over the entry's `zone`. The pool's label must not beat a worker's `zone`, so it is dropped.
   const inheritedLabels = Object.entries(pool.labels).filter(
     ([key]) => key !== zoneLabel || host.zone === undefined,
   );
@@ -74,6 +76,7 @@ function withPool(worker: WorkerSpec, pool: PoolSpec | undefined): WorkerSpec & 
     ...host,
     labels: mergedSettings(Object.fromEntries(inheritedLabels), labels),
     taints: [...inheritedTaints, ...taints],
+    // Each of the next three keys is only added if the pool or the worker has it.
     ...((pool.kubelet ?? kubelet) && { kubelet: mergedSettings(pool.kubelet, kubelet) }),
     ...((pool.kubeletArguments ?? kubeletArguments) && {
       kubeletArguments: mergedSettings(pool.kubeletArguments, kubeletArguments),
@@ -88,8 +91,10 @@ function withPool(worker: WorkerSpec, pool: PoolSpec | undefined): WorkerSpec & 
 }
 
 /**
- * Maps are merged key by key, and everything else is replaced. If both sides have keys, the result is sorted, because Pulumi would sort
- * the map if the user had written it into one entry. If only one side has keys, their order stays.
+ * Merges a worker's own settings over its pool's. Maps are merged key by key, and any other value of the worker replaces the pool's.
+ *
+ * Pulumi sorts the keys of each map in the stack file. A merged map is sorted too, so that it equals the same map written into one entry.
+ * If only one side has keys, their order stays.
  */
 function mergedSettings<T extends Tree>(poolSettings: T | undefined, own: T | undefined): T {
   if (!hasEntries(poolSettings) || !hasEntries(own)) return { ...poolSettings, ...own } as T;
@@ -121,10 +126,10 @@ export function workersIn({ workers }: Pick<Spec, "workers">, pool: string): str
 }
 
 /**
- * Maps each worker that must wait for its pool's `workersAtOnce` to the earlier worker whose update (its "turn") must have ended. With
- * the limit 2 and the workers a, b, c and d, c waits for a, and d waits for b.
+ * Enforces the pools' `workersAtOnce`: maps a worker's name to the name of the worker whose turn must end before its own begins. With the
+ * limit 2 and the workers a, b, c and d, c waits for a, and d waits for b.
  *
- * @param hosts the hosts that are updated in turn.
+ * @param hosts the hosts that have a turn. Other workers are left out of the queue.
  */
 export function poolPredecessorsOf(
   spec: Spec,

@@ -1,9 +1,10 @@
-// The schema of the stack file's section `staticPods`. config/facts/staticPods.ts fills the placeholders.
+// The schema of the stack file's section `staticPods`: the user's own static pods on the control plane nodes, such as kube-vip. Their texts
+// may have placeholders, such as `{{host.address}}` or `{{values.priority}}`, which config/facts/staticPods.ts fills in for each node.
 import { z } from "zod";
 
 import { machineAddress } from "./values";
 
-/** What `{{values.NAME}}` stands for, by name. */
+/** The values of the placeholders `{{values.NAME}}`, by name. A pod has them as `values`, and a node's entry as `staticPodValues`. */
 export const staticPodValues = z.record(
   z.string().regex(/^[A-Za-z][\w-]{0,62}$/, "must be a name of letters, digits, _ and -"),
   z
@@ -18,6 +19,7 @@ const file = z.strictObject({
   path: z
     .string()
     .max(255)
+    // The lookahead refuses `.` and `..` as parts of the path.
     .regex(
       /^(\/(?!\.\.?(\/|$))[\w.@+-]+)+$/,
       "must be an absolute path of letters, digits and _.@+-, such as /etc/keepalived/keepalived.conf",
@@ -31,6 +33,7 @@ const file = z.strictObject({
     .meta({ examples: ["priority {{values.priority}}\n"] }),
   mode: z
     .string('must be in quotes, such as "0755"')
+    // The owner's digit begins at 4, so that the owner can read the file.
     .regex(/^0[4-7][0-7]{2}$/, 'must be a mode such as "0755"')
     .optional()
     .describe(

@@ -1,5 +1,5 @@
-// A YAML value without quotes that begins with `!` has a tag. Pulumi drops the tags that it does not know, and passes the rest on:
-// `run: ! kubectl get job/backup` arrives as `kubectl get job/backup`.
+// Finds the YAML tags that Pulumi would silently drop, so that the user can be told. In YAML, an unquoted value that begins with `!` has a
+// tag. Pulumi drops an unknown tag and keeps the rest: `run: ! kubectl get job/backup` arrives as `kubectl get job/backup`.
 import { isNode, isPair, isScalar, isSeq, parseDocument, visit } from "yaml";
 
 /** A tag that has no effect. Its name is left out, because it may be a password that lacks its quotes. */
@@ -7,15 +7,15 @@ export interface DroppedTag {
   readonly line: number;
   /** The keys and indexes that lead to the tag from the top of the document. */
   readonly keys: readonly (string | number)[];
-  /** What remains of a single value; `undefined` for a list or a map. */
+  /** The value without its tag; `undefined` if the tag is on a list or a map. */
   readonly value: string | undefined;
-  /** Whether an anchor can take the value to other places. */
+  /** Whether the value, or a list or map around it, has an anchor (`&name`). An alias can then copy the value to other places. */
   readonly isAnchored: boolean;
 }
 
 /** A tag in a stack file that Pulumi drops. */
 export interface StackTag extends DroppedTag {
-  /** The keys below `config:` without the project's prefix; `undefined` if the tag is in no setting of this project. */
+  /** The setting's keys, such as `["addons", 0]` for `config: { PROJECT:addons: [...] }`; `undefined` outside of this project's settings. */
   readonly setting: DroppedTag["keys"] | undefined;
 }
 
@@ -26,7 +26,7 @@ export const quoteAdvice =
 /** The tags that Go's YAML library, and so Pulumi, applies. */
 const knownTags = /^tag:yaml\.org,2002:(str|int|float|bool|null|timestamp|binary|map|seq|merge)$/;
 
-/** The tags in a text's first document that Go's library drops. */
+/** Returns the tags that Pulumi would drop in the first YAML document of a text. */
 export function droppedTags(text: string): DroppedTag[] {
   if (!text.includes("!")) return [];
   const tags: DroppedTag[] = [];
@@ -40,7 +40,7 @@ export function droppedTags(text: string): DroppedTag[] {
           return i < parents.length ? [parent.items.indexOf(pathToNode[i + 1])] : [];
         return isPair(parent) && isScalar(parent.key) ? [String(parent.key.value)] : [];
       });
-      // The library has no position for a tag, so the last `!` before the node is taken. A list or a map may begin a line after its tag.
+      // The parser records no position for a tag, which may be on the line before its list or map. So the last `!` before the node counts.
       const textBeforeTag = text.slice(0, text.lastIndexOf("!", (node.range?.[0] ?? 0) - 1));
       tags.push({
         line: textBeforeTag.split(/\r\n?|\n/).length,

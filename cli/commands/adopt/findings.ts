@@ -9,22 +9,22 @@ export function obstacle(what: string, fix: string, hosts: Hosts = []): Finding 
   return { kind: "obstacle", hosts, what, fix };
 }
 
-/** Something that the takeover would end. */
+/** Something that the cluster has now, and would lose in the takeover. */
 export function loss(what: string, fix: string, hosts: Hosts = []): Finding {
   return { kind: "loss", hosts, what, fix };
 }
 
-/** Something that stays the user's, or that changes without a restart. */
+/** Something to know that does no harm: a part that the user goes on managing, or a change that needs no restart. */
 export function note(what: string, fix?: string, hosts: Hosts = []): Finding {
   return { kind: "note", hosts, what, ...(fix !== undefined && { fix }) };
 }
 
-/** Something that the first run restarts. */
+/** Something that the takeover restarts. */
 export function restart(what: string, hosts: Hosts = []): Finding {
   return { kind: "restart", hosts, what };
 }
 
-/** Returns one finding whose text lists all `names`, or no finding if the list is empty. */
+/** Calls `finding` once, with all `names` joined by commas. Returns no finding if there are no names. */
 export function findingIfAny(
   names: readonly string[],
   finding: (list: string) => Finding,
@@ -37,13 +37,17 @@ export function about(hosts: Hosts, findings: readonly Finding[]): Finding[] {
   return findings.map((finding) => ({ ...finding, hosts }));
 }
 
-/** A warning, or what a script has printed, as a finding. */
+/**
+ * Turns a warning, or a message of a script, into a finding. Such a text has a problem, and may end with a line `fix: ...`.
+ *
+ * @param usualFix the fix for a text without that line.
+ */
 export function findingIn(kind: Finding["kind"], text: string, usualFix?: string): Finding {
   const { problem: what, fix = usualFix } = splitFix(text);
   return { kind, hosts: [], what, ...(fix !== undefined && { fix }) };
 }
 
-/** Turns a Failure into an obstacle, so that it does not hide the other findings. Any other error is thrown again. */
+/** Turns a Failure (an error meant for the user) into an obstacle, so that the other findings are still shown. Other errors are thrown. */
 export function obstacleOf(error: unknown): Finding {
   const { host, problem, fix = "correct that, and run this command again" } = asFailure(error);
   return obstacle(failureText(problem, undefined, host), fix);
@@ -73,7 +77,7 @@ export function merged(findings: readonly Finding[]): Finding[] {
 /** A callback that records one finding. */
 export type Report = (kind: Finding["kind"], what: string, fix?: string) => void;
 
-/** Collects findings. */
+/** Collects the findings that checks report through a {@link Report} callback. */
 export class Findings {
   private readonly found: Finding[] = [];
 

@@ -19,14 +19,19 @@ const missingSubnet = "the ConfigMap kubeadm-config has no podSubnet";
 const fix = "name the network that your pods have: --set network.podSubnet=10.244.0.0/16";
 const dualStackFix = `${fix} --set network.ipv6.podSubnet=fd00:10:244::/56`;
 
-/** The cluster with the user's pod subnet, if its record has none. @throws Failure if that is invalid. */
+/**
+ * Returns the cluster with the user's pod subnet filled into its record, if the record has none.
+ *
+ * @param overrides the settings that the user has given with --set.
+ * @throws Failure if the user's subnet is invalid.
+ */
 export function withPodSubnet(cluster: FoundCluster, overrides: Overrides): FoundCluster {
   const podSubnet = hasPodSubnet(cluster) ? undefined : givenSubnets(cluster, overrides);
   if (podSubnet === undefined) return cluster;
   return { ...cluster, configuration: merge(cluster.configuration, { networking: { podSubnet } }) };
 }
 
-/** Checks the user's pod subnet, if the record has none. The result has only findings, and no settings. */
+/** Checks the user's pod subnet, if the record has none. A `Description` can add settings to the stack file, but this one adds none. */
 export async function describePodSubnet(
   cluster: FoundCluster,
   overrides: Overrides,
@@ -42,7 +47,7 @@ export async function describePodSubnet(
   return { settings: {}, findings: [note(change), ...podFindings] };
 }
 
-/** The user's pod subnet as kubeadm takes it; `undefined` unless the user has named one for each family of the cluster. */
+/** The user's pod subnets in kubeadm's form: `IPV4`, or `IPV4,IPV6` with dual stack. Returns `undefined` if the user has left one out. */
 function givenSubnets({ configuration }: FoundCluster, overrides: Overrides): string | undefined {
   const all = [
     overrides.get("network.podSubnet", cidr),
@@ -59,6 +64,7 @@ function hasPodSubnet({ configuration }: FoundCluster): boolean {
   return textAt(configuration, "networking.podSubnet") !== "";
 }
 
+/** Returns an obstacle if a running pod has an address outside the subnet. Pods in the host's network have no address of their own. */
 async function podsOutside(cluster: FoundCluster, subnet: string): Promise<Finding[]> {
   const pods = await cluster.get("/api/v1/pods?fieldSelector=status.phase%3DRunning");
   const networks = subnet.split(",").map((network) => new Netmask(network));

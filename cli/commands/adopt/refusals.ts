@@ -1,5 +1,8 @@
-// The reasons for which `kubeadm-ha adopt` refuses a cluster before it logs in to the other nodes. They only need the Nodes and kubeadm's
-// record (the ConfigMap kubeadm-config). Each function returns findings, most of them obstacles with a fix.
+// The reasons for which `kubeadm-ha adopt` refuses a cluster after its first login, before it logs in to the other nodes. The checks only
+// need the Nodes and `configuration`, which is kubeadm's record: the ClusterConfiguration in the ConfigMap kubeadm-config.
+//
+// Each check returns findings. Most are obstacles, which prevent the takeover and have a fix. The imports from fixes.ts are pieces of text
+// for those fixes. For example, `converting(SECTION)` tells the user to read that section of the manual and to run `kubeadm-ha convert`.
 import { parse } from "semver";
 
 import type { Tree } from "../../../config/common/tree";
@@ -27,7 +30,7 @@ import {
   versionIn,
 } from "./record";
 
-/** Why kubeadm's record rules the cluster out. */
+/** Refuses an unsupported version, unsupported IP families (such as IPv6 alone), and keys outside of /etc/kubernetes/pki. */
 export function recordRefusals(configuration: Tree, nodes: readonly NodeFacts[]): Finding[] {
   const directory = otherKeysDirectory(configuration);
   const findings = [
@@ -48,7 +51,7 @@ export function recordRefusals(configuration: Tree, nodes: readonly NodeFacts[])
 function versionRefusals(version: string): Finding[] {
   const { lowest, highest } = supportedMinors;
   const { major = 0, minor = 0 } = parse(version) ?? {};
-  // `unknownMinor` is the one after the highest supported version. It passes here, because the user can allow it in the stack file.
+  // `unknownMinor` is the minor version after `highest`. It is accepted here, because the user can allow it in the stack file.
   if (major === 1 && minor >= lowest && minor <= unknownMinor) return [];
   return [
     obstacle(
@@ -60,7 +63,7 @@ function versionRefusals(version: string): Finding[] {
   ];
 }
 
-/** Why no stack file can have the record's endpoint. */
+/** Refuses a cluster whose API endpoint is missing, is localhost, or is just one of its control plane nodes. */
 export function endpointRefusals(configuration: Tree, nodes: readonly NodeFacts[]): Finding[] {
   const controlPlanes = nodes.filter(({ role }) => role === "control-plane");
   // A cluster with one control plane node may use that node as its endpoint.
@@ -84,7 +87,7 @@ export function endpointRefusals(configuration: Tree, nodes: readonly NodeFacts[
     : refusal(`its controlPlaneEndpoint, ${host}, is the control plane ${nodeAtEndpoint.name}`);
 }
 
-/** The fix for nodes that reach the API through themselves. */
+/** The fix for a cluster whose nodes reach the API through a proxy on localhost. */
 export const replaceProxy = `set up a load balancer, ${converting("A proxy on localhost", withEndpoint)}`;
 
 /** Whether a name or an address always means the host that uses it. */
@@ -92,7 +95,7 @@ export function isLoopback(host: string): boolean {
   return /^(localhost|127\.[\d.]+)$/.test(host);
 }
 
-/** Why a node cannot be adopted at all, so that we do not even log in to its host. */
+/** Refuses a node that is not Ready, or lacks Linux, an IPv4 address or containerd. The command does not even log in to such a node. */
 export function unfitNodeRefusals({
   name,
   address,
@@ -133,7 +136,7 @@ export function pressureRefusals({ name, pressures }: NodeFacts): Finding[] {
   );
 }
 
-/** Why no stack file can have these nodes. */
+/** Refuses what a stack file cannot describe: invalid names, shared addresses, and an even number of stacked etcd members. */
 export function nodeRefusals(configuration: Tree, nodes: readonly NodeFacts[]): Finding[] {
   const misnamed = nodes.filter(({ name }) => !dottedName.safeParse(name).success);
   const sharingAddress = nodes.filter(
@@ -177,7 +180,7 @@ export function versionDifferences(version: string, nodes: readonly NodeFacts[])
   return nodes
     .filter((node) => node.version !== version)
     .map((node) => {
-      // A kubelet can store any text as its version, and the fixes below put that text into commands for the control plane nodes.
+      // The fixes below put this version into commands that the user runs as root. A compromised kubelet could report any text here.
       if (!/^\d+\.\d+\.\d+([-+][\w.+-]+)?$/.test(node.version)) {
         return obstacle(
           "what the Node reports as its kubelet's version is no version",

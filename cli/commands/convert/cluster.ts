@@ -1,5 +1,5 @@
-// The access of `kubeadm-ha convert` to a cluster that has no stack yet: SSH logins, the cluster's lock, and running "steps", which are
-// our scripts in components/scripts/.
+// `kubeadm-ha convert` changes a running cluster so that `kubeadm-ha adopt` can take it over. This file gives the command its access to
+// that cluster, which has no stack yet. It logs in with SSH, takes the cluster's lock, and runs steps (the scripts in components/scripts/).
 import type { ClusterLock } from "../../../components/lock/clusterLock";
 import { lockHost, type LockHost } from "../../../components/lock/lockHosts";
 import { timeLimit } from "../../../components/programs/stepCommand";
@@ -36,19 +36,30 @@ export interface ReachedNode extends NodeFacts {
 
 /** A running cluster that no stack has yet. */
 export interface ClusterToConvert {
-  /** Takes the cluster's lock, until this process ends. @throws Failure if another operation is under way. */
+  /** Takes the lock that keeps other operations off the cluster, until this process ends. @throws Failure if one is under way. */
   lock(): Promise<void>;
   /** Runs steps on the host that the user has named, even while the API is down. @param name the name of its Node, if that is known. */
   onFirst(name?: string): RunStep;
-  /** Reads kubeadm's ClusterConfiguration, the Nodes, and the API's host in Calico's ConfigMap ("" without one). @throws Failure */
+  /**
+   * Reads kubeadm's ClusterConfiguration and the Nodes. `calicoHost` is the host at which Calico reaches the API, or "" if Calico's
+   * ConfigMap names none.
+   *
+   * @throws Failure
+   */
   read(): Promise<{
     readonly configuration: Tree;
     readonly nodes: readonly NodeFacts[];
     readonly calicoHost: string;
   }>;
-  /** Runs the checks of `kubeadm-ha adopt`, without its options. @param view changes what the checks see of each host. @throws Failure */
+  /** Runs the checks of `kubeadm-ha adopt`. @param view shows the checks each host as it will be after the conversion. @throws Failure */
   examine(view: View): Promise<Examination>;
-  /** Logs in to these nodes. @param others the cluster's further nodes, which `--ssh` may name. @throws Failure */
+  /**
+   * Logs in to these nodes.
+   *
+   * @param configuration kubeadm's ClusterConfiguration.
+   * @param others the cluster's remaining nodes. They are not contacted, but it is no error if the option `--ssh` names them.
+   * @throws Failure
+   */
   reach(
     nodes: readonly NodeFacts[],
     configuration: Tree,
@@ -67,6 +78,7 @@ export async function openCluster(
   const questions = new Questions(options.yes === true);
   const connections = new Connections();
   const overrides = overridesOf(options);
+  // `logins.first` is the host at `address`. `logins.access` has the SSH key and the jump host, which all logins share.
   const logins = await Logins.open(target, jump, targets, { connections, questions, overrides });
 
   const lockHostOf = (name: string, login: SshLogin): LockHost =>
@@ -80,9 +92,9 @@ export async function openCluster(
   const stepRunnerFor =
     (name: string, login: SshLogin): RunStep =>
     async (step, parameters) => {
-      // Before a drain, `confirm(true)` throws if another operation has taken the lock.
+      // `begin-conversion-turn` comes before a node's drain. `confirm(true)` throws if another operation has taken the lock meanwhile.
       if (step === "begin-conversion-turn") await lock?.confirm(true);
-      // A drained node is converted whoever has the lock by then, so `confirm(false)` only records that work has begun.
+      // A node that is already drained is converted even if the lock is lost. `confirm(false)` only records that a step is about to run.
       if (step === "convert-node") await lock?.confirm(false);
       const run = async (script: string): Promise<SshResult> => {
         // The extra minute lets the host's own time limit end the step first, with a better message.
@@ -117,10 +129,12 @@ export async function openCluster(
     async reach(nodes, configuration, others) {
       const controlPlanes = nodes.filter(({ role }) => role === "control-plane");
       const first = controlPlanes.find((node) => logins.firstAddresses.includes(node.address));
-      // A login to the endpoint may lead to any node, and so is not reused. That risk does not exist without a load balancer.
+      // `identifyFirst` says which Node the first login has reached, so that the login can be used again. A login through the load
+      // balancer may reach another node next time, so `identifyFirst` gets that endpoint, and does not reuse a login to it.
       const isDirect = isWithoutLoadBalancer(configuration, controlPlanes);
       const balancedEndpoint = isDirect ? "" : endpointIn(configuration).host;
       if (first) logins.identifyFirst(first, balancedEndpoint);
+      // `hosts` has the order of `nodes`.
       const hosts = await logins.reach(nodes);
       const otherNodesNames = others.flatMap(({ name, address }) => [name, address]);
       const unknown = logins.unusedNames.filter((name) => !otherNodesNames.includes(name));

@@ -22,20 +22,21 @@ export interface NewerObjects {
   readonly claims: readonly string[];
 }
 
-/** The newer objects, or why they are unknown. A cluster that needs a restore often cannot answer, and that is no error. */
+/** The newer objects, or in `unchecked` the reason why they are unknown. A cluster that needs a restore often cannot answer. */
 export type RestorePreview = NewerObjects | { readonly unchecked: string };
 
-/** Compares the keys in the running etcd with the snapshot's revision. */
+/** Runs the step `preview-restore` on `host`, with `values` as its parameters. It lists the keys in etcd that are newer than the snapshot. */
 export async function askAboutRestore(
   hosts: Pick<StackHosts, "run">,
   { host, values }: Question<"preview-restore">,
 ): Promise<RestorePreview> {
+  // `asFailure` returns an expected error as a value, and throws any other error again.
   const printed = await hosts.run(host, "preview-restore", values).catch(asFailure);
   if (printed instanceof Failure) return { unchecked: printed.problem.split("\n")[0] ?? "" };
   return newerObjectsIn(printed);
 }
 
-/** Reads what the step `preview-restore` has printed: lines such as `created /registry/secrets/shop/db`. */
+/** Parses the output of `preview-restore`: a line `snapshot NAME`, and lines such as `created /registry/secrets/shop/db` or `changed ...`. */
 export function newerObjectsIn(printed: string): NewerObjects {
   const objects = [...printed.matchAll(/^(created|changed) \/[^/]+\/(.+)$/gm)].map(
     ([, change, path = ""]) => ({ isNew: change === "created", ...objectAt(path) }),
@@ -57,7 +58,7 @@ export function newerObjectsIn(printed: string): NewerObjects {
   };
 }
 
-/** The resources that API servers store under another name. */
+/** Maps a resource's name in etcd's keys to its name in the API, where the two differ. */
 const storedNames = new Map([
   ["minions", "nodes"],
   ["controllers", "replicationcontrollers"],
@@ -80,7 +81,7 @@ function objectAt(path: string): { resource: string; name: string } {
   return { resource: storedNames.get(stored) ?? stored, name };
 }
 
-/** Formats the preview as lines of text. */
+/** Formats the preview as lines of text. The names come from the cluster, so `printableLine` makes them safe for a terminal. */
 export function restoreLines(preview: RestorePreview): string[] {
   if ("unchecked" in preview) return [printableLine(uncheckedLabel + preview.unchecked)];
   const { snapshot, resources, namespaces, volumes, claims } = preview;

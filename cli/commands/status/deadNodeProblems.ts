@@ -1,14 +1,15 @@
-// The checks of `kubeadm-ha status` about dead nodes: the pods and volumes that wait for such a node, and nodes that the user has declared
-// to be off with `kubeadm-ha out-of-service`.
+// The checks of `kubeadm-ha status` about dead nodes. They use two fields of a node:
+// - `silent`: Kubernetes has not heard from the kubelet for its grace period. The machine may be dead, or only cut off.
+// - `outOfService`: the user has declared with `kubeadm-ha out-of-service` that the machine is off.
 import { failureText } from "../../../config/common/failure";
 import { namesOf } from "./cluster";
 import type { ClusterProblem } from "./clusterProblems";
 import type { NodeFacts } from "./facts";
 import type { Observations } from "./observations";
 
-/** For each problem, a function that returns its messages. There are no messages if all is well. */
+/** For each problem, a function that returns its messages, or none if all is well. `readings` is what was read from the Kubernetes API. */
 export const deadNodeRules = {
-  // `stuckPods` wait for a node whose kubelet is silent. Once the node is declared to be off, Kubernetes releases them by itself.
+  // `stuckPods` are the pods that wait for a silent node. Once the node is declared to be off, Kubernetes releases them by itself.
   PodsStuck: (observations) =>
     nodesInUse(observations).flatMap(({ name, outOfService }) => {
       const pods = observations.readings.stuckPods?.filter(({ node }) => node === name) ?? [];
@@ -18,6 +19,7 @@ export const deadNodeRules = {
         `start the machine; or make sure that it is off, and run \`kubeadm-ha out-of-service ${name}\``,
       );
     }),
+  // `localClaims` are the PersistentVolumeClaims whose volumes only one node can use.
   VolumesUnavailable: (observations) =>
     nodesInUse(observations).flatMap(({ name, silent }) => {
       const claims = observations.readings.localClaims?.filter(({ node }) => node === name) ?? [];
@@ -41,7 +43,7 @@ export const deadNodeRules = {
       }),
 } satisfies Partial<Record<ClusterProblem, (observations: Observations) => readonly string[]>>;
 
-/** The Nodes of the stack that are not in maintenance. */
+/** Returns the Nodes that the API lists, but only those that belong to the stack (`cluster.nodes`) and are not in maintenance. */
 function nodesInUse({ cluster, readings }: Observations): readonly NodeFacts[] {
   return (readings.nodes ?? []).filter(({ name }) =>
     cluster.nodes.some((node) => node.name === name && node.state !== "maintenance"),

@@ -1,4 +1,5 @@
-// Asks a host why one of its parts does not work. `kubeadm-ha status` shows the answer, and `kubeadm-ha repair` acts on it.
+// Asks a host why one of its parts, such as the kubelet or etcd, does not work. Each answer has a code for the cause. `kubeadm-ha status`
+// shows the answer, and `kubeadm-ha repair` acts on it.
 import type { Values } from "../../../components/steps/steps";
 import { printableLine } from "../../../components/text/printable";
 import type { StackHosts } from "../../shared/hosts/stackHosts";
@@ -18,39 +19,45 @@ export type RepairableCode =
   | "credential"
   /** The certificate of a control plane component is missing, damaged or out of date. */
   | "certificate"
-  /** Some etcd members do not count this host's member as a voter. */
+  /** Some etcd members do not count this host's member as a voter. That is a bug of etcd 3.6 (docs/develop/design.md#lost-voters). */
   | "lost-voter"
-  /** Some etcd members do not count this host's member as a voter, and it is the leader. */
+  /** The same as `lost-voter`, but this host's member is the leader. */
   | "lost-leader"
+  /** The cluster has no Node for this host. */
   | "node-missing"
+  /** The Node is not Ready, because the pod network has not set it up. */
   | "pod-network";
 
 const replacingHosts = "kubeadm-ha/docs/repair/replacing-hosts.md";
 
-/** What the user has to do about each other cause. */
+/** The causes that `kubeadm-ha repair` cannot fix, each with what the user must do. The advice is shown after the finding's own text. */
 export const manualFixes = {
   unreachable: `start the host, or correct its network; if you cannot, follow ${replacingHosts}`,
   "not-examined": "look at the host with `kubeadm-ha logs` and `kubeadm-ha ssh`",
   "other-machine": `check which machine has this address; if the host was reinstalled, follow ${replacingHosts}`,
   maintenance: "run `kubeadm-ha maintenance` again",
+  // A step, a drill or a reboot is under way on the host.
   busy: "wait until that has ended",
   "disk-missing": "mount it, with `sudo mount -a` on the host",
   "disk-read-only":
     "see `sudo dmesg` on the host; check the disk with fsck, or replace it, and restart the host",
   "disk-full": "make room there, or enlarge the disk; `sudo du -xhd 2` shows what fills it",
   clock: "correct the clock that is wrong, with chrony or systemd-timesyncd",
+  // A static pod that does not work has two manifests.
   "second-manifest": "move that file out of /etc/kubernetes/manifests, for example to /root",
   expired: "run `pulumi up`, which gives all etcd members new certificates",
   "lacks-etcd": "bring etcd back, or open its port 2379 for this host",
+  // A member of an etcd that the user manages accepts connections, but answers no read.
   "existing-member":
     "if the other members have quorum without it, stop that member, so that the API servers leave it; then repair it",
   "no-quorum": "bring back the other etcd members, or restore etcd",
   "other-voter-lost": "run `kubeadm-ha repair` for the host of that voter",
+  // The kubelet does not reach the API.
   "cut-off": "check the load balancers, and the routes and firewalls on the way to that address",
   pressure: "free memory or disk space there; the condition ends five minutes after its cause",
 } as const;
 
-/** What `no-quorum` means if other hosts see that etcd has quorum. */
+/** The text and the fix for a host that reports `no-quorum` although the other hosts see that etcd has quorum. */
 export const cutOffFromEtcd = {
   text: "this host does not reach the other etcd members, which have quorum",
   fix: "check the routes and firewalls between the etcd members, for the ports 2379 and 2380",
@@ -72,7 +79,7 @@ export interface Diagnosis {
   readonly findings: readonly Finding[];
   /** The actions that an earlier `kubeadm-ha repair` has begun and not ended; `undefined` unless a repair is unfinished. */
   readonly unfinished: readonly string[] | undefined;
-  /** The pods that have files in an `emptyDir`, as `namespace/name` by their UIDs. A healthy host names none. */
+  /** The pods that have files in an `emptyDir` volume, as a map from UID to `namespace/name`. It is empty for a healthy host. */
   readonly emptyDirs: ReadonlyMap<string, string>;
 }
 
@@ -81,7 +88,7 @@ export function isRepairable(code: Finding["code"]): code is RepairableCode {
   return !Object.hasOwn(manualFixes, code);
 }
 
-/** Examines a host, and changes nothing. @throws Failure if the host does not answer in time. */
+/** Runs the step `diagnose` on the host `name`, with `values` as its parameters. It changes nothing. @throws Failure without an answer. */
 export async function diagnose(
   hosts: Pick<StackHosts, "run">,
   name: string,
@@ -93,9 +100,9 @@ export async function diagnose(
   return diagnosisIn(await hosts.run(name, "diagnose", { ...values, NOW }, timeLimit));
 }
 
-/** Parses lines of tab-separated fields: `unfinished REMEDIES`, `empty-dir UID POD`, or a finding as `PART CODE TEXT ERROR`. */
+/** Parses lines of tab-separated fields: `unfinished ACTIONS`, `empty-dir UID POD`, or a finding as `PART CODE TEXT ERROR`. */
 function diagnosisIn(printed: string): Diagnosis {
-  // A text may come from a log, so secrets and control characters are removed, and it is cut to 400 characters.
+  // A text may come from a log. `redactor([])` knows no secret, and removes whatever looks like one. Control characters go, too.
   const sanitized = (text: string): string => printableLine(redactor([])(text)).slice(0, 400);
   const findings: Finding[] = [];
   const emptyDirs = new Map<string, string>();

@@ -1,5 +1,6 @@
 // The command lines of `kubeadm-ha volumes list`, `move`, `empty` and `cancel`. A local volume is a directory on one node, so its pods can
-// only run there until the data are moved.
+// only run there until the data are moved. A claim is a PersistentVolumeClaim, as `namespace/name`. The volumes that share a pod form a
+// group, and always move together. A move is recorded in the cluster until it ends, so an interrupted move can be continued or called off.
 import type { Command } from "commander";
 
 import { formatList } from "../../../components/plan/words";
@@ -75,6 +76,7 @@ export function createCommand(): Command {
     .addCommand(cancel.action(runCancel));
 }
 
+/** Creates `move` or `empty`, with the options that both have. The "turn" options say how applications may be interrupted. */
 function movingCommand(name: string, help: Help): Command {
   const exitStatus = "0 the data have moved, or could, 1 a volume stays, or the command has failed";
   const command = stackCommand(name, { ...help, exitStatus });
@@ -82,6 +84,7 @@ function movingCommand(name: string, help: Help): Command {
   return withTurnOptions(command).addOption(yesOption());
 }
 
+/** What every subcommand works with, once the stack is read. */
 interface Session {
   /** The settings, and the access to the cluster's claims and to the nodes' directories. */
   readonly site: VolumeSite;
@@ -89,7 +92,7 @@ interface Session {
   lock(): Promise<unknown>;
 }
 
-/** Reads the stack. @param nodes the names on the command line, which must be Kubernetes nodes. */
+/** Reads the stack. @param nodes the names on the command line, which must be Kubernetes nodes. An option that is not given is skipped. */
 async function openSession(
   options: Options,
   ...nodes: readonly (string | undefined)[]
@@ -99,6 +102,7 @@ async function openSession(
     if (!isKubernetesNode(namedHost(stack.settings, name).role))
       throw new Failure(`${name} is no node of Kubernetes, and has no volumes`);
   }
+  // The text is shown if the user interrupts the command.
   const hosts = new StackHosts(
     stack,
     "stopped; no data are lost. If a move has begun, its pods may be down: `kubeadm-ha volumes list` says how to finish it, or to call it off\n",
@@ -136,7 +140,12 @@ async function runEmpty(node: string, options: Options): Promise<void> {
   );
 }
 
-/** Plans, shows, confirms and carries out moves. @param choose returns one claim of each group of volumes that has to move together. */
+/**
+ * Plans moves, shows them, asks the user, and carries them out.
+ *
+ * @param messageIfNone is printed if nothing has to move.
+ * @param choose gets the cluster's local volumes and unfinished moves. It returns one claim of each group that is to move.
+ */
 async function moveClaims(
   session: Session,
   options: Options,
@@ -170,6 +179,7 @@ async function runCancel(claim: string, options: Options): Promise<void> {
   // A restore of etcd may have removed the record of a move. Then the node's directories show that one had begun.
   const move = recordedMoveOf(inventory, claim) ?? (await unrecordedMoveOf(site, inventory, claim));
   if (move === undefined) return print(`${claim} has no unfinished move`);
+  // `hasSource`: the node `move.from` still has the data. `losesWrites`: the pods have used the copy on `move.to`, and that copy is gone.
   const plan = await planCallOff(site, inventory, move);
   const outcome = plan.hasSource
     ? `the pods start again on ${move.from}`
@@ -177,6 +187,7 @@ async function runCancel(claim: string, options: Options): Promise<void> {
   const question = plan.losesWrites
     ? `${move.to} no longer has the data. What the pods have written there is lost, and they go on with the data from before the move. Go on?`
     : `This calls the move off, and ${outcome}. Go on?`;
+  // If nobody can answer, as in a pipeline, data are only given up with --yes.
   const withoutTerminal = plan.losesWrites ? "refuse" : "go on";
   await confirm({ cluster: site.spec, question, yes: options.yes, withoutTerminal });
   await callOff(site, plan);

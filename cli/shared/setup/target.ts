@@ -9,7 +9,7 @@ export interface Target {
   readonly port?: number | undefined;
 }
 
-/** A host of the new stack, with what the user has said about it. */
+/** A host that `kubeadm-ha init` is to put into the new stack, with what the user has said about it. */
 export interface WantedHost {
   readonly target: Target;
   readonly name?: string | undefined;
@@ -18,7 +18,7 @@ export interface WantedHost {
   /** The network interface that has the cluster address, if `address` is not given. */
   readonly device?: string | undefined;
   readonly keyFile?: string | undefined;
-  /** The jump host; or the name of an option of ssh, such as `ProxyCommand`, that Pulumi cannot follow. */
+  /** The jump host. A string means that there is a route which Pulumi cannot follow, and names ssh's option for it: `ProxyCommand`, say. */
   readonly jump?: Target | string | undefined;
   readonly role: Role;
   /** Whether a control plane node also runs the users' pods. */
@@ -29,6 +29,7 @@ export interface WantedHost {
 export function targetIn(text: string): Target | undefined {
   const [, user, host, port] =
     /^(?:ssh:\/\/)?(?:(\w[\w.@-]*)@)?(\w[\w.-]*)(?::(\d{1,5}))?$/.exec(text) ?? [];
+  // Without a port, `Number(port)` is NaN, and both comparisons are false.
   if (host === undefined || Number(port) < 1 || Number(port) > 65535) return undefined;
   return { host, user, port: port === undefined ? undefined : Number(port) };
 }
@@ -37,6 +38,7 @@ export function targetIn(text: string): Target | undefined {
 export function parseTarget(text: string): Target {
   const target = targetIn(text);
   if (target !== undefined) return target;
+  // A brace or a comma suggests a list of hosts, such as `192.168.1.{11,12}`, that the shell has not expanded.
   const fix = /[{,]/.test(text)
     ? "write each host as an argument of its own; not every shell expands { }"
     : "write [USER@]ADDRESS[:PORT], such as admin@192.168.1.11; IPv6 is not supported";

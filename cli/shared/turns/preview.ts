@@ -8,13 +8,14 @@ import { shellQuote } from "../../../components/text/assignments";
 import { printableLine } from "../../../components/text/printable";
 
 /**
- * What the step `preview-turns` is asked. For a removal, it also gets the nodes that are drained and removed (`leaving`), that are gone or
- * reinstalled (`lost`), and that join before any node leaves (`joining`).
+ * The input of the step `preview-turns`, which asks the cluster. If nodes are removed, the step also gets three lists of nodes: `leaving`
+ * are drained and removed, `lost` are gone or reinstalled, and `joining` join before any node leaves.
  */
 export interface TurnQuestion extends Partial<Pick<Rollout, "leaving" | "lost" | "joining">> {
   /** Each turn is checked by itself, against the cluster as it is now. */
   readonly turns: readonly {
     readonly nodes: readonly string[];
+    /** Whether the kubelet restarts, the node is drained or removed, or its pods restart: see `headings` below. */
     readonly kind: TurnKind;
     /** The kubelet's new limits for the pods that it admits, such as `maxPods`, if the turn changes them. */
     readonly kubelet?: KubeletLimits | undefined;
@@ -23,7 +24,10 @@ export interface TurnQuestion extends Partial<Pick<Rollout, "leaving" | "lost" |
   }[];
 }
 
-/** What a turn does to an application, the most serious first, with the words for it. */
+/**
+ * What a turn can do to an application, the most serious first. Each value continues a sentence such as "the Deployment shop/web ...".
+ * With `blocks`, the turn would be refused. With `waits`, the obstacle may go away by itself, for example because a pod is starting.
+ */
 const effects = {
   blocks: "blocks",
   waits: "makes the turn wait",
@@ -37,7 +41,7 @@ const effects = {
 
 /** An application that has pods on the nodes of a turn. */
 export interface AffectedApplication {
-  /** `namespace/name`, as in `mayInterrupt`. */
+  /** The application's `namespace/name`. The user lists that name in `mayInterrupt` to accept an interruption. */
   readonly application: string;
   /** The kind of the pods' owner, such as `Deployment`. */
   readonly kind: string;
@@ -64,9 +68,10 @@ export interface TurnPreview {
     readonly claim: string;
     readonly volume: string;
     readonly nodes: readonly string[];
+    /** `blocks` stops the removal of the nodes. With `lost`, the removal goes on, and the data are lost. */
     readonly effect: "blocks" | "lost";
   }[];
-  /** The nodes whose turn has begun and not ended, each with the command that has begun it. */
+  /** The nodes whose earlier turn has not ended. `by` is the command that began the turn. */
   readonly unfinished: readonly { readonly node: string; readonly by: string }[];
 }
 
@@ -122,7 +127,7 @@ export function previewLines(
   return lines.map(printableLine);
 }
 
-/** Returns each special fix once, and then one line for all blocking applications that have the usual fix. */
+/** Returns the fixes for the applications that block. Each distinct `fix` gets a line, and the applications without a `fix` share one. */
 function applicationFixLines(
   { turns }: TurnPreview,
   howToAccept: (names: string[]) => string,
@@ -163,9 +168,9 @@ export function applicationLine(affected: AffectedApplication): string {
   return `  the ${kind} ${application} ${effects[effect]}${why === undefined ? "" : `: ${why}`}${budgetNote}`;
 }
 
-/** Says how to accept an interruption on the command line, for commands that have `TurnOptions`. */
+/** Advises the option `--may-interrupt` for these applications. Commands with that option pass this function as `howToAccept`. */
 export function withMayInterrupt(names: readonly string[]): string {
   const list = names.join(",");
-  // An owner's name is percent-encoded, but may still have characters on which shells act.
+  // The names come from the cluster. They are percent-encoded, but may still have characters that need quotes in a shell.
   return `add --may-interrupt ${/^[\w%.~,/-]*$/.test(list) ? list : shellQuote(list)}`;
 }

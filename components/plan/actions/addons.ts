@@ -1,7 +1,9 @@
 // Writes the lines of a plan about add-ons, such as "create Deployment/shop/web". An add-on is a manifest or a Helm chart that the step
 // `apply-manifests` applies. This file compares the add-ons of that step's last success with those of the stack file.
 //
-// An add-on with `bootstrap: true` is only installed if it is missing, and then belongs to another owner, such as a GitOps controller.
+// A "bootstrap" is an add-on with `bootstrap: true`. It is only installed if it is missing, and then belongs to another owner, such as a
+// GitOps controller. An add-on's "summary" has its name, a digest and a list of its objects. In a `Situation`, `state` is what earlier runs
+// have applied, and `wanted` is the stack file. `action(kind, text, hosts)` makes a line of the plan, and the lines here name no hosts.
 import { dueAddons } from "../../render/addons/due";
 import { manifestObjects, pruningOf, type AppliedObject } from "../../render/addons/objects";
 import { manifestParameters, metricsServerWithoutKeys } from "../../render/addons/parameters";
@@ -27,11 +29,12 @@ const reasonsToReapplyAll = {
   failure: "because the last run did not finish",
 };
 
-/** An add-on is applied as a whole, which also reverts what others have changed in its unchanged objects. The plan says so. */
+/** Names the installed add-ons that are applied again. Each is applied as a whole, which also reverts what others have changed in it. */
 function reapplyActions(
   { state, wanted }: Situation,
   summaries: readonly AddonSummary[],
 ): Action[] {
+  // `addons` are the add-ons that this run applies. `allBecause` is a key of `reasonsToReapplyAll`, or `undefined` if none applies.
   const { addons, allBecause } = dueAddons(state, wanted.spec, summaries);
   const installedNames = appliedAddons(state).summaries.map(({ name }) => name);
   const reapplied = addons.map(({ name }) => name).filter((name) => installedNames.includes(name));
@@ -60,6 +63,7 @@ function bootstrapAddonActions({ state }: Situation, summaries: readonly AddonSu
   return [...newOrChanged, ...removed];
 }
 
+/** Lists the objects that the run deletes, creates, changes or keeps, with one line for each of these outcomes. */
 function objectActions(situation: Situation, summaries: readonly AddonSummary[]): Action[] {
   const objects = objectsBeforeAndAfter(situation, summaries);
   const { deletedWithData, deleted, keptForData, keptByPolicy } = removalsOf(situation, objects);
@@ -72,7 +76,7 @@ function objectActions(situation: Situation, summaries: readonly AddonSummary[])
   }
 
   const actions: Action[] = [];
-  // `erases` and `interrupts` make a line need an approval in a pipeline. These lines name no hosts (`[]`).
+  // In a pipeline, a line with the effect `erases` or `interrupts` needs an approval.
   const addLine = (
     kind: Action["kind"],
     titles: readonly string[],
@@ -100,7 +104,7 @@ function objectActions(situation: Situation, summaries: readonly AddonSummary[])
   return actions;
 }
 
-/** The objects of the add-ons and of metrics-server. Each is identified by its title, such as `Deployment/shop/web`. */
+/** The objects of the add-ons, and of the built-in metrics-server, which the same step applies. A title is like `Deployment/shop/web`. */
 interface AddonObjects {
   /** The objects that the last run applied. Those of bootstraps are left out, because no run may delete them. */
   readonly applied: readonly AppliedObject[];
@@ -115,7 +119,7 @@ function objectsBeforeAndAfter(
   summaries: readonly AddonSummary[],
 ): AddonObjects {
   const bootstraps = summaries.filter(({ bootstrap }) => bootstrap).map(({ name }) => name);
-  // An add-on that was a bootstrap, or becomes one in this run, loses no object.
+  // No object of a bootstrap is ever deleted. So an add-on is left out here if it was a bootstrap, or becomes one in this run.
   const managedAddons = appliedAddons(state).summaries.filter(
     ({ name, bootstrap }) => !bootstrap && !bootstraps.includes(name),
   );
@@ -125,7 +129,7 @@ function objectsBeforeAndAfter(
     ...summaries.filter(({ bootstrap }) => bootstrap),
     ...summaries.filter(({ bootstrap }) => !bootstrap),
   ];
-  // This is the manifest that metrics-server will have, without its certificate, which the plan does not know.
+  // The plan does not know metrics-server's certificate, so that manifest is rendered without one.
   const { METRICS_SERVER } = manifestParameters(spec, [], metricsServerWithoutKeys);
   const wanted = manifestObjects(bootstrapsFirst, METRICS_SERVER);
   // The objects of metrics-server belong to no add-on.
@@ -147,13 +151,14 @@ function removalsOf(
   const appliedTitles = new Set(titlesOf(applied));
   const wantedTitles = new Set(titlesOf(wanted));
   const removed = applied.filter(({ title }) => !wantedTitles.has(title));
-  // The fate is `deleted`, `kept` or `needed`. A Namespace or a CRD is `needed` if a wanted object needs it, and gets no line.
+  // The fate is `deleted`, `kept` or `needed`. A Namespace or a CRD that a wanted object uses is `needed`: it stays, and gets no line.
   const fateOf = (object: AppliedObject): string =>
     pruningOf(object, { applied, wanted, mayDelete });
   const pruned = titlesOf(removed.filter((object) => fateOf(object) === "deleted"));
   const kept = removed.filter((object) => fateOf(object) === "kept");
 
-  // An object that an earlier run has kept is no longer in the state. Only its new entry in `addonsMayDelete` shows that it goes now.
+  // The state forgets an object that has left the add-ons, even if the object was kept. So the plan can only tell that this run deletes
+  // such an object from a new title in `addonsMayDelete`. `MAY_DELETE` is that setting as the last run had it.
   const { MAY_DELETE = "" } = state.applied("apply-manifests") ?? {};
   const allowedBefore = MAY_DELETE.split("\n");
   const newlyDeletable = mayDelete.filter(

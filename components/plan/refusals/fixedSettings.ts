@@ -1,4 +1,6 @@
 // Refuses changes that a running cluster cannot make, such as another pod subnet or pod network, or another parent of its Pulumi component.
+// The checks compare `wanted`, the stack file, with `state.applied(STEP)`, the parameters with which a step last succeeded. An `Objection`
+// is a problem with its fix. Below, `was` is always a value in the cluster, and `is` a value in the stack file.
 import { minor } from "semver";
 
 import type { Objection } from "../../../config/common/failure";
@@ -7,18 +9,21 @@ import { networkCheckParameters } from "../../render/kubernetes/networkCheck";
 import { clusterType } from "../../state/urns";
 import type { Situation } from "../situation";
 
-/** Compares the fixed settings with those of the last `check-members`, which has checked them against the cluster's own record. */
+/**
+ * Refuses changes of the settings that are fixed when the cluster is created. Their previous values are those of the step `check-members`,
+ * which compares them with the cluster's record in each run. If that step has not succeeded yet, the values of the step `init` count.
+ */
 export function fixedSettingRefusals(situation: Situation): Objection[] {
   const { state, wanted } = situation;
   const checked = state.applied("check-members") ?? state.applied("init") ?? {};
   const was = settingsIn(checked.SETTINGS);
   const is = settingsIn(fixedSettings(wanted.kubeadm, wanted.spec.etcd.topology));
-  // The endpoint can move, and `endpointRefusals` checks that.
+  // The endpoint is among these settings, but a cluster can move to another endpoint. `endpointRefusals` checks such a move.
   is.delete("endpoint");
 
   const { before, after } = ciliumSettings(situation);
-  // A run tries each change of the pod network on one node first. Another `routing` would cut that node off from the others, and another
-  // `replaceKubeProxy` would leave it with two implementations of Services.
+  // Two settings of Cilium are fixed too, because a run tries each change of the pod network on one node first. Another `routing` would cut
+  // that node off from the others, and another `replaceKubeProxy` would leave it with two implementations of Services.
   if (before !== undefined && after !== undefined) {
     for (const key of ["routing", "replaceKubeProxy"] as const) {
       was.set(`network.cni.${key}`, before[key]);
@@ -42,7 +47,8 @@ export function fixedSettingRefusals(situation: Situation): Objection[] {
 }
 
 /**
- * Warns of a change of Cilium's encryption. It is no refusal, because only the cluster knows whether the user has made it by hand already.
+ * Warns of a change of Cilium's encryption, which the user must first make by hand. The plan cannot see whether that has happened, so it
+ * only warns. The run asks the cluster, and refuses if it must.
  */
 export function encryptionWarnings(situation: Situation): Objection[] {
   const { before, after } = ciliumSettings(situation);
@@ -65,7 +71,7 @@ function dualStackRefusals(
 ): Objection[] {
   const pods = "network.ipv6.podSubnet";
   const services = "network.ipv6.serviceSubnet";
-  // Without a pod subnet in `was`, the state has no settings to compare with.
+  // Every cluster has an IPv4 pod subnet. If `was` lacks it, the state has no settings at all, and there is nothing to compare.
   if (!was.has("network.podSubnet") || was.has(pods) === is.has(pods)) return [];
   return [
     is.has(pods)
@@ -89,11 +95,14 @@ function settingsIn(lines = ""): Map<string, string> {
   );
 }
 
-/** Returns the pod network that `check-members` has accepted, if the step `addons` has installed that network since. */
+/**
+ * Returns the built-in pod network that the cluster has: the plugin's name, and for Cilium its settings as {@link parseCiliumSettings}
+ * takes them. The result is empty if the cluster has another network, or none yet.
+ */
 function installedNetwork({ state }: Situation): { plugin?: string; cilium?: string } {
   const { NETWORK_PLUGIN: plugin = "", CILIUM_SETTINGS: cilium = "" } =
     state.applied("check-members") ?? {};
-  // The manifest of a built-in pod network mentions the plugin's name.
+  // `check-members` has only accepted this network. The later step `addons` has installed it if its manifest mentions the plugin's name.
   const manifest = state.applied("addons")?.CNI_MANIFEST ?? "";
   return isBuiltInPlugin(plugin) && manifest.includes(plugin) ? { plugin, cilium } : {};
 }
@@ -108,6 +117,7 @@ type CiliumSettings = Record<"version" | "routing" | "replaceKubeProxy" | "encry
 function ciliumSettings(
   situation: Situation,
 ): Record<"before" | "after", CiliumSettings | undefined> {
+  // `effective` is the stack file's settings, with the values that `profile` and `failover` add.
   const { effective, cniManifest } = situation.wanted;
   return {
     before: parseCiliumSettings(installedNetwork(situation).cilium),
@@ -122,8 +132,8 @@ function parseCiliumSettings(words = ""): CiliumSettings | undefined {
 }
 
 /**
- * Refuses a switch between flannel and Cilium. A switch to or from the user's own network is left to `check-members`, which sees the
- * cluster.
+ * Refuses a switch between flannel and Cilium. A switch to or from the user's own network is checked during the run instead, by
+ * `check-members`, because that step can look at the cluster.
  */
 function podNetworkRefusals(situation: Situation): Objection[] {
   const { plugin: was } = installedNetwork(situation);
@@ -137,6 +147,7 @@ function podNetworkRefusals(situation: Situation): Objection[] {
   ];
 }
 
+/** Refuses to skip a minor version of Cilium. The version comes with the release of kubeadm-ha. */
 function ciliumVersionRefusals(situation: Situation): Objection[] {
   const { before, after } = ciliumSettings(situation);
   if (before === undefined || after === undefined) return [];
@@ -152,6 +163,7 @@ function ciliumVersionRefusals(situation: Situation): Objection[] {
 
 /** Refuses a component with another parent and no alias. Pulumi would take it for a new cluster, and erase the existing one. */
 export function parentRefusals({ state }: Situation): Objection[] {
+  // `unaliasedUrn` is the cluster's URN in the state. It is only set if the component now has another parent and no alias.
   const { unaliasedUrn: urn } = state.surroundings;
   if (urn === undefined) return [];
   // In the URN of a component without a parent, its type stands alone between `::`. A parent's type would come before it, with a `$`.

@@ -10,18 +10,18 @@ export interface AppliedObject extends GroupKind, ObjectTraits {
   /** The namespace; empty if the kind is known to be cluster-scoped. */
   readonly namespace: string;
   readonly name: string;
-  /** The object's name in warnings and in `addonsMayDelete`, such as `Deployment/shop/web`. Equal titles mean the same object. */
+  /** The object's name in warnings and in the setting `addonsMayDelete`, such as `Deployment/shop/web`. It identifies the object. */
   readonly title: string;
   /** The name of the object's add-on; `undefined` for an object of the setting `metricsServer`. */
   readonly addon: string | undefined;
-  /** A digest of the content. It covers a Secret's values, which could be guessed from it: compare it, and never show or store it. */
+  /** A digest of the content. A Secret's values could be guessed from it, so never show it to the user. */
   readonly digest: string;
 }
 
-/** The fields of metrics-server's manifest that depend on its certificate, which is not known from the settings alone. */
+/** The fields of metrics-server's manifest that depend on its certificate. The plan does not know that, so digests leave them out. */
 const certificateKeys = ["tls.crt", "tls.key", "caBundle", "kubeadm-ha/certificate"];
 
-/** The setting `ingress` creates a GatewayClass. That is a custom resource without data, and its CRD need not be in any add-on. */
+/** The kind of the GatewayClass that the setting `ingress` creates. No add-on need have its CRD, so this file knows the kind by itself. */
 const gatewayClass = { kind: "GatewayClass", group: "gateway.networking.k8s.io" };
 
 /** The built-in kinds whose deletion can destroy data. */
@@ -42,6 +42,7 @@ export function manifestObjects(
   metricsServer = "",
 ): AppliedObject[] {
   const metricsObjects = readManifest(metricsServer).objects;
+  // metrics-server is treated as an add-on without a name. `listedObjectOf` gives its objects the form that those of add-ons have.
   const sources = [
     {
       name: undefined,
@@ -49,7 +50,7 @@ export function manifestObjects(
     },
     ...addons,
   ];
-  // Each of `objects` is a tuple, whose last element has the object's traits. A CRD's traits say which kind it defines.
+  // Each object is a tuple, `[apiVersion, kind, namespace, name, digest, traits]`. The traits of a CRD say which kind it `defines`.
   const definedKinds = sources.flatMap(({ objects }) =>
     objects.flatMap(([, , , , , traits]) => traits?.defines ?? []),
   );
@@ -77,13 +78,13 @@ export interface PruningFacts {
   /** The objects of the last run. */
   readonly applied: readonly AppliedObject[];
   readonly wanted: readonly AppliedObject[];
-  /** The wanted setting `addonsMayDelete`. */
+  /** The setting `addonsMayDelete`: the titles of the objects that the user allows to be deleted, even with their data. */
   readonly mayDelete: readonly string[];
 }
 
 /**
- * Predicts what `components/scripts/addons/prune.sh` does with an object that has left the manifests. The cluster may still keep an object
- * that is called `deleted` here: if it existed before its add-on, or if it owns a volume.
+ * Predicts what `components/scripts/addons/prune.sh` does with an object that has left the manifests. The script sees more than this
+ * function does. It keeps an object that is predicted as `deleted` if the object existed before its add-on, or if it owns a volume.
  *
  * @returns `kept` if the object stays until `addonsMayDelete` has its title; `needed` if the object is still wanted, or is the Namespace or
  * the CRD of a wanted object.
@@ -102,10 +103,12 @@ export function pruningOf(
   const containsProtected = applied.some((inner) => contains(object, inner) && isProtected(inner));
   if (isProtected(object) || containsProtected) return "kept";
 
+  // Any custom resource may hold data, except the GatewayClass that the setting `ingress` has created.
   const isOurGatewayClass = isSameKind(object, gatewayClass) && object.name === "traefik";
   const mayHoldData = (isCustom(object) || dataKinds.includes(object.kind)) && !isOurGatewayClass;
   if (!mayHoldData || mayDelete.includes(object.title)) return "deleted";
 
+  // The object may hold data. It is still lost if its Namespace or its CRD is deleted.
   const goesWithNamespaceOrCrd = applied.some(
     (outer) => contains(outer, object) && pruningOf(outer, facts) === "deleted",
   );

@@ -24,10 +24,12 @@ export function encryptionKeyOf(random: string): string {
  * @param writer the index of the key that encrypts new Secrets. It is moved to the front, because an API server writes with the first key.
  */
 export function encryptionConfiguration(keys: readonly string[], writer = keys.length - 1): string {
+  // The names are kubeadm-ha, kubeadm-ha-2 and so on. An encrypted Secret names its key, so a key's name must never change.
   const named = keys.map((secret, i) => ({
     name: i === 0 ? "kubeadm-ha" : `kubeadm-ha-${i + 1}`,
     secret,
   }));
+  // `secretbox` is the provider that encrypts. `splice` takes the writer out of `named`, so the other keys follow it without a duplicate.
   const secretbox = { keys: [...named.splice(writer, 1), ...named] };
   return yamlDocument({
     apiVersion: "apiserver.config.k8s.io/v1",
@@ -37,7 +39,8 @@ export function encryptionConfiguration(keys: readonly string[], writer = keys.l
 }
 
 /**
- * Returns the keys in such a configuration, the oldest first and separated by spaces, as the secret `pki` has them; `undefined` for none.
+ * Returns the keys of a configuration that {@link encryptionConfiguration} has built, or `undefined` if it has none. They are separated by
+ * spaces, the oldest first, which is their form in the stack file's secret `pki`.
  */
 export function encryptionKeysIn(configuration: string): string | undefined {
   // The keys are called kubeadm-ha, kubeadm-ha-2 and so on. They are sorted by that number, because the writing key was moved to the front.

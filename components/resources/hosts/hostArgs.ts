@@ -26,13 +26,14 @@ export interface HostArgs extends HostEntry {
 /**
  * Returns the SSH connection of a host, and what else its steps need to know of it.
  *
- * @param dialErrorLimit how often the command plugin itself retries a failed connection. Default: never.
+ * @param dialErrorLimit how often Pulumi's command provider retries a failed SSH connection. Default: never.
  */
 export function targetOf(
   { host, role, config }: Omit<HostArgs, "clusterId" | "state">,
   dialErrorLimit?: number,
 ): StepTarget {
   return {
+    // No step may contact a host whose entry says that it is gone or in maintenance.
     isOutOfReach: host.gone || host.maintenance,
     connection: connectionOf(config, host.name, dialErrorLimit),
     host: {
@@ -40,31 +41,35 @@ export function targetOf(
       login: loginOf(config, host.name),
       bastion: config.bastion,
       usesAgent: config.spec.ssh.agent,
+      // The last available host of a role cannot be put into maintenance.
       isLast: hasOneHost(role, config.spec),
     },
+    // If the load balancer runs on the control plane nodes, each of them has both roles.
     roles:
       role === "control-plane" && loadBalancerOfRole(role, config.spec)
         ? [role, "load-balancer"]
         : [role],
+    // The next two values change when the machine is reinstalled, and all steps then run again.
     generation: host.generation,
     machineId: host.machineId,
-    // These numbers make steps run once more after a run that did not finish.
+    // The numbers that make a host's steps run again after a failed run (plan/unfinished.ts).
     repeats: config.repeats,
-    // These are the Pulumi resources of the machine, if the user's program creates it.
+    // The Pulumi resources of the machine, if the user's program creates the machine too.
     createdBy: config.createdBy?.get(host.name),
   };
 }
 
 /**
- * Whether the state has a step of a host. The host's name is taken from `resourceName`, such as `w1` from `cluster-w1`.
+ * Whether Pulumi's state has this step of a host. The host's name is taken from `resourceName`, such as `w1` from `cluster-w1`.
  *
- * `args.host.name` would not do: a deleted host whose address another entry has got has no entry, and borrows that other entry as `args`.
+ * The name in `HostArgs` can be another host's. If the user deletes the entry w1 and gives its address to a new entry w2, then w1 has no
+ * entry any more, and its resources get the `HostArgs` of w2.
  */
 export function hasStep({ state }: HostArgs, resourceName: string, step: string): boolean {
   return state.has(`${resourceName.slice(`${state.cluster}-`.length)}-${step}`);
 }
 
-/** Whether only one host is available for a role that the cluster cannot do without. */
+/** Whether exactly one host of this role is not in maintenance. It is never true for workers, because the cluster works without them. */
 function hasOneHost(role: Role, spec: Spec): boolean {
   const hosts = {
     "load-balancer": dedicatedLoadBalancersOf(spec),

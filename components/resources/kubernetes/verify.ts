@@ -23,7 +23,8 @@ import { membershipOf, type ClusterMembers } from "./members";
 /**
  * Registers the smoke test, which fails the run if the cluster does not work. `parseHealth` turns its output into the stack's `health`.
  *
- * @param etcdReconciled the step that reconciles the members of an external etcd, and prints their ids.
+ * @param members the nodes that have joined, and the step `check-members`, which compares the stack file with the cluster.
+ * @param etcdReconciled the step that reconciles the members of an external etcd, and prints their ids; `undefined` without such an etcd.
  */
 export function verifyCluster(
   cluster: Cluster,
@@ -35,24 +36,28 @@ export function verifyCluster(
   const nodes = members.nodes.map(({ host: { name, address, role, mode }, uid }) => {
     return { name, address, role, uid, mode };
   });
-  // `forCluster` names the Command after the cluster, so that another control plane node can take the step over.
+  // The step runs on the first control plane node. With `forCluster`, its resource is named after the cluster instead of that node, and
+  // so stays the same resource when another node becomes the first.
   return runStep(first.host.forCluster, "verify", {
     parameters: {
       KUBERNETES_VERSION: spec.kubernetes.version,
       ...smokeTestParameters(spec),
       NODES: pulumi.output(nodes).apply(joinedNodeLines),
+      // Lists the workers that a pool holds at an older kubelet, so that the test accepts their version.
       ...heldKubeletsParameter(spec),
       ETCD_MEMBERS: etcdReconciled ? outputOf(etcdReconciled) : "",
       EXISTING_ETCD: yesIf(spec.etcd.topology === "existing"),
     },
     parent: cluster.afterJoins,
-    // The test runs again after each check of the members, each restore, each change of keys, and each change of these settings.
+    // The script reads none of these values, but a change runs the test again. `membershipOf` changes with each run of `check-members`
+    // and with each restore, and `keysParameters` with the cluster's keys.
     runsAgainFor: {
       ...membershipOf(cluster, members),
       ...keysParameters(cluster.pki.keys),
       CONFIGURATION: configurationDigest(cluster),
     },
     dependsOn: [...dependsOn, etcdReconciled],
+    // The output becomes the stack's `health`, and so must not be a secret.
     publicOutput: true,
   });
 }
@@ -77,7 +82,8 @@ function configurationDigest({ spec, config, kubeadm, first }: Cluster): string 
   const texts = [
     containerdConfig(spec.containerd.settings),
     spec.containerd.package,
-    // A chart counts without its secret values. The digest is plain text in the state, and the values could be guessed from it.
+    // If the pod network is a chart, its `shown` manifest counts, which lacks the secret values. The state has the digest in plain text,
+    // and those values could be guessed from it.
     podNetworkOf(spec).manifest(config.charts?.network?.shown.manifest ?? config.cniManifest) ?? "",
     initConfiguration(kubeadm, first.host),
     kubeletArguments(spec.kubernetes.kubeletArguments),

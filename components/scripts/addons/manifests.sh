@@ -1,6 +1,6 @@
 # Applies manifests so that their objects can be pruned later (prune.sh). The steps for the pod network and for add-ons use this.
-# - An OWNER is `pod-network`, `metrics-server` or `addons`. The cluster's record, a ConfigMap, lists the objects of each owner's manifests,
-#   and an annotation marks the objects that the owner has created.
+# - An OWNER is `pod-network`, `metrics-server` or `addons`. The cluster's record, a ConfigMap, lists the objects of each owner's manifests.
+#   An annotation marks the objects that the owner has created, and only those may be pruned.
 # - OBJECTS are JSON, one a line. They may be Secrets, so they never become a program's argument, and never go into a file or a log.
 # - WHAT names the manifest in messages, as in "the add-on cert-manager".
 # Uses addons/fields.sh (apply_fields, field_manager), cluster/cluster.sh (cluster_record, write_cluster_record), lib/lib.sh (die, warn).
@@ -14,14 +14,15 @@ TRANSIENT_ERRORS='no matches for kind|failed calling webhook|conversion webhook|
 TRANSIENT_ERRORS+='|being terminated|is terminating|deadline exceeded|Timeout exceeded|[(]Timeout[)]'
 # kubectl prints such lines beside its errors, for example while an APIService is down.
 KUBECTL_NOISE='^([EWI][0-9]{4} |Warning: |ensure CRDs are installed|$)'
-# Whether the API server has warned that an add-on violates a Pod Security Standard (pod-security.sh).
+# pass_on_warnings sets this to yes if an add-on violates a Pod Security Standard. pod-security.sh reads it.
 SAW_POD_SECURITY_WARNING=no
-# Whether the objects come from a chart with secret values, which may be in any field but their names (charts.sh).
+# charts.sh sets this to yes for a chart with secret values. Any field of its objects, except their names, may then have a secret.
 HAS_SECRETS=no
 
-# In these jq functions, `entry` and `installed_entry` give an object's line in the record, `KIND GROUP NAMESPACE NAME`, with `-` for the
-# core group. For an object without a namespace, `installed_entry` gives `-`. `entry` is for manifests, and assumes `default`, because a
-# manifest does not tell whether a kind has namespaces. `owner` gives the annotation's value, or null.
+# These jq functions take an object. Its entry is its line in the record, `KIND GROUP NAMESPACE NAME`, with `-` for the core group.
+# - `entry` is for an object of a manifest. A manifest does not tell whether a kind has namespaces, so a missing namespace is `default`.
+# - `installed_entry` is for an object from the cluster. There a missing namespace is `-`.
+# - `owner` gives the value of the owner's annotation, or null.
 # shellcheck disable=SC2016 # These variables are jq's.
 OBJECT_FUNCTIONS='
   def entry($namespace): "\(.kind) \(.apiVersion | split("/") | if length > 1 then .[0] else "-" end) \($namespace) \(.metadata.name)";
@@ -37,8 +38,8 @@ parse_manifest() {
   kubectl patch --local --type merge -p '{}' -o json -f - <<<"$text"
 }
 
-# objects_in WHAT MANIFEST: prints the manifest's objects, without the fields, such as the UID, of an object that was saved from a cluster.
-# kubectl's errors may quote the manifest, so they are cut at the first quote.
+# objects_in WHAT MANIFEST: prints the manifest's objects. It drops fields such as the UID, which an object has if it was saved from a
+# cluster. kubectl's errors may quote secrets of the manifest, so the message ends before the first quotation mark or brace.
 objects_in() {
   local said
   # The redirections put only the errors into `said`, and let the objects through to standard output.
@@ -74,15 +75,17 @@ installed_objects() {
   names=$(jq -c '{apiVersion, kind, metadata: (.metadata | {name, namespace} | del(.[] | nulls))}' <<<"$1") || return 1
   if ! { said=$({ kube get --ignore-not-found --show-managed-fields -o json -f - <<<"$names" |
     jq -c '.items[]? // . | select(.kind != "List") | '"$filter" >&3; } 2>&1); } 3>&1; then
-    # kubectl has failed. The function only fails too if there is an error besides noise and unknown kinds, which grep then prints.
+    # kubectl has failed, which is expected for an unknown kind. grep prints all other errors, and the function fails if there are any.
     ! grep -vE "$KUBECTL_NOISE|no matches for kind" <<<"$said" >&2
   fi
 }
 
-# with_owner OWNER OBJECTS: prints the objects, and decides for each whether it gets the owner's annotation, and so may be pruned later:
-# - It does if it is new, if it has this owner already, or if it has the owner `addons`, from which another owner may take it.
-# - With ADOPTS=yes it also does if only kubeadm-ha can have created it, which its field managers show.
-# - Every other object existed before, so it is only changed. For example, an add-on that patches the pod network takes nothing.
+# with_owner OWNER OBJECTS: prints the objects, and adds the owner's annotation to those that this owner may prune later:
+# - an object that is new, or that has this owner already;
+# - an object of the owner `addons`, which the other owners may take over;
+# - if the caller sets ADOPTS=yes, an object whose field managers show that kubeadm-ha has created it. Old releases set no annotation.
+# Any other object existed before, and is changed but not owned. For example, an add-on that patches the pod network does not own it.
+# In the jq program, `$live` is the object in the cluster. It is looked up with its namespace, and then as a cluster-scoped object.
 with_owner() {
   local installed
   installed=$(installed_objects "$2") || return 1
@@ -95,15 +98,15 @@ with_owner() {
     | if $live | may_be_owned then .metadata.annotations[$key] = $owner else del(.metadata.annotations[$key]) end' <<<"$2"
 }
 
-# apply_manifest OWNER WHAT OBJECTS: applies the objects in three parts: what others need, Secrets, and the rest. A part that fails does not
-# hold up the next part, which may bring or repair the webhook that the failed part waits for.
+# apply_manifest OWNER WHAT OBJECTS: applies the objects in the three parts of apply_part, and retries the failed parts while the errors are
+# transient. A failed part does not hold up the next part, which may create or repair the webhook that the failed part waits for.
 apply_manifest() {
   local owner=$1 what=$2 objects=$3 begin=$SECONDS pending_parts='first secrets rest' failed_parts part errors said warnings=''
   while true; do
     failed_parts='' errors=''
     for part in $pending_parts; do
       if said=$(apply_part "$owner" "$part" "$objects" 2>&1 >>"$LOG"); then
-        # Warnings may quote secrets. A chart with secret values only passes on this phrase, and the part with Secrets passes on nothing.
+        # Warnings may quote secrets. Of a chart with secret values only this phrase is kept, and of the part `secrets` nothing.
         [[ $HAS_SECRETS == no ]] || said=$(grep -o 'would violate PodSecurity' <<<"$said") || true
         [[ $part == secrets ]] || warnings+=$said$'\n'
         continue
@@ -160,7 +163,8 @@ censor_secret_errors() {
   echo "a Secret is refused${known:+ (${known//,/, })}; \`kubectl apply --server-side --dry-run=server\` shows the whole answer"
 }
 
-# censor_chart_errors OBJECTS ERRORS: censors the errors for a chart with secret values. It prints the objects that they name, and known phrases.
+# censor_chart_errors OBJECTS ERRORS: replaces errors that may quote a chart's secret values. It prints only the objects that the errors
+# name, and known phrases.
 censor_chart_errors() {
   local named known
   # An object counts as named if the errors have its name in quotes, and its kind in any case. The kind's last letter is dropped, so that
@@ -174,8 +178,8 @@ field not declared in schema|failed to create typed patch object|(Invalid|Requir
   echo "the API's answer may quote a secret value of the chart; \`helm template ... | kubectl apply --server-side --dry-run=server -f -\` shows it"
 }
 
-# cut_quoted_values < ERRORS: cuts out the structure that the API quotes when it refuses one, such as a Job's whole pod. Its words must
-# not be taken for the reason, which comes after it.
+# cut_quoted_values < ERRORS: shortens `Invalid value: {A LONG STRUCTURE}: REASON` to `Invalid value: {...}: REASON`. The structure can be a
+# Job's whole pod, and a word in it must not be taken for the reason.
 cut_quoted_values() {
   sed -E 's/(Invalid value: )[][A-Za-z0-9.&*]*\{.*\}\]?: /\1{...}: /'
 }

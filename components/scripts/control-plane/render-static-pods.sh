@@ -1,13 +1,14 @@
 # Lets kubeadm render the manifests of the static pods into a directory of ours, for an update or a rollback. Nothing that runs is changed.
 # Uses lib/commands.sh (run_or_die), lib/files.sh (write_if_changed), lib/lib.sh (note), node/patches.sh (write_patches).
 
-# This file has kubeadm's configuration while the step runs.
+# This file has kubeadm's configuration while the step runs. STATE is kubeadm-ha's directory on the host.
 SETTINGS_FILE=$STATE/kubeadm-settings.yaml
-# This file adds the node's own settings and the patches. It is only for the manifests, and never goes into kubeadm's ConfigMap.
+# This file has the same with the node's own settings and the patches. It is only for the manifests, and never goes into kubeadm's ConfigMap.
 OWN_SETTINGS_FILE=$STATE/kubeadm-own-settings.yaml
 
 # render_manifests: writes kubeadm's configuration and the patches, and lets kubeadm render the manifests into the directory RENDERED.
 # KUBEADM_CONFIG is the configuration of all nodes. OWN_CONFIG, if it is not empty, is the same with this node's own settings and patches.
+# The running manifests, in the directory MANIFESTS, are only read.
 render_manifests() {
   local settings=$SETTINGS_FILE
   write_if_changed "$SETTINGS_FILE" 0600 "$KUBEADM_CONFIG"
@@ -16,7 +17,7 @@ render_manifests() {
     settings=$OWN_SETTINGS_FILE
     write_if_changed "$settings" 0600 "$OWN_CONFIG"
   fi
-  # The phases of `kubeadm init` only warn of an unknown key.
+  # The phases of `kubeadm init` would only warn of an unknown key, so the configuration is validated first.
   run_or_die "kubeadm rejects the settings" "correct kubernetes in the stack file, then $RUN_AGAIN; nothing was changed" \
     kubeadm config validate --config "$settings"
   rm -rf "$RENDERED"
@@ -31,10 +32,11 @@ render_manifests() {
 }
 
 # postpone_verification: removes the argument with which the API server would begin to verify kubelets, because the kubelets only get their
-# serving certificates later in the run. It prints the time, which makes this step run once more when all nodes are updated.
+# serving certificates later in the run. It prints the time. That changes the step's output, and so Pulumi runs the second update.
 postpone_verification() {
   verifies_kubelets "$RENDERED" || return 0
-  # An API server that verifies kubelets already keeps doing so. The baseline's copy counts too, in case somebody has edited the manifest.
+  # An API server that verifies kubelets already keeps doing so. Somebody may have edited the running manifest, so the copy that the last
+  # update has kept (BASELINE_MANIFESTS) counts too.
   if verifies_kubelets "$MANIFESTS" || verifies_kubelets "$BASELINE_MANIFESTS"; then return; fi
   note "the API server will verify kubelets when all have their certificates"
   sed -i '/^ *- --kubelet-certificate-authority=/d' "$RENDERED/kube-apiserver.yaml"

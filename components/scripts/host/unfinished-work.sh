@@ -1,12 +1,13 @@
 # The only list of the markers of unfinished work. A step creates such a file before it begins a change, and removes it when the change
-# works. `kubeadm-ha release` and the reset of a node read this list. The names are a stored format: never change one.
-# All other files of $STATE are in docs/develop/architecture.md#files-on-a-host, and a test fails for a file that is in neither place.
+# works. `kubeadm-ha release` and the reset of a node read this list. Hosts keep these files across releases, so never rename one.
+# $STATE is /var/lib/kubeadm-ha. Its other files are in docs/develop/architecture.md#files-on-a-host. A test demands that each file is
+# listed here or there.
 
 # Each line has these columns:
-# - the marker, which may be a pattern, and is in $STATE unless it begins with a slash;
-# - what finishes the work: see how_to_finish;
-# - `reset` if the work is about files that `kubeadm reset` deletes, so that it ends with them, and else `-`;
-# - what the marker means. There "not proved" and "on trial" say that a change has not passed its smoke test yet.
+# - FILE: the marker's path, which may be a glob, and is in $STATE unless it begins with a slash;
+# - FINISHER: a word for the command that finishes the work, such as `up` for `pulumi up`. how_to_finish turns it into advice;
+# - RESET: `reset` if `kubeadm reset` makes the work pointless, because it deletes the files in question, and else `-`;
+# - MEANING: a text for the user. There "not proved" and "on trial" say that a change has not passed its smoke test yet.
 UNFINISHED_WORK="\
 maintenance                maintenance -     its maintenance has not ended
 repair                     repair      -     a repair has not ended
@@ -38,6 +39,7 @@ unfinished_work() {
   local marker finisher reset meaning file
   while read -r marker finisher reset meaning; do
     [[ $marker == /* ]] || marker=$STATE/$marker
+    # The marker has no quotes, so that a glob is expanded.
     for file in $marker; do
       [[ ! -e $file ]] || echo "$file $finisher $reset $meaning"
     done

@@ -1,5 +1,7 @@
 # The remedy of `kubeadm-ha repair` for damaged data of containerd: it ends all containers, and gives containerd a new, empty store. The
-# pods' volumes stay, because they are in the kubelet's directory and elsewhere.
+# pods' volumes stay, because they are in the kubelet's directory and elsewhere. The old store is not deleted, but "put aside": it is moved
+# into a subdirectory, whose name is in ASIDE.
+# ADDRESS is this host's address, and MEMBERS lists the etcd members. The functions for etcd send their requests to HEALTHY_MEMBER.
 # Uses etcd/etcdctl.sh (can_restart, member_ids, release_member, serves), host/containerd-service.sh (containerd_root).
 # Uses host/containerd.sh (restart_containerd), host/teardown-folders.sh (unmount_below), lib/commands.sh (attempt, run_logged).
 # Uses lib/flush.sh (flush_to_disk), lib/lib.sh (as_number, die, note, warn), lib/wait.sh (wait_until).
@@ -10,13 +12,14 @@
 guard_containerd() {
   local root
   root=$(containerd_root)
+  # A directory with a mount point in it cannot be put aside.
   refuse_mounts "$root"/io.containerd.*
-  # ONLY_CHECK is set in the call before the command's question, when a warning can still change the user's mind.
+  # The command runs this guard with ONLY_CHECK before it asks the user. Only then can a warning still change the user's mind.
   [[ -z $ONLY_CHECK ]] || warn_of_space "$root"
-  # MEMBERS is empty on a host without an etcd member. A member that does not serve is no part of the quorum.
+  # The quorum is not at risk if the host has no etcd member (MEMBERS is empty), or if its member answers no read anyway.
   if [[ -z $MEMBERS ]] || ! serves "$ADDRESS"; then return 0; fi
   HEALTHY_MEMBER=$ADDRESS
-  # can_restart asks HEALTHY_MEMBER, and sets the counts for the message.
+  # can_restart gets the id of this host's member. It also sets NEEDED, VOTERS and LEFT, the counts for the message.
   can_restart "$(member_ids "$ADDRESS")" ||
     die "the repair restarts the etcd member of this host, and etcd would lose its quorum: it needs $NEEDED of $VOTERS members, and only $LEFT others work; no container was ended" \
       "first bring the other members back, as \`kubeadm-ha status\` says, then $RUN_AGAIN"
@@ -32,21 +35,23 @@ warn_of_space() {
     "delete $1/$ASIDE soon after the repair"
 }
 
+# repair_containerd: carries the remedy out, after guard_containerd has allowed it.
 repair_containerd() {
   local root
   root=$(containerd_root)
   HEALTHY_MEMBER=$ADDRESS
-  # release_member makes it safe to stop the etcd member. It must not refuse because of a lost voter (etcd/voters.sh): on this host, such
-  # a member can only join again once containers start.
+  # release_member prepares the etcd member for its stop: it waits until can_restart succeeds, and lets another member lead. It normally
+  # refuses if the member would restart with an incomplete list of voters (etcd/voters.sh). `despite-lost-voters` turns that refusal off,
+  # because on this host such a member can only join again once containers start.
   if [[ -n $MEMBERS ]] && serves "$ADDRESS"; then release_member can_restart despite-lost-voters; fi
   run_logged systemctl stop kubelet containerd
   end_all_containers
   unmount_below /run/containerd/
   unmount_below /run/netns/cni-
-  # Docker's containers have their own directories here.
+  # Only the runtime files of Kubernetes' containers are deleted. Docker may use the same containerd, and its directories must stay.
   rm -rf --one-file-system /run/containerd/io.containerd.*/k8s.io /run/containerd/io.containerd.{grpc.v1.cri,sandbox.*} /run/containerd/runc/k8s.io \
     /run/netns/cni-*
-  # Nothing tells the pod network that the pods are gone, so it would keep their addresses and their host ports.
+  # Nothing tells the pod network that the pods are gone, so it would keep their addresses and their host ports. This clears its state.
   remove_network
   put_aside "$root" "$root"/io.containerd.*
   flush_to_disk "$root"
@@ -66,7 +71,7 @@ end_all_containers() {
   pkill -TERM -P "$shims" || true
   wait_until 30 "the containers to end" lacks_processes -P "$shims" || true
   pkill -KILL -P "$shims" || true
-  # A container that shares the host's processes may have left children.
+  # A container in the host's PID namespace may have left children, which do not end with its first process.
   attempt systemctl kill --signal=KILL kubepods.slice
   # shellcheck disable=SC2086 # a list of numbers
   kill -KILL ${shims//,/ } 2>>"$LOG" || true

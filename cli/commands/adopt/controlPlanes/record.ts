@@ -15,7 +15,7 @@ import { containerOf, hostMountsOf, treeAt, type StaticPod } from "./staticPod";
 
 type Certificates = Spec["kubernetes"]["certificates"];
 
-/** The recorded settings that no manifest shows: kubeadm's feature gates, and the algorithm of its keys. */
+/** Returns the settings for `kubernetes.cluster` that no manifest shows: kubeadm's feature gates, and the algorithm of its keys. */
 export function recordedSettings({ version, configuration }: FoundCluster, report: Report): Tree {
   const { featureGates, encryptionAlgorithm } = configuration;
   if (valueAt(featureGates, "RootlessControlPlane") === true) {
@@ -27,7 +27,7 @@ export function recordedSettings({ version, configuration }: FoundCluster, repor
       `remove it with ${editRecord}, and run \`kubeadm upgrade node\` on each control plane`,
     );
   }
-  // A record without an algorithm means RSA. That is written out, because our default is ECDSA, which old clients may not accept.
+  // A record without an algorithm means RSA. The stack file must say so, because our default is ECDSA, which old clients may not accept.
   const algorithm = encryptionAlgorithm ?? "RSA-2048";
   const isEcdsa = algorithm === "ECDSA-P256" || valueAt(featureGates, "PublicKeysECDSA") === true;
   const settings: Tree = {
@@ -35,7 +35,8 @@ export function recordedSettings({ version, configuration }: FoundCluster, repor
     // Only kubeadm's API v1beta4 has this key.
     ...(kubeadmApi(version) === "v1beta4" && !isEcdsa && { encryptionAlgorithm: algorithm }),
   };
-  // The record may still have a feature gate that this kubeadm no longer knows. Each key that the validation refuses is dropped.
+  // The record may still have a feature gate that this kubeadm no longer knows. So the settings are validated like those of a stack file
+  // (`kubernetes` is that section's schema), and each refused key is dropped.
   const { problems } = readKubernetes(kubernetes.parse({ version, cluster: settings }));
   let knownSettings = settings;
   for (const { path } of problems) {
@@ -49,7 +50,11 @@ export function recordedSettings({ version, configuration }: FoundCluster, repor
   return knownSettings;
 }
 
-/** Derives `kubernetes.certificates` from the recorded validity, both with all its values and with only those that are not the default. */
+/**
+ * Derives the section `kubernetes.certificates` from the recorded validity of certificates.
+ *
+ * @returns the complete section as `all`, and the values that differ from the defaults as `nonDefault`.
+ */
 export function certificateSettings(
   { version, configuration }: FoundCluster,
   report: Report,
@@ -57,7 +62,7 @@ export function certificateSettings(
   const defaults = kubernetes.parse({ version }).certificates;
   const recordedSeconds = secondsOf(configuration["certificateValidityPeriod"]);
   const hours = recordedSeconds ? recordedSeconds / 3600 : kubeadmValidityHours;
-  // The limits of `validityHours` are read from the stack file's schema.
+  // The recorded validity must fit the limits that the stack file's schema has for `validityHours`.
   const { minValue, maxValue } = kubernetes.shape.certificates
     .unwrap()
     .shape.validityHours.unwrap();
@@ -70,7 +75,7 @@ export function certificateSettings(
       `set kubernetes.certificates.validityHours, from ${minValue} to ${maxValue}`,
     );
   }
-  // A short validity is renewed when a third of it is left, as with the defaults.
+  // Certificates are renewed `earlyRenewalHours` before they expire. If the validity is too short for the default, a third of it is used.
   const earlyRenewalHours =
     validityHours > defaults.earlyRenewalHours
       ? defaults.earlyRenewalHours
@@ -86,6 +91,7 @@ export function reportUnusedRecord(
   running: readonly StaticPod[],
   report: Report,
 ): void {
+  // `staticPods` maps each component to its section of the record, for example kube-apiserver to `apiServer`.
   for (const [component, path] of Object.entries(staticPods)) {
     const pods = running.filter((pod) => pod.component === component);
     const recorded = treeAt(configuration, path);

@@ -21,7 +21,7 @@ export function iniInventory(text: string, file: string): Inventory {
     const heading = /^\[\s*([^\s:\]]+)(?::(hosts|vars|children))?\s*\]\s*([#;].*)?$/.exec(line);
     if (heading !== null) {
       [, group = "", kind = "hosts"] = heading;
-      // This creates the group, even if no line follows.
+      // Adding no variables creates the group, so that a heading without lines counts too.
       inventory.addVariables(group, {});
     } else if (/^\[[^\]]*\]?$/.test(line)) {
       // The line looks like a heading, but is no valid one.
@@ -36,7 +36,7 @@ export function iniInventory(text: string, file: string): Inventory {
       if (words === undefined) throw expected("a closing quotation mark");
       const comment = words.findIndex((word) => word.startsWith(";"));
       const [name = "", ...rest] = comment === -1 ? words : words.slice(0, comment);
-      // A word that is not NAME=VALUE gives an empty list here, and is refused below.
+      // Each assignment is a match, `[word, NAME, VALUE]`. Any other word gives an empty list, and is refused below.
       const assignments = rest.map((word) => /^([^=]+)=([^]*)$/.exec(word) ?? []);
       if (kind === "children") {
         if (rest.length > 0) throw expected("only the name of a group");

@@ -1,9 +1,10 @@
 # Asks the API server, in a dry run, what applying the manifests again would change, for `kubeadm-ha drift`. The command sends this script
 # with all that it uses, so the step also works on a host that has the scripts of an earlier release.
-# APPLIED_MANIFESTS is a JSON list. Each item has a `manager`, perhaps a `namespace`, and either a `manifest` or the name of the `addon`
-# whose manifest the cluster keeps. The step prints these lines, with a tab after the first word (cli/commands/drift/objectAnswer.ts):
-# - `unknown POSITION` for each manifest that the cluster has lost;
-# - `object JSON` for each object. That line may have the values of a Secret, so it must never be shown or logged.
+# APPLIED_MANIFESTS is a JSON list. Each item has a field `manager` for the apply, and perhaps a default `namespace`. It also has either a
+# `manifest`, or the name of an `addon`, whose manifest the cluster keeps in Secrets. OBJECTS below are JSON, one a line.
+# The step prints these lines, with a tab after the first word (cli/commands/drift/objectAnswer.ts):
+# - `unknown POSITION` for each item of the list whose manifest the cluster has lost;
+# - `object JSON`, the "answer" for one object. That line may have the values of a Secret, so it must never be shown or logged.
 # Uses addons/applied-addons.sh (stored_manifest), addons/manifests.sh (installed_objects, objects_in), lib/lib.sh (die).
 # Uses node/node.sh (kube).
 : "${HOST_NAME:?}" "${APPLIED_MANIFESTS:?}"
@@ -11,7 +12,8 @@
 # The step changes nothing, so it does not take the host's lock. kube does not retry the errors that match FINAL_ERRORS.
 export WITHOUT_LOCK=yes FINAL_ERRORS='is invalid|denied'
 
-# In these jq functions, `found_in` looks an object up in an index of installed objects, and `answer` gives the object's line of output.
+# OBJECT_FUNCTIONS (manifests.sh) defines `entry` and `installed_entry`, an object's key in an index, and `owner`, its OWNER_ANNOTATION.
+# `found_in` looks an object up with its namespace, and then as a cluster-scoped object. `answer` gives the object's line of output.
 # shellcheck disable=SC2016 # These variables are jq's.
 ANSWER_FUNCTIONS=$OBJECT_FUNCTIONS'
   def found_in($index): $index[entry] // $index[entry("-")];
@@ -36,13 +38,15 @@ main() {
   done
 }
 
+# require_answer: ends the step if the Kubernetes API is down, so that an outage is not reported as drift.
 require_answer() {
   local said
   said=$(kube get --raw /api/v1/namespaces/kube-system 2>&1 >/dev/null) ||
     die "the Kubernetes API does not answer: ${said##*$'\n'}" "repair what \`kubeadm-ha status\` reports, then try again"
 }
 
-# lasting_objects SOURCE MANIFEST: prints the manifest's objects, except Helm's hooks and Jobs that expire, which may rightly be gone.
+# lasting_objects ITEM MANIFEST: prints the manifest's objects, except Helm's hooks and Jobs that expire, which may rightly be gone. An
+# object without a namespace gets the namespace of ITEM, the manifest's item in APPLIED_MANIFESTS.
 lasting_objects() {
   local objects
   objects=$(objects_in "the last run" "$2") || return 1
@@ -51,8 +55,8 @@ lasting_objects() {
     | if (.metadata.namespace // "") == "" then .metadata.namespace = $namespace else . end' <<<"$objects"
 }
 
-# compare_objects OBJECTS: prints the answer for each object. kubectl prints no object if the API refuses one, so the list is halved until
-# that object is found. The API's error may quote the object, and is not printed.
+# compare_objects OBJECTS: prints the answer for each object. If the API refuses one object, kubectl prints none at all. The list is then
+# halved until the refused object is alone. The API's error may quote a secret, so the answer only has one word for the reason.
 compare_objects() {
   local said half reason=failed
   # The redirections put only the errors into `said`, and let the answers through to standard output.
@@ -64,7 +68,7 @@ compare_objects() {
     compare_objects "$(sed "1,${half}d" <<<"$1")"
     return
   fi
-  # If the server refuses the object, a run applies it on the client (fields.sh), so the dry run does the same.
+  # After an error that matches REFUSED_ON_SERVER, a real run falls back to a client-side apply (fields.sh). The dry run does the same.
   if [[ $said =~ $REFUSED_ON_SERVER ]] && { said=$(dry_run_answers "$1" on-client 2>&1 >&3); } 3>&1; then return; fi
   case $said in
     *"failed calling webhook"* | *"conversion webhook"*) reason=webhook ;;
@@ -80,7 +84,8 @@ dry_run_answers() {
   local live existing applied='' side=(--server-side --force-conflicts)
   [[ -z ${2:-} ]] || side=()
   live=$(installed_objects "$1" 'select(.metadata.deletionTimestamp | not)') || return 1
-  # `existing` gets the manifests of the objects that exist, each with the owner's annotation as the cluster has it.
+  # `existing` gets the manifests of the objects that exist; jq's `values` drops the others. Each gets the owner's annotation of its live
+  # object, so that the dry run does not change it.
   existing=$(jq -cn --argjson source "$SOURCE" --arg key "$OWNER_ANNOTATION" --slurpfile live <(printf %s "$live") "$ANSWER_FUNCTIONS"'
     INDEX($live[]; installed_entry) as $index | inputs | (found_in($index) | values | owner) as $owner
     | if $owner then .metadata.annotations[$key] = $owner else del(.metadata.annotations[$key]) end' <<<"$1") || return 1
@@ -88,7 +93,8 @@ dry_run_answers() {
     applied=$(kube apply "${side[@]}" "--field-manager=$MANAGER" --dry-run=server --validate=false \
       --show-managed-fields -o json -f - <<<"$existing" | jq -c '.items[]? // .') || return 1
   fi
-  # jq compares each live object with the result of the dry run, without managedFields and without the copy that a client-side apply keeps.
+  # jq compares each live object with the result of the dry run. It ignores managedFields, and the annotation LAST_APPLIED, in which a
+  # client-side apply keeps a copy of the object.
   jq -rn --argjson source "$SOURCE" --slurpfile live <(printf %s "$live") --slurpfile applied <(printf %s "$applied") "$ANSWER_FUNCTIONS"'
     def without_copy: del(.metadata.annotations["'"$LAST_APPLIED"'"]) | del(.metadata.annotations | select(. == {}));
     def comparable: del(.metadata.managedFields);

@@ -1,21 +1,24 @@
 # shellcheck disable=SC2016 # These variables are jq's, or those of an inner shell.
 # Measures what applications notice when `kubeadm-ha drill node` makes NODE fail on purpose. The step runs on a control plane node that
-# stays up. It probes DNS, a Service with a pod on both nodes (`pair`), and a Service whose only pod is on NODE (`single`). ACTION is one of
-# these:
+# stays up. Its clients keep trying the cluster's DNS, the ingress, and two test Services:
+# - `pair` has the pod `stays` on this node, and the pod `dies` on NODE;
+# - `single` has one pod, the "single replica", which begins on NODE and must be recreated elsewhere.
+# ACTION is one of these:
 # - `list` prints `NODE APPLICATION REPLICAS` for each application whose Ready pods are all on one node.
 # - `begin` creates test pods on NODE and on this node, and starts clients that use them for at most LIMIT_SECONDS.
 # - `report` waits until the single replica is back, and prints each attempt of the clients: `KIND BEGIN END ok|failed`, in milliseconds.
 # - `end` ends the clients, and deletes the test pods.
-# INGRESS is the `host:port` of the ingress, and INGRESS_CONNECTIONS says how many open connections it gets.
-# The fault of such a drill must end by itself, so no drill switches a machine off. The clients are programs of the host in the network
-# namespace of a test pod, so a drill needs no image beside those that every node has.
+# INGRESS is the `host:port` of the ingress, and INGRESS_CONNECTIONS says how many clients keep a connection to it open.
+# The clients are programs of the host. All but those of the ingress run in a test pod's network namespace, so they need no image.
 # Uses lib/lib.sh (as_number, die), lib/wait.sh (wait_until), node/node-smoke-test.sh (pod_process), node/node.sh (kube).
 # Uses smoke-test/network-smoke-test.sh (dns_service), smoke-test/test-objects.sh (probe_labels, probe_pod).
 # Uses turns/survey.sh (ask_survey, survey).
 : "${HOST_NAME:?}" "${ACTION:?}" "${NODE:=}" "${LIMIT_SECONDS:=}" "${DNS_ADDRESS:=}" "${DNS_DOMAIN:=}" "${INGRESS:=}" "${INGRESS_CONNECTIONS:=}"
 
+# The step does not take the lock with which steps keep each other off a host.
 export WITHOUT_LOCK=yes
 
+# DRILL is the prefix of the test objects' names, and the key of a label that all of them have.
 DRILL=kubeadm-ha-drill
 # The clients write into this file, and end when it is gone.
 ATTEMPTS=/run/kubeadm-ha/drill-attempts
@@ -29,6 +32,8 @@ main() {
   esac
 }
 
+# list_crowded_applications: does the ACTION `list`. `survey` reads the cluster's pods, and `ask_survey` runs a jq filter on them. A pod has
+# the role `replica` if a controller such as a Deployment keeps it running, and is `ending` if it is being deleted.
 list_crowded_applications() {
   survey pods || die "the API does not list the pods" "see \`kubeadm-ha status\`"
   ask_survey '$cluster.ofApplication | to_entries[] | .key as $application
@@ -42,7 +47,7 @@ begin_watch() {
   create_drill_objects
   wait_until 120 "the test pods" kube -n kube-system wait --for=condition=Ready --timeout=10s pods -l "$DRILL" ||
     die "the test pods do not start, so no fault was caused" "see whether $NODE and $HOST_NAME have room for small pods: \`kubectl describe node\`"
-  # The pod `stays` runs on this node, and lends the clients its network.
+  # The clients enter the network namespace of the pod `stays`, with the command prefix IN_POD.
   pid=$(pod_process "$DRILL-stays")
   read -r pair single <<<"$(kube -n kube-system get services "$DRILL-pair" "$DRILL-single" -o 'jsonpath={.items[*].spec.clusterIP}')"
   dns=$(dns_service | jq -r .spec.clusterIP)
@@ -57,7 +62,7 @@ begin_watch() {
   start_client repeat_attempt replica all_connect "$single"
   for ((i = 0; i < $(as_number "${INGRESS_CONNECTIONS:-0}"); i++)); do
     start_client use_open_connection
-    # The load balancer gives one connection after the other to the next node.
+    # The pause keeps the connections in order. The load balancer gives each to the next node, so they spread over the nodes.
     sleep 0.05
   done
   # A client connects after a second, and must have done that before the fault.
@@ -65,8 +70,9 @@ begin_watch() {
 }
 
 # create_drill_objects: creates the test pods and their Services. The pods run CoreDNS as a small server, because every node has its image.
-# The single replica begins on NODE, and its ReplicaSet adopts it. No pod tolerates a dead node, so the pods get the same default
-# tolerations as the user's.
+# - `$spec` is the pod spec of the smoke test (probe_pod), changed to listen on port 5353.
+# - The pods tolerate only the taints that the two nodes have now. So they are evicted from a dead node as late as a user's pods are.
+# - The single replica is created as a plain pod, so that it begins on NODE. The ReplicaSet adopts it, and later replaces it.
 create_drill_objects() {
   local image taints objects said
   image=$(kube -n kube-system get deployment coredns --ignore-not-found -o 'jsonpath={.spec.template.spec.containers[0].image}')
@@ -90,7 +96,8 @@ create_drill_objects() {
       "if a policy refuses them, let it leave out what has the label app.kubernetes.io/name=$PROBE in kube-system"
 }
 
-# start_client COMMAND...: runs the command in the background. The client outlives this step, and keeps none of the step's outputs open.
+# start_client COMMAND...: runs the command in the background. The client must outlive this step and its SSH session. So it drops the step's
+# traps, ignores a hangup, and keeps none of the step's outputs open.
 start_client() {
   (
     trap - ERR TERM INT
@@ -134,10 +141,11 @@ use_open_connection() {
   while client_goes_on; do
     sleep 1
     [[ -n $connection ]] || exec {connection}<>"/dev/tcp/${INGRESS/://}" || continue
+    # `first` is only a placeholder, so that the loop below begins.
     begin=$EPOCHREALTIME line=first
     printf 'HEAD / HTTP/1.1\r\nHost: drill.invalid\r\n\r\n' >&"$connection"
-    # The answer ends with an empty line. `read` exits with more than 128 when its second is over, and with less if the connection is
-    # closed.
+    # The answer ends with an empty line, which is read as a lone carriage return. `read` exits with more than 128 after its timeout of
+    # one second, and with less if the connection is closed. A closed connection is opened again in the next round.
     while [[ $line != $'\r' && -n $connection ]] && client_goes_on; do
       if IFS= read -r -t 1 -u "$connection" line; then
         continue
@@ -156,7 +164,7 @@ report_attempts() {
   cat "$ATTEMPTS"
 }
 
-# replica_is_back: succeeds after a dozen successes in a row that follow an outage, which takes at least five failed attempts.
+# replica_is_back: succeeds if the single replica has been down (at least 5 failed attempts), and its last 12 attempts have succeeded.
 replica_is_back() {
   sleep 1
   awk '$1 == "replica" { if ($4 == "ok") row++; else { row = 0; failures++ } } END { exit !(failures >= 5 && row >= 12) }' "$ATTEMPTS"
