@@ -52,9 +52,9 @@ export const loadBalancerSteps = defineSteps({
       KEEPALIVED_CONFIG: restarts("load-balancer", "the virtual IP", required()),
       /** A line for each forwarded port: its name, its number, and the names of its nodes. `BALANCER_CONFIG` changes with them. */
       FORWARDED_PORTS: readByPlan(optional()),
-      /** The guard that keeps connections away from unhealthy API servers. Only nginx has one, and HAProxy with fast failover. */
+      /** The guard that keeps connections away from unhealthy API servers. Not given if the load balancer needs none. */
       GUARD_PROGRAM: restarts("load-balancer", "its guard", optional()),
-      /** The guard that closes the connections to a dead node. It is `harmless`, because `BALANCER_CONFIG` changes with it. */
+      /** The guard that closes the connections to a dead node. `BALANCER_CONFIG` changes with the guard's nodes and ports. */
       NODE_GUARD_PROGRAM: harmless(optional()),
     } satisfies WithEffects<"load-balancer">,
   },

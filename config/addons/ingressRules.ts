@@ -163,7 +163,7 @@ function nginxRules({ trustedNamespaces = [] }: IngressSpec): AnnotationRule[] {
     },
     // An alias with `*` is a wildcard, and an alias with `~` is a regular expression.
     { ...defaults, ...outranking, key: nginxAnnotation("server-alias"), value: "[*~]" },
-    // These annotations make a route's rule longer, which raises its rank. That is only refused for a missing or wildcard host.
+    // These annotations are only refused on a route that matches many hosts, because its host is missing or a wildcard.
     {
       ...defaults,
       ...outranking,

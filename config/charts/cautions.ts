@@ -72,12 +72,10 @@ function revisionCautions(chart: ChartWithValues, shown: Rendering, isUpgrade: b
 
 /** Replaces `.Release.Revision` with 2 in the text of one `{{ }}` action, but not inside quotes. */
 function withSecondRevision(action: string): string {
-  return (
-    tokensOf(action)
-      // Only a name begins with a letter, `$` or a dot. A quoted text begins with its quotation mark.
-      .map((token) => (/^[\w$.]/.test(token) && revisionWord.test(token) ? "2" : token))
-      .join("")
-  );
+  // The first test passes names and variables. A quoted text begins with its quotation mark, and fails it.
+  return tokensOf(action)
+    .map((token) => (/^[\w$.]/.test(token) && revisionWord.test(token) ? "2" : token))
+    .join("");
 }
 
 /**

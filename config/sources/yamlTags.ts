@@ -15,7 +15,7 @@ export interface DroppedTag {
 
 /** A tag in a stack file that Pulumi drops. */
 export interface StackTag extends DroppedTag {
-  /** The setting's keys, such as `["addons", 0]` for `config: { PROJECT:addons: [...] }`; `undefined` outside of this project's settings. */
+  /** The setting's keys, such as `["addons", 0]` for `config: { PROJECT:addons: [...] }`; `undefined` outside the project's settings. */
   readonly setting: DroppedTag["keys"] | undefined;
 }
 

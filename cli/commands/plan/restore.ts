@@ -25,7 +25,7 @@ export interface NewerObjects {
 /** The newer objects, or in `unchecked` the reason why they are unknown. A cluster that needs a restore often cannot answer. */
 export type RestorePreview = NewerObjects | { readonly unchecked: string };
 
-/** Runs the step `preview-restore` on `host`, with `values` as its parameters. It lists the keys in etcd that are newer than the snapshot. */
+/** Runs the step `preview-restore` on `host`, with `values` as its parameters. It lists etcd's keys that are newer than the snapshot. */
 export async function askAboutRestore(
   hosts: Pick<StackHosts, "run">,
   { host, values }: Question<"preview-restore">,
@@ -36,7 +36,7 @@ export async function askAboutRestore(
   return newerObjectsIn(printed);
 }
 
-/** Parses the output of `preview-restore`: a line `snapshot NAME`, and lines such as `created /registry/secrets/shop/db` or `changed ...`. */
+/** Parses the step's output: a line `snapshot NAME`, and lines such as `created /registry/secrets/shop/db` or `changed ...`. */
 export function newerObjectsIn(printed: string): NewerObjects {
   const objects = [...printed.matchAll(/^(created|changed) \/[^/]+\/(.+)$/gm)].map(
     ([, change, path = ""]) => ({ isNew: change === "created", ...objectAt(path) }),

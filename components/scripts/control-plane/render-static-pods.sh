@@ -3,7 +3,7 @@
 
 # This file has kubeadm's configuration while the step runs. STATE is kubeadm-ha's directory on the host.
 SETTINGS_FILE=$STATE/kubeadm-settings.yaml
-# This file has the same with the node's own settings and the patches. It is only for the manifests, and never goes into kubeadm's ConfigMap.
+# This copy also has the node's own settings and the patches. It is only for the manifests, and never goes into kubeadm's ConfigMap.
 OWN_SETTINGS_FILE=$STATE/kubeadm-own-settings.yaml
 
 # render_manifests: writes kubeadm's configuration and the patches, and lets kubeadm render the manifests into the directory RENDERED.
