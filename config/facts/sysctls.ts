@@ -71,8 +71,8 @@ export function conntrackSysctlsOf({
   kubernetes,
   network: { cni },
 }: Cluster): Record<string, string> {
-  const isReplaced = cni.plugin === "cilium" && cni.replaceKubeProxy;
-  if (isReplaced || valueAt(kubernetes.cluster, "proxy.disabled") === true) return {};
+  const isReplacedByCilium = cni.plugin === "cilium" && cni.replaceKubeProxy;
+  if (isReplacedByCilium || valueAt(kubernetes.cluster, "proxy.disabled") === true) return {};
   const isZero = (key: string): boolean => /^0s?$/.test(String(valueAt(kubernetes.kubeProxy, key)));
   return Object.fromEntries(Object.entries(conntrackKeys).filter(([, key]) => !isZero(key)));
 }

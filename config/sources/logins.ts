@@ -49,7 +49,7 @@ export function hostKeyProblems({
     hosts.map(({ host }) => host),
   );
   // Machines that are lost or in maintenance are not contacted, so their keys may be missing.
-  const contacted = hosts.filter(
+  const hostsThatNeedKey = hosts.filter(
     ({ host }) => host.ssh?.hostKey === undefined && !host.gone && !host.maintenance,
   );
   const missingKeyProblems = (
@@ -66,7 +66,7 @@ export function hostKeyProblems({
   const needsBastionKey = bastion !== undefined && bastion.hostKey === undefined;
   return [
     ...(needsBastionKey ? missingKeyProblems("ssh.bastion", bastion) : []),
-    ...contacted.flatMap(({ path, host }) =>
+    ...hostsThatNeedKey.flatMap(({ path, host }) =>
       missingKeyProblems(path, sshServerOf(ssh, host), bastionOf(ssh)),
     ),
   ];

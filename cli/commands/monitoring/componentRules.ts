@@ -10,7 +10,7 @@ import { host, namePattern, ofHosts, ofJob, type Rules } from "./rule";
 /** Returns the rules about the control plane's components and etcd. */
 export function componentRules(spec: NamedSpec): Rules {
   const series = seriesOf(spec);
-  const nodes = namePattern(nodesOf(spec));
+  const nodeNamePattern = namePattern(nodesOf(spec));
   const ofApiServers = ofJob(jobs.apiServer);
   const requests = series("apiserver_request_total", ofApiServers);
   const failed = series("apiserver_request_total", ofApiServers, 'code=~"5.."');
@@ -23,7 +23,11 @@ export function componentRules(spec: NamedSpec): Rules {
   // A host that does not answer at all is left to the alert HostUnreachable.
   const onReachableHost = `and on (host) ${series("up", ofHosts)} == 1`;
   const notReadyCount = `sum(${series("node_collector_unhealthy_nodes_in_zone")})`;
-  const nodeTargets = series("up", `job=~"${jobs.host}|${jobs.apiServer}"`, `host=~"${nodes}"`);
+  const nodeTargets = series(
+    "up",
+    `job=~"${jobs.host}|${jobs.apiServer}"`,
+    `host=~"${nodeNamePattern}"`,
+  );
   const downCount = `(count(count by (host) (${nodeTargets} == 0)) or vector(0))`;
   return {
     ApiUnavailable: {

@@ -13,8 +13,8 @@ import type { Observations } from "./observations";
 const localClock: ClockOffset = { least: 0, most: 0 };
 
 /** Returns the messages of the problem ClockWrong: clocks that differ, and future dates that a wrong clock has left. */
-export function clockProblems(seen: Observations): readonly string[] {
-  const clocks = hostFactsOf(seen).flatMap(([host, { clockOffset }]) =>
+export function clockProblems(observations: Observations): readonly string[] {
+  const clocks = hostFactsOf(observations).flatMap(([host, { clockOffset }]) =>
     clockOffset === undefined ? [] : [{ host, clockOffset }],
   );
   // A host may differ from the hosts' median by a few seconds. The median may differ from this machine's clock by a few minutes.
@@ -39,7 +39,7 @@ export function clockProblems(seen: Observations): readonly string[] {
   }
   // If this machine's clock may be behind, it cannot tell which dates are in the future.
   if (medianGap > dateTolerance) return messages;
-  return [...messages, ...futureCertificates(seen), ...futureBackups(seen)];
+  return [...messages, ...futureCertificates(observations), ...futureBackups(observations)];
 }
 
 /** The clock that most hosts agree with. This machine's clock breaks a tie. */

@@ -17,20 +17,20 @@ export function stackedIntermediate({ state, spec }: Cluster): IntermediateEtcd 
 /**
  * Installs the intermediate release on one member after the other.
  *
- * @param checked the Command that the first member waits for.
+ * @param previous the Command that the first member waits for.
  * @param prepared the control plane nodes' last steps before their updates.
  * @returns the last Command, which is `checked` if no member needs such a release.
  */
 export function installIntermediateEtcd(
   cluster: Cluster,
-  checked: remote.Command,
+  previous: remote.Command,
   prepared: readonly remote.Command[],
 ): remote.Command {
   const intermediate = stackedIntermediate(cluster);
-  if (intermediate === undefined) return checked;
+  if (intermediate === undefined) return previous;
   const { spec } = cluster;
   const { release } = intermediate;
-  let last = checked;
+  let last = previous;
   for (const name of intermediate.hosts) {
     const host = cluster.hosts.get({ name });
     // The kubelet is stopped meanwhile, so `turns.take` puts the checks of the node's applications around the step.

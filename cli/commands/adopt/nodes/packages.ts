@@ -10,27 +10,27 @@ import { linesOf, type Inventory } from "./inventory";
  * whether containerd is the distribution's or Docker's, which must be the same on all nodes.
  */
 export function describePackages(nodes: readonly Inventory[]): Description {
-  const withRuntime = (name: string): string[] =>
+  const nodesWithPackage = (name: string): string[] =>
     nodes.filter((node) => node.facts("package").includes(name)).map(({ host }) => host.name);
-  const withSystemPackage = withRuntime("containerd");
-  const withDockerPackage = withRuntime("containerd.io");
-  const mixed = obstacle(
+  const withSystemPackage = nodesWithPackage("containerd");
+  const withDockerPackage = nodesWithPackage("containerd.io");
+  const mixedPackages = obstacle(
     `these nodes have Docker's package containerd.io, and ${withSystemPackage.join(", ")} the distribution's containerd`,
     `give the other nodes containerd.io too, from Docker's repository, ${whileDrained("run `apt-get install -o Dpkg::Options::=--force-confold containerd.io`")}`,
   );
   return {
     settings: withDockerPackage.length > 0 ? { containerd: { package: "containerd.io" } } : {},
     findings: [
-      ...nodes.flatMap((node) => about([node.host.name], remarksOf(node))),
+      ...nodes.flatMap((node) => about([node.host.name], programFindings(node))),
       ...(withSystemPackage.length > 0 && withDockerPackage.length > 0
-        ? about(withDockerPackage, [mixed])
+        ? about(withDockerPackage, [mixedPackages])
         : []),
     ],
   };
 }
 
 /** Reports a node's programs that are not from a package, and those that it lacks. */
-function remarksOf(node: Inventory): Finding[] {
+function programFindings(node: Inventory): Finding[] {
   // Without ".io", each package has the name of its program.
   const packages = node.facts("package").map((name) => name.replace(/\.io$/, ""));
   // The first line of a command is the running program's path. The facts "program" are the paths that the shell finds.
