@@ -13,10 +13,11 @@ import { clusterType } from "./state/urns";
 /**
  * The cluster of a stack file. The constructor reads what earlier runs have done, and `createCluster` then registers all resources.
  *
- * A stack file has all addresses, so they are plain values here. `HighlyAvailableCluster` of library/cluster.ts creates the same
- * resources from a program's arguments, which may be Outputs.
+ * A stack file has all addresses, so they are plain values here. Programs that pass arguments, which may be Outputs, use
+ * `HighlyAvailableCluster` of library/cluster.ts instead. Both create the same resources.
  *
- * One program can create several clusters. {@link kubeconfig} is known once the cluster works, and `dependsOn` waits for that, too.
+ * One program can create several clusters. {@link kubeconfig} only resolves once the cluster works. A resource with this component in its
+ * `dependsOn` waits just as long.
  */
 export class StackFileCluster extends pulumi.ComponentResource {
   /** Where the Kubernetes API is reached: `https://host:port`. */
@@ -39,6 +40,7 @@ export class StackFileCluster extends pulumi.ComponentResource {
   /** @param config a validated stack file. */
   constructor(name: string, config: ClusterConfig, opts?: pulumi.ComponentResourceOptions) {
     super(clusterType, name, {}, clusterOptions(opts));
+    // `throwPlainly` rethrows an error so that Pulumi prints just its message.
     const created = readState(name, this)
       .then((state) => createCluster(name, config, state, this))
       .catch(throwPlainly);
@@ -50,13 +52,14 @@ export class StackFileCluster extends pulumi.ComponentResource {
     this.etcdEndpoints = etcdEndpoints;
     this.health = pulumi.output(created.then(({ health }) => health));
     this.inventory = inventoryOf(config);
+    // With the setting `monitoring`, `createCluster` always returns this output, so the cast is safe.
     this.monitoring =
       config.spec.monitoring &&
       pulumi.output(created.then(({ monitoring }) => monitoring as pulumi.Output<ClientAccess>));
     this.registerOutputs({ endpoint: this.endpoint, health: this.health });
   }
 
-  /** `dependsOn` waits for this method before it looks for the component's resources. */
+  /** Pulumi awaits this method before it collects the component's resources for a `dependsOn`. By then they must all be registered. */
   protected override async initialize(): Promise<void> {
     // `super` calls this method before the constructor has set any field. The first `await` lets the constructor finish.
     await Promise.resolve();

@@ -1,4 +1,5 @@
-// Names the holder of a cluster's lock, so that whoever is refused the lock can tell who has it.
+// Only one operation at a time may change a cluster: the holder of the cluster's lock. This file names the holder, so that whoever is
+// refused the lock can tell who has it.
 import { randomBytes } from "node:crypto";
 import { hostname, userInfo } from "node:os";
 
@@ -20,7 +21,7 @@ export function newHolder(operation: string, env: NodeJS.ProcessEnv = process.en
   );
 }
 
-/** A container may run with a user id that has no name. */
+/** Returns the user's name. `userInfo` throws for a user id without a name, as a container may have. */
 function userName(): string {
   try {
     return userInfo().username;

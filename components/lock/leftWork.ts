@@ -1,5 +1,5 @@
-// A step continues on its host when its caller is killed, so a free lock does not mean that the cluster is at rest. The next holder of
-// the lock therefore asks all hosts whether they are still busy.
+// A step continues on its host when the command that started it is killed. So the cluster's lock may be free while hosts still run steps
+// or reboot. The next holder of the lock therefore asks all hosts whether they are still "busy" with such left-over work.
 import { setTimeout as pause } from "node:timers/promises";
 
 import { withSafeCharacters } from "./holder";
@@ -14,18 +14,21 @@ export interface LockReporter {
 
 /** What {@link awaitLeftWork} needs. */
 export interface LeftWorkOptions extends LockReporter {
-  /** The command that now has the lock. It gets no warning about hosts that it took out of service itself, because it will return them. */
+  /** The command that now has the lock. Hosts that an earlier call of this command left out of service cause no warning: it returns them. */
   readonly operation: string;
-  /** A description of the operation that has not finished. */
+  /** Describes the previous, unfinished operation, for messages. */
   readonly former: string;
   /** How long hosts may stay busy, and the pause between two questions, in milliseconds. */
   readonly patience: { readonly limit: number; readonly pause: number };
 }
 
 /**
- * Waits until no host works for an operation that has not finished, and warns of hosts that are still out of service. Such hosts do not
- * stop the caller, which may be their repair. Each step that restarts a part of the API checks for itself that the other parts serve.
+ * Waits until no host is busy with the previous operation.
  *
+ * A host that the operation has left out of service only causes a warning, because the caller may be about to repair it. Going on is safe:
+ * before a step restarts a part of the API, it checks for itself that the other parts serve.
+ *
+ * @param ask asks one host. The answer is a list of lines, each split into its fields.
  * @returns the hosts that are still busy when the time is over.
  */
 export async function awaitLeftWork(
@@ -33,11 +36,12 @@ export async function awaitLeftWork(
   ask: (host: LockHost) => ReturnType<LockHost["ask"]>,
   { operation, former, patience, say, warn }: LeftWorkOptions,
 ): Promise<readonly string[]> {
+  // By host: the command that has left the host out of service.
   const outOfService = new Map<string, string>();
   const busy = new Set<string>();
   const poll = async (host: LockHost): Promise<void> => {
-    // A host that does not answer keeps its last state. If it was busy, it is rebooting, and stays busy. If it has never answered, it may
-    // be dead, and must not delay its own repair.
+    // A host that does not answer keeps its last state. If it was busy, it may be rebooting, so the wait goes on. A host that has never
+    // answered is not awaited: it may be dead, and the caller may be its repair.
     const lines = await ask(host).catch(() => undefined);
     if (lines === undefined) return;
     // The host prints `busy` while it still works, and `out HOST COMMAND` for each host that a command has left out of service.

@@ -1,4 +1,5 @@
-// Checks a stack file against the limits in config/constants/limits.ts.
+// Checks a stack file against the limits in config/constants/limits.ts. A stack file's `values` are its settings, not validated yet, and
+// `bytes` is their size in JSON, together with the secrets.
 import type { Problem } from "../common/problem";
 import { limits } from "../constants/limits";
 import type { StackFile } from "../sources/stackFile";
@@ -8,7 +9,7 @@ const shrinkAdvice =
 
 const kibibytes = (bytes: number): string => `${Math.ceil(bytes / 1024)} KiB`;
 
-/** Reports what is too large to be validated any further. The check is quick for an input of any size. */
+/** Reports the limits that a stack file exceeds, which stop its further validation. This check is quick for an input of any size. */
 export function sizeProblems({ values, bytes = 0 }: StackFile): Problem[] {
   const { workers } = values;
   const problems = Object.keys(values)
@@ -21,7 +22,7 @@ export function sizeProblems({ values, bytes = 0 }: StackFile): Problem[] {
     const message = `has ${workers.length} entries, and at most ${limits.workers} are possible; create several clusters`;
     problems.push({ path: "workers", message });
   }
-  // Other systems allow longer environment variables.
+  // Pulumi passes all settings to the program in one environment variable. Only Linux limits a variable to this size.
   if (process.platform === "linux" && bytes > limits.settingsBytes) {
     const message = `the settings have ${kibibytes(bytes)}, and Pulumi can pass at most ${kibibytes(limits.settingsBytes)} to a program ("argument list too long"); ${shrinkAdvice}`;
     problems.push({ path: "config", message });

@@ -1,5 +1,6 @@
-// Parses YAML with js-yaml, and refuses a "billion laughs" text. No other file may call that library's parser. A few hundred bytes of
-// nested aliases can stand for billions of values: js-yaml returns them at once, as shared references, and a walk through them never ends.
+// Parses YAML with js-yaml, and refuses a "billion laughs" text, in which a few hundred bytes of nested aliases stand for billions of values.
+// js-yaml parses such a text quickly, because it returns shared references. But any code that walks through the result would never end.
+// So no other file may call that library's parser.
 import { loadAll, YAMLException, type LoadOptions } from "js-yaml";
 
 import { limits } from "../constants/limits";
@@ -13,7 +14,8 @@ export class ExcessiveAliases extends YAMLException {
 
 /** The values of a text's documents. @throws YAMLException */
 export function loadYamlDocuments(text: string, options: LoadOptions = {}): unknown[] {
-  // By default the library stops at 10,000 merged keys, which a stack file with many workers can have.
+  // By default the library stops at 10,000 keys that were merged with `<<`, which a stack file with many workers can have. The new limit is
+  // the number of values that fit into our own limit for aliases.
   const bounded = { ...options, maxTotalMergeKeys: limits.aliasBytes / bytesPerValue };
   const documents = loadAll(text, null, bounded);
   // An alias is written `*name`, so a text without a star has none.
@@ -30,19 +32,24 @@ export function loadYaml(text: string, options?: LoadOptions): unknown {
   throw new YAMLException("expected a single document in the stream, but found more");
 }
 
-/** An error's reason without the name of an alias or a tag, which may be a password that lacks its quotes. */
+/** Returns an error's reason without the name of an alias or a tag. YAML takes an unquoted password such as `*abc` for such a name. */
 export function publicReason(error: YAMLException): string {
   // js-yaml puts such a name after a double quote, after `!<` or after a colon, so the reason is cut there.
   return error.reason.replace(/\s*("|!<|: ).*/s, "");
 }
 
-/** The size of a value besides its text: about that of its quotes and separators in JSON. */
+/** What each value counts besides its text: about the bytes of its quotes and separators in JSON. */
 const bytesPerValue = 4;
 
 /** Deeper values would overflow the stack of the functions that walk through them. */
 const maxDepth = 1000;
 
-/** Whether values of this {@link expandedSize} are too large for the text that they come from. Without aliases they never are. */
+/**
+ * Whether aliases have made values too large. A text without aliases never exceeds the limit, because the limit grows with the text.
+ *
+ * @param size the {@link expandedSize} of the values.
+ * @param textLength the length of the text that they were parsed from.
+ */
 export function exceedsAliasLimit(size: number, textLength: number): boolean {
   return size > limits.aliasBytes + bytesPerValue * textLength;
 }
@@ -57,7 +64,8 @@ interface Extent {
 export function expandedSize(root: unknown): number {
   const endless: Extent = { size: Infinity, levels: Infinity };
   const measured = new Map<object, Extent>();
-  // `depth` only protects this recursion. The result needs `levels`, because an alias can put a measured value at a deeper place.
+  // `depth` is how deep this recursion is, and only keeps it from overflowing the stack. The true nesting is `levels`, which may be greater:
+  // an alias can put a value that was measured already at a deeper place, where it is not visited again.
   const measure = (value: unknown, depth: number): Extent => {
     if (typeof value !== "object" || value === null) {
       return { size: bytesPerValue + (typeof value === "string" ? value.length : 0), levels: 0 };
@@ -65,7 +73,7 @@ export function expandedSize(root: unknown): number {
     const earlier = measured.get(value);
     if (earlier !== undefined) return earlier;
     if (depth > maxDepth) return endless;
-    // A value that contains itself finds this entry.
+    // While a value is being measured, it counts as endless. That is the right result if the value turns out to contain itself.
     measured.set(value, endless);
     const total = { size: bytesPerValue, levels: 1 };
     for (const [key, item] of Object.entries(value)) {

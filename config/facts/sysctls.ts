@@ -6,7 +6,7 @@ import { usesIpvs } from "./ipvs";
 type Cluster = Pick<Spec, "kubernetes" | "network">;
 type Values = Readonly<Record<string, number>>;
 
-/** The lowest values of two limits. `scripts/host/inotify.sh` raises the limits to these values whenever the kubelet starts. */
+/** The minimums of two inotify limits. `scripts/host/inotify.sh` raises lower values to these whenever the kubelet starts. */
 export const lowestSysctls: Values = {
   "fs.inotify.max_user_instances": 8192,
   "fs.inotify.max_user_watches": 524_288,
@@ -66,7 +66,10 @@ const conntrackKeys = {
   "net.netfilter.nf_conntrack_tcp_timeout_close_wait": "conntrack.tcpCloseWaitTimeout",
 };
 
-/** The sysctls that kube-proxy sets at each start, each with its key in `kubernetes.kubeProxy`. A zero there leaves the sysctl alone. */
+/**
+ * Returns the sysctls that kube-proxy sets at each start, each with the key in `kubernetes.kubeProxy` that decides its value. A sysctl
+ * whose key is `0` or `0s` is left out, because kube-proxy then leaves it alone. Without kube-proxy the result is empty.
+ */
 export function conntrackSysctlsOf({
   kubernetes,
   network: { cni },

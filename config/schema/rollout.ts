@@ -11,9 +11,10 @@ export const namespacedName = z
     "must be a namespace and a name, such as default/shop",
   );
 
-/** A time limit. The maximum leaves room within the hour after which a step on a host is stopped. */
+/** A time limit. A step on a host is stopped after an hour, so the maximum is 50 minutes. */
 const seconds = z.int().min(30).max(3000);
 
+/** The user's commands that run before or after each node's turn: the value of `beforeNode` and of `afterNode`. */
 const nodeCommands = z
   .array(
     z.strictObject({
@@ -103,5 +104,6 @@ export const rollout = z
       )
       .meta({ examples: [true] }),
   })
+  // A missing section is parsed as `{}`, so that the defaults above apply.
   .prefault({})
   .describe("How changes are applied to nodes that run pods.");

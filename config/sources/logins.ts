@@ -15,7 +15,7 @@ export interface SshLogin {
   readonly hostKey: string | undefined;
 }
 
-/** The logins of all hosts, by name, and of the jump host. */
+/** Returns the logins of all hosts, by name, and the login of the jump host, which the stack file calls `bastion`. */
 export function loginsOf(spec: Spec): {
   readonly logins: ReadonlyMap<string, SshLogin>;
   readonly bastion: SshLogin | undefined;
@@ -40,7 +40,8 @@ export function hostKeyProblems({
   hosts,
 }: Pick<Spec, "ssh"> & { readonly hosts: readonly HostEntry[] }): Problem[] {
   if (!usesKnownHosts(ssh)) return [];
-  // Only a file that is too large is reported. A missing file counts as empty, because the advised command creates it.
+  // Of all reasons why known_hosts cannot be read, only its size is reported. Otherwise, as when it is missing, it counts as empty, and
+  // the command that is advised below creates it.
   const unreadable = whyUnreadable(ssh.knownHosts);
   const isTooLarge = unreadable === tooLargeMessage(ssh.knownHosts);
   if (isTooLarge) return [{ path: "ssh.knownHosts", message: unreadable }];
@@ -48,10 +49,11 @@ export function hostKeyProblems({
     ssh,
     hosts.map(({ host }) => host),
   );
-  // Machines that are lost or in maintenance are not contacted, so their keys may be missing.
+  // A host needs no key in known_hosts if its entry has the key, or if it is never contacted: it is lost (`gone`) or in maintenance.
   const hostsThatNeedKey = hosts.filter(
     ({ host }) => host.ssh?.hostKey === undefined && !host.gone && !host.maintenance,
   );
+  // `path` is the place in the stack file that a problem points to. `scanFrom` is the jump host, if the key must be fetched from there.
   const missingKeyProblems = (
     path: string,
     { host, port }: Pick<SshLogin, "host" | "port">,
@@ -107,7 +109,7 @@ function usesKnownHosts({ checkHostKeys, trustOnFirstUse }: Spec["ssh"]): boolea
   return checkHostKeys && !trustOnFirstUse;
 }
 
-/** Looks up the jump host, and the hosts without a key in the stack file, in known_hosts. */
+/** Returns a function that gives a server's key from known_hosts. It knows the jump host, and the hosts without a key in their entries. */
 function hostKeyFinder(
   ssh: Spec["ssh"],
   hosts: readonly HostSpec[],

@@ -35,10 +35,11 @@ export function parseTargets(values: readonly string[] = []): ReadonlyMap<string
 
 /** The logins to the hosts of a running cluster, with one key and one jump host. */
 export class Logins {
-  /** The host that the user has named, before its name is known. */
+  /** The first host, which the user has named. Its Node is not known yet, so its `name` is the address at which it was reached. */
   readonly first: FoundHost;
-  /** The readers of the hosts that have been reached, by cluster address. */
+  /** The hosts that have been reached, by their addresses in the cluster. A reader runs scripts on one host, and caches the files it reads. */
   private readonly readers = new Map<string, HostReader>();
+  /** The names and addresses that have been looked up in `--ssh`. */
   private readonly usedNames = new Set<string>();
   /** Limits the parallel SSH connections, because the checks ask all hosts at once. */
   private readonly pool = new Pool();
@@ -54,10 +55,17 @@ export class Logins {
   ) {
     const { host, port } = entry.login;
     const name = targetText({ host, port });
+    // `as` gives the reader a name, an address and a role, and returns the host with which the checks work.
     this.first = this.readerOf(entry.login).as({ name, address: host, role: "control-plane" });
   }
 
-  /** Logs in to the first host. @throws Failure */
+  /**
+   * Logs in to the first host. `survey` finds a key that works, and collects the host's facts.
+   *
+   * @param jump the jump host, if there is one.
+   * @param targets the values of `--ssh`.
+   * @throws Failure
+   */
   static async open(
     target: Target,
     jump: Target | undefined,
@@ -86,14 +94,14 @@ export class Logins {
   /**
    * Records which Node the first host is, so that its login is reused, unless `--ssh` has another login for that Node.
    *
-   * @param endpoint the API's host, or "" for none. A login to the endpoint is not reused, because it may lead to any node.
+   * @param endpoint the host of the API's load balancer, or "" if there is none. A login to it is not reused, as it may lead to any node.
    */
   identifyFirst(host: WantedHost, endpoint: string): void {
     const { target, login } = this.entry;
     const hasSshOption = this.targetOf(host) !== undefined;
     const wentThroughEndpoint = [target.host, login.host].includes(endpoint);
     if (hasSshOption || wentThroughEndpoint) return;
-    // The first reader has cached files before the digest of the host's settings was taken, so they may be outdated.
+    // The host gets a new reader. The first reader's cached files may be older than the digest that `adopt` takes of the host's settings.
     this.readers.set(host.address, this.readerOf(login));
   }
 
@@ -148,7 +156,7 @@ export class Logins {
 /** Checks that the host has the expected address. Another machine may answer at a private address, and `--ssh` may be mistyped. */
 function wrongMachineFailures({ name = "", address = "", login, facts }: SurveyedHost): Failure[] {
   const actualAddresses = facts.addresses.map((entry) => entry.address);
-  // The facts list IPv4 addresses, so a host that is known by a DNS name cannot be checked.
+  // The facts only list IPv4 addresses. A host that is known by a DNS name cannot be checked against them, and passes.
   if (actualAddresses.includes(address) || !ipv4.safeParse(address).success) return [];
   const problem = `${targetText(login)} is not ${name}: it has ${actualAddresses.join(", ")}, but not ${address}`;
   return [new Failure(problem, `name the right machine with --ssh ${name}=[USER@]ADDRESS[:PORT]`)];

@@ -40,13 +40,13 @@ export interface Drift {
   readonly hosts: readonly HostDrift[];
   /** `null` if only some hosts were named. */
   readonly objects: ObjectDrift | null;
-  /** The run of Pulumi that undoes all differences at once, and applies pending edits too; `null` if there is nothing to run. */
+  /** One `pulumi up` command that undoes all differences. It also applies pending edits of the stack file. `null` if nothing is to run. */
   readonly repair: string | null;
-  /** The command lines that the report advises, which repair one host at a time. Only there if there is something to run. */
+  /** The advised alternative to `repair`: commands that repair one host at a time. Missing if `repair` is `null`. */
   readonly commands?: readonly string[];
 }
 
-/** A cluster to look at. */
+/** The cluster to check: its settings, Pulumi's state, and a way to run steps on its hosts. `RepairTarget` names the stack. */
 export interface DriftSource extends Omit<RepairTarget, "component"> {
   readonly spec: Spec;
   readonly state: ClusterState;
@@ -67,7 +67,7 @@ const secondsPerHost = 180;
  */
 export async function findDrift(source: DriftSource, names: readonly string[]): Promise<Drift> {
   const applied = appliedHosts(source.state);
-  // The hosts of the settings and of the state both count, so that a host which waits for its addition or removal is reported.
+  // A host may be only in the stack file (not added yet), or only in the state (not removed yet). Both kinds are reported.
   const allNames = [
     ...new Set([...hostsOf(source.spec).map(({ name }) => name), ...applied.keys()]),
   ];
@@ -82,6 +82,7 @@ export async function findDrift(source: DriftSource, names: readonly string[]): 
   );
   const inCluster = names.length === 0 ? await checkObjects(source, checked) : undefined;
   const repairs = [...checked, inCluster].flatMap((result) => result?.repairs ?? []);
+  // The advised commands must select this stack, and this cluster (`component`), because a stack may have several clusters.
   const target = { ...source, component: source.state.component };
   const states = [...checked, inCluster?.objects].map((result) => result?.state);
   const worst = (["incomplete", "drifted"] as const).find((state) => states.includes(state));
@@ -137,12 +138,13 @@ async function checkObjects(
   if (controlPlanesThatAre("skipped").length === spec.controlPlanes.length)
     return unchecked("skipped", "all control planes are in maintenance");
   const appliedState = appliedIn(state);
-  // Despite its name, the step `addons` installs the pod network. No object is applied before that step.
+  // `applied(STEP)` is `undefined` if the step has never succeeded. The step `addons` installs the pod network, and no object comes earlier.
   if (appliedState.applied("addons") === undefined)
     return unchecked(
       "incomplete",
       failureText("no run has got as far as the pod network", "run `pulumi up`"),
     );
+  // `compareObjects` calls this function to have a control plane node compare the manifests with the cluster.
   const ask = async (APPLIED_MANIFESTS: string): Promise<string> => {
     const controlPlanes = controlPlanesThatAre("clean", "drifted");
     if (controlPlanes.length === 0)
@@ -164,7 +166,12 @@ async function checkObjects(
   }
 }
 
-/** Lets a host compare itself with its baselines. @param applied what Pulumi's state knows of the host, if a run has prepared it. */
+/**
+ * Lets a host compare itself with its baselines.
+ *
+ * @param applied what Pulumi's state knows of the host; `undefined` if no run has prepared the host.
+ * @param secrets the texts that must not appear in a diff.
+ */
 async function checkHost(
   { spec, hosts }: DriftSource,
   name: string,
@@ -200,6 +207,7 @@ async function checkHost(
   }
 }
 
+/** Turns the failure of the step `drift` into a host's `reason`, without the names of the host and the step in front. */
 function reasonIn({ code, message }: Failure, host: string): string {
   // An ordinary run would not notice the missing scripts, because the state says that the host is prepared.
   if (code === "not-installed") {
@@ -217,6 +225,7 @@ function resultOfHost(name: string, applied: AppliedHost, answer: HostAnswer): C
   const differences = withoutDuplicates(findings.map(({ difference }) => difference)).map(
     (difference) => ({ ...difference, ...noteOn(difference, answer) }),
   );
+  // `withBaseline` has the steps that have written a baseline according to the state. A baseline has the name of its step.
   const stepsWithoutBaseline = applied.withBaseline.filter((step) => !answer.baselines.has(step));
   const repairs = [
     ...findings.flatMap(({ baseline, difference }) =>
@@ -236,8 +245,8 @@ function resultOfHost(name: string, applied: AppliedHost, answer: HostAnswer): C
 }
 
 /**
- * Keeps the last of several differences about the same thing. Two baselines may have the same package, with and without its version, or
- * the same CA, on a control plane node with a load balancer.
+ * Keeps the last of several differences about the same thing, which two baselines of one host may both list. One example is a package,
+ * once with its version and once without. Another is the CA on a control plane node that is also a load balancer.
  */
 function withoutDuplicates(differences: readonly Difference[]): Difference[] {
   // A unit may be both stopped and disabled, and these are two differences.
@@ -256,6 +265,7 @@ function noteOn(difference: Difference, answer: HostAnswer): { note?: string } {
       note: "no run overwrites added settings: first move them to containerd.settings or /etc/containerd/conf.d, or delete them",
     };
   }
+  // A "drop-in" is one of containerd's, a "manifest" is a second file for a static pod, and a "credential" is the kubelet's.
   if (kind === "drop-in")
     return { note: "no run changes that file: correct or remove it, and restart containerd" };
   if (kind === "manifest")

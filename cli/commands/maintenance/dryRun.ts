@@ -1,5 +1,5 @@
-// `kubeadm-ha maintenance --dry-run` says what each host would get, and what its drain would do to applications. The command prints these
-// types as JSON, so their fields must keep their meaning.
+// `kubeadm-ha maintenance --dry-run` says which hosts would be updated, restarted or rebooted, and what their drains would do to
+// applications. The command prints these types as JSON, so their fields must keep their meaning.
 import type { Spec } from "../../../config/schema/spec";
 import { inPool } from "../../shared/hosts/pool";
 import {
@@ -14,7 +14,7 @@ import { previewLines, withMayInterrupt, type TurnPreview } from "../../shared/t
 import type { MaintenanceOptions } from "./maintain";
 import { askNeeds, mayReboot, needsWork } from "./needs";
 
-/** What a host would get. */
+/** What the maintenance would do on one host. */
 export interface HostPreview {
   readonly name: string;
   readonly reboot: boolean;
@@ -26,9 +26,9 @@ export interface HostPreview {
   readonly apiAway: string | null;
 }
 
-/** What a maintenance would do. */
+/** What a maintenance would do. `TurnPreview` adds the effects on applications. */
 export interface MaintenancePreview extends TurnPreview {
-  /** The hosts that have something to do, in their order. */
+  /** The hosts that have something to do, in the order in which they would be maintained. */
   readonly hosts: readonly HostPreview[];
 }
 
@@ -40,14 +40,15 @@ export async function previewMaintenance(
   turns: Pick<NodeTurns, "preview">,
 ): Promise<MaintenancePreview> {
   const wanted = chosenHosts(maintainedHostsOf(spec), options.names);
-  // `yes` counts all updates of the operating system, and `held` only those that its automatic updates hold back for this command.
+  // With `--packages` ("yes"), the host counts all available updates. Otherwise ("held") it counts only the packages that its automatic
+  // updates leave to this command.
   const PACKAGES = options.packages ? "yes" : "held";
   const answers = await inPool(wanted, async (host) => ({
     host,
     needs: await askNeeds(hosts, host, { PACKAGES, REBOOT: "needed" }),
   }));
-  // `--reboot always` first marks all hosts (`asked`), and a host loses its mark when it reboots. So a mark on the last host shows that an
-  // earlier call was interrupted. In that case only the marked hosts reboot.
+  // `options.always` is `--reboot always`. That option first puts a marker on every host, which the host reports as `needs.asked` until
+  // it has rebooted. If the last host still has its marker, an earlier call was interrupted, and only the marked hosts are forced to reboot.
   const continuesEarlierCall = answers.at(-1)?.needs.asked === true;
   const due = answers
     .map(({ host, needs }) => {
@@ -71,6 +72,7 @@ export async function previewMaintenance(
       restarts: reboot ? [] : restarts,
       apiAway: outageOf(spec, host) ?? null,
     })),
+    // Each drain is one turn. The cluster says which applications these turns would interrupt.
     ...(await turns.preview({ turns: drains })),
   };
 }
@@ -88,6 +90,7 @@ export function maintenanceLines(preview: MaintenancePreview): string[] {
   });
   return [
     ...(hostLines.length === 0 ? ["no host has anything to do"] : hostLines),
+    // `withMayInterrupt` words the advice on how to accept an interruption.
     ...previewLines(preview, withMayInterrupt),
   ];
 }

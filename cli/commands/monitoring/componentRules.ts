@@ -1,5 +1,6 @@
-// Alert rules that `kubeadm-ha monitoring` writes for Prometheus. `series(metric, ...matchers)` selects a metric of this cluster.
-// The metric `up` is 1 while Prometheus can scrape a target, and otherwise 0. Every target has the label `host`.
+// Alert rules that `kubeadm-ha monitoring` writes for Prometheus. `series(metric, ...matchers)` selects a metric of this cluster, and
+// `ofJob` gives the matcher for a scrape job. The metric `up` is 1 while Prometheus can scrape a target, and otherwise 0.
+// Every target has the label `host`. The imported `host` is the template that prints this label in a summary.
 import { etcdMembersOf, quorumOf, nodesOf } from "../../../config/facts/topology";
 import type { NamedSpec } from "../../../config/schema/spec";
 import { maxEtcdQuotaShare } from "../status/limits";
@@ -20,7 +21,7 @@ export function componentRules(spec: NamedSpec): Rules {
     // Watches and connections such as `kubectl exec` stay open on purpose.
     'verb!~"WATCH|CONNECT"',
   );
-  // A host that does not answer at all is left to the alert HostUnreachable.
+  // `ofHosts` matches the hosts' node exporters. A host whose exporter does not answer only gets the alert HostUnreachable.
   const onReachableHost = `and on (host) ${series("up", ofHosts)} == 1`;
   const notReadyCount = `sum(${series("node_collector_unhealthy_nodes_in_zone")})`;
   const nodeTargets = series(
@@ -28,6 +29,7 @@ export function componentRules(spec: NamedSpec): Rules {
     `job=~"${jobs.host}|${jobs.apiServer}"`,
     `host=~"${nodeNamePattern}"`,
   );
+  // This counts the nodes whose exporter or API server is down. The inner `count` makes a node with both faults count once.
   const downCount = `(count(count by (host) (${nodeTargets} == 0)) or vector(0))`;
   return {
     ApiUnavailable: {
@@ -46,7 +48,8 @@ export function componentRules(spec: NamedSpec): Rules {
       ? existingEtcdRules(spec)
       : memberRules(spec, onReachableHost)),
     NodeNotReady: {
-      // A node whose host or API server is down has an alert of its own. Only counts can be compared, as the metric names no nodes.
+      // A node whose host or API server is down has another alert, and must not fire this one too. The metric names no nodes, so the
+      // rule fires if more nodes are not Ready than are down.
       expr: `${notReadyCount} > ${downCount}`,
       for: "5m",
       severity: "warning",
@@ -81,7 +84,11 @@ export function componentRules(spec: NamedSpec): Rules {
   };
 }
 
-/** Returns the rules about the members of a stacked or an external etcd. */
+/**
+ * Returns the rules about the members of a stacked or an external etcd.
+ *
+ * @param onReachableHost the PromQL clause that drops the series of hosts that do not answer.
+ */
 function memberRules(spec: NamedSpec, onReachableHost: string): Rules {
   const series = seriesOf(spec);
   const members = etcdMembersOf(spec).length;
@@ -129,6 +136,7 @@ function memberRules(spec: NamedSpec, onReachableHost: string): Rules {
 function existingEtcdRules(spec: NamedSpec): Rules {
   return {
     EtcdNoMajority: {
+      // For this etcd, `etcdHealthOf` has a series for each API server, which is 1 while etcd serves that server.
       expr: `max(${etcdHealthOf(spec)}) == 0`,
       for: "1m",
       severity: "critical",

@@ -1,5 +1,7 @@
-// Carries out the actions of `kubeadm-ha repair` on the damaged host (the "patient"). An action either repeats one of the host's steps as
-// `pulumi up` called it, or is a remedy: a routine of the step `repair`, such as `restart:kubelet`.
+// Carries out the actions of `kubeadm-ha repair` on the damaged host (the "patient"). Most actions are of one of two kinds:
+// - `step:NAME` repeats one of the host's steps as `pulumi up` called it.
+// - A remedy, such as `restart:kubelet`, is a routine of the step `repair`, which gets the remedy's name in the parameter REMEDIES.
+// `patient.values` has the parameters that the step `repair` always needs. `patient.applied` is Pulumi's state.
 import { warningsIn } from "../../../components/programs/warnings";
 import type { Values } from "../../../components/steps/steps";
 import { assignments } from "../../../components/text/assignments";
@@ -20,7 +22,7 @@ export async function checkActions(
   const risky = actions.filter((action) => action === "containerd" || action === "etcd");
   if (risky.length === 0) return;
   const { spec, hosts, patient, say } = context;
-  // An etcd that the user manages may have a member on this host too, and must be able to do without it.
+  // An existing etcd, which the user manages, may have a member on this host too. This throws unless that etcd can do without the member.
   if (risky.includes("containerd")) await guardExistingEtcd(spec, hosts, patient.name, "restart");
   const values = { ...patient.values, REMEDIES: risky.join(" "), ONLY_CHECK: "yes" } as const;
   for (const text of warningsIn(await hosts.run(patient.name, "repair", values)))
@@ -38,6 +40,7 @@ export async function performAction(context: RepairContext, action: Action): Pro
   const { hosts, patient } = context;
   if (action === "metadata") return applyMetadata(context);
   const step = stepOf(action);
+  // The recorded call has the command line and the input with which the step last succeeded on this host.
   const recordedCall = step === undefined ? undefined : patient.callOf(step);
   if (recordedCall === undefined) return applyRemedies(context, action, valuesFor(patient, action));
   // RUN_AGAIN is the advice in the step's error messages, which would otherwise tell the user to run `pulumi up` again.
@@ -57,14 +60,14 @@ async function applyRemedies(
   const values = { ...patient.values, REMEDIES, ...furtherValues };
   const result = await hosts.run(patient.name, "repair", values).catch(asFailure);
   const printed = result instanceof Failure ? result.printed : result;
-  // The step prints "aside", a tab and the directory.
+  // For each such directory, the step prints the word "aside", a tab and the path.
   for (const [, directory = ""] of printed.matchAll(/^aside\t(.+)$/gm)) {
     if (!report.putAside.includes(directory)) report.putAside.push(directory);
   }
   if (result instanceof Failure) throw result;
 }
 
-/** Returns the parameters that a remedy needs. `applied.applied(NAME)` gives those with which the step NAME last succeeded. */
+/** Returns the further parameters that a remedy needs. `applied.applied(STEP)` gives the parameters with which STEP last succeeded. */
 function valuesFor({ name, values, applied }: Patient, action: Action): Partial<Values<"repair">> {
   if (action === "binaries") {
     const prepare = applied.applied(`${name}-prepare`);
@@ -78,7 +81,8 @@ function valuesFor({ name, values, applied }: Patient, action: Action): Partial<
   if (action !== "certificates" && action !== "credential") return {};
   const join = applied.applied(`${name}-join`);
   const update = applied.applied(`${name}-update`);
-  // A control plane node issues new certificates itself, with kubeadm's current configuration. A worker must join again.
+  // These two remedies replace a node's certificates or its kubelet's credential. A control plane node issues them itself, with kubeadm's
+  // current configuration. A worker must join again.
   if (values.ROLE === "control-plane")
     return { KUBEADM_CONFIG: update?.KUBEADM_CONFIG ?? "", PATCHES: update?.PATCHES ?? "" };
   return {
@@ -91,13 +95,14 @@ function valuesFor({ name, values, applied }: Patient, action: Action): Partial<
 /** Makes sure that the Node exists, and gives it the labels and taints that the last run's step `reconcile-members` gave it. */
 async function applyMetadata(context: RepairContext): Promise<void> {
   const { hosts, patient } = context;
+  // The remedy "registration" is the part that makes sure that the Node exists.
   await applyRemedies(context, "registration");
   const lastReconciliation = patient.applied.applied("reconcile-members") ?? {};
   // NODES has a line for each node, which begins with its name. Only this host's line is passed on, so no other Node changes.
   const nodeLine = lastReconciliation.NODES?.split("\n").find((line) =>
     line.startsWith(`${patient.name} `),
   );
-  // The run that joined this node has stopped before the labels and taints, so the next run will set them.
+  // Without a line, the run that joined this node has stopped before `reconcile-members`. The next run will set the labels and taints.
   if (nodeLine === undefined) return;
   const values = { ...(lastReconciliation as Values<"reconcile-members">), NODES: `${nodeLine}\n` };
   const run = ({ name }: HostSpec): Promise<string> =>

@@ -12,12 +12,16 @@ import type { Observations } from "./observations";
 /** The clock of the machine that runs this command. */
 const localClock: ClockOffset = { least: 0, most: 0 };
 
-/** Returns the messages of the problem ClockWrong: clocks that differ, and future dates that a wrong clock has left. */
+/**
+ * Returns the messages of the problem ClockWrong. They report clocks that differ, and certificates and backups that a wrong clock has
+ * dated in the future.
+ */
 export function clockProblems(observations: Observations): readonly string[] {
   const clocks = hostFactsOf(observations).flatMap(([host, { clockOffset }]) =>
     clockOffset === undefined ? [] : [{ host, clockOffset }],
   );
-  // A host may differ from the hosts' median by a few seconds. The median may differ from this machine's clock by a few minutes.
+  // A host may differ from the hosts' median by `clockTolerance`, a few seconds. The median may differ from this machine's clock by
+  // `dateTolerance`, a few minutes.
   const medianClock = medianOf(clocks.map(({ clockOffset }) => clockOffset));
   const messages = clocks.flatMap(({ host, clockOffset }) => {
     const gap = gapBetween(clockOffset, medianClock);
@@ -37,12 +41,12 @@ export function clockProblems(observations: Observations): readonly string[] {
       ),
     );
   }
-  // If this machine's clock may be behind, it cannot tell which dates are in the future.
+  // The hosts are far ahead, so this machine's clock may be the wrong one. Correct dates would then seem to be in the future.
   if (medianGap > dateTolerance) return messages;
   return [...messages, ...futureCertificates(observations), ...futureBackups(observations)];
 }
 
-/** The clock that most hosts agree with. This machine's clock breaks a tie. */
+/** Returns the median clock. With an even number of hosts, this machine's clock is added, so that one clock is in the middle. */
 function medianOf(clocks: readonly ClockOffset[]): ClockOffset {
   const voters = clocks.length % 2 === 0 ? [...clocks, localClock] : [...clocks];
   // Sorting by the sum of both ends is sorting by the middle of each range.

@@ -1,5 +1,7 @@
-// The facts that a host reports about itself and the cluster, from which `kubeadm-ha status` finds all problems. A guard is our service on
-// a host that keeps requests away from a server that hangs: it "takes the server out".
+// The facts that a host reports about itself and the cluster, from which `kubeadm-ha status` finds all problems.
+// - A guard is our service on a host that keeps requests away from a server that hangs: it "takes the server out".
+// - A claim is a PersistentVolumeClaim.
+// - Some facts are only collected on request: "if the host was asked for it".
 import { z } from "zod";
 
 import type { Failure } from "../../../config/common/failure";
@@ -21,7 +23,7 @@ export type TakenOutReason = z.infer<typeof takenOutReason>;
 export interface HostFacts {
   /** Only there while a run, a backup, `kubeadm-ha maintenance` or `kubeadm-ha drill` changes the host. */
   readonly changing?: true;
-  /** The readings that have reached their time limit, although nothing has refused the connection. */
+  /** The fields that are missing because their query timed out, although nothing refused the connection. */
   readonly slow?: readonly (keyof HostFacts)[];
   readonly loadBalancer?: {
     /** Whether HAProxy or nginx answers. */
@@ -30,11 +32,12 @@ export interface HostFacts {
     readonly keepalived: boolean;
     /** Only there if keepalived runs on a standby, and its last message about its state says FAULT. */
     readonly fault?: true;
+    /** Whether this host has the virtual IP now. */
     readonly virtualIp: boolean;
     /** The API servers that HAProxy sees down; `null` if it does not say. */
     readonly down: readonly string[] | null;
   };
-  /** Whether each node serves each forwarded port, as this load balancer sees it. */
+  /** For each port that the load balancer forwards to the nodes, and each node: whether this load balancer sees the node serve it. */
   readonly forwardedPorts?: readonly {
     readonly name: string;
     readonly node: string;
@@ -55,31 +58,34 @@ export interface HostFacts {
   readonly stoppedGuards?: readonly Guard[];
   /** All Nodes, if the API answers this host at the endpoint. */
   readonly nodes?: readonly NodeFacts[];
-  /** The leases in kube-system. This and the other lists below are read from the API server on this host. */
+  /** The leases in kube-system. They and the following lists of Kubernetes' objects come from the API server on this host. */
   readonly leases?: readonly LeaseFacts[];
   /** The pods of the control plane, DNS and the network, without those that have ended or are being deleted. */
   readonly pods?: readonly PodFacts[];
   /** Pods that the scheduler has not looked at, and how many seconds ago they were created. */
   readonly waitingPods?: readonly { readonly name: string; readonly age: number }[];
-  /** Ordinary pods that the scheduler cannot place, as `namespace/name`. */
+  /** Pods that the scheduler cannot place, as `namespace/name`. Pods of DaemonSets and pods with special tolerations are left out. */
   readonly unplacedPods?: readonly string[];
-  /** The pods that wait for a silent node (see `NodeFacts.silent`), as `namespace/name`. Only there if a node is silent. */
+  /**
+   * The pods on a silent node (see `NodeFacts.silent`) that no other node can replace: those of StatefulSets, and those with a claim.
+   * Names are `namespace/name`. Only there if a node is silent.
+   */
   readonly stuckPods?: readonly { readonly name: string; readonly node: string }[];
   /** The claims whose volumes only one node can use, as `namespace/name`. Only there if a node is silent. */
   readonly localClaims?: readonly { readonly name: string; readonly node: string }[];
-  /** The moves of volumes that have not ended, each with one of its claims. */
+  /** The unfinished moves of `kubeadm-ha volumes` from one node to another. `claim` is the first of the claims that a move takes. */
   readonly volumeMoves?: readonly Readonly<Record<"claim" | "from" | "to", string>>[];
-  /** By node: whether this host reaches it through the pod network. Empty with a network that has no address to ask. */
+  /** By node: whether this host reaches it through the pod network. Empty if the pod network gives nodes no address that can be tested. */
   readonly podsReached?: Readonly<Record<string, boolean>>;
-  /** The nodes that count as not reached only because of IPv6. */
+  /** With dual stack: the nodes that are `false` in `podsReached`, although they answer by IPv4. */
   readonly reachedOnlyByIpv4?: readonly string[];
   /** By node: how many seconds ago its kubelet started, the last four times at most, the newest first. */
   readonly kubeletStarts?: Readonly<Record<string, readonly number[]>>;
-  /** How often systemd has started this host's kubelet again since its last deliberate start. Only there if the host was asked for it. */
+  /** How often systemd has restarted this host's kubelet since it was last started on purpose. Only there if the host was asked for it. */
   readonly kubeletCrashes?: number;
   /** By node: the HTTP status of a request through the API server to its kubelet; 0 without an answer. */
   readonly kubelets?: Readonly<Record<string, number>>;
-  /** The nodes whose requests for serving certificates get no certificate. Only there if control planes approve them. */
+  /** The nodes whose kubelets have requested a serving certificate in vain. Only there if the control plane nodes approve such requests. */
   readonly unapprovedKubelets?: readonly string[];
   /** The APIServices that are not available, for how many seconds, and what their condition says. */
   readonly unavailableApis?: readonly {
@@ -106,15 +112,18 @@ export interface HostFacts {
   };
   /** How many milliseconds the disk of this host's etcd member needs at least to flush a write. Only there if that is too long. */
   readonly slowEtcdDisk?: number;
-  /** The addresses of the members that must join etcd again, so that this member has the right voters. Only there if there are any. */
+  /**
+   * A bug of etcd 3.6 can leave a member with a wrong list of voters after its next start (docs/develop/design.md#lost-voters). These are
+   * the addresses of the members that must join etcd again to correct this member's list. Only there if there are any.
+   */
   readonly lostVoters?: readonly string[];
-  /** The time of etcd's newest backup that is not in this host's future, in seconds since 1970; `null` if there is none. */
+  /** The time of etcd's newest backup, in seconds since 1970; `null` if there is none. Backups dated in the future do not count. */
   readonly newestBackup?: number | null;
   /** By host: the time of its last backup, in seconds since 1970. */
   readonly lastBackups?: Readonly<Record<string, number>>;
   /** The latest start of validity among the host's certificates, in seconds since 1970. The kubelet's certificate does not count. */
   readonly certificatesBegin?: number;
-  /** When the first of these certificates expires. */
+  /** The earliest expiry among the same certificates. */
   readonly certificatesExpire?: number;
   /** The validity of the kubelet's client certificate, in seconds since 1970. */
   readonly kubeletCertificate?: { readonly begins: number; readonly expires: number };
@@ -124,7 +133,7 @@ export interface HostFacts {
   readonly disks?: readonly DiskFacts[];
   /** The mount point of the file system with `localStorage.directory`. */
   readonly volumeMount?: string;
-  /** Only there if that directory has a disk of its own, which is not mounted. */
+  /** Only there if `localStorage.directory` has a disk of its own, which is not mounted. */
   readonly volumeDiskMissing?: true;
   /** The largest claims on this node. Only there if the host was asked, because their file system is filling up. */
   readonly largestVolumes?: readonly { readonly claim: string; readonly kib: number }[];
@@ -134,11 +143,11 @@ export interface HostFacts {
   readonly time?: number;
   /** The host does not print this. It follows from `time`, and from when the host was asked. */
   readonly clockOffset?: ClockOffset;
-  /** Only there if the host was asked for it. */
+  /** The updates, restarts and reboot that wait for `kubeadm-ha maintenance`. Only there if the host was asked for it. */
   readonly waiting?: WaitingFacts;
-  /** What is wrong with a node's drop-ins for containerd. It comes with `waiting`, for which workers are asked too. */
+  /** What is wrong with a node's drop-ins for containerd. A host reports this together with `waiting`. */
   readonly dropInProblem?: string;
-  /** Further files that define one of the stack's static pods, with paths that are quoted for the shell. Only there if there are any. */
+  /** Files besides ours that define one of the stack's static pods. `file` is quoted for the shell. Only there if there are any. */
   readonly secondManifests?: readonly { readonly pod: string; readonly file: string }[];
 }
 
@@ -202,7 +211,7 @@ export interface LeaseFacts {
   readonly age: number | null;
   /** For how many seconds the lease holds. */
   readonly seconds: number | null;
-  /** Only there for the cluster's lock: who has it, and since when, in ISO 8601. */
+  /** Only there for the lease that is kubeadm-ha's lock on the cluster: who has it, and since when, in ISO 8601. */
   readonly holder?: string | null;
   readonly since?: string | null;
 }
@@ -235,6 +244,7 @@ export function factsIn(printed: string): HostFacts {
   const slow = parts.flatMap((part) => part.slow ?? []);
   const facts = Object.assign({}, ...parts, slow.length > 0 && { slow }) as HostFacts;
   const takenOutEntry = z.object({ guard, server: z.string(), reason: takenOutReason });
+  // A host's scripts may be of another release, and name a guard or a reason that this release does not know.
   return {
     ...facts,
     ...(facts.takenOut && { takenOut: validEntries(takenOutEntry, facts.takenOut) }),

@@ -6,9 +6,11 @@ import { Failure } from "../../../config/common/failure";
 import { endingSignals } from "../../shared/terminal/signals";
 import type { VersionInFile } from "./versionInFile";
 
-/** What the runs of a route work with. */
+/** What an upgrade through several versions needs. */
 export interface Runs {
+  /** The versions of Kubernetes, in the order in which they are installed. */
   readonly versions: readonly string[];
+  /** Writes a version into the stack file. */
   readonly file: Pick<VersionInFile, "set">;
   /** Runs `pulumi up`. @returns whether it has succeeded, and was not interrupted. */
   readonly up: () => Promise<boolean>;
@@ -32,7 +34,8 @@ export async function runInTurn({ versions, file, up, print }: Runs): Promise<vo
  * Runs `pulumi up` with this process's terminal. After a signal it waits for Pulumi, which finishes its running steps and saves the state.
  *
  * @param options Pulumi's options that choose the stack.
- * @param holder the holder of the cluster's lock. This command has the lock already, and the run shares it.
+ * @param holder the name under which this command holds the cluster's lock. The run gets that name, and so shares the lock.
+ * @returns whether the run has succeeded, and was not interrupted.
  */
 export async function pulumiUp(options: readonly string[], holder: string): Promise<boolean> {
   const env = { ...process.env, PULUMI_SKIP_UPDATE_CHECK: "true", [holderVariable]: holder };
@@ -40,11 +43,12 @@ export async function pulumiUp(options: readonly string[], holder: string): Prom
   const child = spawn("pulumi", args, { env, stdio: "inherit" });
   let isInterrupted = false;
   const interrupt = (signal: NodeJS.Signals): void => {
-    // The terminal sends Ctrl-C to Pulumi too, and a second interrupt would end Pulumi at once. So only other signals are passed on, once.
+    // Pulumi must get only one SIGINT, because a second would end it at once. The terminal sends Ctrl-C (SIGINT) to Pulumi itself.
+    // Any other signal is passed on as SIGINT, unless Pulumi has been interrupted already.
     if (signal !== "SIGINT" && !isInterrupted) child.kill("SIGINT");
     isInterrupted = true;
   };
-  // The listeners that are installed would end this process at once, so they are removed until Pulumi has ended.
+  // This process's usual listeners for SIGINT, SIGTERM and SIGHUP would end it at once. They are removed until Pulumi has ended.
   const previousListeners = endingSignals.map(
     (signal) => [signal, process.rawListeners(signal)] as const,
   );

@@ -1,4 +1,5 @@
-// Chooses the private keys that commands such as `kubeadm-ha init` try at the first login. Only keys that Pulumi can use later count.
+// Chooses the private keys that commands such as `kubeadm-ha init` try at the first login. Pulumi must later log in with the same key, and
+// cannot ask for a passphrase. So a key with a passphrase can only be used through the SSH agent.
 import { homedir } from "node:os";
 
 import { z } from "zod";
@@ -22,7 +23,8 @@ const addToAgentAdvice = (file: string): string =>
 /**
  * Returns the key that the user has chosen. Without a choice, returns the key files that Pulumi can use, and then the agent.
  *
- * @param files the key files that ssh's configuration or an imported file names.
+ * @param files the key files that are named in ssh's configuration, or in a file that `init` imports, such as an Ansible inventory.
+ * @param overrides the settings that the user has chosen on the command line.
  * @throws Failure if there is no usable key.
  */
 export function loginKeys(files: readonly string[], overrides: Overrides): LoginKey[] {
@@ -39,7 +41,7 @@ export function loginKeys(files: readonly string[], overrides: Overrides): Login
     const fix = "name the file that begins with -----BEGIN … PRIVATE KEY-----";
     throw new Failure(`${chosen} is ${fault}`, fix);
   }
-  // The file of a hardware security key, such as `id_ed25519_sk`, only refers to the device, which Pulumi reaches through the agent.
+  // A file such as `id_ed25519_sk` is left out. It only refers to a hardware security key, which Pulumi can only use through the agent.
   const usable = files.filter((file) => keyFileFault(file) === undefined && !file.endsWith("_sk"));
   const keys = [...new Set(usable.map(withTilde)), ...(hasAgent ? [sshAgent] : [])];
   if (keys.length > 0) return keys;
@@ -61,6 +63,7 @@ export function keyText(key: LoginKey): string {
   return key ?? "the SSH agent";
 }
 
+/** Says why a key file cannot be used, such as "encrypted" for a key with a passphrase; `undefined` if it can be used. */
 function keyFileFault(file: string): string | undefined {
   const text = readLocalFile(file);
   return text === undefined ? "missing or unreadable" : privateKeyFault(text);

@@ -26,6 +26,7 @@ export interface PreflightFindings {
 /**
  * Runs the preflight checks of the first `pulumi up` on all hosts. The checks change nothing.
  *
+ * @param access the key and the jump host for the logins.
  * @throws Failure if a host cannot be reached.
  */
 export async function preflight(
@@ -34,6 +35,7 @@ export async function preflight(
   connections: Connections,
 ): Promise<PreflightFindings> {
   const { adopt } = settings.spec;
+  // `suspectedConflictLines` is empty in the first round of checks. The second round, below, names conflicts that the host must confirm.
   const checkHost = async (
     host: Omit<CheckedHost, "printed">,
     suspectedConflictLines: string,
@@ -46,12 +48,12 @@ export async function preflight(
       HOST_NAME: name,
       ADDRESS: address,
       ROLE: role,
-      // A new cluster has no id yet. With "new", a host that is in any cluster counts as a host of another cluster.
+      // A new cluster has no id yet. No host's marker has the id "new", so a host that belongs to any cluster is refused.
       CLUSTER_ID: adopt?.clusterId ?? "new",
       ...roleParameters,
       SUSPECTED: roleParameters.SUSPECTED + suspectedConflictLines,
       IPV6_ADDRESS: ipv6AddressOf(entry),
-      // `ADOPT` is only set for a host of an existing cluster that the stack is to take over.
+      // `ADOPT` is only set for an adoptee. It is the digest that `kubeadm-ha adopt` has recorded for the host, by which steps recognize it.
       ADOPT: adoptionDigestOf(settings.spec, name),
     };
     // The script's first line starts sudo. Root's bash then reads the parameters and the checks.
@@ -69,7 +71,8 @@ export async function preflight(
   const firstResults = await forAllHosts(hostEntriesOf(settings.spec), ({ host, role }) =>
     checkHost({ ...host, role }, ""),
   );
-  // Some conflicts only show when the hosts' answers are compared. A host that may have one is checked again, and told what to look for.
+  // Some conflicts, such as two hosts with one hostname, only show when the hosts' answers are compared. A host that may have a conflict
+  // is checked again, and told what to look for.
   const conflicts = suspectedConflicts(firstResults);
   const results = await forAllHosts(firstResults, async (result) => {
     const suspected = conflicts.get(result.name);
@@ -84,5 +87,6 @@ export async function preflight(
 }
 
 interface PreflightResult extends CheckedHost {
+  /** Why the host has failed its checks; `undefined` if it has passed. */
   readonly problem: string | undefined;
 }

@@ -1,5 +1,5 @@
-// Some upgrades of etcd to the next minor version are only safe from a late patch release. The members then run that release first, as an
-// intermediate step (docs/develop/design.md#etcd-between-minor-versions). This file does that for a stacked etcd.
+// Some upgrades of etcd to the next minor version are only safe from a late patch release of the present version. The members then run that
+// "intermediate" release first (docs/develop/design.md#etcd-between-minor-versions). This file registers the steps for a stacked etcd.
 import type { remote } from "@pulumi/command";
 
 import { etcdImageOf } from "../../../config/facts/kubeadmImages";
@@ -8,7 +8,7 @@ import { defaultMirror, proxyExceptions } from "../../render/hosts/preparation";
 import { intermediateEtcd, type IntermediateEtcd } from "../../state/intermediateEtcd";
 import type { Cluster } from "./cluster";
 
-/** Returns the intermediate release of a stacked etcd; `undefined` if no control plane node has a step for such a release. */
+/** Returns the intermediate release of a stacked etcd, with the members that need it or have had it; `undefined` if there are none. */
 export function stackedIntermediate({ state, spec }: Cluster): IntermediateEtcd | undefined {
   if (spec.etcd.topology !== "stacked") return undefined;
   return intermediateEtcd(state, spec);
@@ -17,9 +17,9 @@ export function stackedIntermediate({ state, spec }: Cluster): IntermediateEtcd 
 /**
  * Installs the intermediate release on one member after the other.
  *
- * @param previous the Command that the first member waits for.
- * @param prepared the control plane nodes' last steps before their updates.
- * @returns the last Command, which is `checked` if no member needs such a release.
+ * @param previous the step that the first member waits for. A Command is the Pulumi resource of a step.
+ * @param prepared the steps that must end before any control plane node changes, such as the installation of its secrets.
+ * @returns the last Command, which is `previous` if no member needs such a release.
  */
 export function installIntermediateEtcd(
   cluster: Cluster,
@@ -33,7 +33,8 @@ export function installIntermediateEtcd(
   let last = previous;
   for (const name of intermediate.hosts) {
     const host = cluster.hosts.get({ name });
-    // The kubelet is stopped meanwhile, so `turns.take` puts the checks of the node's applications around the step.
+    // The step stops the kubelet, so it needs a turn. `turns.take` adds the checks of the node's applications before and after the step.
+    // It passes the step's dependencies to the callback, and returns the turn's last Command.
     last = cluster.turns.take(host, "intermediate-etcd", [last, ...prepared], (dependsOn) =>
       runStep(host, "intermediate-etcd", {
         parameters: {
@@ -44,6 +45,7 @@ export function installIntermediateEtcd(
           REGISTRY_MIRROR: defaultMirror(spec),
           PROXY_EXCEPTIONS: proxyExceptions(spec).join(","),
         },
+        // `beforeJoins` is the component that groups the steps before the nodes' joins.
         parent: cluster.beforeJoins,
         dependsOn,
       }),

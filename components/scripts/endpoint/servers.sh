@@ -1,5 +1,5 @@
-# Reads and changes the `server` in a node's kubeconfigs, when the cluster moves to a new endpoint or changes its `failover`. Nothing here
-# changes their CAs or their credentials.
+# Reads and changes the `server` in a node's kubeconfigs. That is needed when the cluster moves to a new endpoint, or when the setting
+# `failover` changes which API server the node's components use. The CAs and credentials in the kubeconfigs stay as they are.
 # Uses lib/files.sh (write_if_changed), lib/flush.sh (end_work).
 # Uses node/node.sh (api_answers, is_set_up, joined_before, kubelet_certificate_expired).
 # Uses node/restart-kubelet.sh (remember_access, restart_with_new_access, start_kubelet).
@@ -20,7 +20,7 @@ set_server() {
   write_if_changed "$1" 0600 "$text"
 }
 
-# uses_endpoint: succeeds if this node has nothing to move. A host that has not joined yet gets the endpoint with its join.
+# uses_endpoint: succeeds if this node uses ENDPOINT already. It also succeeds on a host that has not joined, whose join will use ENDPOINT.
 uses_endpoint() {
   local file=/etc/kubernetes/kubelet.conf
   is_set_up && joined_before || return 0
@@ -29,8 +29,8 @@ uses_endpoint() {
   [[ ! -f $MOVING_FILE && -f $file && $(server_in "$file") == "$ENDPOINT" ]]
 }
 
-# trusted_api_answers HOST:PORT: succeeds if an API server is ready there. It uses kubeadm's copy of the CA, which a node has before it gets
-# the stack's copy.
+# trusted_api_answers HOST:PORT: succeeds if an API server with the cluster's CA is ready there. PKI, our own directory with the CA, is
+# replaced by kubeadm's for this call, because a node may not have our copy yet.
 trusted_api_answers() {
   PKI=/etc/kubernetes/pki api_answers "$1" /readyz
 }
@@ -42,10 +42,10 @@ move_component() {
   set_server "/etc/kubernetes/$1.conf" "$2"
 }
 
-# move_node FUNCTION: points the kubeconfigs at the endpoint, and restarts the components whose kubeconfig has changed. On a control plane
-# node, FUNCTION changes the kubeconfigs. It is an argument because workers do not have its script.
+# move_node FUNCTION: points the kubeconfigs at the new server, and restarts the kubelet if its kubeconfig has changed. On a control plane
+# node, FUNCTION changes the kubeconfigs and restarts the other components. It is an argument because workers do not have its script.
 move_node() {
-  # This keeps the kubelet's kubeconfig, so that the move can be taken back if the kubelet does not work afterwards.
+  # remember_access saves the kubelet's kubeconfig. restart_with_new_access puts it back if the kubelet does not work after the move.
   remember_access
   if [[ $ROLE != worker ]]; then
     "$1"
@@ -53,12 +53,13 @@ move_node() {
     move_component kubelet "$ENDPOINT"
   fi
   if grep -qsx kubelet "$MOVING_FILE"; then restart_moved_kubelet; fi
+  # end_work flushes the changes to disk, and removes the file.
   end_work "$MOVING_FILE"
 }
 
 restart_moved_kubelet() {
-  # A kubelet with an expired certificate, or without its own API server, did not work before the move either, so it restarts without a
-  # smoke test. A restore, the node's update or its join repairs it.
+  # If the kubelet's certificate has expired, or this control plane node's API server is down, the node did not work before the move either.
+  # A smoke test could only fail, so the kubelet restarts without one. A restore, or the node's update or join, repairs the node later.
   if kubelet_certificate_expired || { [[ $ROLE == control-plane ]] && ! trusted_api_answers "$ADDRESS:6443"; }; then
     start_kubelet restart
   else

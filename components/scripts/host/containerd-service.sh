@@ -6,11 +6,13 @@ CONTAINERD_UNIT=/etc/systemd/system/containerd.service.d
 # The limit of open files has its own drop-in, because a node that has joined only gets a new limit in its update (update-node.sh).
 CONTAINERD_LIMITS=$CONTAINERD_UNIT/kubeadm-ha-limits.conf
 
-# configure_containerd_start: makes containerd wait for its disk, and read a configuration of the right version. This needs no restart.
-# The hyphen in `ExecStartPre=-` lets containerd start even if our command fails.
+# configure_containerd_start: writes the drop-in that prepares each start of containerd, and so needs no restart now. containerd waits for
+# its disk. follow_containerd_version then puts config.toml into the format that the installed containerd needs, which a system update may
+# have changed. The hyphen in `ExecStartPre=-` lets containerd start even if that command fails.
 configure_containerd_start() {
+  # DROP_INS is containerd's own directory, /etc/containerd/conf.d.
   mkdir -p "$DROP_INS"
-  # Earlier releases kept containerd from starting with this file.
+  # Earlier releases wrote this drop-in, which could keep containerd from starting.
   rm -f "$CONTAINERD_UNIT/kubeadm-ha-guard.conf"
   write_if_changed "$CONTAINERD_UNIT/kubeadm-ha-start.conf" 0644 "# Written by kubeadm-ha.
 [Unit]
@@ -19,8 +21,9 @@ RequiresMountsFor=$(containerd_root)
 ExecStartPre=-/bin/bash -c 'source $SCRIPTS/shared/containerd-version.sh && follow_containerd_version'"
 }
 
-# containerd_root: prints the directory with containerd's images and metadata.
+# containerd_root: prints the directory with containerd's images and metadata: the setting `root` of config.toml, or else the default.
 containerd_root() {
+  # toml_lines prints each setting as `key=value`. The dot in the pattern skips the opening quote.
   toml_lines <"$CONTAINERD_TOML" | sed -nE 's/^root=.([^"'\'']+).*/\1/p' | grep . || echo /var/lib/containerd
 }
 
@@ -32,19 +35,19 @@ limit_open_files() {
 LimitNOFILE=$OPEN_FILES"
 }
 
-# allows_open_files: succeeds if containerd's unit has at least the wanted limit. The packaged unit of containerd 1.x already has.
+# allows_open_files: succeeds if containerd's unit allows at least OPEN_FILES open files. containerd 1.x's packaged unit does by itself.
 allows_open_files() {
   local limit
   limit=$(systemctl show --property=LimitNOFILESoft --value containerd)
   [[ $limit == infinity ]] || (($(as_number "${limit:-0}") >= OPEN_FILES))
 }
 
-# configure_containerd_service: passes the HTTP proxy on, because a service does not read /etc/environment, and succeeds if something
-# changed. The variables are in a file that only root can read: a proxy's address may contain a password, and systemd shows a unit's
-# own variables to everybody.
+# configure_containerd_service: gives containerd the host's HTTP proxy, and makes it wait for /var/lib/containerd. It succeeds if a file has
+# changed, as write_file does. A service does not read /etc/environment, so the proxy's variables go into a file that only root can read.
+# They are not in the unit, because a proxy's address may contain a password, and systemd shows a unit's variables to everybody.
 configure_containerd_service() {
   local settings changed=no
-  # Where /etc/fstab has `nofail`, a boot would not wait for the disk.
+  # If the disk has `nofail` in /etc/fstab, containerd could otherwise start before the disk is mounted.
   settings="[Unit]
 RequiresMountsFor=/var/lib/containerd"
   if [[ -n ${http_proxy:-}${https_proxy:-} ]]; then

@@ -1,6 +1,6 @@
 # Keeps systemd-networkd from deleting what the cluster has set up. At each start, networkd deletes the addresses, routes and routing rules
-# that it does not know. So does a reload after netplan has written its files again, which happens at every `systemctl daemon-reload`.
-# That is why the preparation, which runs on all hosts at once, never reloads networkd.
+# that it does not know. A reload does the same if netplan has rewritten its files, which netplan does at every `systemctl daemon-reload`.
+# The step `prepare` runs on all hosts at once, so it must never reload networkd.
 # Uses lib/commands.sh (run_or_die), lib/files.sh (write_file), lib/lib.sh (note), lib/wait.sh (wait_until).
 
 # This file's name sorts first, because the first file that matches an interface decides.
@@ -10,8 +10,8 @@ NETWORKD_CONF=/etc/systemd/networkd.conf.d/kubeadm-ha.conf
 # This file has the id of the networkd process that was running when its files changed.
 NETWORKD_OUTDATED=/run/kubeadm-ha/networkd-outdated
 
-# fit_networkd: writes networkd's settings, and only restarts networkd on a host that serves no cluster yet. Elsewhere its next start reads
-# the files before it deletes anything, and `kubeadm-ha maintenance` causes that start.
+# fit_networkd: writes our settings for networkd. It only restarts networkd on a host that serves no cluster yet. On other hosts the
+# restart is left to `kubeadm-ha maintenance`. An earlier restart is harmless too, because networkd reads the files before it deletes.
 fit_networkd() {
   local file
   if [[ $ROLE != load-balancer ]]; then keep_networkd_from_pods; fi
@@ -39,8 +39,9 @@ networkd_files() {
   grep -hs '^NETWORK_FILE=' /run/systemd/netif/links/* | cut -d = -f 2- | sort -u || true
 }
 
-# keep_addresses NETWORK-FILE: adds a drop-in that makes networkd keep static addresses, such as a virtual IP. The value `yes` would also
-# keep an expired DHCP lease. No drop-in is added if the host has its own setting, or a root file system on the network (default `yes`).
+# keep_addresses NETWORK-FILE: adds a drop-in that makes networkd keep static addresses, such as a virtual IP. It uses the value `static`,
+# because `yes` would also keep an expired DHCP lease. Two kinds of hosts get no drop-in: a host whose user has chosen a value, and a host
+# with its root file system on the network, where networkd's default is `yes` already.
 keep_addresses() {
   local name=${1##*/}
   local ours=/etc/systemd/network/$name.d/kubeadm-ha.conf
@@ -64,7 +65,7 @@ has_network_root() {
 
 # write_networkd_file PATH TEXT: writes the file. If that is a change, it records that the running networkd is outdated.
 write_networkd_file() {
-  # write_file calls remember_networkd just before it replaces the file, and fails if the text is the same.
+  # write_file calls remember_networkd just before it replaces the file. It returns 1 if the text is the same, which is no error here.
   write_file "$1" 0644 remember_networkd <<<"# Written by kubeadm-ha.
 $2" || true
 }
@@ -75,6 +76,7 @@ remember_networkd() {
 
 # networkd_has_former_settings: succeeds if networkd runs, and has not started since its files changed.
 networkd_has_former_settings() {
+  # The pattern [1-9]* excludes the id 0, which was recorded if networkd did not run.
   [[ -f $NETWORKD_OUTDATED && $(<"$NETWORKD_OUTDATED") == [1-9]* && $(<"$NETWORKD_OUTDATED") == "$(main_pid_of systemd-networkd)" ]]
 }
 
@@ -102,7 +104,7 @@ has_leases() {
   [[ $(leased_addresses) == "$1" ]]
 }
 
-# remove_networkd_files: removes our settings, which networkd forgets at its next start. A reload could cut this host off.
+# remove_networkd_files: removes our settings, which networkd forgets at its next start. It is not reloaded, as that could cut this host off.
 remove_networkd_files() {
   local file
   rm -f "$NETWORKD_SETTINGS"

@@ -1,6 +1,7 @@
 # Tries new settings of kube-proxy or the pod network on this node as a canary, before the other nodes get them. Kubernetes alone would roll
 # a DaemonSet out from node to node as soon as a pod has started, even if that pod breaks the network.
-# An argument OBJECTS has Kubernetes objects in JSON, a line each.
+# An argument OBJECTS has Kubernetes objects in JSON, a line each. HAS_SECRETS is `yes` if they come from a chart with secret values.
+# `fault TEXT` stores the text in FAULT, and fails. `pick daemon-pod COLUMNS CONDITION` selects from the lines of own_daemons.
 # Uses addons/fields.sh (apply_fields), addons/manifests.sh (censor_chart_errors, manifest_fails, parse_manifest).
 # Uses lib/commands.sh (attempt, run_logged), lib/files.sh (write_if_changed), lib/lib.sh (die, not_checked, note), lib/records.sh (pick).
 # Uses lib/wait.sh (wait_until), node/node-smoke-test.sh (fault), node/node.sh (kube).
@@ -8,10 +9,11 @@
 # Uses smoke-test/user-policies.sh (skipped_checks, warn_of_skipped_checks).
 
 # try_on_this_node NAME SETTING MANIFEST: runs the trial if the manifest changes existing DaemonSets or their ConfigMaps. The other nodes
-# keep their pods until the caller applies the manifest. If this node does not work, the previous settings are put back, and the step ends
-# with a message that names the stack file's SETTING.
+# keep their pods until the caller applies the manifest. If this node does not work, the previous settings are put back, and the step ends.
+# Its message names what was tried (NAME, such as `kube-proxy`), and the SETTING of the stack file that the user must correct.
 try_on_this_node() {
   local file=$STATE/former-$1.json objects former applied worked_before=yes skipped_before
+  # ANSWER is a scratch file for error messages.
   objects=$(parse_manifest "$3" 2>"$ANSWER" | jq -c '.items[]? // .') ||
     die "the manifest of $1 cannot be read: $(tail -n 1 "$ANSWER")" "correct $2 in the stack file, then $RUN_AGAIN"
   # After an interrupted run the cluster has the new settings, and the file has the previous ones.
@@ -24,8 +26,8 @@ try_on_this_node() {
   applied=$(installed_settings "$objects")
   if [[ $(parts_for_pods <<<"$applied") != "$(parts_for_pods <<<"$former")" ]]; then
     note "trying the new settings of $1 on this node"
-    # The old pods still run. If the network does not work with them, it need not work after the trial: the change may be its repair, and
-    # one repaired node is not enough.
+    # This smoke test still runs with the old pods. If it fails, it is not required after the trial either: the change may be meant to repair
+    # the network, and the test cannot pass while only one node is repaired. Its arguments limit it to this node.
     CHECK_SECONDS=30 smoke_test_cluster "$HOST_NAME" "$HOST_NAME" || worked_before=no
     skipped_before=$(skipped_checks)
     restart_daemons "$applied" || roll_back_daemons_and_die "$1" "$2" "$former" "$file"
@@ -36,6 +38,7 @@ try_on_this_node() {
       not_checked "whether pods reach each other with the new settings of $1, because they did not before the change" \
         "see the smoke test at the end of this run"
     fi
+    # This deletes the smoke test's pods.
     remove_probes
   fi
   rm -f "$file"
@@ -51,8 +54,8 @@ apply_settings() {
   fi
 }
 
-# passes_same_checks CHECKS: runs the cluster's smoke test from this node, and fails if it has to leave out other checks than these. A
-# user's policy does not explain the failure of a check that passed before the change.
+# passes_same_checks SKIPPED-BEFORE: runs the cluster's smoke test from this node. The test skips checks that a user's policy seems to
+# prevent. If it skips a check that is not in SKIPPED-BEFORE, this function fails: that check passed before, so no policy is to blame.
 passes_same_checks() {
   local check
   smoke_test_cluster "$HOST_NAME" "$HOST_NAME" || return 1
@@ -77,8 +80,8 @@ parts_for_pods() {
 # restart_daemons OBJECTS: replaces the DaemonSets' pods on this node, and succeeds if the new pods stay up.
 restart_daemons() {
   end_daemons "$1" || fault "its pods were not checked, because the API does not list them" || return 1
-  # The wait also ends when a pod has crashed, so daemons_run must confirm the start. It checks again after await_hold_seconds, ten seconds
-  # later.
+  # The wait also ends when a pod has crashed, so daemons_run must confirm the start. await_hold_seconds then waits ten seconds, and
+  # daemons_run checks that the pods have stayed up.
   wait_until "$CHECK_SECONDS" "the new pods" daemons_have_started "$1" && daemons_run "$1" || fault "$(daemon_error "$1")" || return 1
   await_hold_seconds "$SECONDS"
   daemons_run "$1" || fault "$(daemon_error "$1")"
@@ -115,8 +118,8 @@ daemons_have_started() {
   daemons_run "$1" || [[ $(own_daemons "$1") == *"does not stay up"* ]]
 }
 
-# daemons_run OBJECTS: succeeds if the DaemonSets' pods on this node are all ready, and are as many as were ended. That may be none, because
-# a DaemonSet may be for other nodes only.
+# daemons_run OBJECTS: succeeds if the DaemonSets' pods on this node are all ready, and are at least as many as end_daemons has deleted.
+# That number may be 0, because a DaemonSet may be for other nodes only.
 daemons_run() {
   local pods
   pods=$(own_daemons "$1") && [[ -z $(pick daemon-pod pod condition!=ready <<<"$pods") ]] &&
@@ -127,6 +130,7 @@ daemons_run() {
 daemon_error() {
   local pods namespace pod condition said
   pods=$(own_daemons "$1" 2>>"$LOG") || true
+  # The pods that are not ready are listed before all pods, and `read` takes the first line.
   read -r namespace pod condition <<<"$({ pick daemon-pod line condition!=ready <<<"$pods" && echo "$pods"; } |
     pick daemon-pod 'namespace pod condition')"
   if [[ -z $pod ]]; then
@@ -145,11 +149,11 @@ daemon_error() {
 # the step.
 roll_back_daemons_and_die() {
   local why=$FAULT
-  # A fault that comes from restart_daemons already describes the pod.
+  # The faults of restart_daemons begin with these words, and describe the pod already. Any other fault gets that description here.
   [[ $why == "the pod "* || $why == "its "* ]] || why+=$'\n    '$(daemon_error "$3")
   note "$why; rolling back to the previous settings"
   remove_probes
-  # `kubectl replace` would give the fields an owner of their own, and no later manifest could remove them.
+  # The objects are applied, not replaced. `kubectl replace` would become the fields' manager, and no later manifest could remove them.
   apply_settings "$3"
   rm -f "$4"
   restart_daemons "$3" || why+=$'\n'"    and with the previous settings: $FAULT"

@@ -1,6 +1,7 @@
 # Gives apt the repositories of Kubernetes and Docker, or the stack's mirror, and their keys. Our installations use a separate list of
-# sources, so the host's own list stays as it is until `kubeadm-ha release`. APT_SOURCE is the mirror's line `deb …`, or empty.
-# OUR_APT_ENTRIES collects our lines, and OUR_APT_DIRECTORY is the list's directory. debian.sh defines the variables.
+# sources, so the host's own list stays as it is until `kubeadm-ha release` hands the host back to the user.
+# APT_SOURCE is the mirror's line `deb …`, or empty without a mirror. OUR_APT_ENTRIES collects the lines of our list, and apt_write_sources
+# writes them to OUR_APT_DIRECTORY. debian.sh defines these two, and the other constants, such as KEYRINGS and the advice USE_MIRROR.
 # shellcheck disable=SC2153 # debian.sh sets OUR_APT_DIRECTORY.
 # Uses lib/files.sh (write_if_changed), lib/lib.sh (die, note), lib/proxy.sh (use_proxy), os/debian.sh (install_packages, missing_packages).
 
@@ -9,13 +10,14 @@ trust_mirror() {
   if [[ -n $APT_SOURCE ]]; then write_if_changed "$KEYRINGS/kubeadm-ha.asc" 0644 "$APT_KEY"; fi
 }
 
-# add_repositories CONTAINERD-PACKAGE...: lets the following installations use the repository of Kubernetes, and Docker's for its package.
+# add_repositories PACKAGE...: adds the repository of Kubernetes to our list. Docker's is added too if containerd.io is among the packages.
 add_repositories() {
-  # install_packages would first finish an interrupted installation, which may need these repositories. So it is called only if necessary.
+  # install_packages would first finish an interrupted installation, which may need the repositories that are not added yet. So it is only
+  # called if a package is missing.
   [[ -z $(missing_packages curl ca-certificates) ]] || install_packages curl ca-certificates
-  # The keyring is fetched by apt_kubernetes_keyring, which gets the function for one download and the repository as its arguments.
+  # The last three arguments are the command that fetches the keyring: apt_kubernetes_keyring, with its arguments DOWNLOAD and REPOSITORY.
   apt_add_repository kubeadm-ha "$KUBERNETES_REPOSITORY /" apt_kubernetes_keyring apt_download_key "$KUBERNETES_REPOSITORY"
-  # A kubelet that is held back comes from the repository of its own minor version, whose key is in the same keyring.
+  # A kubelet that stays at an older minor version comes from that version's repository, whose key is in the same keyring.
   [[ -z ${KUBELET_REPOSITORY:-} ]] || OUR_APT_ENTRIES+="deb [signed-by=$KEYRINGS/kubeadm-ha.asc] $KUBELET_REPOSITORY /"$'\n'
   [[ " $* " == *" containerd.io "* ]] || return 0
   local source
@@ -39,12 +41,13 @@ containerd_source() {
   [[ ! -f $CONTAINERD_SOURCE ]] || sed "s|https://download\.docker\.com/.*|$(apt_docker_repository)|" "$CONTAINERD_SOURCE"
 }
 
-# publish_repositories: adds the sources of Kubernetes and containerd to the host's own list, for upgrades without kubeadm-ha. A source that
-# the host has already is left out, because apt refuses two entries of one repository with different keys.
+# publish_repositories: adds the sources of Kubernetes and containerd to the host's own list, so that the user can upgrade a released host.
+# A source that the host has already is left out, because apt refuses two entries of one repository with different keys.
 publish_repositories() {
   local list=/etc/apt/sources.list.d/kubeadm-ha.list entry url wanted=$APT_SOURCE text=''
   if [[ -n $KUBERNETES_REPOSITORY && -s $KEYRINGS/kubeadm-ha.asc ]]; then
-    # The keyring is as old as the last installation, and an expired key would fail the host's own updates.
+    # The keyring is as old as the last installation, so it is fetched again: an expired key would fail the host's own updates.
+    # The subshell keeps the proxy's variables from the rest of the step.
     (PROXY_EXCEPTIONS=localhost use_proxy && apt_refresh_keyring kubeadm-ha apt_kubernetes_keyring apt_download_key "$KUBERNETES_REPOSITORY")
     wanted="deb [signed-by=$KEYRINGS/kubeadm-ha.asc] $KUBERNETES_REPOSITORY /"
   fi
@@ -105,14 +108,16 @@ apt_download_key() {
   said=$(curl -fsSL --retry 3 --connect-timeout 10 -m 60 -o "$2" "$1" 2>&1) || { printf '%s: %s\n' "$1" "$said" && return 1; }
 }
 
-# apt_kubernetes_keyring DOWNLOAD REPOSITORY FILE: writes the keyring for this repository of Kubernetes, the three before it and all later
+# apt_kubernetes_keyring DOWNLOAD REPOSITORY FILE: writes a keyring for this repository of Kubernetes, the three before it and all later
 # ones. DOWNLOAD is a command like apt_download_key. `kubeadm-ha bundle create` runs this function alone, so it calls no other function.
 #
-# All repositories have the same key, but each keeps the copy that was current at its last release:
-# - gpgv (Debian 12, Ubuntu) only reads the first copy, and reports `EXPKEYSIG` if that copy has expired.
+# Each minor version has its own repository. All use one key, whose expiry is renewed from time to time. A repository keeps the copy of the
+# key that was current at its last release, and apt's two verifiers need different copies:
+# - gpgv (Debian 12, Ubuntu) only reads the first copy in a keyring, and reports `EXPKEYSIG` if that copy has expired.
 # - sqv (Debian 13) needs the copy that was current when the repository was signed, or reports `No binding signature at time`.
-# So the keyring has every copy, the newest first. The later a copy first appears in the search, the newer it is. The search begins four
-# minor versions back, where no releases are made any more, because the newest repository is not always the first to get a renewed copy.
+# So the keyring has every copy, the newest first. The loop goes from older repositories to newer ones, and puts each unseen copy in front.
+# A renewed copy may reach any repository that still gets releases first. So the loop begins four minor versions back, with a repository
+# that gets no releases any more, and so has an old copy.
 apt_kubernetes_keyring() {
   local download=$1 repository=$2 file=$3 path_part wanted_minor minor said key keys=''
   # The repository …/v1.34/deb/ gives 34.
@@ -125,7 +130,8 @@ apt_kubernetes_keyring() {
     if said=$("$download" "${repository%/v1.*}/v1.$minor/deb/Release.key" "$file" 2>&1); then
       key=$(<"$file")
       [[ $keys == *"$key"* ]] || keys=$key$'\n'$keys
-    # A repository that does not exist answers with 403 or 404. curl prints "error: 403", and apt "  403  Forbidden".
+    # A repository that does not exist answers with 403 or 404: curl prints "error: 403", and apt "  403  Forbidden". Any other error is
+    # fatal, and so is a missing REPOSITORY. A missing earlier repository is skipped.
     elif ((minor == wanted_minor)) || [[ ! $said =~ ("error: "|"  ")40[34] ]]; then
       printf '%s\n' "$said" >&2
       return 1
@@ -139,6 +145,7 @@ apt_kubernetes_keyring() {
 # package_advice < OUTPUT: prints what to do if the package manager has met an expired or a renewed key, and otherwise nothing.
 package_advice() {
   local lines url keys="the Release.key of the newest minor version, followed by that of the version in use"
+  # APT_OUTDATED_KEY matches apt's reports of such a key, and APT_OF_KUBERNETES matches a report that is about Kubernetes' repository.
   lines=$(grep -E "^[EW]: .*($APT_OUTDATED_KEY)") || return 0
   url=$(grep -m 1 -oE 'https?://\S+' <<<"$lines" | sed -n 1p) || true
   if [[ ! $lines =~ $APT_OF_KUBERNETES ]]; then
@@ -160,7 +167,8 @@ package_advice() {
   fi
 }
 
-# apt_uses_fetched_key: succeeds if this step fetches the key of Kubernetes itself: a preparation or a conversion without a mirror.
+# apt_uses_fetched_key: succeeds if this step fetches the key of Kubernetes itself. The steps `prepare-*` do so without a mirror. The step
+# `stage-conversion`, of `kubeadm-ha convert`, does so if it has added our repositories.
 apt_uses_fetched_key() {
   [[ ($STEP == prepare-* && -z $APT_SOURCE) || ($STEP == stage-conversion && -n $OUR_APT_ENTRIES) ]]
 }

@@ -5,16 +5,17 @@
 # The extended attributes include the ACLs, with numeric ids.
 ARCHIVE_OPTIONS=(--blocking-factor=256 --numeric-owner --xattrs --xattrs-include='*')
 
-# pack_volume DIRECTORY: prints the archive. It has no sockets, which only exist for the program that listens at them.
+# pack_volume DIRECTORY: prints the archive. tar leaves out sockets, which are useless without the program that listens at them.
 pack_volume() {
   strict_tar "the volume could not be read" tar --create "${ARCHIVE_OPTIONS[@]}" --format=posix --sparse --warning=no-file-ignored -C "$1" .
 }
 
 # unpack_volume DIRECTORY < ARCHIVE: unpacks in a chroot in which tar can only write to this directory, and cannot create devices. So no
-# name and no link in the archive leads to the host's files, whatever tar's version makes of it. The C library needs /proc to set modes.
+# name or link in the archive can lead to the host's files, even with a tar that does not check for that.
 unpack_volume() {
-  # The chroot's root is a tmpfs in a private mount namespace, so the host's /run/kubeadm-ha stays as it is. It has only /usr, /proc and
-  # the volume. `9>&-` keeps the descriptor of the step's lock out of it.
+  # `jail` is the script that builds the chroot, and runs tar in it. Its $1 is the directory, and its other arguments are tar's command.
+  # The chroot's root is a tmpfs in a private mount namespace, so the host's /run/kubeadm-ha stays as it is. The root has only the volume,
+  # /usr for the programs, and /proc, which the C library needs to set modes. `9>&-` closes the descriptor of the step's lock for tar.
   # shellcheck disable=SC2016 # The inner shell expands these variables.
   local jail='mount -t tmpfs jail /run/kubeadm-ha
     cd /run/kubeadm-ha
@@ -29,23 +30,25 @@ unpack_volume() {
     tar --extract "${ARCHIVE_OPTIONS[@]}" --read-full-records --warning=no-timestamp -C /volume 9>&-
 }
 
-# volume_digest DIRECTORY: prints a digest of the names, contents, owners, modes, times and links. File systems differ in where they keep
-# holes, and in the order of extended attributes, so the digest has neither.
+# volume_digest DIRECTORY: prints a digest of the names, contents, owners, modes, times and links. It leaves out the holes of sparse files
+# and the extended attributes, because file systems differ in where they keep holes, and in the order of attributes.
 volume_digest() {
   strict_tar "the volume could not be read" tar --create --blocking-factor=256 --numeric-owner --format=gnu --sort=name \
     --warning=no-file-ignored -C "$1" . > >(openssl dgst -sha256 -r)
 }
 
-# strict_tar WHAT COMMAND...: runs the command, and ends the step at tar's first message. tar only warns of an attribute that it cannot set,
-# or of a name that it has changed, and on a full disk it would go on to the archive's end.
+# strict_tar PROBLEM COMMAND...: runs the command, and ends the step with PROBLEM at tar's first message. tar's exit code is not enough: tar
+# only warns if it cannot set an attribute, or has changed a name. And on a full disk it would go on to the archive's end.
 strict_tar() {
   local messages said='' process
   # The command keeps the step's standard input and output (through 4 and 3), and only its errors go to the descriptor `messages`.
   { exec {messages}< <(exec "${@:2}" 2>&1 <&4 >&3); } 3>&1 4<&0
   process=$!
+  # `read` returns at the first message, or when the command has ended without any.
   read -rn 400 -u "$messages" said || true
   if [[ -z $said ]] && wait "$process"; then return; fi
   kill -KILL "$process" 2>/dev/null || true
+  # tar reports a full disk as "Wrote only N of M bytes".
   [[ $said != *'Wrote only'* ]] || said+=': no space left on device'
   die "$1: ${said:-tar was ended}"
 }

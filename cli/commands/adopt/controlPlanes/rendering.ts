@@ -26,7 +26,12 @@ export interface Rendering {
   of(component: Component): Manifest;
 }
 
-/** The basic settings for every rendering, such as the version, the endpoint and the networks, from the ConfigMap kubeadm-config. */
+/**
+ * Returns the settings that all renderings share, such as the version, the endpoint and the networks. They come from `configuration`,
+ * the ClusterConfiguration in the ConfigMap kubeadm-config.
+ *
+ * @param etcdEndpoints `undefined` for a stacked etcd.
+ */
 export function baseKubeadmCluster(
   { version, configuration, controlPlanes }: FoundCluster,
   etcdEndpoints: readonly string[] | undefined,
@@ -42,8 +47,8 @@ export function baseKubeadmCluster(
     endpoint: `${host}:${port}`,
     podSubnet: ipv4SubnetIn(configuration, "podSubnet") || defaults.podSubnet,
     serviceSubnet: ipv4SubnetIn(configuration, "serviceSubnet") || defaults.serviceSubnet,
-    // Without a pod subnet the adoption is refused, but kubeadm must still render the manifests for the other findings. So an example
-    // network stands in.
+    // A cluster without a pod subnet cannot be adopted. Its manifests are still rendered, with an example subnet, so that the user learns
+    // of all other problems too.
     ...(isDualStack(configuration) && {
       ipv6: {
         podSubnet: ipv6SubnetIn(configuration, "podSubnet") || "fd00:10:244::/56",
@@ -57,6 +62,7 @@ export function baseKubeadmCluster(
     ...(etcdEndpoints && { etcdEndpoints: etcdEndpoints.toSorted() }),
     isMonitored: false,
     ignorePreflightErrors: [],
+    // Fragments are the user's additions to kubeadm's configuration. `Renderer.render` fills in the fragment `cluster`.
     fragments: { cluster: {}, kubelet: {}, kubeProxy: {} },
   };
 }
@@ -79,6 +85,7 @@ export class Renderer {
   async render(shared: Tree, own: OwnSettings = {}): Promise<Rendering> {
     const { host, baseSettings } = this;
     const sharedSettings = kubernetes.parse({ ...shared, version: baseSettings.kubernetesVersion });
+    // `cluster` is a setting with additions to kubeadm's ClusterConfiguration. The shared value and the node's own are parsed alike.
     const parsedWith = (cluster: Tree = {}): typeof sharedSettings =>
       readKubernetes({ ...sharedSettings, cluster }).settings;
     // `specWithOverrides` merges the node's own `cluster` over the shared one, as in a run. The section `containerd` only satisfies its type.
@@ -107,6 +114,7 @@ export class Renderer {
         .join(""),
     };
     const key = JSON.stringify(parameters);
+    // `inspect` runs the step on the host. The step prints a named section for kubeadm's version, and one for each manifest.
     const answer = this.answers.get(key) ?? host.inspect("render-manifests", parameters);
     this.answers.set(key, answer);
     const sections = sectionsIn(await answer);

@@ -1,7 +1,7 @@
 // Translates the options and systemd directives of a user's etcd service into the section `etcd` of a stack file, for `kubeadm-ha adopt`.
-// Whatever that section cannot express is reported as a loss.
 // For example, `--quota-backend-bytes` becomes `quotaMib`, `--max-request-bytes` becomes a variable in `service.Environment`, and the
-// directive `Nice` becomes `service.Nice`.
+// directive `Nice` becomes `service.Nice`. Whatever the section cannot express is reported to the user as a "loss".
+// "Our unit" is the systemd unit that kubeadm-ha installs in place of the user's. A member's `service` describes the user's unit.
 import { isIPv4 } from "node:net";
 
 import { etcdEnvironment, etcdUnit } from "../../../../components/render/etcd/member";
@@ -29,18 +29,18 @@ const numericSettings = {
   electionTimeoutMs: { option: "election-timeout", etcdDefault: 1000, unit: 1 },
 } satisfies Record<string, NumericOption>;
 
-/** Options that are described elsewhere, that only count at a member's first start, or that do nothing alone. */
+/** Options that are no loss here: other code handles them, they only count at a member's first start, or they do nothing alone. */
 const ignoredOptions =
   /^(name|data-dir|config-file|(peer-)?(cert-file|key-file|trusted-ca-file|client-cert-auth)|(listen|advertise)-(client|peer|metrics)-urls|initial-(cluster.*|advertise-peer-urls)|discovery.*|proxy-.*|self-signed-cert-validity|auto-compaction-mode|logger|quota-backend-bytes|heartbeat-interval|election-timeout)$/;
 
-/** Options that work the same beside ours. They become variables of our unit. */
+/** Options that do not conflict with the options that we set. They are kept, as environment variables of our unit. */
 const keptOptions =
   /^(max-(request-bytes|txn-ops|concurrent-streams|snapshots|wals)|cipher-suites|tls-max-version|metrics|log-(level|format)|enable-(pprof|grpc-gateway)|pre-vote|initial-election-tick-advance|backend-(batch-limit|bbolt-freelist-type)|(experimental-)?compaction-batch-limit)$/;
 
 /** Values with which an option is as good as absent. etcd's sample file has most of them. */
 const neutralValues = /^(false|0s?|off|default|stderr|stdout)$/;
 
-/** Directives for resources, which our unit takes as they are. */
+/** Directives about limits, CPU, I/O and memory, which our unit takes as they are. */
 const resourceDirectives =
   /^Service\.(Limit\w+|CPU\w+|IO\w+|Memory(Min|Low|High|Max|SwapMax)|Nice|OOM\w+|TasksMax|Slice)$/;
 
@@ -85,6 +85,7 @@ function serviceSetting(sharedLines: ReadonlyMap<string, string>, version: strin
 function highestNumbers(members: readonly Member[]): Tree {
   const entries = Object.entries(numericSettings).flatMap(([key, numeric]) => {
     const highest = Math.max(...members.map((member) => numberOf(member, numeric)));
+    // Parsing `undefined` makes the stack file's schema return its default.
     const ourDefault = externalEtcd.shape[key as keyof typeof numericSettings].parse(undefined);
     return highest === ourDefault ? [] : [[key, highest] as const];
   });
@@ -107,10 +108,11 @@ function keepableLines({ service }: Member): ReadonlyMap<string, string> {
     ...[...service.options]
       .filter(([option]) => keptOptions.test(option))
       .map(([option, value]) => [option, `${variableOf(option)}=${value}`] as const),
+    // `runtime` has the variables for Go's runtime.
     ...service.runtime.map((line) => [line.replace(/=.*/, ""), line] as const),
   ];
   return new Map([
-    // systemd would interpret characters other than these in the directive `Environment`.
+    // A variable with any other character is not kept, because systemd might interpret that character in the directive `Environment`.
     ...variables.filter(([, line]) => /^[\w=,.-]+$/.test(line)),
     ...[...service.directives]
       .filter(([name]) => resourceDirectives.test(name))
@@ -159,7 +161,10 @@ function assignmentsIn(text: string): ReadonlyMap<string, string> {
   );
 }
 
-/** The names in a member's server certificate that a new certificate would lack, except members' names and IPv6, which we do not serve. */
+/**
+ * The names in a member's server certificate that our new certificate would lack. The members' own names and addresses do not count, and
+ * neither do IPv6 addresses, because our etcd does not serve IPv6.
+ */
 function extraServerNames({ server }: Member, members: readonly Member[]): string[] {
   const ours = [
     "localhost",
@@ -218,7 +223,7 @@ function lostOptions(
   version: string,
   keepable: ReadonlyMap<string, string>,
 ): string[] {
-  // The numeric options are among the `ignoredOptions`, so their values do not matter here.
+  // `etcdEnvironment` requires these numbers. Any values do, because the numeric options are among the `ignoredOptions`.
   const anyNumbers = { quotaMib: 0, heartbeatIntervalMs: 0, electionTimeoutMs: 0 };
   const ourVariables = assignmentsIn(
     etcdEnvironment({ ...host, ...anyNumbers, version, isMonitored: false }),

@@ -8,6 +8,9 @@ import { linesOf, type Inventory } from "./inventory";
 /**
  * Checks, for `kubeadm-ha adopt`, that the nodes' programs come from apt packages, because upgrades install packages. It also finds out
  * whether containerd is the distribution's or Docker's, which must be the same on all nodes.
+ *
+ * @param nodes what each node has reported about itself. `facts("package")` lists its installed packages.
+ * @returns settings for the stack file, and findings. An `obstacle` prevents the adoption, and a `note` only informs.
  */
 export function describePackages(nodes: readonly Inventory[]): Description {
   const nodesWithPackage = (name: string): string[] =>
@@ -21,6 +24,7 @@ export function describePackages(nodes: readonly Inventory[]): Description {
   return {
     settings: withDockerPackage.length > 0 ? { containerd: { package: "containerd.io" } } : {},
     findings: [
+      // `about` attributes findings to the named hosts.
       ...nodes.flatMap((node) => about([node.host.name], programFindings(node))),
       ...(withSystemPackage.length > 0 && withDockerPackage.length > 0
         ? about(withDockerPackage, [mixedPackages])
@@ -31,9 +35,10 @@ export function describePackages(nodes: readonly Inventory[]): Description {
 
 /** Reports a node's programs that are not from a package, and those that it lacks. */
 function programFindings(node: Inventory): Finding[] {
-  // Without ".io", each package has the name of its program.
+  // Each package has the name of its program, except containerd.io, whose ending is removed here.
   const packages = node.facts("package").map((name) => name.replace(/\.io$/, ""));
-  // The first line of a command is the running program's path. The facts "program" are the paths that the shell finds.
+  // A running program may not be the one on the PATH, so both are checked. The part "kubelet-command" has the running kubelet's command
+  // line, with its path on the first line. `facts("program")` has the paths that the shell finds.
   const running = ["kubelet", "containerd"].flatMap((name) =>
     linesOf(node.part(`${name}-command`)).slice(0, 1),
   );
@@ -47,6 +52,7 @@ function programFindings(node: Inventory): Finding[] {
     ...findingIfAny(unpackaged, (list) =>
       obstacle(
         `these programs are not from a package, so no upgrade could replace them: ${list}`,
+        // The fix: read this section of the manual, and run `kubeadm-ha convert`.
         converting("Programs from archives"),
       ),
     ),

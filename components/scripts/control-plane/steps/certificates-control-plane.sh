@@ -1,6 +1,6 @@
-# Installs the cluster's keys and certificates on a control plane node, and the files that the settings of its components name. They go into
-# our own directories, because `kubeadm reset` empties kubeadm's. The step runs again after a restore, because the host may have to join
-# again.
+# Installs the cluster's keys and certificates on a control plane node, and the further files that the control plane's settings refer to.
+# They go into our own directories, PKI and WANTED_FILES, because `kubeadm reset` empties kubeadm's. Later steps copy them from there.
+# The step runs again after a restore, because the host may have to join again.
 # Uses control-plane/encryption.sh (encryption_for_this_host, refuse_other_encryption_key).
 # Uses etcd/existing-etcd.sh (try_etcd_access, use_etcd_access), keys/key-digests.sh (refuse_dropped_keys).
 # Uses lib/certificates.sh (refuse_replaced_etcd_ca, wait_for_clock, write_or_remove), lib/files.sh (write_file, write_if_changed).
@@ -15,11 +15,13 @@ main() {
   local encryption
   # FILES is a JSON object with the text for each file name. One of the files may be the configuration that encrypts Secrets.
   encryption=$(jq -r --arg name "$ENCRYPTION_FILE" '.[$name] // ""' <<<"$FILES")
-  # The three refusals catch a Pulumi state that is older than the cluster, before any key is overwritten.
+  # A Pulumi state that is older than the cluster would bring old keys back. These three checks end the step before any key is overwritten.
+  # DROPPED_KEYS has the digests of the keys that a rotation has retired.
   refuse_other_encryption_key "$encryption"
   refuse_replaced_etcd_ca "$ETCD_CA_CERTIFICATE"
   refuse_dropped_keys "$DROPPED_KEYS" "$CA_CERTIFICATE" "$FRONT_PROXY_CA_CERTIFICATE" "$ETCD_CA_CERTIFICATE" "$SERVICE_ACCOUNT_PUBLIC_KEY"
-  # A running API server may at first only read with a new encryption key (encryption.sh).
+  # No API server may write with a new encryption key before all can read with it. So a node that runs already first gets a configuration
+  # that only reads with the key. The step `encrypt` allows writing later.
   encryption=${encryption:+$(encryption_for_this_host "$encryption")}
   # ETCD_ENDPOINTS is only given for an etcd that the user runs. The new credential is tried there before it replaces the present one.
   [[ -z $ETCD_ENDPOINTS ]] || try_etcd_access "$ETCD_CA_CERTIFICATE" "$ETCD_CLIENT_CERTIFICATE" "$ETCD_CLIENT_KEY"
@@ -39,16 +41,18 @@ main() {
   write_if_changed "$JOIN_CONF" 0600 "$JOIN_KUBECONFIG"
   write_or_remove "$BACKUP_SETTINGS_FILE" "$BACKUP_SETTINGS"
   write_wanted_files
-  # The step `encrypt` changes this file, so the file stays out of the baseline that `kubeadm-ha drift` checks.
+  # DRAFT='' keeps this file out of the baseline. The step `encrypt` changes the file, which `kubeadm-ha drift` would report otherwise.
   [[ -z $encryption ]] || DRAFT='' write_if_changed "$WANTED_FILES/$ENCRYPTION_FILE" 0600 "$encryption"
+  # A host whose clock is behind would reject certificates that Pulumi has just created.
   wait_for_clock "$PKI/ca.crt"
   wait_for_clock "$PKI/etcd/client.crt"
-  # The key of etcd's CA is only given for stacked etcd. With any other etcd, a running API server gets the new client files at once.
+  # ETCD_CA_KEY is only given for stacked etcd. With any other etcd, use_etcd_access copies the client files to where the API server reads.
   [[ -n $ETCD_CA_KEY ]] || use_etcd_access
 }
 
-# write_replacement_files: writes or removes the files that only exist while the cluster's CA is rotated. CA_CERTIFICATE then has two
-# certificates, and signer.crt gets the first, whose CA signs. NEXT_CA has the new CA for as long as the old one still signs.
+# write_replacement_files: writes the files that only exist while the cluster's CA is rotated, and otherwise removes them.
+# - During a rotation CA_CERTIFICATE has two certificates. The first is that of the CA that signs, and goes into signer.crt.
+# - The directory NEXT_CA has the new CA for as long as the old CA still signs.
 write_replacement_files() {
   local signer=''
   if (($(grep -c 'BEGIN CERTIFICATE' <<<"$CA_CERTIFICATE") > 1)); then signer=$(openssl x509 <<<"$CA_CERTIFICATE"); fi

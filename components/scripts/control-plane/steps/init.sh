@@ -1,6 +1,8 @@
 # Initializes the cluster, once: runs `kubeadm init` on the first control plane node. This step must never create a second cluster. So it
 # first asks the endpoint, where the CA and the cluster id show whether our cluster answers already. The step ends by writing the cluster's
-# record, a ConfigMap with that id. EXISTS is set if the step runs again (`pulumi up --replace`): then the cluster must answer.
+# record, a ConfigMap with that id and with SETTINGS, the settings that cannot change.
+# EXISTS is set if Pulumi knows that the cluster exists, as with `pulumi up --replace` of this step. The step then never initializes.
+# BALANCER is `built` for our load balancer, and `existing` for the user's. "User pods" are the static pods of the setting `staticPods`.
 # Uses cluster/cluster.sh (cluster_record, create_cluster_record, install_pki).
 # Uses control-plane/user-pods-smoke-test.sh (delete_early_admin_binding, has_user_pods, with_early_admin_binding).
 # Uses control-plane/user-pods.sh (end_all_user_pods, install_user_pods), etcd/existing-etcd.sh (refuse_used_etcd).
@@ -12,10 +14,10 @@
 
 # This file says that `kubeadm init` has ended. The work of complete_cluster may still be missing.
 KUBEADM_ENDED=$STATE/kubeadm-init-ended
-# The version of the kubeadm that has created the cluster's roles in this run. It goes into the cluster's record, so that the first update
-# does not create the roles again (update_kubeadm_rbac).
+# The version of kubeadm, if `kubeadm init` has run in this call, and so has created kubeadm's RBAC roles. It goes into the cluster's record,
+# so that an update with the same version does not create the roles again (update_kubeadm_rbac).
 RBAC_VERSION=''
-# Part of the fix if the endpoint does not answer, and the user's static pods, such as kube-vip, may be what serves it.
+# The advice for an endpoint that does not answer, if user pods such as kube-vip may be what serves the endpoint.
 USER_PODS_ADVICE="if staticPods serve the endpoint, see their output in /var/log/pods on this host, and correct them"
 
 main() {
@@ -24,11 +26,11 @@ main() {
     note "already a member"
     return
   fi
-  # An existing load balancer may refuse connections while there is no API server behind it.
+  # Only our load balancer is awaited. An existing one may refuse connections while there is no API server behind it.
   [[ $BALANCER == existing ]] || wait_until 60 "the load balancer" tcp_open "${ENDPOINT%:*}" "${ENDPOINT##*:}" ||
     die "the load balancer at $ENDPOINT does not accept connections from this host" \
       "check that $ENDPOINT leads to the load balancer and that no firewall is in between"
-  # If anything answers at the endpoint, the only way on is to continue an initialization that was interrupted on this host.
+  # If anything answers at the endpoint, it must be our cluster: either a finished one, or one whose initialization was interrupted here.
   if endpoint_answers --insecure; then
     endpoint_answers --cacert "$PKI/ca.crt" ||
       die "something that is not this cluster answers at $ENDPOINT; nothing was changed" "choose another endpoint for this stack"
@@ -49,8 +51,8 @@ main() {
   complete_cluster
 }
 
-# cluster_is_recorded: succeeds if an earlier run has initialized the cluster that answers with our CA, although Pulumi has not recorded
-# that. Only an answer of the API proves that there is no record, so the step ends if none comes.
+# cluster_is_recorded: succeeds if the cluster at the endpoint has our record, because an earlier run has finished this step. It fails if
+# the API says that there is no record. It ends the step if the record has another id, or if the API gives no clear answer in 60 seconds.
 cluster_is_recorded() {
   local id begin=$SECONDS error=$STATE/record-error
   until id=$(cluster_record clusterId 2>"$error"); do
@@ -74,8 +76,8 @@ kubeadm_has_run() {
     compgen -G '/etc/kubernetes/manifests/*.yaml' >/dev/null
 }
 
-# initialize_cluster: runs `kubeadm init`. An interrupted attempt is reset first, which loses nothing: nobody joins a cluster without a
-# record.
+# initialize_cluster: runs `kubeadm init`. An interrupted attempt is reset first. That loses nothing: such an attempt has written no record,
+# and no node joins a cluster without a record.
 initialize_cluster() {
   write_if_changed "$STATE/kubeadm-init.yaml" 0600 "$KUBEADM_CONFIG"
   # kubeadm init only warns of an unknown key.
@@ -95,8 +97,9 @@ initialize_cluster() {
   # host would come back with a second cluster.
   run_logged systemctl disable --no-reload kubelet
   note "kubeadm init"
-  # `helpers` are functions that wrap the command: each runs the rest of its arguments. with_early_admin_binding lets a pod such as kube-vip
-  # use the API during `kubeadm init`. HAIRPIN_ADVICE is the advice that a host must reach itself through the load balancer (cluster.sh).
+  # `helpers` are functions that wrap the command: each runs the rest of its arguments. with_early_admin_binding adds a temporary role
+  # binding, so that a pod such as kube-vip can use the API during `kubeadm init`.
+  # HAIRPIN_ADVICE (cluster.sh) tells the user that a host must be able to reach itself through the load balancer.
   local advice='' helpers=(with_one_reconnection)
   if [[ $BALANCER == existing ]]; then advice="if it got no answer from $ENDPOINT: $HAIRPIN_ADVICE"; fi
   if has_user_pods; then advice="if it got no answer from $ENDPOINT: $USER_PODS_ADVICE" helpers=(with_early_admin_binding "${helpers[@]}"); fi
@@ -107,18 +110,18 @@ initialize_cluster() {
   mark_done "$KUBEADM_ENDED" "$CLUSTER_ID"
 }
 
-# with_one_reconnection KUBEADM-INIT...: runs the command, and repeats its phases that use the API if it has failed although the API
-# answers. When HAProxy finds the API server ready, HAProxy closes the connections that it has let through before. kubeadm does not repeat
-# every request, and its error depends on the moment.
+# with_one_reconnection KUBEADM-INIT...: runs the command. If it fails although the API answers, the phases that use the API run once more.
+# The reason: when HAProxy first finds the API server ready, it closes the connections that it has let through until then. kubeadm does not
+# retry every request that is cut off this way. Its error message varies, so any failure gets the second try.
 with_one_reconnection() {
   "$@" && return
   endpoint_answers --cacert "$PKI/ca.crt" || return 1
   "$@" --skip-phases=preflight,certs,kubeconfig,etcd,control-plane,kubelet-start
 }
 
-# create_etcd_data: creates the first etcd member's data before kubeadm runs. etcd's static pod is set up to only join a cluster, so that it
-# never starts a second cluster if its disk is replaced (docs/develop/design.md). The member is alone, so its election need not wait for
-# peers.
+# create_etcd_data: runs etcd briefly, to create the first member's data before kubeadm runs. etcd's static pod cannot do that: it is set up
+# to only join a cluster, so that it never starts a second cluster after its disk is replaced (docs/develop/design.md).
+# The short timeouts speed up the election, which is safe because the member is alone.
 create_etcd_data() {
   local unit=kubeadm-ha-create-etcd url=https://$ADDRESS:2380
   # An interrupted run may have left the unit running.
@@ -128,7 +131,7 @@ create_etcd_data() {
     "$LIBRARY/etcd" --data-dir="$ETCD_DATA" --name="$HOST_NAME" --initial-advertise-peer-urls="$url" --initial-cluster="$HOST_NAME=$url" \
     --heartbeat-interval=10 --election-timeout=100
   run_logged systemctl stop "$unit"
-  # This marker says that the data belong to a member that has joined.
+  # This marker tells later steps that these are the data of a real member. On a new disk, etcd may create data that are useless.
   : >"$COMPLETE_DATA"
 }
 
@@ -146,6 +149,7 @@ complete_cluster() {
   delete_early_admin_binding
   # kubeadm creates a bootstrap token whatever its configuration says; joins here do not need one.
   run_logged kube -n kube-system delete secrets --field-selector type=bootstrap.kubernetes.io/token --ignore-not-found
+  # JOIN_RBAC gives the join credential its rights.
   run_logged kube apply -f - <<<"$JOIN_RBAC"
   run_logged systemctl enable kubelet
   # The record is written last, because it says that everything before it is done.

@@ -1,10 +1,11 @@
-# Finds out why a part of this host does not work, for `kubeadm-ha status` and `kubeadm-ha repair`, and changes nothing. It examines the
-# parts from the bottom up, and prints a line `PART CODE TEXT ERROR`, with tabs, for the deepest one that fails (findings.sh). A function
-# examine_* prints such a line and fails, or succeeds silently, so `a && b` stops at the first fault. A healthy host has no such line.
-# A finding mainly shows the part's own error, and a check only recognizes a cause if its remedy differs. Logs only prove damage if the part
-# has crashed, because a slow etcd also logs words such as `data_corruption`.
-# With WAIT_SECONDS the parts first get that long to start. MEMBERS lists the hosts with an etcd member, and is empty if this host has none.
-# NOW is the caller's time, for examine_clock. CLUSTER_ID is for examine_machine.
+# Finds out why a part of this host does not work, for `kubeadm-ha status` and `kubeadm-ha repair`, and changes nothing.
+# The parts are examined from the bottom up: disks, binaries, containerd, the kubelet, and so on. The first that fails gives a finding: a
+# line `PART CODE TEXT ERROR`, with tabs. cli/commands/status/diagnosis.ts explains the codes. A healthy host has no finding.
+# A function examine_* prints a finding and fails, or succeeds silently. So `a && b` stops at the first fault.
+# A finding mostly just quotes the part's own error. A cause only has a code of its own if it needs another remedy.
+# A log only counts as proof of damage if the part has crashed, because a slow etcd also logs words such as `data_corruption`.
+# WAIT_SECONDS gives the parts that long to start. MEMBERS lists the hosts with an etcd member, and is empty if this host has none.
+# NOW is the time on the user's machine, for examine_clock. With CLUSTER_ID, examine_machine checks that the host is the stack's.
 # Uses lib/wait.sh (wait_until), repair/binaries.sh (examine_binaries).
 # Uses repair/diagnose-control-plane.sh (examine_certificates, examine_static_pods).
 # Uses repair/diagnose-etcd.sh (examine_etcd, examine_member_certificates).
@@ -12,7 +13,7 @@
 # Uses repair/diagnose-node.sh (examine_containerd, examine_kubelet, examine_node, report_empty_dirs), repair/findings.sh (report_cause).
 : "${HOST_NAME:?}" "${ROLE:?}" "${ADDRESS:?}" "${MEMBERS?}" "${NOW:?}" "${CLUSTER_ID:=}" "${WAIT_SECONDS:=}"
 
-# The step does not take the host's lock, and each request to etcd gets 3 s. A control plane node with a member has a stacked etcd.
+# The step does not take the host's lock, and each request to etcd gets 3 s. ETCD_TOPOLOGY is `stacked` if this host has an etcd member.
 export WITHOUT_LOCK=yes ETCDCTL_SECONDS=3 ETCD_TOPOLOGY=${MEMBERS:+stacked}
 
 main() {
@@ -21,11 +22,13 @@ main() {
   [[ -z $found ]] || printf '%s\n' "$found"
   # The file REPAIR names the remedies of a repair that was interrupted.
   [[ ! -f $REPAIR ]] || printf 'unfinished\t%s\n' "$(xargs <"$REPAIR")"
-  # A kubelet that works again deletes the emptyDir volumes of pods that were evicted meanwhile. The command warns of that with this list.
+  # When a repaired kubelet works again, it deletes the emptyDir volumes of pods that were evicted meanwhile. These volumes are listed, so
+  # that `kubeadm-ha repair` can warn of the loss.
   if [[ -n $found && $ROLE == @(control-plane|worker) ]]; then report_empty_dirs; fi
 }
 
-# has_settled: sets the caller's `found` to a new diagnosis, and succeeds if that is final. Otherwise it pauses, if the caller waits.
+# has_settled: diagnoses the host, and stores the findings in main's variable `found`. It succeeds if there are none, or if waiting would
+# not change them. Otherwise it fails, after a pause if WAIT_SECONDS allows another try.
 has_settled() {
   found=$(diagnose) || true
   if [[ -z $found ]] || is_lasting "$found"; then return 0; fi
@@ -33,10 +36,10 @@ has_settled() {
   return 1
 }
 
-# is_lasting FINDINGS: succeeds if waiting would not change these findings.
+# is_lasting FINDINGS: succeeds if waiting would not change these findings. The pattern matches a finding's CODE.
 is_lasting() {
   if [[ $1 == *$'\t'@(stopped|damaged|binary|credential|certificate|second-manifest|disk-*|clock|pressure|maintenance|expired)$'\t'* ]]; then return 0; fi
-  # A healthy etcd elects a leader in seconds.
+  # A healthy etcd elects a leader in seconds, so a lack of quorum is final once this step has run for 45 s.
   [[ $1 == $'etcd\tno-quorum'* ]] && ((SECONDS > 45))
 }
 
@@ -48,13 +51,13 @@ diagnose() {
     examine_load_balancer
     examine_services
   )
-  # A maintenance stops services on purpose, so stopped services do not count then. Other findings do, because the host may have come back
-  # damaged from its reboot. Without any, the unfinished maintenance is the finding.
+  # IN_MAINTENANCE exists while `kubeadm-ha maintenance` has the host out of service. Services are then stopped on purpose, and do not count.
+  # Other findings do count, because the reboot may have damaged the host. If none is left, the unfinished maintenance is the finding.
   if [[ -e $IN_MAINTENANCE ]]; then
     found=$(grep -v $'\tstopped\t' <<<"$found") || true
     [[ -n $found ]] || report_cause host maintenance "its maintenance has not ended" || return
   fi
-  # A wrong clock only counts if something fails, because the caller's clock may be the wrong one. It then replaces the other findings.
+  # The clock is only examined if something fails, because the user's clock may be the wrong one. A wrong clock replaces the other findings.
   [[ -z $found ]] || { examine_clock && printf '%s\n' "$found"; }
 }
 

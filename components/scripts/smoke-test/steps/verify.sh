@@ -1,10 +1,13 @@
 # Verifies at the end of a run that the Nodes, API servers and etcd members are those of the stack file, and runs the cluster's smoke test
 # (cluster-smoke-test.sh). The step prints a small summary in JSON, and warnings.
-# Nodes that are down or in maintenance are left out: if this run had to change such a node, the run has already failed.
-# If a node is down, or a policy of the user's prevents a check, the step only warns. A failure would block the cleanup of removed hosts,
-# and the policy's correction. No setting skips a check, because such a setting would stay in the stack file after the policy is gone.
+# Nodes that are down or in maintenance are "left out" of the checks. If this run had to change such a node, the run has already failed.
+# A node that is down only causes a warning, because a failure would block the cleanup of removed hosts. So does a check that a policy of
+# the user's prevents, because a failure would block the run that corrects the policy.
+# No setting skips a check, because such a setting would stay in the stack file after the policy is gone.
 # NODES has a line `name address role uid mode` for each wanted node, and ETCD_MEMBERS `id name mode` for each member of an external etcd.
 # The mode is `maintenance` for a host in maintenance, and the uid is `-` for a node that has never joined.
+# `pick LAYOUT COLUMNS CONDITION...` prints columns of the matching lines of such a list. LAYOUT, such as `joined-node`, names the columns.
+# `among LAYOUT COLUMN WORDS` keeps the lines that have one of the words in that column, and `except` drops them.
 # Uses cluster/cluster.sh (find_stacked_etcd, node_states, nodes_down).
 # Uses control-plane/serving-approval.sh (approve_waiting_requests, warn_of_objections).
 # Uses etcd/etcdctl.sh (etcd_members, etcdctl_at, peer_urls), lib/commands.sh (cannot_check, repair_advice, run_logged).
@@ -21,7 +24,7 @@
 
 main() {
   local names control_planes peer_urls_in_maintenance
-  # The add-ons are applied after this step, and may repair a webhook of theirs that does not answer, so such a webhook is no failure.
+  # A webhook that does not answer is no failure here: it may belong to an add-on, and the add-ons, which come next, may repair it.
   # shellcheck disable=SC2034 # user-policies.sh reads it.
   ADDONS_FOLLOW=yes
   # The first `pick` selects the addresses of the nodes in maintenance. The second drops the nodes that have never joined, whose UID is `-`.
@@ -33,9 +36,10 @@ main() {
   verify_versions
   verify_api_server_versions "$control_planes"
   [[ -z $DUAL_STACK ]] || verify_ipv6_nodes "$(without_left_out "$names")"
+  # This approves the kubelets' pending requests for serving certificates. warn_of_objections later reports those that were not approved.
   approve_waiting_requests
   if [[ $POD_NETWORK != none ]]; then
-    # Of the built-in pod networks, only Cilium is `enforcing`: it enforces NetworkPolicy.
+    # POD_NETWORK is `none` for a network that is not checked, `verify`, or `enforcing` if it enforces NetworkPolicy, as only Cilium does.
     [[ $POD_NETWORK != enforcing ]] || verify_cilium
     verify_nodes_ready "$names"
     verify_daemons
@@ -60,7 +64,7 @@ summarize() {
   # SKIPPED_CHECKS has the checks of the smoke test that a user's policy has prevented.
   if [[ $POD_NETWORK == none || -n ${SKIPPED_CHECKS[pods]:-}${SKIPPED_CHECKS[podNetwork]:-} ]]; then network=false; fi
   ((${#SKIPPED_CHECKS[@]} == 0)) || prevented=',"notChecked":'$(skipped_checks | jq -Rnc '[inputs]')
-  # ETCD_MEMBERS only has a name for a member that was not verified.
+  # An external etcd member that is healthy has only its id in ETCD_MEMBERS. `name!=` selects the others: those down or in maintenance.
   unavailable=$({ left_out && pick etcd-report name name!= <<<"$ETCD_MEMBERS"; } | sort -u)
   printf '{"nodes":%d,"controlPlanes":%d,"etcdMembers":%d,"podNetwork":%s,"verifiedAt":"%s","unavailable":%s%s}\n' "$@" "$network" \
     "$(date -u +%FT%TZ)" \
@@ -84,28 +88,29 @@ in_maintenance() {
   pick etcd-report name mode=maintenance <<<"$ETCD_MEMBERS"
 }
 
-# left_out: prints the names of the nodes that are in maintenance or down.
+# left_out: prints the names of the nodes that are down, and of the hosts in maintenance.
 left_out() {
   in_maintenance
   nodes_down
 }
 
-# left_out_nodes: prints the nodes of left_out that have a Node. Only these count for a DaemonSet.
+# left_out_nodes: prints the names in left_out that have a Node object. Only these count among a DaemonSet's wanted pods.
 left_out_nodes() {
   node_states | among node-state name "$(left_out)" | pick node-state name
 }
 
-# without_left_out LINES: prints the lines that do not begin with such a node. It is meant for waits, so a request that fails is no error.
+# without_left_out LINES: prints the lines that do not begin with a name in left_out. A failed request is no error, because waits call this.
 without_left_out() {
   except host name "$(left_out || true)" <<<"$1"
 }
 
-# verify_versions: ends the step unless each kubelet has the cluster's version, or the version that HELD_KUBELETS gives it as `NAME
-# VERSION`.
+# verify_versions: ends the step unless each kubelet has its wanted version. That is the cluster's, unless the node's pool sets
+# `kubeletVersion`. HELD_KUBELETS has a line `NAME VERSION` for each node of such a pool.
 verify_versions() {
   local versions name wrong='' behind=()
   local -A version=() held=()
   versions=$(node_versions)
+  # These two calls fill the arrays `version` and `held`, each with a version under a node's name.
   index_by_name version node-version version "$versions"
   index_by_name held node-version version "$HELD_KUBELETS"
   for name in $(pick joined-node name mode!=maintenance <<<"$NODES"); do
@@ -137,12 +142,12 @@ verify_api_servers() {
   require_endpoint
 }
 
-# verify_kubelet_clients CONTROL-PLANES: checks that each API server reaches a kubelet. Each has its own certificate for that, and the load
-# balancer may have chosen the same API server for the whole smoke test.
+# verify_kubelet_clients CONTROL-PLANES: checks that each API server reaches a kubelet. Each server has its own client certificate for that.
+# The smoke test is not enough, because the load balancer may have sent all of its requests to one server.
 verify_kubelet_clients() {
   local name address
-  # all_pass_now asks all API servers at once, and leaves those that fail in STILL_FAILING. Only these get the check that waits and
-  # explains. Both leave out a node that is down.
+  # all_pass_now runs a quick check for all lines of STILL_FAILING at once, and keeps only the lines that fail. These then get
+  # check_kubelets_answer, which waits, and sets FAULT and FIX if it fails. Both checks leave out a node that is down.
   STILL_FAILING=$(except host name "$(in_maintenance)" <<<"$1" | pick host 'name address')
   if all_pass_now own_kubelet_answers 2>>"$LOG"; then return 0; fi
   while read -r name address; do
@@ -155,8 +160,8 @@ own_kubelet_answers() {
   through_api_server "$2" kubelet_answers "$1"
 }
 
-# wait_in_api SECONDS WHAT COMMAND...: works like wait_until, for a command that asks the API. If the API has failed meanwhile, or admission
-# refuses the pods that the nodes need, the step ends with that error.
+# wait_in_api SECONDS WHAT COMMAND...: works like wait_until, for a command that asks the API. After a timeout it looks for two causes, and
+# ends the step if it finds one: the API is down, or admission refuses the pods that the nodes need.
 wait_in_api() {
   wait_until "$@" && return
   require_endpoint
@@ -168,7 +173,8 @@ wait_in_api() {
 require_admitted_daemons() {
   local daemon said
   for daemon in $(network_daemons); do
-    # An event with a refusal may be old, so it only counts if the DaemonSet still lacks pods.
+    # failed_creation prints the DaemonSet's last error in creating a pod, and refusal_in fails unless that is a refusal by admission.
+    # The refusal may be old, so it only counts if the DaemonSet still lacks pods.
     said=$(refusal_in "$(failed_creation "$daemon")") || continue
     daemon_complete "$daemon" 2>>"$LOG" || die "admission refuses the pods of $daemon: $said" \
       "let that policy leave out the namespace ${daemon%/*} with \`kubectl edit\`, and do the same in its add-on if it has one, then $RUN_AGAIN"
@@ -180,7 +186,7 @@ ready_or_left_out() {
 }
 
 verify_nodes_ready() {
-  # `kubectl wait` takes a tenth of a second for each node, even for one that is Ready.
+  # If all nodes are Ready already, `kubectl wait` is skipped: it takes a tenth of a second for each node, even for one that is Ready.
   [[ -n $(except host name "$({ node_states || true; } | pick node-state name ready=True)" <<<"$1") ]] || return 0
   wait_in_api 180 "the nodes" nodes_ready "$1" ||
     die "not Ready: $(node_states | pick node-state name ready=False | paste -sd ' ')" \
@@ -213,6 +219,7 @@ pod_states() {
   columns+=',:.status.phase,:.status.reason,:.status.containerStatuses[*].state.waiting.reason,:.status.message'
   columns+=',:.status.conditions[?(@.reason=="Unschedulable")].message'
   kube -n "${1%/*}" get pods --no-headers -o "custom-columns=$columns" |
+    # awk keeps the DaemonSet's pods, drops empty columns, and replaces each pod's name with an indentation.
     awk -v name="${1#*/}-" 'index($1, name) == 1 { gsub(/ <none>/, ""); $1 = "   "; print }' | sort -u
 }
 
@@ -233,6 +240,7 @@ daemon_complete() {
   local wanted served
   wanted=$(kube -n "${1%/*}" get daemonset "${1#*/}" -o 'jsonpath={.status.desiredNumberScheduled}' | as_number)
   served=$(ready_pods "$1") && ((wanted > 0)) || return 1
+  # The DaemonSet also wants pods on nodes that are left out, so the second test counts these nodes as served.
   (($(count_names "$served") >= wanted)) || (($(count_names "$served" "$(left_out_nodes)") >= wanted))
 }
 
@@ -241,16 +249,17 @@ count_names() {
   printf '%s\n' "$@" | pick host name | sort -u | wc -l
 }
 
-# ready_pods NAMESPACE/DAEMONSET: prints the nodes on which the DaemonSet's pod is Ready. A prefix would not identify its pods, because the
-# pods of cilium-operator also begin with `cilium`.
+# ready_pods NAMESPACE/DAEMONSET: prints the nodes on which the DaemonSet's pod is Ready. A pod's name without its random ending must equal
+# the DaemonSet's name. A test of the prefix would not do, because the pods of cilium-operator also begin with `cilium`.
 ready_pods() {
   # shellcheck disable=SC2016 # This variable is jq's.
   kube -n "${1%/*}" get pods -o json | jq -r --arg daemon "${1#*/}" '.items[]
     | select((.metadata.name | sub("-[^-]+$"; "")) == $daemon and any(.status.conditions[]?; .type == "Ready" and .status == "True")).spec.nodeName'
 }
 
-# verify_etcd CONTROL-PLANES IGNORED-PEER-URLS: checks that stacked etcd's voters are exactly the control plane nodes, and healthy. Nodes in
-# maintenance are not compared: etcd may have been restored without such a node, and what an interrupted join left is no member yet.
+# verify_etcd CONTROL-PLANES IGNORED-PEER-URLS: checks that stacked etcd's voters are exactly the control plane nodes, and healthy.
+# A node in maintenance is ignored on both sides, by its name and by its peer URL. It may be missing from etcd after a restore, or be only
+# half added after an interrupted join.
 verify_etcd() {
   local address wanted
   find_stacked_etcd
