@@ -14,7 +14,7 @@ export interface LockReporter {
 
 /** What {@link awaitLeftWork} needs. */
 export interface LeftWorkOptions extends LockReporter {
-  /** The command that now has the lock. Hosts that an earlier call of this command left out of service cause no warning: it returns them. */
+  /** The command that now has the lock. It gets no warning of hosts that it left out of service earlier, as it will return them. */
   readonly operation: string;
   /** Describes the previous, unfinished operation, for messages. */
   readonly former: string;

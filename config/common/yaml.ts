@@ -1,4 +1,4 @@
-// Parses YAML with js-yaml, and refuses a "billion laughs" text, in which a few hundred bytes of nested aliases stand for billions of values.
+// Parses YAML with js-yaml, and refuses a "billion laughs" text, in which a few lines of nested aliases stand for billions of values.
 // js-yaml parses such a text quickly, because it returns shared references. But any code that walks through the result would never end.
 // So no other file may call that library's parser.
 import { loadAll, YAMLException, type LoadOptions } from "js-yaml";
@@ -64,7 +64,7 @@ interface Extent {
 export function expandedSize(root: unknown): number {
   const endless: Extent = { size: Infinity, levels: Infinity };
   const measured = new Map<object, Extent>();
-  // `depth` is how deep this recursion is, and only keeps it from overflowing the stack. The true nesting is `levels`, which may be greater:
+  // `depth` counts this recursion, only to keep it from overflowing the stack. The true nesting is `levels`, which may be greater:
   // an alias can put a value that was measured already at a deeper place, where it is not visited again.
   const measure = (value: unknown, depth: number): Extent => {
     if (typeof value !== "object" || value === null) {

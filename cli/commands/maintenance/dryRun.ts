@@ -48,7 +48,7 @@ export async function previewMaintenance(
     needs: await askNeeds(hosts, host, { PACKAGES, REBOOT: "needed" }),
   }));
   // `options.always` is `--reboot always`. That option first puts a marker on every host, which the host reports as `needs.asked` until
-  // it has rebooted. If the last host still has its marker, an earlier call was interrupted, and only the marked hosts are forced to reboot.
+  // it has rebooted. If the last host still has its marker, an earlier call was interrupted, and only marked hosts are forced to reboot.
   const continuesEarlierCall = answers.at(-1)?.needs.asked === true;
   const due = answers
     .map(({ host, needs }) => {

@@ -53,7 +53,7 @@ export async function preflight(
       ...roleParameters,
       SUSPECTED: roleParameters.SUSPECTED + suspectedConflictLines,
       IPV6_ADDRESS: ipv6AddressOf(entry),
-      // `ADOPT` is only set for an adoptee. It is the digest that `kubeadm-ha adopt` has recorded for the host, by which steps recognize it.
+      // `ADOPT` is only set for an adoptee. Steps recognize the host by this digest, which `kubeadm-ha adopt` has recorded.
       ADOPT: adoptionDigestOf(settings.spec, name),
     };
     // The script's first line starts sudo. Root's bash then reads the parameters and the checks.

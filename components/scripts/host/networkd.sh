@@ -104,7 +104,7 @@ has_leases() {
   [[ $(leased_addresses) == "$1" ]]
 }
 
-# remove_networkd_files: removes our settings, which networkd forgets at its next start. It is not reloaded, as that could cut this host off.
+# remove_networkd_files: removes our settings, which networkd forgets at its next start. A reload now could cut this host off.
 remove_networkd_files() {
   local file
   rm -f "$NETWORKD_SETTINGS"

@@ -1,6 +1,6 @@
 # Gives apt the repositories of Kubernetes and Docker, or the stack's mirror, and their keys. Our installations use a separate list of
 # sources, so the host's own list stays as it is until `kubeadm-ha release` hands the host back to the user.
-# APT_SOURCE is the mirror's line `deb …`, or empty without a mirror. OUR_APT_ENTRIES collects the lines of our list, and apt_write_sources
+# APT_SOURCE is the mirror's line `deb …`, or empty without a mirror. OUR_APT_ENTRIES collects our list's lines, and apt_write_sources
 # writes them to OUR_APT_DIRECTORY. debian.sh defines these two, and the other constants, such as KEYRINGS and the advice USE_MIRROR.
 # shellcheck disable=SC2153 # debian.sh sets OUR_APT_DIRECTORY.
 # Uses lib/files.sh (write_if_changed), lib/lib.sh (die, note), lib/proxy.sh (use_proxy), os/debian.sh (install_packages, missing_packages).

@@ -14,7 +14,7 @@
 
 # This file says that `kubeadm init` has ended. The work of complete_cluster may still be missing.
 KUBEADM_ENDED=$STATE/kubeadm-init-ended
-# The version of kubeadm, if `kubeadm init` has run in this call, and so has created kubeadm's RBAC roles. It goes into the cluster's record,
+# The version of kubeadm, if `kubeadm init` has run in this call, and so has created the RBAC roles. It goes into the cluster's record,
 # so that an update with the same version does not create the roles again (update_kubeadm_rbac).
 RBAC_VERSION=''
 # The advice for an endpoint that does not answer, if user pods such as kube-vip may be what serves the endpoint.

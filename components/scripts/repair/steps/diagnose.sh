@@ -51,7 +51,7 @@ diagnose() {
     examine_load_balancer
     examine_services
   )
-  # IN_MAINTENANCE exists while `kubeadm-ha maintenance` has the host out of service. Services are then stopped on purpose, and do not count.
+  # IN_MAINTENANCE exists while `kubeadm-ha maintenance` has the host out of service. Stopped services are then intended, and do not count.
   # Other findings do count, because the reboot may have damaged the host. If none is left, the unfinished maintenance is the finding.
   if [[ -e $IN_MAINTENANCE ]]; then
     found=$(grep -v $'\tstopped\t' <<<"$found") || true

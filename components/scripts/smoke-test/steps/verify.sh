@@ -218,8 +218,8 @@ pod_states() {
   columns+=',:.spec.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms[0].matchFields[0].values[0]'
   columns+=',:.status.phase,:.status.reason,:.status.containerStatuses[*].state.waiting.reason,:.status.message'
   columns+=',:.status.conditions[?(@.reason=="Unschedulable")].message'
+  # awk keeps the DaemonSet's pods, drops empty columns, and replaces each pod's name with an indentation.
   kube -n "${1%/*}" get pods --no-headers -o "custom-columns=$columns" |
-    # awk keeps the DaemonSet's pods, drops empty columns, and replaces each pod's name with an indentation.
     awk -v name="${1#*/}-" 'index($1, name) == 1 { gsub(/ <none>/, ""); $1 = "   "; print }' | sort -u
 }
 
