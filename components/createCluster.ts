@@ -206,11 +206,11 @@ function joinControlPlanes(cluster: Cluster, readyForJoins: remote.Command): Con
 
 /** All workers join at once. Their updates depend on each other, so that only `workersAtOnce` of them change at a time. */
 async function joinWorkers(
-  withoutWorkers: Cluster,
+  clusterBeforeWorkers: Cluster,
   before: BeforeWorkers,
 ): Promise<ClusterMembers> {
   // In a restore, the workers are only checked and prepared now. In any other run, this returns the cluster as it is.
-  const { cluster, membersChecked, joinsAfter } = await admitWorkers(withoutWorkers, before);
+  const { cluster, membersChecked, joinsAfter } = await admitWorkers(clusterBeforeWorkers, before);
   const predecessorsByWorker = rolloutOrder(cluster.spec, cluster.spec.workers);
   const updates = new Map<string, remote.Command>();
   // `inBatches` works like `map`, and saves memory in a preview. Its last argument picks the resource that each batch waits for.

@@ -23,17 +23,17 @@ function aliasAdvice(
   { registries, mirror }: ImageSources,
 ): string[] {
   const { host, username, mirrors } = entry;
-  const urls = [...registries.flatMap((other) => other.mirrors ?? []), mirror.images ?? ""];
+  const mirrorUrls = [...registries.flatMap((other) => other.mirrors ?? []), mirror.images ?? ""];
   // An entry with such a name is right if it only supplies the CA and the login of a mirror, which finds its entry by the name in its URL.
   const isForMirror =
-    mirrors === undefined && urls.some((url) => registryEntryFor(url, registries) === entry);
+    mirrors === undefined && mirrorUrls.some((url) => registryEntryFor(url, registries) === entry);
   if (!isDockerHubAlias(host) || isForMirror) return [];
   const change = registries.some((other) => other.host === "docker.io")
     ? "merge this entry into that of docker.io"
     : `set ${path}.host to docker.io`;
-  const password = `; then run ${setSecretCommand("registryPasswords docker.io")} and \`${removePasswordCommand(host)}\``;
+  const passwordFix = `; then run ${setSecretCommand("registryPasswords docker.io")} and \`${removePasswordCommand(host)}\``;
   return [
-    `${path}.host is ${host}, but Docker Hub's images, such as nginx, belong to docker.io. They use neither the mirrors nor the login of this entry.\n  fix: ${change}${username === undefined ? "" : password}`,
+    `${path}.host is ${host}, but Docker Hub's images, such as nginx, belong to docker.io. They use neither the mirrors nor the login of this entry.\n  fix: ${change}${username === undefined ? "" : passwordFix}`,
   ];
 }
 

@@ -24,11 +24,11 @@ export function showCluster(
 ): void {
   const { host, port } = endpointIn(configuration);
   const { keyFile, bastion } = logins.access;
-  const rows = hosts.map((member) => [
-    member.name,
-    member.address,
-    member.role,
-    targetText(logins.loginOf(member)),
+  const rows = hosts.map((foundHost) => [
+    foundHost.name,
+    foundHost.address,
+    foundHost.role,
+    targetText(logins.loginOf(foundHost)),
   ]);
   const through = bastion === undefined ? "" : `, through ${targetText(bastion)}`;
   const facts = [

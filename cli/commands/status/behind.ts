@@ -26,8 +26,8 @@ export function behindOf(spec: Spec, nodes: readonly NodePart[]): Behind[] {
     const kubeletVersion = versions.get(worker.name);
     if (!newest || !kubeletVersion || !lt(kubeletVersion, newest)) return [];
     const pool = poolOf(spec, worker);
-    const holder = pool?.kubeletVersion === kubeletVersion ? pool.name : null;
-    return [{ name: worker.name, pool: holder, kubeletVersion }];
+    const holdingPool = pool?.kubeletVersion === kubeletVersion ? pool.name : null;
+    return [{ name: worker.name, pool: holdingPool, kubeletVersion }];
   });
   const groups = groupByNonEmptyKey(
     workers,
