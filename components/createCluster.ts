@@ -1,4 +1,5 @@
-// The order of a run. Every Command waits only for the Commands that it is given here, so these dependencies are the whole schedule.
+// The order of a run. A Command is the Pulumi resource that runs one step on one host. Most functions here register Commands, take the
+// Commands to wait for as their last arguments, and return those that later steps can wait for. These dependencies are the whole schedule.
 //
 // A first creation comes down to this: keys, hosts, LoadBalancer, EtcdCluster, `kubeadm init`, each ControlPlaneNode, the pod network,
 // each WorkerNode, and the smoke test. The other calls register nothing, or steps that find nothing to do, until a running cluster changes.
@@ -62,6 +63,7 @@ export async function createCluster(
 ): Promise<CreatedCluster> {
   // The plan is printed, the cluster's keys are created, and all hosts are checked and get their packages.
   const run = await beginRun(name, config, state, parent);
+  // `spec` has the validated settings, and `lostHosts` the entries with `gone: true`.
   const { spec, lostHosts } = run.config;
   const { backupSettings } = run;
   const pki = createKeys(run);
@@ -87,17 +89,18 @@ export async function createCluster(
         )
       : undefined;
 
-  // The first control plane node creates, takes over or restores the cluster, and compares the cluster with the stack file.
+  // `cluster` bundles what all further steps need. Each control plane node gets the cluster's keys, and the nodes move to a new endpoint.
   const context = clusterContextOf(run, { pki, hosts, etcd, endpointReady });
   const cluster = prepareEndpoint(
     installControlPlaneSecrets(context, run.plan.rollout, backupSettings),
   );
+  // The first control plane node creates, takes over or restores the cluster, and compares the cluster's members with the stack file.
   const initialized = initializeCluster(cluster);
   const restored = restoreCluster(cluster, initialized);
   const endpointPublished = publishEndpoint(cluster, [initialized, restored]);
   const membersChecked = checkMembers(cluster, [initialized, restored, endpointPublished]);
 
-  // Running nodes are updated, and new nodes join. `in-turns` is the rollback of a working cluster to the previous minor version.
+  // Running nodes are updated, and new nodes join. The mode `in-turns` rolls a working cluster back a minor version, node by node.
   const { updates, keysPublished, controlPlanes, workers } =
     rollbackMode(state, spec) === "in-turns"
       ? await rollBackNodes(cluster, membersChecked)
@@ -124,14 +127,17 @@ export async function createCluster(
     ...guardApiServers(cluster, verified),
     encryptOlderSecrets(cluster, verified),
   ];
+  // With the setting `protect`, this keeps Pulumi from erasing any host.
   protectCluster(cluster, verified);
 
   // Pulumi starts no step after a failure, so the user's manifests, which fail most easily, come last.
   const manifestsApplied = applyManifests(cluster, finalSteps);
+  // After a move of the endpoint, this waits until kube-proxy and the pod network have left the former endpoint.
   const endpointLeft = leaveEndpoint(cluster, members, [...finalSteps, manifestsApplied]);
+  // After a restore, this warns of pods that `profile: hardened` refuses.
   checkRestoredPods(cluster, members, [...finalSteps, manifestsApplied]);
   const done = [...finalSteps, manifestsApplied, endpointLeft];
-  // Only now may the firewalls stop admitting the removed hosts.
+  // A removed host needs its connections until the end, so the firewalls only stop admitting it now.
   const dismissed = await dismissFormerHosts(members.hosts.machines, done);
   return endRun(run, pki, verified, [...done, ...dismissed]);
 }
@@ -153,14 +159,16 @@ async function updateAndJoinNodes(
   cluster: Cluster,
   membersChecked: remote.Command,
 ): Promise<ChangedNodes> {
-  // No rollback is due here. The call only keeps the steps of a finished rollback in the state, and otherwise returns `membersChecked`.
+  // This run rolls nothing back. But the Commands of a finished rollback must be registered again to stay in Pulumi's state. If there are
+  // none, the call returns `membersChecked`.
   const lastRollback = rollBackKubelets(cluster, membersChecked);
   const updates = updateControlPlanes(cluster, lastRollback);
   const keysPublished = publishKeys(cluster, updates.last);
   const controlPlanes = joinControlPlanes(cluster, keysPublished);
 
-  // The pod network is installed from the first node, which runs one step at a time. That node's join goes first, because the next join
-  // waits for it. In a restore all joins go first, so that a failure of the pod network cannot keep a control plane node from returning.
+  // The pod network is installed from the first control plane node, which runs only one step at a time. So the installation waits for
+  // that node's join, which would otherwise be held up, and the next join with it. In a restore the installation waits for all joins, so
+  // that a failure of the pod network cannot keep a control plane node from returning.
   const awaited = cluster.spec.restore ? controlPlanes : [firstAvailable(controlPlanes)];
   const joins = awaited.map((node) => node.joined);
   const network = installClusterNetwork(cluster, joins);
@@ -171,7 +179,7 @@ async function updateAndJoinNodes(
   return { updates, keysPublished, controlPlanes, workers: await joinWorkers(cluster, before) };
 }
 
-/** A rollback also keeps everything from being newer than an API server. So it reverses the order: kube-proxy, kubelets, control plane. */
+/** The order of a rollback: kube-proxy, then the kubelets, then the control plane. So here, too, nothing is newer than an API server. */
 async function rollBackNodes(
   cluster: Cluster,
   membersChecked: remote.Command,
@@ -179,6 +187,7 @@ async function rollBackNodes(
   // The step that installs the pod network also takes kube-proxy back. The control plane nodes' kubelets follow, and then the workers.
   const network = installClusterNetwork(cluster, [membersChecked, ...cluster.hosts.prepared]);
   const kubeletsBack = rollBackKubelets(cluster, network);
+  // The workers wait for the control plane nodes' kubelets in both respects. `joinWorkers` also updates them, which here rolls them back.
   const before = { membersChecked, readyForJoins: kubeletsBack, networkInstalled: kubeletsBack };
   const workers = await joinWorkers(cluster, before);
 
@@ -211,6 +220,7 @@ async function joinWorkers(
 ): Promise<ClusterMembers> {
   // In a restore, the workers are only checked and prepared now. In any other run, this returns the cluster as it is.
   const { cluster, membersChecked, joinsAfter } = await admitWorkers(clusterBeforeWorkers, before);
+  // For each worker, this has the names of the nodes whose updates must have ended before its own.
   const predecessorsByWorker = rolloutOrder(cluster.spec, cluster.spec.workers);
   const updates = new Map<string, remote.Command>();
   // `inBatches` works like `map`, and saves memory in a preview. Its last argument picks the resource that each batch waits for.

@@ -9,10 +9,13 @@ import { cachedContents, type AddonContents } from "./sources/addonContents";
 import { addonsOf, type Addon } from "./sources/addons";
 
 /**
- * All add-ons in the order in which they are applied: the storage, whose volumes the user's add-ons may need, then the user's add-ons,
- * and then the ingress controller Traefik, which may need their CRDs and Secrets.
+ * Returns all add-ons in the order in which they are applied:
+ * 1. the local storage, because the user's add-ons may need volumes;
+ * 2. the user's add-ons;
+ * 3. the ingress controller Traefik, because it may need CRDs and Secrets from the user's add-ons.
  *
- * @param rendering which rendering of the Helm charts to take: `applied` has the real secrets, and `shown` has dummy values, for previews.
+ * @param charts the manifests that Helm has rendered for those of the user's add-ons that are charts.
+ * @param rendering which of a chart's two manifests to take: `applied` has the real secrets, and `shown` has dummy values, for previews.
  */
 export function allAddonsOf(
   spec: Spec,
@@ -28,7 +31,8 @@ export function allAddonsOf(
     ...(network.cni.plugin !== "none" && { wait: true }),
   });
   if (ingress?.enabled) {
-    // Traefik's objects depend on whether the user's add-ons bring the Gateway API's CRDs, or ingress-nginx's IngressClass.
+    // Traefik's objects depend on whether the user's add-ons bring the Gateway API's CRDs, or ingress-nginx's IngressClass. An add-on's
+    // contents list its `objects`, and the `apis` that its CRDs serve. A rendered chart has its contents already. Other add-ons are parsed.
     const contentsOf = (addon: Addon): AddonContents =>
       charts?.addons.get(addon.name)?.contents ?? cachedContents(addon);
     const hasGateways = (addon: Addon): boolean =>

@@ -1,5 +1,6 @@
 // Prepares what `kubeadm-ha plan --live` asks the running cluster about a rollback, a restore and Ingresses. Only the Pulumi program knows
 // the cluster's settings, so it writes these questions into the plan, and the CLI asks them.
+// A `Situation` has Pulumi's `state`, and the settings that the run is to apply (`wanted`). `replacesEtcdData` means that a restore is due.
 import { ingressRulesOf, type AnnotationRule } from "../../config/addons/ingressRules";
 import { ingressAddon } from "../../config/constants/builtInAddons";
 import { etcdMembersOf, firstControlPlaneOf } from "../../config/facts/topology";
@@ -10,7 +11,7 @@ import { hostLines } from "../text/records";
 import { restoredMember } from "./actions/restore";
 import type { Situation } from "./situation";
 
-/** A step that only reads, and the host that runs it. */
+/** A step that only reads: the host that runs the step, and the step's parameters. */
 export interface Question<S extends Step> {
   readonly host: string;
   readonly values: Values<S>;
@@ -20,7 +21,7 @@ export interface Question<S extends Step> {
 export interface LiveQuestions {
   readonly rollback?: Question<"check-rollback"> | undefined;
   readonly restore?: Question<"preview-restore"> | undefined;
-  /** Asked if Traefik serves the class `nginx` beside ingress-nginx, or if Traefik changes and serves that class afterwards. */
+  /** Only asked if Traefik is to serve the class `nginx`, and either ingress-nginx runs beside it or this run changes Traefik. */
   readonly ingresses?:
     | {
         readonly host: string;
@@ -50,15 +51,16 @@ function aboutIngresses({
 }: Situation): LiveQuestions["ingresses"] {
   const { ingress, controlPlanes } = wanted.spec;
   const nginx = ingress?.enabled ? ingressRulesOf(ingress).nginx : undefined;
-  // The question goes to a control plane node that is running already.
+  // The question goes to a control plane node that is running already, which shows in a successful step `update` in the state.
   const member = controlPlanes.find(
     ({ name, maintenance }) => !maintenance && state.applied(`${name}-update`) !== undefined,
   );
-  // A restore is about to replace the present Ingresses.
+  // There is nothing to ask before a restore either, because the restore replaces the present Ingresses.
   if (nginx === undefined || member === undefined || replacesEtcdData) return undefined;
   const digestIn = (addons: readonly AddonSummary[]): string | undefined =>
     addons.find(({ name }) => name === ingressAddon)?.digest;
   const changesTraefik = digestIn(appliedAddons(state).summaries) !== digestIn(summariesOf(wanted));
+  // `needsClass` means that ingress-nginx is installed, and owns the IngressClass `nginx`.
   const runsBesideIngressNginx = nginx.needsClass;
   if (!changesTraefik && !runsBesideIngressNginx) return undefined;
   const isBehindProxies = (ingress?.trustedProxies ?? []).length > 0;
@@ -71,14 +73,14 @@ function aboutRollback({
   wanted: { spec },
   rollback,
 }: Situation): LiveQuestions["rollback"] {
-  // Only a rollback of a working cluster, node by node, is checked. The other mode is a part of a restore.
+  // `in-turns` rolls a working cluster back node by node, and only that is checked. The other kind of rollback is a part of a restore.
   if (rollback !== "in-turns") return undefined;
   const values = rollbackCheckParameters(state, spec);
   // With ONLY_LIST, the step prints its findings and does not fail.
   return { host: firstControlPlaneOf(spec).name, values: { ...values, ONLY_LIST: "yes" } };
 }
 
-/** A restore from a member's own data has no snapshot to compare with. */
+/** Asks the etcd member that gets the restored data for a preview. A restore from a member's own data has no snapshot to compare with. */
 function aboutRestore({ wanted, replacesEtcdData }: Situation): LiveQuestions["restore"] {
   const { spec } = wanted;
   const host = restoredMember(spec);

@@ -1,6 +1,11 @@
-// Defines the steps that hosts of any role run. `parameters` are the variables of a step's script, and `resources` the endings of its names
-// in Pulumi. No script reads a value in `runsAgainFor`: its change only makes the step run again. `harmless` and `restarts` tell the plan
-// what a changed parameter does. definition.ts has the other fields.
+// Defines the steps that check, prepare and erase hosts. definition.ts explains a step's definition in full. In short:
+// - `parameters` are the variables of the step's script. A `required` one is always given, and an `optional` one only if it is not empty.
+// - `harmless` and `restarts` tell the plan whether a change of that parameter restarts a service.
+// - `runsAgainFor` has values that no script reads. Their change only makes the step run again.
+// - `resources` are the endings of the step's names in Pulumi, such as `prepare` in `cluster-w1-prepare`.
+// - `roles` are the hosts on which the script is installed. A step with `program` is sent with each call instead, together with the shared
+//   scripts in `needs`.
+// - `...adoptee` adds the parameter `ADOPT`, the digest by which a step recognizes a host that is to be taken over.
 import type { Role } from "../../config/facts/topology";
 import {
   adoptee,
@@ -37,7 +42,7 @@ const prepareParameters = {
   SERVICES: harmless(required()),
   /** Only given if the system may update and restart the cluster's services. */
   SERVICE_UPDATES: harmless(optional<"system">()),
-  /** The addresses that bypass the host's HTTP proxy, beside its own exceptions; separated by commas. They only matter with a proxy. */
+  /** The addresses that bypass the host's HTTP proxy, if it has one, in addition to the host's own exceptions; separated by commas. */
   PROXY_EXCEPTIONS: restarts("containerd", "the addresses that bypass it change", required()),
   /** Lines for /etc/hosts; may be empty. */
   HOSTS_ENTRIES: harmless(required()),
@@ -53,7 +58,7 @@ const prepareFields = {
   hasBaseline: true,
 } as const;
 
-/** What any host goes through, whatever its role: it is checked, prepared and, when it leaves the cluster, cleaned. */
+/** The steps that a host goes through: it is checked, prepared and, when it leaves the cluster, erased. */
 export const hostSteps = defineSteps({
   /** Checks a host before anything changes there. No script is installed yet, so `preflightProgram` builds the script that is sent. */
   preflight: {
@@ -103,9 +108,9 @@ export const hostSteps = defineSteps({
       /** Given if the cluster is moving to `ENDPOINT`, so a control plane node may still have another endpoint. */
       ENDPOINT_MOVES: optional<"yes">(),
       ...rollbackFrom,
-      /** Only given if the stack file has the section `firewall`. */
+      /** Only given if the stack file has the section `firewall`. `declined` stands for `enabled: false`. */
       FIREWALL: optional<"enabled" | "declined">(),
-      /** The hosts whose firewalls must admit the address from which this host sends to them; separated by spaces. */
+      /** The other hosts whose firewalls must admit this host. The preflight checks from which address it sends to each; separated by spaces. */
       FIREWALL_PEERS: optional(),
       /** The IPv4 networks that all firewalls admit, separated by spaces. */
       TRUSTED_NETWORKS: optional(),
@@ -115,15 +120,18 @@ export const hostSteps = defineSteps({
     /** `PROGRAM_DIGEST` changes with the host's scripts. Before they are uploaded again, the preflight checks that SFTP still works. */
     runsAgainFor: { PROGRAM_DIGEST: required() },
   },
-  /** Tries the CAs and logins of `registries` from a node. With `program`, a step is sent together with the scripts in `needs`. */
+  /** Tries the CAs and logins of the setting `registries` from a node. */
   "check-registries": {
     program: "short",
     needs: ["lib", "proxy", "registry-client"],
     resources: ["registry-check"],
     parameters: {
       /**
-       * A line for each server: its name, the root of its API, `mirrors` if it is a mirror or has one and otherwise `alone`, and its login
-       * and its CA in Base64, or `-` for none.
+       * A line for each server, with five words:
+       * - its name;
+       * - the root of its API;
+       * - `mirrors` if the server is a mirror or has one, and otherwise `alone`;
+       * - its login and then its CA, each in Base64, or `-` for none.
        */
       SERVERS: required(),
       PROXY_EXCEPTIONS: required(),
@@ -161,18 +169,19 @@ export const hostSteps = defineSteps({
       SHA256_ARM64: required(),
     },
   },
-  /** A node that has joined already gets its new packages and settings only with its update. */
+  /** Installs a node's scripts, packages and images. A node that has already joined only switches to new ones in its step `update`. */
   "prepare-node": {
     ...prepareFields,
     roles: nodes,
     parameters: {
       ...prepareParameters,
-      /** The next two parameters are as in `update-worker`. */
+      /** The version of the node's kubelet. */
       KUBERNETES_VERSION: harmless(required()),
+      /** The cluster's version, for kubeadm and kubectl. Only given to a worker whose pool holds its kubelet at an older version. */
       CLUSTER_VERSION: harmless(optional()),
       /** The repository of a kubelet that is held at another minor version; not given with a mirror. */
       KUBELET_REPOSITORY: harmless(optional()),
-      /** Only given to a worker that is held at another minor version. Default: kubeadm's. */
+      /** containerd's pause image. Only given to a worker that is held at another minor version. Default: kubeadm's. */
       SANDBOX_IMAGE: harmless(optional()),
       /** Kubernetes' apt repository, with a slash at its end; empty with a mirror. */
       KUBERNETES_REPOSITORY: harmless(required()),
@@ -187,9 +196,9 @@ export const hostSteps = defineSteps({
       KUBEADM_CONFIG: harmless(required()),
       /** Further images to pull ahead, one a line. */
       IMAGES: harmless(required()),
-      /** The configuration for containerd 1, in version 2. */
+      /** containerd's config.toml for containerd 1.x, in the file format 2. */
       CONTAINERD_CONFIG: harmless(required()),
-      /** The configuration for containerd 2, in version 3. */
+      /** containerd's config.toml for containerd 2.x, in the file format 3. */
       CONTAINERD_2_CONFIG: harmless(required()),
       /** The user's arguments of the kubelet, separated by spaces. */
       KUBELET_ARGUMENTS: harmless(required()),
@@ -197,12 +206,13 @@ export const hostSteps = defineSteps({
       SHUTDOWN_SECONDS: harmless(optional()),
       /** Whether the node runs a member of a stacked etcd. */
       HAS_ETCD: harmless(required<"yes" | "no">()),
+      /** Only given with `etcd.topology: existing`. A control plane node then gets etcd's programs, too. */
       EXISTING_ETCD: harmless(optional<"yes">()),
       /** Whether the node is a load balancer, too. */
       HAS_LOAD_BALANCER: harmless(required<"yes" | "no">()),
       /** Only given to control plane nodes, if kubelets request serving certificates. */
       APPROVES_KUBELETS: harmless(optional<"yes">()),
-      /** Only given with `ADOPT`. */
+      /** The node's address. Only given if the node is to be taken over. */
       ADDRESS: harmless(optional()),
       IPV6_ADDRESS: harmless(optional()),
       /** The user's packages and kernel modules, separated by spaces. */

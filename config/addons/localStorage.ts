@@ -12,11 +12,18 @@ import { classLabels, grant, namespace, read, unprivileged } from "./parts";
 const name = "local-path-provisioner";
 const labels = { "k8s-app": name };
 const metadata = { name, namespace, labels };
-/** The helper pods' account has no rights, because a kubelet can get a token for any of its pods, even if the pod mounts none. */
+/**
+ * The helper pods' ServiceAccount, which has no rights. Helper pods run on any node, and a node's kubelet can get a token for the account
+ * of each of its pods, even if the pod mounts no token.
+ */
 const helperAccount = "local-path-helper";
 const write = ["create", "update", "patch", "delete"];
 
-/** The objects of the setting `localStorage`. No volume is among them, so pruning them deletes no data. */
+/**
+ * The objects of the setting `localStorage`. No volume is among them, so deleting them loses no data.
+ *
+ * @param directory the directory on each node that has a subdirectory for each volume.
+ */
 export function localStorageObjects(spec: Spec, directory: string): object[] {
   const annotations = {
     "storageclass.kubernetes.io/is-default-class": "true",
@@ -31,6 +38,7 @@ export function localStorageObjects(spec: Spec, directory: string): object[] {
       metadata: { ...metadata, name: helperAccount },
       automountServiceAccountToken: false,
     },
+    // `grant` gives a role with these rules, and its binding to the ServiceAccount `name`. `read` has the verbs get, list and watch.
     ...grant("Role", name, [
       { apiGroups: [""], resources: ["pods"], verbs: [...read, ...write] },
       { apiGroups: [""], resources: ["configmaps", "pods/log"], verbs: read },
@@ -56,8 +64,9 @@ export function localStorageObjects(spec: Spec, directory: string): object[] {
 }
 
 /**
- * The first lines of the helper pod's scripts, which get the volume's directory as `VOL_DIR`. They fail while the volumes' own disk is not
- * mounted: only then is the marker file visible, because a mounted disk covers it (components/scripts/host/local-volumes.sh).
+ * The first lines of the helper pod's scripts, which get the volume's directory as `VOL_DIR`. If the volumes have a disk of their own, the
+ * scripts must fail while it is not mounted. The file `.not-mounted` shows that: it lies in the mount point, so the mounted disk hides it
+ * (components/scripts/host/local-volumes.sh).
  */
 const requireDisk = `marker="\${VOL_DIR%/*}/.not-mounted"
 if [ -e "$marker" ]; then cat "$marker" >&2; exit 1; fi
@@ -65,8 +74,8 @@ if [ -e "$marker" ]; then cat "$marker" >&2; exit 1; fi
 
 /**
  * Creates a volume's directory, writable for all, because a pod may run as any user. To keep the host's other accounts out, the script then
- * closes the parent directory. It leaves a parent open that has anything but volumes (`pvc-*`), because those accounts may need the other
- * contents. The preflight warns of such a parent.
+ * takes their access to the parent directory away. It skips that if the parent has anything but volumes (`pvc-*`), because those accounts
+ * may need the other contents. The preflight warns of such a parent.
  */
 const setupScript = `set -e
 ${requireDisk}mkdir -p -m 0777 "\${VOL_DIR:?}"
@@ -102,9 +111,9 @@ function configFiles(directory: string): Record<string, string> {
 
 const tolerations = [
   { key: "node-role.kubernetes.io/control-plane", effect: "NoSchedule" },
-  // An add-on that initializes the nodes of a cloud is applied after this one.
+  // A cloud's controller manager removes this taint. It would be one of the user's add-ons, which are only applied after this add-on.
   { key: "node.cloudprovider.kubernetes.io/uninitialized", effect: "NoSchedule" },
-  // By default, the only pod would stay on a dead node for five minutes, which is as long as a run waits for it.
+  // By default, the provisioner's only pod would stay on a dead node for five minutes. That would use up the time that a run waits for it.
   { key: "node.kubernetes.io/unreachable", effect: "NoExecute", tolerationSeconds: 30 },
   { key: "node.kubernetes.io/not-ready", effect: "NoExecute", tolerationSeconds: 30 },
 ].map((toleration) => ({ ...toleration, operator: "Exists" }));
@@ -117,7 +126,7 @@ function deployment(spec: Spec, directory: string): object {
       name,
       "start",
       "--config=/config/config.json",
-      // The program uses this name only for its helper pods.
+      // The provisioner only uses this account for its helper pods. Its own account is `serviceAccountName` below.
       `--service-account-name=${helperAccount}`,
       `--configmap-name=${name}`,
       `--helper-image=${localPathHelperImage}`,
@@ -147,6 +156,7 @@ function deployment(spec: Spec, directory: string): object {
           serviceAccountName: name,
           priorityClassName: "system-cluster-critical",
           nodeSelector: { "kubernetes.io/os": "linux" },
+          // The provisioner's token amounts to an administrator's rights, so its pod stays off the workers.
           affinity: controlPlaneAffinity,
           tolerations: [...tolerations, ...ownTaintTolerations(spec)],
           containers: [container],

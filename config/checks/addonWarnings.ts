@@ -13,6 +13,7 @@ import { readManifest, type ManifestObject } from "../sources/manifest";
 export function addonWarnings(spec: Pick<Spec, "addons">): string[] {
   const addons = addonsOf(spec).map((addon) => {
     const manifest = readManifest(addon.manifest);
+    // `skipped` has the Helm hooks in the manifest that are never applied. `objectsOf` gives all other objects, with their namespaces.
     const skipped = manifest.objects.filter((object) => isSkipped(addon, object));
     return { name: addon.name, skipped, objects: objectsOf(addon, manifest) };
   });
@@ -33,8 +34,10 @@ function skippedHookWarnings(addon: string, skipped: readonly ManifestObject[]):
 }
 
 /**
- * Warns if a binding expects a ServiceAccount in another namespace than the account goes to. That happens with a file that is meant for
- * `kubectl apply -n`, and so names its namespace only in its bindings. Only the first such binding is reported.
+ * Warns if a role binding names a ServiceAccount in one namespace, while the add-on creates that account in another. That happens with a
+ * file that is meant for `kubectl apply -n`: its account has no namespace, but its bindings name one. Only the first case is reported.
+ *
+ * @param allAccounts the ServiceAccounts of all add-ons.
  */
 function accountWarnings(
   addon: string,
@@ -44,6 +47,7 @@ function accountWarnings(
   const accountsWithoutNamespace = objects.filter(
     (object) => isServiceAccount(object) && !hasExplicitNamespace(object),
   );
+  // The manifest is not validated, so `subjects` may be anything. `flat` accepts a list or a single value, and `isTree` keeps the mappings.
   const subjects = objects
     .filter(({ group }) => group === "rbac.authorization.k8s.io")
     .flatMap((binding) =>
@@ -55,7 +59,7 @@ function accountWarnings(
   for (const { binding, kind, name, namespace } of subjects) {
     if (kind !== "ServiceAccount" || typeof namespace !== "string" || namespace === "") continue;
     const account = accountsWithoutNamespace.find((candidate) => candidate.name === name);
-    // `namespace` is the subject's: where the binding expects the account. The binding is right if any add-on has that account there.
+    // The binding expects the account in `namespace`. The binding is right if any add-on creates an account of that name there.
     const exists = allAccounts.some(
       (candidate) => candidate.name === name && candidate.namespace === namespace,
     );

@@ -8,7 +8,11 @@ import {
 } from "../facts/registries";
 import type { RegistrySpec } from "../schema/registries";
 
-/** Warns of entries of `registries` that are valid, and do not do what they seem to. */
+/**
+ * Warns of entries in the setting `registries` that are valid, but do not do what they seem to.
+ *
+ * @param sources the settings `registries` and `mirror`.
+ */
 export function registryAdvice(sources: ImageSources): readonly string[] {
   return sources.registries.flatMap((entry, i) => [
     ...aliasAdvice(entry, `registries[${i}]`, sources),
@@ -16,7 +20,12 @@ export function registryAdvice(sources: ImageSources): readonly string[] {
   ]);
 }
 
-/** Warns of an entry for another name of Docker Hub, such as `index.docker.io`, which containerd does not use for its images. */
+/**
+ * Warns of an entry whose host is an alias of Docker Hub, such as `index.docker.io`. For Docker Hub's images, containerd only uses the
+ * entry of `docker.io`.
+ *
+ * @param path the entry's place in the stack file, for the message.
+ */
 function aliasAdvice(
   entry: RegistrySpec,
   path: string,
@@ -24,19 +33,21 @@ function aliasAdvice(
 ): string[] {
   const { host, username, mirrors } = entry;
   const mirrorUrls = [...registries.flatMap((other) => other.mirrors ?? []), mirror.images ?? ""];
-  // An entry with such a name is right if it only supplies the CA and the login of a mirror, which finds its entry by the name in its URL.
+  // A mirror gets its CA and its login from the entry for the host in its URL. An entry that only serves this purpose may have an alias.
   const isForMirror =
     mirrors === undefined && mirrorUrls.some((url) => registryEntryFor(url, registries) === entry);
   if (!isDockerHubAlias(host) || isForMirror) return [];
   const change = registries.some((other) => other.host === "docker.io")
     ? "merge this entry into that of docker.io"
     : `set ${path}.host to docker.io`;
+  // Passwords are stored by the registry's host, so the password must move to the new name too.
   const passwordFix = `; then run ${setSecretCommand("registryPasswords docker.io")} and \`${removePasswordCommand(host)}\``;
   return [
     `${path}.host is ${host}, but Docker Hub's images, such as nginx, belong to docker.io. They use neither the mirrors nor the login of this entry.\n  fix: ${change}${username === undefined ? "" : passwordFix}`,
   ];
 }
 
+/** Warns of an entry whose password is a cloud's short-lived token. The fix is a credential provider for the kubelets. */
 function expiryAdvice(entry: RegistrySpec, path: string): string[] {
   const expiry = shortLivedLoginReason(entry);
   if (expiry === undefined) return [];

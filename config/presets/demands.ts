@@ -1,5 +1,5 @@
-// The tests that the controls of the hardened profile (controls.ts) apply to a setting's value. They are imported as `must`, and so read
-// as `must.off` or `must.atLeast(1)`.
+// The tests that `profile: hardened` applies to a setting's value, such as an argument of the API server. controls.ts lists the profile's
+// requirements, the "controls", and imports this file as `must`. So the tests read as `must.off` or `must.atLeast(1)`.
 import { isTree, listAt, valueAt } from "../common/tree";
 import { loadYaml } from "../common/yaml";
 import { controlPlaneFilesPath, type ControlPlaneFiles } from "../sources/controlPlaneFiles";
@@ -11,12 +11,12 @@ export interface Demand {
   readonly text: string;
   /**
    * @param items the value, split at its commas. An argument that is given several times contributes all its values.
-   * @param files the user's files on the control plane nodes, as far as their texts are known.
+   * @param files the texts of the user's files on the control plane nodes, by file name, as far as the texts are known.
    */
   readonly isMetBy: (items: readonly string[], files: ControlPlaneFiles) => boolean;
 }
 
-/** A demand on a single value. If there are several, the last value counts. */
+/** A demand on a single value. If an argument is given several times, the last value counts. A missing value is the empty text. */
 function valueDemand(text: string, isMetBy: (value: string) => boolean): Demand {
   return { text, isMetBy: (items) => isMetBy(items.at(-1) ?? "") };
 }
@@ -29,7 +29,7 @@ export const off = valueDemand("be false", (value) => /^(0|f|false)$/i.test(valu
 export const given = valueDemand("not be empty", (value) => value !== "");
 /** No text at all. */
 export const absent = valueDemand("not be set", (value) => value === "");
-/** A duration that is not zero. */
+/** A duration that is not zero, and so has a digit other than 0. `0s` and `0h0m` fail. */
 export const notZero = valueDemand("not be 0", (value) => /[1-9]/.test(value));
 /** The loopback address, with or without a port, or an empty text. */
 export const loopback = valueDemand("be 127.0.0.1", (value) =>
@@ -46,7 +46,7 @@ export function atLeast(lowest: number): Demand {
   return valueDemand(`be at least ${lowest}`, (value) => Number(value) >= lowest);
 }
 
-/** A limit for old logs of at least this number, or 0, which keeps all logs. */
+/** A limit on how many old logs are kept, or for how long. It must be at least this number, or 0, which keeps all logs. */
 export function keeping(lowest: number): Demand {
   return valueDemand(`be at least ${lowest}`, (value) => value === "0" || Number(value) >= lowest);
 }
@@ -69,7 +69,10 @@ export const strongCiphers: Demand = {
     items.every((name) => /^TLS_(ECDHE_\w+_WITH_)?(AES_\d+_GCM|CHACHA20)_/.test(name)),
 };
 
-/** A demand on the file that an argument names. A file whose text is unknown or not YAML cannot be checked, and passes. */
+/**
+ * A demand on the file that an argument names. `isMetBy` gets the parsed YAML, in which `valueAt` and `listAt` look up paths with dots.
+ * A file that is not among the user's `files`, or is not YAML, cannot be checked, and passes.
+ */
 function fileDemand(text: string, isMetBy: (content: unknown) => boolean): Demand {
   return {
     text: `name a file that ${text}`,
@@ -126,7 +129,10 @@ export const restrictedPods = fileDemand(
     ),
 );
 
-/** An EncryptionConfiguration that encrypts Secrets. The first entry for Secrets decides, and its first provider writes. */
+/**
+ * An EncryptionConfiguration that encrypts Secrets. The API server writes them with the first provider of the first entry that covers
+ * Secrets. The provider `identity` does not encrypt.
+ */
 export const encryptedSecrets = fileDemand(
   "has a first provider for secrets other than identity",
   (content) => {

@@ -33,7 +33,7 @@ export interface ManifestFault {
   readonly message: string;
 }
 
-/** What a manifest has. */
+/** The result of parsing a manifest: its valid objects, and what is wrong with the rest. */
 export interface Manifest {
   /** The objects. A `List` is replaced by its items. */
   readonly objects: readonly ManifestObject[];
@@ -44,14 +44,17 @@ export interface Manifest {
 interface ParsedDocument extends Manifest {
   /** Whether the document has a value that kubectl and YAML 1.2 may read differently. */
   readonly isAmbiguous: boolean;
-  /** The size of the objects with their aliases written out. */
+  /** The size of the objects with their YAML aliases written out; 0 for a document that cannot have aliases. */
   readonly size: number;
 }
 
 /** Large CRDs take seconds to parse, and a run reads each of them many times. */
 const documentCache = new Map<string, ParsedDocument>();
 
-/** Reads a manifest in YAML or JSON as kubectl does, for which `0400` is 256 and `yes` is true. Hosts get the text, not these objects. */
+/**
+ * Reads a manifest in YAML or JSON as kubectl does: `0400` is 256, and `yes` is true. The objects only serve checks and plans. What a run
+ * applies is the manifest's text.
+ */
 export function readManifest(text: string): Manifest {
   const objects: ManifestObject[] = [];
   const faults: ManifestFault[] = [];
@@ -60,7 +63,7 @@ export function readManifest(text: string): Manifest {
   for (const document of documentsOf(text)) {
     const parsed = parseCached(document);
     size += parsed.size;
-    // The limit is for the whole text, which may have thousands of documents.
+    // Nested aliases can blow a small text up to a huge size. The limit is on the sum, because a text may have thousands of documents.
     if (exceedsAliasLimit(size, text.length)) {
       faults.push({ line: linesBefore + 1, message: new ExcessiveAliases().reason });
       return { objects: [], faults };
@@ -80,8 +83,9 @@ function lineBreaksIn(text: string): number {
 }
 
 /**
- * A manifest's objects in YAML 1.2, for which `0400` is 400 and `yes` is a text. Only the digest of a chart's revision needs this reading.
- * Clusters have recorded that digest, and with kubectl's reading it would change, which would run the chart's upgrade hooks.
+ * Reads a manifest's objects as YAML 1.2, in which `0400` is 400 and `yes` is a text. This is only needed for the digest that shows whether
+ * a chart has changed. Existing clusters have recorded that digest with this reading. With kubectl's reading the digest would change, and
+ * the chart's upgrade hooks would run.
  */
 export function valuesInYaml12(text: string): Tree[] {
   return documentsOf(text).flatMap((document) => {
@@ -100,6 +104,7 @@ function parseCached(document: string): ParsedDocument {
   let parsed = documentCache.get(document);
   if (parsed === undefined) {
     let isAmbiguous = false;
+    // `kubectlScalars` adds kubectl's booleans and numbers, and calls back for each value that YAML 1.2 may read differently.
     const schema = yaml12.extend({ implicit: kubectlScalars(() => (isAmbiguous = true)) });
     const manifest = readDocument(document, schema);
     const values = manifest.objects.map(({ value }) => value);
@@ -136,9 +141,9 @@ function readDocument(document: string, schema: Schema): Manifest {
     faults.push({ line: at, message: "has an unknown character; save the file as UTF-8" });
   } else {
     try {
-      // Like kubectl, this accepts a key that is there twice.
+      // With `json: true`, the parser accepts a key that is there twice, as kubectl does.
       const [value, ...furtherValues] = loadYamlDocuments(document, { schema, json: true });
-      // If files were joined without `---`, kubectl would read only one object, and the others would be pruned.
+      // If files were joined without `---`, kubectl would read only one object. A run would delete the others, as if they had been removed.
       const apiVersionLines = lines.filter((text) => text.startsWith("apiVersion:"));
       const hasSeveralObjects = furtherValues.length > 0 || apiVersionLines.length > 1;
       if (hasSeveralObjects) faults.push({ line, message: "separate objects by a line ---" });
@@ -161,8 +166,8 @@ export function hasSecretData(objects: readonly ManifestObject[]): boolean {
 export function withoutSecretData(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(withoutSecretData);
   if (!isTree(value)) return value;
-  // An object without metadata only refers to a Secret. A misspelled kind or key must not give the values away, so the kind is matched
-  // loosely, and all keys except the public ones are hidden.
+  // An object without metadata is only a reference to a Secret. A Secret with a typo must not show its values either. So the kind is
+  // matched loosely, and every key except `publicKeys` is hidden, and not only `data` and `stringData`.
   const isSecret = matches(value["kind"], /^secrets?$/i) && "metadata" in value;
   return mapValues(value, (inner, key) => {
     if (isSecret && !publicKeys.includes(key) && inner !== null) {
@@ -202,7 +207,7 @@ function objectOf(value: unknown, line: number): ManifestObject | string {
   return { line, kind, group, namespace, name, value };
 }
 
-/** The API server's error about a Secret is never shown, so the most frequent mistakes are reported here. */
+/** Finds the most frequent mistakes in a Secret. A run never shows the API server's error about a Secret, so they are reported here. */
 function secretFault({ data, stringData, sops }: Tree): string | undefined {
   const allMatch = (values: unknown, pattern: RegExp): boolean =>
     values === undefined ||

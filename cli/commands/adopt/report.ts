@@ -1,4 +1,5 @@
 // Prints the report of `kubeadm-ha adopt`: the cluster that it has found, and the findings, grouped by their kind.
+// A finding is something that the user has to know before the takeover.
 import { keyText } from "../../shared/setup/loginKeys";
 import { targetText } from "../../shared/setup/target";
 import { say } from "../../shared/terminal/print";
@@ -8,7 +9,7 @@ import type { FoundCluster, FoundHost } from "./foundCluster";
 import type { Logins } from "./logins";
 import { endpointIn, isStacked } from "./record";
 
-/** In the order of the report: what needs action is last, where the terminal still shows it. */
+/** The heading for each kind of finding, in the report's order. The kinds that need action come last, so that they stay on the screen. */
 const headings: Readonly<Record<Finding["kind"], string>> = {
   restart: "The first `pulumi up` restarts, one host at a time:",
   note: "Notes:",
@@ -16,7 +17,7 @@ const headings: Readonly<Record<Finding["kind"], string>> = {
   obstacle: "Obstacles:",
 };
 
-/** Shows the cluster and its hosts. */
+/** Prints the cluster and its hosts. @param logins how `adopt` logs in by SSH: the key, the bastion, and each host's user and address. */
 export function showCluster(
   { version, configuration }: FoundCluster,
   hosts: readonly FoundHost[],
@@ -51,10 +52,11 @@ export function showFindings(findings: readonly Finding[]): void {
   }
 }
 
-/** A finding as an entry of a list. */
+/** Formats a finding as an item of a list: `  - cp1, cp2: WHAT`, and below that `    fix: FIX`. */
 export function linesOf({ hosts, what, fix }: Finding): string[] {
   const where = hosts.length === 0 ? "" : `${hosts.join(", ")}: `;
   const text = `${where}${what}${fix === undefined ? "" : `\nfix: ${fix}`}`;
+  // `what` may quote an error message with an indented `fix:` line of its own. That line loses its indentation, so that all fixes align.
   return text
     .split("\n")
     .map((line, i) =>
@@ -62,7 +64,10 @@ export function linesOf({ hosts, what, fix }: Finding): string[] {
     );
 }
 
-/** Replaces control characters. Findings quote text from hosts, which could otherwise control the terminal, or end a comment in YAML. */
+/**
+ * Replaces control characters and line separators with spaces. Findings quote text from hosts, which could otherwise control the terminal.
+ * Where the lines become comments in YAML, a line break would also end the comment.
+ */
 function printable(line: string): string {
   return line.replace(/[\p{Cc}\p{Zl}\p{Zp}\ufeff\ufffe\uffff]/gu, " ");
 }

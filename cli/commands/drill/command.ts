@@ -56,8 +56,9 @@ async function run(fault: Fault, node: string | undefined, options: Options): Pr
   const { spec } = stack.settings;
   checkArguments(spec, fault, node, options);
   const seconds = faultSecondsOf(fault, spec);
+  // The second argument is the message that Ctrl-C prints.
   const hosts = new StackHosts(stack, `interrupted; a fault ends after ${seconds} s\n`);
-  // Only the fault `node` also watches applications. Its dry run only names the applications that have all their pods on one node.
+  // Only the fault `node` also watches applications. It first names those that have all their pods on one node, and a dry run ends there.
   const nodeDrill = fault === "node" ? new NodeDrill(spec, hosts, node) : undefined;
   for (const line of (await nodeDrill?.crowdedApplications()) ?? []) print(line);
   if (options.dryRun === true) return;
@@ -76,13 +77,14 @@ async function run(fault: Fault, node: string | undefined, options: Options): Pr
       waitForHealth(stack, hosts, Date.now() + limits.health * 1000),
     );
     const planned = planFault(fault, spec, statusBefore, node);
-    // If the user manages etcd, a member may run on a host that is disconnected. So etcd's quorum is checked before the fault, and the
-    // member's return after it.
+    // `PEERS` has the addresses from which the fault disconnects the host. If the user manages etcd, a member may run on that host. So
+    // `guardExistingEtcd` checks before the fault that etcd keeps its quorum, and after the fault that the member serves again.
     const isolates = planned.parameters.PEERS !== "";
     if (isolates) await guardExistingEtcd(spec, hosts, planned.host, "fault");
     await nodeDrill?.begin(planned);
-    // One client opens a new connection for each write. The others keep theirs, and there are as many of them as API servers: the load
-    // balancer spreads their connections, so the failing API server probably has one of these clients.
+    // The clients write to the API to measure the downtime. The last argument says whether a client keeps its connection between writes.
+    // There are as many such clients as API servers, and they only borrow the nodes' names. The load balancer spreads their connections,
+    // so one of them is probably connected to the API server that fails.
     clients.push(
       new Client(credentials, "new-connections", false),
       ...spec.controlPlanes.map(({ name }) => new Client(credentials, name, true)),

@@ -12,12 +12,17 @@ const upgradesAhead = 2;
 
 /** Nodes whose distribution's containerd cannot run a coming version of Kubernetes. */
 export interface DeadEnd {
-  /** The first such minor version, such as 38. */
+  /** The first minor version that the nodes cannot run, such as 38 for Kubernetes 1.38. */
   readonly minorVersion: number;
   readonly nodes: readonly SurveyedHost[];
 }
 
-/** Finds the first minor version, from `version` on, for which some nodes' distribution has too old a containerd; else `undefined`. */
+/**
+ * Finds the first minor version of Kubernetes for which the containerd of some nodes' distribution is too old; `undefined` if none is near.
+ *
+ * @param hosts the hosts, each with its role and with the facts that `init` has read from it.
+ * @param version the new cluster's version of Kubernetes, at which the search begins.
+ */
 export function containerdDeadEnd(
   hosts: readonly SurveyedHost[],
   version: string,
@@ -26,7 +31,7 @@ export function containerdDeadEnd(
     const minorVersion = minor(version) + ahead;
     const lowest = coerce(lowestContainerdFor(`1.${minorVersion}.0`));
     const nodes = hosts.filter(({ role, facts }) => {
-      // A distribution that our table lacks gives null, and does not count as too old.
+      // `packaged` is the version of the distribution's containerd. It is null for an unknown distribution, which is not counted as too old.
       const packaged = coerce(distributionsContainerd.get(facts.system));
       return isKubernetesNode(role) && packaged !== null && lowest !== null && lt(packaged, lowest);
     });
@@ -36,8 +41,10 @@ export function containerdDeadEnd(
 }
 
 /**
- * Whether `init` proposes Docker's package `containerd.io`. It does not if a mirror may lack that package, or if a node already has the
- * distribution's package, which excludes Docker's.
+ * Whether `init` proposes Docker's package `containerd.io`, to avoid a dead end. There are two exceptions: the user's apt mirror may lack
+ * that package, and a node that already has the distribution's package cannot install Docker's beside it.
+ *
+ * @param overrides the settings that the user has given to `init`.
  */
 export function proposesContainerdIo(
   hosts: readonly SurveyedHost[],

@@ -1,6 +1,9 @@
-// Alert rules that `kubeadm-ha monitoring` writes for Prometheus. `series(metric, ...matchers)` selects a metric of this cluster. The
-// hosts write the metrics `kubeadm_ha_*` into a text file for the node exporter, and `kubeadm-ha status --metrics` prints `problemMetric`.
-// The metric `up` is 1 while Prometheus can scrape a target, and otherwise 0. `ofHosts` selects the hosts' node exporters.
+// Alert rules that `kubeadm-ha monitoring` writes for Prometheus. The rules are built from these parts:
+// - `series(metric, ...matchers)` selects a metric of this cluster. The matcher `ofHosts` limits it to the hosts' node exporters.
+// - `host` is the template that Prometheus replaces with the host's name in a summary.
+// - The metric `up` is 1 while Prometheus can scrape a target, and otherwise 0.
+// - The hosts write the metrics `kubeadm_ha_*` into a text file, which their node exporter serves.
+// - `kubeadm-ha status --metrics` prints `problemMetric`, which is 1 for each kind of problem that the command has found.
 import { haproxyBackend } from "../../../components/render/loadBalancer/haproxy";
 import { portEntriesOf } from "../../../config/facts/forwardedPorts";
 import { hasGuards } from "../../../config/facts/guards";
@@ -23,6 +26,7 @@ export function hostRules(spec: NamedSpec): Rules {
   const textFileTime = series("node_textfile_mtime_seconds", ofHosts);
   const hostsWithTextFile = namePattern([...etcdHostsOf(spec), ...spec.controlPlanes]);
   const textFileIsOld = `time() - ${textFileTime} > 3600`;
+  // The host's exporter answers, but reports no text file.
   const textFileIsMissing = `${series("up", ofHosts, `host=~"${hostsWithTextFile}"`)} == 1 unless on (host) ${textFileTime}`;
   const foundByStatus = (problem: string): string =>
     `${series(problemMetric, `problem="${problem}"`)} == 1`;
@@ -58,14 +62,15 @@ export function hostRules(spec: NamedSpec): Rules {
     }),
     ...(spec.ingress?.enabled && { IngressErrors: ingressErrors(series) }),
     KubeletRestarting: {
-      // systemd only counts the restarts after a service has ended by itself.
+      // systemd only counts automatic restarts, after a service has exited by itself. So the restarts of a run do not fire this alert.
       expr: `increase(${series("node_systemd_service_restart_total", 'name=~"(kubelet|containerd).service"', ofHosts)}[5m]) > 3`,
       for: "1m",
       severity: "critical",
       summary: `{{ $labels.name }} on ${host} starts again and again`,
     },
     PodsUnreachable: {
-      // Each control plane node tries the other nodes every two minutes. `max` ignores a control plane node that is cut off itself.
+      // Each control plane node tries to reach the other nodes every two minutes. With `max`, one success is enough, so a control plane
+      // node that is cut off itself does not make the other nodes look unreachable.
       expr: `max by (node) (${series("kubeadm_ha_pods_reachable")}) == 0`,
       for: "6m",
       severity: "critical",
@@ -161,8 +166,8 @@ export function hostRules(spec: NamedSpec): Rules {
       summary: `${host} does not update its metrics about certificates and backups`,
     },
     MaintenanceDue: {
-      // The label `what` is updates, restarts or reboot. `max_over_time` bridges the gap that a reboot or a failed reading leaves, which
-      // would otherwise begin the three days again.
+      // The label `what` says what is waiting: updates, restarts or reboot. A reboot or a failed reading leaves a gap in the metric.
+      // `max_over_time` bridges such a gap, so that the three days of `for` do not begin again.
       expr: `max without (what) (max_over_time(${series("kubeadm_ha_waiting_for_maintenance")}[15m])) > 0`,
       for: "3d",
       severity: "warning",
@@ -195,14 +200,15 @@ function virtualIpRules(spec: NamedSpec, virtualIp: string): Rules {
 /** A guard is our service on a host that keeps requests away from a server that hangs: it "takes the server out". */
 function guardRules(series: SeriesOf): Rules {
   const takenOut = (reasons: string): string => series("kubeadm_ha_server_taken_out", reasons);
-  // A host writes its metrics every two minutes, so it may still name a server that has come back.
+  // A host only writes its metrics every two minutes, so it may still list a server as taken out that has come back. Therefore a server
+  // counts as down if it was down at any time in the last three minutes.
   const wasZero = (health: string): string => `min_over_time(${health}[3m]) == 0`;
   const scraped = series("up", `job=~"${jobs.host}|${jobs.apiServer}|${jobs.etcd}"`);
   const downHosts = `${wasZero(scraped)} or ${wasZero(series("etcd_server_has_leader"))}`;
   // `label_replace` copies the label `host` to `server`, by which the guards name a server.
   const downServers = `label_replace(${downHosts}, "server", "$1", "host", "(.*)")`;
   const outForLackOfEtcd = takenOut('reason="no-etcd"');
-  // "held" means that a command holds the server out on purpose.
+  // The reason "held" is no fault: kubeadm-ha has told the guard to keep the server out for a while.
   const outForFault = takenOut('reason!="held"');
   // Prometheus expands these templates, which turn the label `reason` into words.
   const reasons = Object.entries(takenOutReasons).map(
@@ -210,7 +216,8 @@ function guardRules(series: SeriesOf): Rules {
   );
   return {
     ServerTakenOut: {
-      // A server that is down has an alert of its own. But that alert would not say that an API server lacks etcd.
+      // Servers that are down are left out, because they have alerts of their own. An API server that has lost etcd (`no-etcd`) is always
+      // reported, because those alerts would not name that cause.
       expr: `${outForLackOfEtcd} or (${outForFault} unless on (server) ${downServers})`,
       for: "5m",
       severity: "warning",
@@ -226,11 +233,11 @@ function guardRules(series: SeriesOf): Rules {
 }
 
 function serverDown(series: SeriesOf): Rule {
-  // HAProxy has a second entry for each server, which it does not check.
+  // HAProxy lists each API server twice. The second entry, NAME_unchecked, is a backup without health checks, and is ignored here.
   const isServer = [`proxy="${haproxyBackend}"`, 'server!~".*_unchecked"'];
   const up = series("haproxy_server_status", ...isServer, 'state="UP"');
   return {
-    // One load balancer sees the server down, and another sees it up. So the server is ready, and the fault is on the way.
+    // One load balancer sees the server down, and another sees it up. So the server is ready, and the path from the first one is broken.
     expr: `${up} == 0 and on (server) ${up} == 1`,
     for: "5m",
     severity: "warning",

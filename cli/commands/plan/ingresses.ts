@@ -1,5 +1,5 @@
-// Traefik can serve the Ingresses that were written for ingress-nginx, but treats some annotations differently. Before that change,
-// `kubeadm-ha plan --live` checks the cluster's Ingresses of the class `nginx` for such differences.
+// Traefik can serve the Ingresses that were written for ingress-nginx, but treats some annotations differently. Before a run lets Traefik
+// serve them, `kubeadm-ha plan --live` checks the cluster's Ingresses of the class `nginx` for such differences.
 import type { LiveQuestions } from "../../../components/plan/questions";
 import { printableLine } from "../../../components/text/printable";
 import type { AnnotationRule } from "../../../config/addons/ingressRules";
@@ -10,8 +10,11 @@ import type { Ingress, Metadata } from "./ingressObject";
 import { shadowedPaths } from "./shadowedPaths";
 
 /**
- * What the plan knows of Traefik's settings: the control plane node to ask (`host`), the rules for annotations that must not be used
- * (`refused`), whether Traefik serves Ingresses without a class (`isDefault`), and whether it has trusted proxies (`isBehindProxies`).
+ * What the Pulumi program has written into the plan for this check:
+ * - `host`: the control plane node that reads the Ingresses.
+ * - `refused`: the rules that describe forbidden annotations.
+ * - `isDefault`: whether Traefik serves the Ingresses without a class.
+ * - `isBehindProxies`: whether the stack file has `ingress.trustedProxies`.
  */
 type Question = NonNullable<LiveQuestions["ingresses"]>;
 
@@ -21,7 +24,7 @@ export interface IngressFinding {
   readonly ingress: string;
   /** The whole name of the annotation; `null` if the cause is a path, a backend or the class. */
   readonly annotation: string | null;
-  /** `blocks`: the run would stop, because a protection would be lost. */
+  /** `blocks`: the run would stop, because the Ingress would lose a protection. `differs`: the run goes on, but the behavior changes. */
   readonly effect: "blocks" | "differs";
   readonly why: string;
 }
@@ -31,6 +34,7 @@ export async function askAboutIngresses(
   hosts: Pick<StackHosts, "run">,
   question: Question,
 ): Promise<IngressFinding[]> {
+  // The step `read-object` prints the API's answer for this path.
   const list = async <T>(API_PATH: string): Promise<T[]> =>
     (JSON.parse(await hosts.run(question.host, "read-object", { API_PATH })) as { items: T[] })
       .items;
@@ -73,6 +77,7 @@ export function findingsOf(
   });
   return [
     ...served.flatMap((ingress) => findingsOfIngress(ingress, question, externalServices)),
+    // A path is shadowed if Traefik may rank it below a shorter path (`by`), which then gets its requests.
     ...shadowedPaths(served).map(({ ingress, path, by }) =>
       differenceFinding(
         ingress,
@@ -126,7 +131,10 @@ function findingsOfIngress(
   return findings.map((finding) => ({ ingress: nameOf(metadata), ...finding }));
 }
 
-/** Whether a rule refuses this annotation. The cluster's admission policy must come to the same result. */
+/**
+ * Whether a rule refuses the annotation `key` with this value. The cluster's admission policy applies the same rules, and must come to the
+ * same result. A rule's `key`, `value` and `unless` are regular expressions, and `exempt` lists namespaces.
+ */
 function refuses(rule: AnnotationRule, ingress: Ingress, key: string, value: string): boolean {
   const { defaultBackend, rules = [] } = ingress.spec;
   const passthroughValue =
@@ -146,7 +154,7 @@ function refuses(rule: AnnotationRule, ingress: Ingress, key: string, value: str
   );
 }
 
-/** The rules are written for RE2, which has `(?i)` for ignoring case, and `\A` and `\z` for the ends of a text. */
+/** Translates a rule's pattern from RE2's syntax to JavaScript's, which lacks `(?i)` for ignoring case, and `\A` and `\z` for the ends. */
 function regExpOf(pattern: string): RegExp {
   const source = pattern.replace("(?i)", "").replaceAll("\\A", "^").replaceAll("\\z", "$");
   return new RegExp(source, pattern.startsWith("(?i)") ? "i" : "");

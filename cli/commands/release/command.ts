@@ -34,10 +34,12 @@ async function run(options: StackOptions & YesOption): Promise<void> {
   const hosts = new StackHosts(stack);
   const release = new Release(spec, hostsToRelease(stack.settings, state), hosts, print);
   const checkHostsAndState = async (): Promise<void> => {
+    // Pulumi's state lists pending operations while a `pulumi up` is running, and after one was killed.
     refuseRunUnderWay(await stack.exportState());
     await withProgress("checking the hosts", release.check());
   };
 
+  // Plain kubeadm could finish neither a rotation of the keys nor a move of the endpoint.
   refuseHalfDoneChange(state);
   print(releasePlan(spec));
   if (options.yes !== true) {
@@ -46,12 +48,13 @@ async function run(options: StackOptions & YesOption): Promise<void> {
     await confirm({ cluster: spec, question: "Release this cluster?", withoutTerminal: "refuse" });
   }
   await hosts.lock("kubeadm-ha release");
-  // The checks run again under the lock, because the user's answer may have taken long.
+  // The checks always run under the lock. If they have run above, things may have changed while the user was thinking.
   await checkHostsAndState();
-  // A listener for "exit" prints the reminder after an error, and also after a signal, which ends the process at once.
+  // If the release ends early, the user is told to run it again. A listener for "exit" does that, because a signal would skip a `catch`.
   const remind = (): void => note(unfinished);
   process.once("exit", remind);
   await withProgress("releasing the cluster", release.run());
   process.off("exit", remind);
+  // The release leaves Pulumi's state alone, so the user is told how to give up the stack.
   write(`\n${stackAdvice(spec, stack.name, state.component)}`);
 }

@@ -9,14 +9,15 @@ import { namesOf, type NodePart } from "./cluster";
 
 /** Workers whose kubelets have the same older version for the same reason. */
 export interface Behind {
-  /** The pool that holds the workers at this version; `null` if the stack file asks for another version. */
+  /** The pool of workers whose setting `kubeletVersion` holds them at this version; `null` if they are only waiting for their upgrade. */
   readonly pool: string | null;
   readonly kubeletVersion: string;
   readonly hosts: readonly string[];
 }
 
-/** Groups the workers that are behind, going by the versions that the Nodes report. */
+/** Groups the workers that are behind the newest control plane node. @param nodes the cluster's Nodes, each with its kubelet's version. */
 export function behindOf(spec: Spec, nodes: readonly NodePart[]): Behind[] {
+  // `valid` turns v1.36.4 into 1.36.4, and gives null for a text that is no version.
   const versions = new Map(nodes.map(({ name, version }) => [name, valid(version)]));
   const newest = spec.controlPlanes
     .flatMap(({ name }) => versions.get(name) ?? [])
@@ -29,6 +30,7 @@ export function behindOf(spec: Spec, nodes: readonly NodePart[]): Behind[] {
     const holdingPool = pool?.kubeletVersion === kubeletVersion ? pool.name : null;
     return [{ name: worker.name, pool: holdingPool, kubeletVersion }];
   });
+  // This gives pairs of a key and its workers. A group is never empty: the test of `first` below is only for the compiler.
   const groups = groupByNonEmptyKey(
     workers,
     ({ kubeletVersion, pool }) => `${kubeletVersion} ${pool ?? ""}`,

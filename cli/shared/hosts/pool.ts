@@ -24,7 +24,10 @@ export class Pool {
   }
 }
 
-/** Runs `work` for each host in a pool, and returns the results in the order of the hosts. After an error, no further host starts. */
+/**
+ * Runs `work` for each host in a pool, and returns the results in the order of the hosts. The first error rejects the result at once. Work
+ * that has begun goes on, but no further host starts.
+ */
 export function inPool<T, R>(
   hosts: readonly T[],
   work: (host: T) => Promise<R>,
@@ -43,11 +46,16 @@ export function inPool<T, R>(
   return Promise.all(hosts.map((host) => pool.run(() => workUnlessStopped(host))));
 }
 
-/** Works like {@link inPool}, but continues after a Failure. @throws Failure with the messages of all hosts that have failed. */
+/**
+ * Works like {@link inPool}, but continues after a Failure, which is an expected error with a message for the user.
+ *
+ * @throws Failure with the messages of all hosts that have failed.
+ */
 export async function forAllHosts<T, R>(
   hosts: readonly T[],
   work: (host: T) => Promise<R>,
 ): Promise<R[]> {
+  // `asFailure` makes a Failure the host's result, and throws any other error again.
   const results = await inPool(hosts, (host) => work(host).catch(asFailure));
   const failures = results.filter((result) => result instanceof Failure);
   if (failures.length === 0) return results as R[];

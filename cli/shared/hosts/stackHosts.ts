@@ -1,4 +1,5 @@
 // How the commands of `kubeadm-ha` reach the hosts of an existing stack. They run steps: the shell scripts that components/steps declares.
+// `Values<S>` are the parameters of the step S. `stepCall` turns a step and its values into a shell command and its standard input.
 import type { Writable } from "node:stream";
 
 import type { ClusterLock } from "../../../components/lock/clusterLock";
@@ -42,6 +43,7 @@ export interface StepStream {
 
 /** Runs steps on a stack's hosts by SSH, with the stack's private key and the host keys that the stack knows. */
 export class StackHosts {
+  /** Keeps ssh's temporary files, which are known_hosts and perhaps a copy of the key, and builds ssh's arguments for a host. */
   private readonly access: StackAccess;
   private clusterLock: ClusterLock | undefined;
 
@@ -58,8 +60,8 @@ export class StackHosts {
     this.access = new StackAccess(stack.settings, stack.sshPrivateKey);
     process.once("exit", () => this.access.remove());
     for (const signal of endingSignals) {
-      // `process.exit` runs the exit listeners, and 130 is the usual exit code after Ctrl-C. This listener is not removed: a second signal
-      // during `runAtExit` would otherwise kill the process before it has deleted ssh's temporary files.
+      // Unlike a death by signal, `process.exit` runs the exit listeners. 130 is the usual exit code after Ctrl-C. The listener is added
+      // with `on`, not `once`. Otherwise a second signal during `runAtExit` would kill the process before ssh's files are deleted.
       process.on(signal, () => {
         process.stderr.write(advice);
         process.exit(130);
@@ -92,6 +94,7 @@ export class StackHosts {
     values: Values<S>,
     timeLimit?: AbortSignal,
   ): Promise<string> {
+    // A step's definition says whether the step disturbs its host. `confirm` throws if this process no longer holds the lock.
     if (steps[step].disturbs) await this.clusterLock?.confirm();
     return this.call(host, { step, ...stepCall(this.account(host), step, values) }, timeLimit);
   }
@@ -139,9 +142,13 @@ export class StackHosts {
     return this.call(host, recorded);
   }
 
-  /** Runs a step and shows its output as it comes. The step's input stays open until this process ends. @returns the exit code. */
+  /**
+   * Runs a step that only reads, and shows its output as it comes. The step's input stays open until this process ends.
+   *
+   * @returns the exit code.
+   */
   watch<S extends InspectionStep>(host: string, step: S, values: Values<S>): Promise<number> {
-    // The user reads this output as it is, so it gets no line that marks the step's beginning.
+    // Other calls first print a line by which `ownOutput` finds the step's beginning. Here the user would see that line, so it is left out.
     const { command, input } = stepCall(this.account(host), step, values, { isMarked: false });
     return attachSsh([...this.access.arguments(host), command], input);
   }

@@ -36,7 +36,7 @@ export interface Stack {
   readonly settings: StackSettings;
   /** The SSH private key, if it is a secret of the stack. */
   readonly sshPrivateKey: string | undefined;
-  /** The registries' passwords in the stack file. A program that passes them as an argument has none here. */
+  /** The registries' passwords in the stack file. Passwords that the user's program passes as an argument are not included. */
   readonly registryPasswords: RegistryPasswords;
   /** The text of the stack file. If a program passes the settings as arguments, the file does not have them. */
   readonly file: string;
@@ -63,6 +63,8 @@ export async function readStack(
   options: StackOptions,
   chosen: Promise<ChosenStack> = chooseStack(options),
 ): Promise<Stack> {
+  // `cluster` is the option `--cluster`, which chooses among several clusters of a stack. `selected` has Pulumi's options that choose the
+  // stack, such as `--stack prod`, and `text` is the unparsed stack file.
   const { cluster } = options;
   const { name, selected, stackFile, text } = await chosen;
 
@@ -78,10 +80,10 @@ export async function readStack(
     throw new Failure(`the stack ${name} has no cluster`, "run `pulumi up`");
   };
   const credentials = async (): Promise<Credentials> => {
-    // The component ClusterPki, which has the cluster's keys, has the credentials as its outputs.
+    // The credentials are outputs of ClusterPki, the Pulumi component with the cluster's keys.
     const pkiOutputs: Credentials = outputsOf(await state(), "kubeadm-ha:index:ClusterPki", "pki");
     if (pkiOutputs.kubeconfig !== undefined) return pkiOutputs;
-    // If a program passes the settings as arguments, the stack's outputs may belong to another cluster, so they are no fallback.
+    // The fallback below reads the stack's outputs. In the user's own program those may belong to another cluster, so it is skipped there.
     const hasSettingsAsArguments = recordIn(settingsOutputsIn(await state()))?.args !== undefined;
     if (hasSettingsAsArguments) return pkiOutputs;
     // Earlier releases have the credentials only in the stack's outputs.
@@ -93,7 +95,7 @@ export async function readStack(
     name,
     ...(await settingsOf(stackFile, stateIfAny, cluster)),
     registryPasswords: parseRegistryPasswords(stackFile.registryPasswords),
-    // A backup needs a file to keep.
+    // A backup includes the stack file, so a stack without one gets a file without settings.
     file: text === "" ? "config: {}\n" : text,
     exportState: () => runPulumi(["stack", "export", ...selected]),
     state,
@@ -126,8 +128,10 @@ async function settingsOf(
 ): Promise<Pick<Stack, "settings" | "sshPrivateKey">> {
   const fromFile = settingsOrProblemsOf(file);
   const isValid = !(fromFile instanceof InvalidStackFile);
-  // The state is needed if the file is invalid, because the settings may then be arguments. It also has the host keys that were trusted on
-  // first use (`pins`), and it tells which cluster `--cluster` means.
+  // Reading the state is slow, so it is only done in three cases:
+  // - The file is invalid. The settings may then be a program's arguments, which the state records.
+  // - The hosts' SSH keys are trusted on first use. The state has those keys (`pins`).
+  // - `--cluster` is given. Only the state knows which cluster has that name.
   const needsState = !isValid || fromFile.spec.ssh.trustOnFirstUse || cluster !== undefined;
   const storedOutputsOf = settingsOutputsIn(needsState ? await state() : undefined);
   const record = recordIn(storedOutputsOf);
@@ -157,7 +161,7 @@ function stackFileFailure(file: StackFile, invalid: InvalidStackFile): Failure {
   return new Failure((existsSync(file.fileName) ? invalid.message : missing) + hint);
 }
 
-/** Returns a function that looks up the outputs of the cluster's `Settings` components, `settings` and `trusted-keys`. */
+/** Returns a lookup for the outputs of the cluster's two `Settings` components: `settings`, and `trusted-keys` with the pinned host keys. */
 function settingsOutputsIn(state: ClusterState | undefined): (kind: RecordKind) => SettingsOutputs {
   return (kind) => outputsOf(state, settingsType, kind);
 }
@@ -172,7 +176,7 @@ function settingsOrProblemsOf(file: StackFile): StackSettings | InvalidStackFile
   }
 }
 
-/** Returns the outputs of the resource COMPONENT-SUFFIX of this type; no outputs if the state lacks it. */
+/** Returns the outputs of one resource of the cluster, or `{}` if the state lacks it. The suffix `pki` means a name such as `cluster-pki`. */
 function outputsOf(
   state: ClusterState | undefined,
   type: string,

@@ -8,7 +8,7 @@ interface Question<T> {
   readonly message: string;
   /** How to answer the question on the command line. */
   readonly flag: string;
-  /** What `--yes` answers. */
+  /** The suggested answer, which `--yes` accepts without asking. */
   readonly proposal?: T;
 }
 
@@ -61,7 +61,7 @@ export class Questions {
     );
   }
 
-  /** Asks for yes or no. @param preselected what Enter answers. */
+  /** Asks for yes or no. An unanswered question counts as no. @param preselected what Enter answers, whereas `--yes` takes the proposal. */
   async confirm(question: Question<boolean>, preselected: boolean): Promise<boolean> {
     const { message } = question;
     const answer = await this.ask(question, (prompts) =>
@@ -77,7 +77,7 @@ export class Questions {
     throw new Failure(`there is no terminal in which to ask; nothing was written\n${lines}`);
   }
 
-  /** Whether somebody can and wants to decide on a proposal. */
+  /** Whether a question with a proposal is really asked: there is a terminal, and `--yes` is not given. */
   get isInteractive(): boolean {
     return this.hasTerminal && !this.acceptsProposals;
   }
@@ -99,7 +99,7 @@ export class Questions {
   }
 }
 
-/** Loads the library only when a question is asked: it is an ES module, which an older Node.js cannot load here. */
+/** Loads the library only when a question is asked. It is an ES module, which Node.js before 22.12 cannot load from our CommonJS code. */
 async function loadPrompts(): Promise<typeof clack> {
   try {
     return await import("@clack/prompts");

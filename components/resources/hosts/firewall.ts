@@ -1,7 +1,7 @@
-// The steps of the setting `firewall` (docs/develop/design.md#the-firewall). Each host's firewall admits the other hosts by address. When
-// the setting goes, the step `prepare` removes the rules.
+// The steps of the setting `firewall` (docs/develop/design.md#the-firewall). Each host's firewall admits the other hosts by address. If
+// the user removes the setting, the step `prepare` removes the rules.
 //
-// One script, `configure-firewall`, runs as three Commands. The state knows each Command by the name on the left:
+// One script, `configure-firewall`, runs as three Commands, which are Pulumi's resources for steps. Their names in the state are:
 //
 //   <host>-firewall        early in a run, loads the rules and admits new hosts
 //   <host>-admit-hosts     does the same on a host that this run removes
@@ -27,7 +27,7 @@ export function configureFirewall(
   if (!hasFirewall(args.config.spec)) return undefined;
   return runStep(machine, "configure-firewall", {
     parameters: firewallParameters(args, args.config),
-    // This also records the host's address in the state, where `awaitingAdmission` reads it in the next run.
+    // The step runs again when this value changes. The value is also stored in the state, where the next run's `awaitingAdmission` reads it.
     runsAgainFor: { ADDRESS: machine.address },
     parent: machine,
     dependsOn,
@@ -42,7 +42,8 @@ export function admitOnRemovedHosts(
 ): remote.Command[] {
   const HOSTS = hostsOf(config.spec).flatMap(addressesOf).toSorted().join(" ");
   return removedHostsOf(state, config).flatMap((host) => {
-    // A removed host keeps the rules that it got last. Without such rules, it has no firewall.
+    // `applied` returns the parameters with which a Command has last succeeded. A removed host keeps the rules that it got then. If it
+    // never got any, it has no firewall.
     const RULES = state.applied(`${host.name}-firewall`)?.RULES;
     if (RULES === undefined) return [];
     // The stack file no longer has the host's SSH login, so `siteOfRemoved` takes the login of `<host>-firewall` from the state.
@@ -68,8 +69,9 @@ export function dismissFormerHosts(
     return runStep(machine, "configure-firewall", {
       resource: "dismiss-hosts",
       parameters: { ...firewallParameters(args, args.config), DISMISS: "yes" },
-      // A failed run may have admitted a host that the user has since taken out of the stack file again. The parameters are then the same
-      // as before that run. So the step also runs again for the cluster's number in `repeats`, which grows after such a revert.
+      // Suppose that a run admits a new host and fails, and the user takes that host out of the stack file again. The parameters are then
+      // the same as before, so Pulumi would skip this step, and the host would stay admitted. `repeats[clusterPart]` is a counter that
+      // grows after such a revert, and so makes the step run.
       runsAgainFor: { CLUSTER_REPEATED: args.config.repeats?.[clusterPart]?.toString() },
       parent: machine,
       dependsOn,
@@ -80,7 +82,7 @@ export function dismissFormerHosts(
   return inBatches(withFirewall, dismiss, (command) => command);
 }
 
-/** Returns the machines that are new or have a new address, if the other hosts have a firewall that must admit them first. */
+/** Returns the machines that the other hosts' firewalls have yet to admit: the new machines, and those with a new address. */
 export function awaitingAdmission(machines: readonly Machine[], state: StackState): Set<Machine> {
   const admittedAddressOf = (name: string): string | undefined =>
     state.applied(`${name}-firewall`)?.ADDRESS;

@@ -1,7 +1,8 @@
-# Deletes the objects that have left an owner's manifests, after the apply. An OWNER is `addons`, `pod-network` or `metrics-server`. The
-# cluster's record lists each owner's objects, and an annotation marks the objects that the owner has created (manifests.sh).
-# An object whose deletion would lose data only goes if the user has named it in `addonsMayDelete`, which arrives as MAY_DELETE, with one
-# name a line. The functions pass objects around in three forms:
+# Deletes ("prunes") the objects that have left the manifests, after the manifests were applied. Manifests belong to an OWNER: `addons`,
+# `pod-network` or `metrics-server`. The cluster's record lists each owner's objects, and an annotation marks the objects that the owner
+# has created (manifests.sh). An object whose deletion would lose data is only deleted if the user has named it in `addonsMayDelete`, which
+# arrives as MAY_DELETE, with one title a line. `pick`, `among` and `except` filter entries by their columns; their first argument,
+# `object`, names the layout of the columns. The functions pass objects around in three forms:
 # - An ENTRY is a line of the record, such as `Deployment apps shop web`: kind, API group, namespace and name, with `-` for none.
 # - A TITLE is how messages and MAY_DELETE name an object, such as `PersistentVolumeClaim/shop/data`.
 # - FOUND is a line of find_object, which describes the object as the cluster has it.
@@ -15,29 +16,33 @@ DATA_KINDS='PersistentVolumeClaim PersistentVolume CustomResourceDefinition Name
 # Its controller may delete anything with it, so it also goes only if MAY_DELETE names it.
 BUILT_IN_GROUPS='admissionregistration apiextensions apiregistration authentication authorization certificates coordination discovery events'
 BUILT_IN_GROUPS+=' flowcontrol.apiserver internal.apiserver networking node rbac.authorization resource scheduling storage storagemigration'
-# The one exception is the class of the setting `ingress`, with which Traefik deletes nothing.
+# The one custom resource that needs no permission is the GatewayClass of the setting `ingress`, because Traefik deletes nothing with it.
 TRAEFIK_CLASS=GatewayClass.gateway.networking.k8s.io/traefik
-# An object stays if this annotation is `keep`.
+# An object is "retained", and not deleted, if this annotation, its resource policy, is `keep`.
 KEEP_POLICY=helm.sh/resource-policy
 # The deletions may wait this long for finalizers: once for all objects with data, and once for all other objects.
 PRUNE_SECONDS=120
-# The owners of owners are only followed this far, because they may form a circle.
+# Chains of Kubernetes' ownerReferences, which have nothing to do with OWNER, are only followed this far, because they may form a circle.
 OWNER_LEVELS=5
 
-# prune_objects OWNER OBJECTS [PATTERN]: prunes the entries of the record that are not among these objects, or only those of them that match
-# the pattern. The last entry goes first, so that a custom resource goes while its controller still runs. The order is:
+# prune_objects OWNER OBJECTS [PATTERN]: prunes the entries of the record that are not among OBJECTS, the objects of the present manifests.
+# PATTERN limits that to the matching entries. The record is pruned from its end, so that a custom resource is deleted while its controller
+# still runs. The order is:
 # 1. the pre-delete hooks of all charts that leave, whatever the pattern is, because the hooks may need any of their chart's objects;
 # 2. the ordinary objects;
 # 3. the post-delete hooks, which are stored in the Secret that records a chart's release, and need that Secret and its Namespace;
 # 4. those Secrets (`records`), and the objects with data.
 prune_objects() {
   local recorded leaving records entry rest
-  # The functions below share these variables. The first four have entries: those that the manifests still have, those that leave the
-  # record, and those that stay for their resource policy or for their data.
+  # The functions below share the variables in capitals. These four lists have entries:
+  # - WANTED: the objects that the manifests still have.
+  # - DONE: the entries that are dealt with, and leave the record.
+  # - RETAINED: the objects that stay for their resource policy.
+  # - STAYING: the objects that stay because MAY_DELETE does not permit the loss of their data.
   local OWNER=$1 WANTED DONE='' RETAINED='' STAYING=''
-  # These two have the output of data_with_owners and of going_with_contents.
+  # DEPENDENTS has the output of data_with_owners, and GOING that of going_with_contents.
   local DEPENDENTS GOING
-  # These three have the titles for the warnings at the end.
+  # The warnings at the end name the objects in STAYING, the titles that MAY_DELETE lacks, and the objects without an owner.
   local KEPT_TITLES='' UNPERMITTED_TITLES='' UNOWNED_TITLES=''
   WANTED=$(object_lines "$2")
   recorded=$(recorded_objects "$OWNER")
@@ -56,7 +61,7 @@ prune_objects() {
   warn_of_kept
 }
 
-# prune_each < ENTRIES: prunes the objects in this order, with one time limit for all of them.
+# prune_each < ENTRIES: prunes the objects in this order. They share one time limit, which delete_object counts from PRUNE_BEGIN.
 prune_each() {
   local entry PRUNE_BEGIN=$SECONDS
   while read -r entry; do prune_object "$entry" </dev/null; done
@@ -67,8 +72,9 @@ without_lines() {
   grep -vxFf <(printf '%s\n' "$1") || true
 }
 
-# data_with_owners: prints a line for each object with data: its title, and the UIDs of the objects with which Kubernetes deletes it.
-# These are its ownerReferences, and theirs. A pod's own volume is not meant to last, so the pod's owners do not count.
+# data_with_owners: prints a line `TITLE UID...` for each object of DATA_KINDS in the cluster. Deleting any object with one of these UIDs
+# makes Kubernetes delete the data too. The UIDs come from the object's ownerReferences, then from those of its owners, and so on. A pod's
+# ephemeral volume is not meant to last, so the search ends at a pod.
 data_with_owners() {
   local data level owners='' depth
   data=$(kube get "${DATA_KINDS// /,}" -A -o json | jq -c '.items[] | {kind, metadata}') || return 1
@@ -88,7 +94,8 @@ data_with_owners() {
 }
 
 # going_with_contents ENTRIES: prints `Namespace/NAME` for each Namespace among the entries that will be deleted, and `KIND.GROUP` for each
-# such CRD. MAY_DELETE need not name their contents, which go first, while their controllers still run.
+# such CRD. The permission for a Namespace covers the objects in it, and that for a CRD covers its custom resources. Those contents are
+# still deleted first, one by one, while their controllers run.
 going_with_contents() {
   local entry found owner kind group namespace name retained
   while read -r entry; do
@@ -96,7 +103,7 @@ going_with_contents() {
     grep -qxF -- "$kind/$name" <<<"${MAY_DELETE:-}" || continue
     found=$(find_object "$entry" </dev/null) || exit
     read -r _ owner _ _ kind group namespace name <<<"$found"
-    # It is not deleted if it is not ours, is still wanted, or contains an object that is wanted or that its resource policy keeps.
+    # The Namespace or CRD stays if it is not this owner's, is still wanted, or contains a wanted or a retained object.
     if [[ $owner != "$OWNER" ]] || is_wanted "$kind" "$group" "$namespace" "$name" || holds "$WANTED" "$kind" "$name"; then continue; fi
     # `retained` takes a request for each entry, so it is computed only once, and only if it is needed.
     [[ -v retained ]] || retained=$(retained_among "$1" </dev/null) || exit
@@ -105,7 +112,7 @@ going_with_contents() {
   done < <(among object kind 'Namespace CustomResourceDefinition' <<<"$1")
 }
 
-# retained_among ENTRIES: prints the entries whose object its resource policy keeps, as the cluster spells them.
+# retained_among ENTRIES: prints the entries of the retained objects. Each is taken from the end of FOUND, and so has the API's spelling.
 retained_among() {
   local entry found
   while read -r entry; do
@@ -131,6 +138,7 @@ titles_of() {
   done
 }
 
+# is_custom_group GROUP: succeeds if the API group has a dot, and is not one of BUILT_IN_GROUPS.
 is_custom_group() {
   [[ $1 == *.* && ($1 != *.k8s.io || " $BUILT_IN_GROUPS " != *" ${1%.k8s.io} "*) ]]
 }
@@ -152,8 +160,9 @@ needs_permission() {
   [[ " $DATA_KINDS " == *" $type "* || ($type == *.* && $1 != "$TRAEFIK_CLASS") ]] && ! grep -qxF "$type" <<<"$GOING"
 }
 
-# prune_object ENTRY: deletes the object if it may go, and adds the entry to DONE unless it stays in the record for a later run. The object
-# that the API returns decides, and not the entry, because kubectl also finds an object by a kind that is misspelled.
+# prune_object ENTRY: deletes the object if that is allowed. A branch that returns early leaves the entry in the record, for a later run.
+# All other branches add the entry to DONE. The tests look at the object that the API returns, and not at the entry, because kubectl also
+# finds an object whose kind the entry spells differently.
 prune_object() {
   local found uid owner waits kind group namespace name title unpermitted
   found=$(find_object "$1") || exit
@@ -190,7 +199,7 @@ prune_object() {
   DONE+=$1$'\n'
 }
 
-# on_object get|delete ENTRY OPTIONS...: runs kubectl on the object, without an API version: the manifest's may no longer be served.
+# on_object get|delete ENTRY OPTIONS...: runs kubectl on the object. It names no API version, because the manifest's may be gone by now.
 on_object() {
   local kind group namespace name
   read -r kind group namespace name <<<"$2"
@@ -198,9 +207,11 @@ on_object() {
   kube -n "$namespace" "$1" --ignore-not-found "${@:3}" -- "$kind.${group/#-/v1.}" "$name"
 }
 
-# find_object ENTRY: prints `UID OWNER WAITS KEEPS ENTRY`, or nothing if the object or its kind does not exist. OWNER is `-` unless the
-# annotation is a plain word. WAITS is true if the deletion takes time, and KEEPS if the resource policy is `keep`.
-# kubectl's error goes to the file $ANSWER. An unknown kind or an impossible name counts as missing, and any other error ends the step.
+# find_object ENTRY: prints `UID OWNER WAITS KEEPS ENTRY`, or nothing if the object or its kind does not exist.
+# - OWNER is the value of our annotation, or `-` if that is missing or is no plain word.
+# - WAITS is true if the deletion will take time, and KEEPS if the resource policy is `keep`.
+# OBJECT_FUNCTIONS (manifests.sh) defines jq's `owner` and `installed_entry`. kubectl's error goes to the file $ANSWER. An unknown kind or
+# an impossible name counts as missing, and any other error ends the step.
 find_object() {
   on_object get "$1" -o json 2>"$ANSWER" | jq -r "$OBJECT_FUNCTIONS"'
     (owner // "" | capture("^(?<word>[a-z-]+)$").word // "-") as $owner
@@ -211,14 +222,14 @@ find_object() {
     die "cannot read the object $1: $(tail -n 1 "$ANSWER")" "$RUN_AGAIN when the API serves it"
 }
 
-# is_wanted KIND GROUP NAMESPACE NAME: succeeds if a manifest still has the object. For a cluster-wide object any namespace there matches.
+# is_wanted KIND GROUP NAMESPACE NAME: succeeds if a manifest still has the object. For a cluster-wide object, the namespace is ignored.
 is_wanted() {
   local conditions=(kind="$1" group="$2" name="$4")
   [[ $3 == - ]] || conditions+=(namespace="$3")
   [[ -n $(pick object line "${conditions[@]}" <<<"$WANTED") ]]
 }
 
-# holds ENTRIES KIND NAME: succeeds for a Namespace or a CRD whose deletion would take one of these objects.
+# holds ENTRIES KIND NAME: succeeds if KIND and NAME are a Namespace or a CRD whose deletion would also delete one of the entries.
 holds() {
   local held
   held=$(held_by "$@") || exit
@@ -256,6 +267,7 @@ is_deleted() {
   found=$(on_object get "$1" -o name) && [[ -z $found ]]
 }
 
+# warn_of_kept: warns of the objects that have left the manifests, but still exist. `addonsMayDelete` only applies to the owner `addons`.
 warn_of_kept() {
   local how="use kubectl"
   [[ $OWNER != addons ]] || how="set addonsMayDelete: [$(awk 'NF && !seen[$0]++' <<<"$UNPERMITTED_TITLES" | paste -sd , | sed 's/,/, /g')]"

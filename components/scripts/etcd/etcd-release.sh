@@ -1,16 +1,19 @@
 # Downloads a release of etcd to a host of an external etcd, verifies its checksum, and installs it in /opt/etcd/vVERSION.
+# The step prepare-etcd gives ETCD_VERSION, the base URL ETCD_SOURCE, and the archives' checksums SHA256_AMD64 and SHA256_ARM64.
 # Uses lib/commands.sh (run_logged, run_or_die), lib/lib.sh (die, note).
 
 RELEASES=/opt/etcd
 
 # install_release: installs ETCD_VERSION from ETCD_SOURCE beside the other releases, unless it is there.
 install_release() {
+  # A download works in a directory .new.*, which a killed step may have left.
   rm -rf "$RELEASES"/.new.*
-  # A release's directory is renamed last: if it exists, it is complete.
+  # The release's directory only gets its name when it is complete.
   [[ -d $RELEASES/v$ETCD_VERSION ]] || download_release
 }
 
-# release_works DIRECTORY: fails if a binary there is corrupt. The exit code is not enough, because an empty file runs as a script.
+# release_works DIRECTORY: succeeds if etcd and etcdctl there print their versions. The exit code would not show a corrupt binary that is
+# empty, because the shell runs an empty file as a script, which succeeds.
 release_works() {
   [[ -n $("$1/etcd" --version) && -n $("$1/etcdctl" version) ]] 2>>"$LOG"
 }
@@ -40,7 +43,8 @@ download_release() {
   unpack "$work" "$name" "$url"
 }
 
-# unpack DIRECTORY NAME URL: installs the three programs of the archive in that directory. NAME is the archive's top directory.
+# unpack DIRECTORY NAME URL: installs etcd, etcdctl and etcdutl from DIRECTORY/archive as the release ETCD_VERSION. NAME is the archive's
+# top directory. URL is only used in a message.
 unpack() {
   local programs=$1/programs version
   mkdir -m 0755 "$programs"
@@ -50,6 +54,7 @@ unpack() {
   [[ $version == "$ETCD_VERSION" ]] ||
     die "the archive's etcd does not run here, or is ${version:-none} and not $ETCD_VERSION" \
       "check $3; nothing was installed"
+  # The programs reach the disk before the rename, so that a loss of power cannot leave a release with incomplete files.
   sync -d "$programs"/*
   rm -rf "$RELEASES/v$ETCD_VERSION"
   mv -T "$programs" "$RELEASES/v$ETCD_VERSION"

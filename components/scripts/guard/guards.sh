@@ -1,17 +1,23 @@
 # Installs and removes this host's guards, and reads their state. A guard is a small service that keeps a client's connections away from
-# sick servers (guard.sh). The guard `etcd` runs beside an API server that has an external etcd. The guard `api` runs beside nginx and some
-# HAProxy, and the guard `nodes` (node-guard.sh) on a load balancer that forwards ports.
+# sick servers (guard.sh). There are three guards:
+# - `etcd` watches the members of an external etcd, for the API server on this host.
+# - `api` watches the API servers, for a load balancer whose own health checks are missing (nginx) or too slow (HAProxy, in some setups).
+# - `nodes` watches the nodes behind a load balancer's forwarded ports (node-guard.sh).
+# LIBRARY is the directory of kubeadm-ha's programs, and UNITS that of systemd's units.
 # Uses lib/baseline.sh (service_to_baseline), lib/commands.sh (attempt, run_logged, unmask), lib/files.sh (write_file).
 # Uses lib/reload.sh (need_reload, reload_if_needed, write_unit).
 
 GUARDS=(etcd api nodes)
-# While this file has the line `NAME SECONDS`, and the host's uptime is below those seconds, the guard `etcd` keeps that member out.
+# Other scripts write `NAME SECONDS` into this file. The guard `etcd` then blocks the member NAME until the host's uptime reaches SECONDS.
 GUARD_HOLD=/run/kubeadm-ha/held-etcd-member
 
-# install_guard GUARD PROGRAM: installs and starts the service. A running guard is only restarted if its program or its unit has changed.
+# install_guard GUARD PROGRAM: installs and starts the service. PROGRAM is the text of its script. A running guard is only restarted if its
+# program or its unit has changed.
 install_guard() {
   local service=kubeadm-ha-guard-$1
   unmask "$service.service"
+  # If a text changes, need_reload leaves a reminder, which makes reload_if_needed restart the service below. write_file fails if the text
+  # is unchanged, which is no error.
   write_file "$LIBRARY/guard-$1" 0755 need_reload "$service" <<<"${2%$'\n'}" || true
   write_unit "$UNITS/$service.service" "$service" < <(guard_unit "$1")
   systemctl is-enabled -q "$service" || run_logged systemctl enable "$service"
@@ -20,8 +26,8 @@ install_guard() {
   service_to_baseline "$service"
 }
 
-# guard_unit GUARD: prints the unit. The guard has its own user, so that its health checks pass the rule that resets the client's
-# connections.
+# guard_unit GUARD: prints the unit. A guard's nftables rule resets the connections to a sick server, but must let the guard's own health
+# checks pass. So the guard runs as a user of its own (DynamicUser). ExecStopPost first creates the table, so that deleting it cannot fail.
 guard_unit() {
   cat <<UNIT
 # Written by kubeadm-ha.
@@ -53,7 +59,8 @@ remove_guard() {
   attempt systemctl daemon-reload
 }
 
-# taken_out: prints `GUARD SERVER REASON` for each server that a guard blocks now. It reads the kernel's rules, which cannot be out of date.
+# taken_out: prints `GUARD SERVER REASON` for each server that a guard blocks now. It reads the guard's nftables set `out`, which cannot be
+# out of date. Each element of the set has the comment `SERVER REASON`.
 taken_out() {
   local guard
   for guard in "${GUARDS[@]}"; do

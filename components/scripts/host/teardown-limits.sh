@@ -1,26 +1,29 @@
-# Gives each part of a teardown or of a reset a time limit, and collects what had to stay on the host.
+# Gives each part of a teardown or of a reset a time limit, because a part may hang, for example at a dead mount. What a part could not
+# remove in time is a "leftover". The leftovers are collected, and reported at the end.
 # Uses lib/lib.sh (as_number, die, note).
 
 # This list describes each thing that could not be removed.
 LEFTOVERS=()
-# The step has waited this many seconds for the parts that it gave up.
+# The seconds that this step has spent, in total, on parts that timed out.
 LOST_SECONDS=0
 # This file has the leftovers that a teardown has already reported since the last boot.
 REPORTED_LEFTOVERS=/run/kubeadm-ha/leftovers
 
-# within SECONDS WHAT COMMAND...: runs a part of the work. If it fails, the step ends. If it takes too long, it is killed, WHAT becomes a
-# leftover, TIMED_OUT is `yes`, and the step continues. WHAT is empty if a later part does the same work, or looks at the result.
-# A limit on a whole part, and not on single programs, also covers the shell's own tests of files, which hang at a dead mount too.
+# within SECONDS WHAT COMMAND...: runs the command as one part of the work, and sets TIMED_OUT to `yes` or `no`.
+# - If the part fails, the step ends.
+# - If the part takes too long, it is killed, and the step continues. WHAT, such as "the guard of etcd", becomes a leftover. Callers leave
+#   WHAT empty if a later part repeats the work, or checks its result.
+# The limit is on a whole part, and not on single programs, because even the shell's own `[[ -e PATH ]]` hangs at a dead mount.
 #
-# `timeout` would wait for a process in uninterruptible sleep. So the part runs in a subshell that nobody waits for, and that holds neither
-# the host's lock (descriptor 9) nor the SSH connection's output. Only two of its variables come back: LEFTOVERS, and FOLDERS, the
-# directories to remove at the end (teardown-folders.sh). Parts cannot be nested.
+# `timeout` is no use here: it would wait for a process in uninterruptible sleep. So the part runs in a subshell that nobody waits for.
+# The subshell may outlive the step, so it must hold neither the host's lock (descriptor 9) nor the SSH connection's output. Only two
+# variables come back from it: LEFTOVERS, and FOLDERS, the directories to remove at the end (teardown-folders.sh). Parts cannot be nested.
 # Do not call this function in a condition or before `||`, which would switch `set -e` off in the part.
 within() {
   local limit pipe part output status=0
   limit=$(shortened_limit "$1" | as_number)
-  # The part prints its output, a NUL, its two arrays as assignments, and another NUL. So `read` succeeds if the part has succeeded, ends
-  # with 1 if the part has failed, and with more than 128 after the time limit.
+  # A part that succeeds prints its output, a NUL, assignments for the two arrays, and another NUL. The first `read` waits for the first
+  # NUL. So its exit code is 0 if the part has succeeded, 1 if the part has ended without a NUL, and above 128 after the time limit.
   exec {pipe}< <(
     exec </dev/null 2>&1 9>&-
     "${@:3}"
@@ -36,7 +39,7 @@ within() {
       eval "$output"
       ;;
     1)
-      # A part that has called `die` has its message in the output.
+      # The part has failed. If it has called `die`, the output has its message. `${*:3:3}` is the command's first three words.
       [[ -n $output ]] || die "\`${*:3:3}\` has ended without a message"
       printf %s "$output" >&2
       exit 1
@@ -53,8 +56,9 @@ within() {
   exec {pipe}<&-
 }
 
-# shortened_limit SECONDS: prints a part's time limit. One fault blocks several parts, so the parts with a limit of up to 60 s share one
-# minute of waiting, but each gets at least 10 s. After 45 lost seconds, 60 becomes 15. A longer limit is for slow work, and stays.
+# shortened_limit SECONDS: prints a part's actual time limit. One fault often blocks several parts, whose waits would add up. So a limit of
+# up to 60 s is cut to what LOST_SECONDS leaves of one minute, but not below 10 s. For example, after 45 lost seconds 60 becomes 15.
+# A limit above 60 s is meant for slow work, and is never cut.
 shortened_limit() {
   local limit left=$((60 - LOST_SECONDS))
   limit=$(as_number "$1")
@@ -77,9 +81,9 @@ unreported_leftovers() {
   for leftover in "${LEFTOVERS[@]}"; do grep -qsxF -- "$leftover" "$REPORTED_LEFTOVERS" || printf '%s\n' "$leftover"; done
 }
 
-# report_leftovers: ends the teardown if it has new leftovers, because Pulumi only keeps the output of a deletion that fails. A warning
-# would not do: a terminal erases the plugin's status lines at the end, and `pulumi destroy` runs no hooks. The teardown does not fail twice
-# for the same leftovers, so a host that cannot be rebooted does not stay in the stack forever.
+# report_leftovers: makes the teardown fail if it has new leftovers. A warning would not reach the user: Pulumi only keeps the output of a
+# deletion that fails. It erases the status lines of a successful one, and `pulumi destroy` runs no hooks that could print the warning.
+# The teardown does not fail twice for the same leftovers. So a host that cannot be rebooted does not stay in the stack forever.
 report_leftovers() {
   local new
   new=$(unreported_leftovers)

@@ -1,4 +1,5 @@
 # Installs and removes the systemd timers that run steps without Pulumi, such as the backups and the renewal of certificates.
+# STATE is the directory of kubeadm-ha's data on this host, and SCRIPTS that of the installed scripts. `$SCRIPTS/run STEP` runs a step.
 # Uses lib/baseline.sh (service_to_baseline), lib/commands.sh (run_logged), lib/files.sh (write_file, write_if_changed).
 # Uses lib/lib.sh (as_number, note), lib/wait.sh (wait_until).
 
@@ -6,8 +7,11 @@ UNITS=/etc/systemd/system
 # This directory has the parameters of each scheduled step, as shell assignments.
 SCHEDULED=$STATE/scheduled
 
-# schedule STEP CALENDAR PARAMETERS [TYPE [TIMER-SETTING]]: installs a timer for the step. A run that the host has missed follows at its
-# next boot. A step that runs for long needs the service type `exec`, because a boot is not complete until each `oneshot` has ended.
+# schedule STEP CALENDAR PARAMETERS [TYPE [TIMER-SETTING]]: installs a timer for the step. If the host is off when the timer is due, the
+# step runs at the next boot.
+# - CALENDAR is the value for systemd's OnCalendar. PARAMETERS are the shell assignments that the step gets on its standard input.
+# - TYPE is the service's type. A long step needs `exec`, because a boot is not complete until each `oneshot` has ended.
+# - TIMER-SETTING is a further line for the section [Timer].
 schedule() {
   local name=kubeadm-ha-$1
   write_if_changed "$SCHEDULED/$1" 0600 "$3"
@@ -38,7 +42,7 @@ $5}
 [Install]
 WantedBy=timers.target
 EOF
-  # This reloads systemd before it starts the timer.
+  # `systemctl enable` also reloads systemd, so no daemon-reload is needed.
   run_logged systemctl enable --now "$name.timer"
   service_to_baseline "$name.timer"
 }
@@ -55,9 +59,9 @@ unschedule() {
   systemctl daemon-reload >>"$LOG" 2>&1 || true
 }
 
-# await_synchronized_clock: lets a step that systemd has started at a boot wait for NTP, until the host has been up for five minutes. Then
-# the step goes on, because a host that reaches no time server needs backups and certificates too. time-sync.target cannot do that: by
-# default it does not wait for NTP, and with systemd-time-wait-sync it waits without a limit.
+# await_synchronized_clock: makes a step that systemd has started at a boot wait for NTP. The wait ends at the latest when the host has been
+# up for five minutes, because a host that reaches no time server needs backups and certificates too. A dependency on time-sync.target
+# would not do: by default that target does not wait for NTP, and with systemd-time-wait-sync it waits without a limit.
 await_synchronized_clock() {
   local seconds uptime
   read -r seconds _ </proc/uptime

@@ -1,5 +1,11 @@
 # Brings this node's kubelet and containerd to the version and the settings of the stack file, and runs the node's smoke test. If the test
 # fails, the node gets its previous settings and programs back. The updates of workers and of control plane nodes both call update_node.
+#
+# - Before a change, the node's files are copied to the directory FORMER_NODE_FILES. It only exists while a change is half done.
+# - The step `prepare` has already downloaded new packages, and has put a new configuration of containerd into WANTED_CONTAINERD_TOML.
+# - changes_containerd is only about the package: it succeeds while the node has yet to switch to CONTAINERD_PACKAGE.
+# - A check that fails leaves its reason in FAULT. `fault TEXT` sets that variable, and fails.
+# - `DRAFT=''` before a command keeps the file that the command writes out of this step's baseline (lib/baseline.sh).
 # Uses endpoint/servers.sh (server_in, set_server).
 # Uses host/containerd-package.sh (changes_containerd, end_containerd_change, resume_containerd_change, use_containerd).
 # Uses host/containerd-service.sh (limit_open_files), host/containerd.sh (has_cri, has_loaded_containers, restart_containerd).
@@ -14,7 +20,8 @@
 # Uses node/restart-kubelet.sh (change_kubelet, restart_kubelet), turns/drain.sh (drain_this_node, is_drained).
 # Uses turns/served-ports.sh (close_served_ports, open_served_ports), turns/turn-record.sh (patch_turn, return_this_node).
 
-# The CPU and memory managers remember what they have given to containers, and refuse to start with other settings.
+# In these checkpoints, the kubelet's CPU and memory managers remember what they have given to containers. The kubelet refuses to start if
+# its settings no longer fit them, and then logs an error that matches CHECKPOINT_ERROR.
 CHECKPOINTS=(/var/lib/kubelet/{cpu,memory}_manager_state)
 CHECKPOINT_ERROR='state from checkpoint|(cpu|memory) manager error|policy state file'
 
@@ -27,12 +34,13 @@ start_node() {
 # uncordon_unless_half_changed: uncordons the node after a step has failed in its turn (turns/turn.sh), because Pulumi then starts no step
 # that would end the turn. A node whose change is only half done stays cordoned.
 uncordon_unless_half_changed() {
-  # The load balancers' health checks show whether such a node still serves.
+  # The forwarded ports open in any case, because the load balancers' health checks notice if the node does not serve them.
   open_served_ports
-  # The copies of the previous files only exist while a change is half done.
+  # FORMER_MANIFESTS is the counterpart of FORMER_NODE_FILES for static pods. RETURNED_FILTER records the node as back in service.
   if [[ ! -d $FORMER_NODE_FILES && ! -d ${FORMER_MANIFESTS:-} ]]; then patch_turn "$HOST_NAME" "$RETURNED_FILTER"; fi
 }
 
+# update_node: drains the node if necessary, applies the change, and returns the node to service.
 update_node() {
   local version
   version=$(kubelet_version)
@@ -41,9 +49,11 @@ update_node() {
   # Kubernetes requires that a node is drained before it gets another minor version.
   if changes_containerd || [[ ${version%.*} != "${KUBERNETES_VERSION%.*}" ]]; then
     drain_this_node
+    # The load balancers' forwarded ports are closed here too, so that new connections go to other nodes.
     close_served_ports
   fi
-  # FORMER_KUBELET_UNIT exists if a failed upgrade has left the previous kubelet running.
+  # The kubelet is also installed if a failed upgrade has left the previous kubelet running (FORMER_KUBELET_UNIT), or if somebody has
+  # installed other versions of the packages by hand (has_other_packages).
   if [[ $version != "$KUBERNETES_VERSION" || -f $FORMER_KUBELET_UNIT ]] || has_other_packages; then begin_upgrade "$version"; fi
   write_node_settings
   # Nothing restarts unless a program or a file has changed, in this run or in an interrupted one.
@@ -60,7 +70,7 @@ update_node() {
   kubelet_to_baseline
 }
 
-# begin_upgrade PRESENT-VERSION: installs the wanted kubelet, which may also be older, and keeps the present one. Nothing restarts yet.
+# begin_upgrade PRESENT-VERSION: keeps a copy of the present kubelet, and installs the wanted one, which may be older. Nothing restarts yet.
 begin_upgrade() {
   UPGRADE=yes
   if later_minor "$1" "$KUBERNETES_VERSION"; then
@@ -83,19 +93,20 @@ write_node_settings() {
   write_kubelet_arguments
   # limit_open_files succeeds if it has changed containerd's drop-in.
   if limit_open_files || [[ $INTERRUPTED == yes ]]; then run_logged systemctl daemon-reload; fi
-  # This file belongs to the baseline of the preparation (lib/baseline.sh), and not to the update's.
+  # containerd's configuration belongs to the baseline of the step `prepare`, and so stays out of this step's baseline.
   [[ ! -f $WANTED_CONTAINERD_TOML ]] || DRAFT='' write_if_changed "$CONTAINERD_TOML" 0644 "$(<"$WANTED_CONTAINERD_TOML")"
   announce_cri_socket
   if [[ $UPGRADE == yes ]]; then
-    # Our own steps do the work of the skipped phases. kubeadm's preflight would create a Job, and newer releases have a phase that replaces
-    # CoreDNS.
+    # The phase `preflight` is skipped because it would create a Job, and `control-plane` because our own steps do its work. The phase
+    # `addon`, which would replace CoreDNS, is skipped too, but only newer releases of kubeadm have it.
     if [[ $(kubeadm upgrade node --help) == *$'\naddon '* ]]; then skipped+=,addon; fi
-    # kubeadm points a control plane node's kubelet at its own API server, which a kubelet of another version may restart. With
-    # `failover: fast`, which sets CLIENT_ENVIRONMENT, the kubelet therefore gets its previous server back.
+    # kubeadm points a control plane node's kubelet at the API server on the same node. But a kubelet of another version may restart that
+    # API server. So with `failover: fast`, which sets CLIENT_ENVIRONMENT, the kubelet's server is saved here and put back afterwards.
     [[ -z $CLIENT_ENVIRONMENT ]] || server=$(server_in "$KUBELET_CONF")
     run_logged kubeadm upgrade node --skip-phases="$skipped" "${patches[@]}"
     [[ -z $CLIENT_ENVIRONMENT ]] || DRAFT='' set_server "$KUBELET_CONF" "$server"
     remove_old_kubelet_flag
+    # systemd is to start the package's kubelet from now on, and not the copy of the previous one.
     run_installed_kubelet
   else
     run_logged kubeadm upgrade node phase kubelet-config "${patches[@]}"
@@ -163,8 +174,9 @@ restart_services() {
     wait_until 30 containerd has_cri || fault "containerd does not serve the kubelet: $(containerd_error)" || return 1
     wait_until 120 "containerd to load its containers" has_loaded_containers || true
   fi
-  # With `failover: fast`, the node must not look dead during the restart. The kubelet may still renew its Lease at the default pace, while
-  # the controller managers already have the short timers.
+  # With `failover: fast`, the controller managers soon take a silent node for dead. This kubelet may still renew its Lease at the slow
+  # default pace. So the Lease is renewed here, to last through the restart.
   [[ -z $CLIENT_ENVIRONMENT ]] || renew_own_lease
+  # The argument says for how many seconds the new kubelet must stay up.
   restart_kubelet "$TEST_POD_SECONDS"
 }

@@ -25,16 +25,18 @@ import { patchProblems } from "./patches";
 import { podAddressProblems } from "./podNetwork";
 import type { Settings } from "./rule";
 
+/** `Settings<…>` picks the named sections of the stack file. The section `hosts` lists all entries, each with its path in the file. */
 type SharedSettings = Settings<"kubernetes" | "containerd" | "etcd" | "network">;
 
 const componentRules = [decidedSettingProblems, kubernetesFragmentProblems, argumentNameProblems];
 const kubeletAndContainerdRules = [...componentRules, podAddressProblems, containerdProblems];
 const controlPlaneRules = [...componentRules, anonymousAccessProblems, localEtcdProblems];
 
-/** Checks the own settings of each node that is in no pool. */
+/** Checks the own settings of each node that is in no pool. A pool is a group of workers with common settings. */
 export function ownSettingProblems(settings: SharedSettings & Settings<"hosts">): Problem[] {
   return settings.hosts.flatMap(({ path, host }) => {
     if (poolNameOf(host) !== undefined) return [];
+    // As an `Entry`, a host of any role has the optional keys of the own settings.
     const entry: Entry = host;
     return [
       ...kubeletAndContainerdProblems(settings, path, entry),
@@ -49,7 +51,7 @@ export function poolSettingProblems(
   settings: SharedSettings & Settings<"hosts" | "pools">,
 ): Problem[] {
   const ofPools = poolEntriesOf(settings).flatMap(({ path, pool }) => {
-    // The base already has the pool's kubelet version, because kubeletVersions.ts reports what that version alone breaks.
+    // What the pool's kubelet version alone breaks is reported by kubeletVersions.ts. With that version in the base, it is not repeated.
     const base = specWithOverrides(settings, { kubeletVersion: pool.kubeletVersion });
     return kubeletAndContainerdProblems(base, path, pool);
   });
@@ -71,6 +73,7 @@ function kubeletAndContainerdProblems(
     entry.kubelet ?? entry.kubeletArguments ?? entry.containerdSettings,
   );
   if (!hasSuchSettings) return [];
+  // `controlPlaneProblems` checks the key `cluster`, so it is left out here.
   const entryWithoutCluster = { ...entry, cluster: {} };
   return newProblems(
     kubeletAndContainerdRules,
@@ -86,7 +89,8 @@ function controlPlaneProblems(
   entryPath: string,
   ownCluster: Tree,
 ): Problem[] {
-  // The entry's `cluster` replaces the shared one here. After a merge, a path such as `extraArgs[2]` would have the wrong index.
+  // The entry's `cluster` replaces the shared one here, and is not merged with it. After a merge, a problem's path, such as
+  // `extraArgs[2]`, would have another index than in the entry.
   const withOwnCluster = { ...shared, kubernetes: { ...shared.kubernetes, cluster: ownCluster } };
   const refusedPaths = pathsNotAllowedPerNode(ownCluster, "").map(
     (path) => `${entryPath}.cluster.${path}`,
@@ -102,6 +106,7 @@ function controlPlaneProblems(
         "the other API servers could not read what this one writes; set it in kubernetes.cluster instead",
     });
   }
+  // A key that is refused as a whole gets no further messages about its contents.
   const isInRefusedKey = ({ path }: Problem): boolean =>
     refusedPaths.some((refusedPath) => path.startsWith(refusedPath));
   const ruleProblems = newProblems(controlPlaneRules, shared, withOwnCluster, entryPath);
@@ -110,12 +115,17 @@ function controlPlaneProblems(
 
 function setsEncryption({ kubernetes }: SharedSettings): boolean {
   const { apiServer } = readKubernetes(kubernetes).settings.cluster;
+  // Kubernetes' programs also accept underscores in the names of their flags.
   return argumentsOf(apiServer).some(
     ([name]) => String(name).replaceAll("_", "-") === "encryption-provider-config",
   );
 }
 
-/** Lists the paths in a node's `cluster` that are not among the allowed `ownClusterPaths`, such as `apiServer.extraArgs`. */
+/**
+ * Lists the paths in a node's `cluster` that one node may not set. `ownClusterPaths` has the allowed paths, such as `apiServer.extraArgs`.
+ *
+ * @param parent the path of `tree`, with a dot at its end; empty at the top.
+ */
 function pathsNotAllowedPerNode(tree: Tree, parent: string): string[] {
   return Object.entries(tree).flatMap(([key, value]) => {
     const path = parent + key;
@@ -142,7 +152,8 @@ function newProblems(
     .filter((problem) => !baseProblems.some((known) => isDeepStrictEqual(known, problem)))
     .map(({ path: sharedPath, message }) => ({
       path: pathInEntry(entryPath, sharedPath) ?? sharedPath,
-      // The message for an unknown key advises to "add its path" to `allowUnknownKeys`. That list only takes the shared path.
+      // The message about an unknown key says "add its path" to `allowUnknownKeys`. That list takes the path in the shared settings, and
+      // not the path in the entry, so the message now spells it out. A function keeps `replace` from interpreting a `$` in the path.
       message: message.replace("add its path", () => `add ${sharedPath}`),
     }));
 }

@@ -12,7 +12,7 @@ export interface Edit {
   readonly value: unknown;
 }
 
-/** The lists of a Pod that Kubernetes merges item by item, with the field that identifies an item. */
+/** The lists of a Pod that Kubernetes merges item by item. Each list's name maps to the field that identifies an item. */
 const mergeKeys = new Map([
   ...["containers", "initContainers", "volumes", "env"].map((list) => [list, "name"] as const),
   ["volumeMounts", "mountPath"],
@@ -46,7 +46,7 @@ export function keyed(value: unknown, name = ""): unknown {
   );
 }
 
-/** The reverse of `keyed`. An item that is `null` becomes the directive `$patch: delete`. */
+/** The reverse of `keyed`. An item that is `null` becomes the directive `$patch: delete`, which removes that item from the Pod's list. */
 function unkeyed(value: unknown, name = ""): unknown {
   if (Array.isArray(value)) return value.map((item) => unkeyed(item));
   if (!isTree(value)) return value;
@@ -84,16 +84,16 @@ function amountOf(quantity: unknown): number {
   return Number(number) * base ** exponent;
 }
 
-/** The strategic merge patch of a component's Pod that makes these edits. */
+/** Returns the strategic merge patch that makes these edits. @param component the static pod's main container, such as `kube-apiserver`. */
 export function patchOf(component: string, edits: readonly Edit[]): Tree {
-  // A patch's containers come first in its result, and kubeadm and kubectl expect the component to be the first container.
-  // So a patch with containers begins with an edit that changes nothing, and only names the component's container.
+  // The containers that a patch names come first in the patched Pod. But kubeadm and kubectl expect the component to be the first one.
+  // So if any edit is below `spec.containers`, the patch begins with an edit that changes nothing, and only names the component.
   const hasContainers = edits.some(({ path }) => path[1] === "containers");
   const first = { path: ["spec", "containers", component, "name"], value: component };
   return unkeyed(treeOf(hasContainers ? [first, ...edits] : edits)) as Tree;
 }
 
-/** Nests the edits by their paths into one object, in which `null` stands for a removal. */
+/** Nests the edits into one object: the path ["a", "b"] with the value 1 gives `{ a: { b: 1 } }`. A removal becomes `null`. */
 function treeOf(edits: readonly Edit[]): unknown {
   // The recursion has used up an edit's path, so its value belongs here.
   const whole = edits.find(({ path }) => path.length === 0);

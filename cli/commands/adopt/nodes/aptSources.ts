@@ -1,4 +1,5 @@
 // Reads the nodes' apt sources for `kubeadm-ha adopt`, to find out where upgrades and new nodes will get the packages of Kubernetes.
+// An `Inventory` is what `adopt` has read from one node: its files, and named sections of command output, which `part(name)` returns.
 import { isDeepStrictEqual } from "node:util";
 
 import { mirror } from "../../../../config/schema/mirror";
@@ -18,8 +19,9 @@ interface AptSource {
 }
 
 /**
- * Sets `mirror.apt` if all nodes have the same single source, and it provides Kubernetes. That setting replaces all sources, so it fits no
- * other case. Otherwise, each node without Kubernetes' upstream repository gets a note.
+ * Returns the setting `mirror.apt` for the new stack file, if all nodes have the same single source, and that source provides Kubernetes.
+ * The setting replaces all of a node's sources, so it fits no other case. Otherwise, the report gets a note about each node that lacks
+ * Kubernetes' upstream repository.
  */
 export function describeAptSources(nodes: readonly Inventory[]): Description {
   const withoutUpstream = nodes.filter((node) => !usesUpstream(node));
@@ -36,13 +38,16 @@ export function describeAptSources(nodes: readonly Inventory[]): Description {
   return { settings: {}, findings };
 }
 
-/** Whether a node gets Kubernetes from upstream, by apt's sources or by those that `kubeadm-ha convert` has used. */
+/** Whether a node has Kubernetes' upstream repository, in apt's sources or in kubeadm-ha's private list of sources (`ownSourcesFile`). */
 function usesUpstream(node: Inventory): boolean {
   const sources = [...sourcesOf(node), ...entriesIn(node.files.get(ownSourcesFile) ?? "")];
   return sources.some(({ url }) => url.includes("//pkgs.k8s.io/"));
 }
 
-/** Returns the setting `mirror.apt` with the key's text, if the node has exactly one source, and that source has kubeadm and a key. */
+/**
+ * Returns the fields of `mirror.apt`, and as `key` the text of the signing key. Returns `undefined` unless the node has exactly one source,
+ * that source offers kubeadm and has a key, and the stack file's schema (`mirror`) accepts the fields.
+ */
 function onlySourceOf(node: Inventory): { readonly key: string } | undefined {
   const [source, ...others] = sourcesOf(node);
   if (source === undefined || others.length > 0) return undefined;
@@ -63,7 +68,7 @@ function onlySourceOf(node: Inventory): { readonly key: string } | undefined {
 /** The source's signing key in ASCII armor. A binary key is wrapped without a checksum, which RFC 9580 allows. */
 function keyOf(node: Inventory, signedBy: string): string | undefined {
   const begin = "-----BEGIN PGP PUBLIC KEY BLOCK-----";
-  // A key that stands in the source itself is indented, and has a dot for each empty line.
+  // A *.sources file can have the key itself in `Signed-By`. The key's lines are then indented, and a dot stands for an empty line.
   if (signedBy.startsWith(begin)) return `${signedBy.replace(/^[ \t]+\.?/gm, "")}\n`;
   // Otherwise `signedBy` is a path, and this section has a line `PATH BASE64` for each key file.
   const line = linesOf(node.part("apt-keys")).find((candidate) =>

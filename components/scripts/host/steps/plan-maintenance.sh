@@ -1,15 +1,20 @@
 # shellcheck disable=SC2034 # shared scripts use what seems unused here
-# Reports as JSON what `kubeadm-ha maintenance` has to do on this host, and what an interrupted call has left here.
-# - REBOOT is `needed`, `always`, or `ask`. With `ask`, the host remembers that `--reboot always` has to reboot it.
-# - PACKAGES=yes counts all updates of the operating system, and the packages whose installation was interrupted. PACKAGES=held only counts
-#   the updates that automatic updates hold back.
-# - ROUND is a digest of the names of all hosts in this call. A reboot that a call for other hosts has asked for does not count as asked.
-# In the output, `begun` says that this host's maintenance was interrupted, and `asked` that a `--reboot always` has not finished with it.
-# `reboot`, `updates` and `restarts` are the work to do. The files IN_MAINTENANCE and REBOOT_ASKED are described in host/maintenance.sh.
+# Reports as JSON what `kubeadm-ha maintenance` has to do on this host, and what an interrupted call of that command has left here.
+# `maintenance --reboot always` first marks all its hosts with the file REBOOT_ASKED. The file is in memory, so a reboot removes the mark.
+# The parameters:
+# - REBOOT: `ask` sets the mark. `always` reports a reboot if the host has the mark. With `needed`, only the system's own need counts.
+# - PACKAGES: `yes` counts all updates of the operating system, and the packages whose installation was interrupted. `held` only counts
+#   the updates that automatic updates hold back, or else the interrupted ones. `no` counts nothing.
+# - ROUND: a digest of the names of all hosts of this call. The mark stores it, so that a call for other hosts is not continued.
+# The output:
+# - `begun`: this host's maintenance was interrupted, so the file IN_MAINTENANCE still exists.
+# - `asked`: a `--reboot always` has not finished with this host.
+# - `reboot`, `updates`, `restarts`: whether to reboot, the number of updates, and the services to restart.
 # Uses host/maintenance.sh (json_list), host/service-updates.sh (find_held_updates, find_outdated_services).
 # Uses os/debian-updates.sh (pending_updates, reboot_needed, refresh_package_lists, unfinished_updates).
 : "${HOST_NAME:?}" "${PACKAGES:?}" "${REBOOT:?}" "${ROUND:=}"
 
+# The advice in error messages ends with RUN_AGAIN, which would otherwise name `pulumi up`.
 RUN_AGAIN=$RUN_MAINTENANCE_AGAIN
 
 # This step has a lock of its own, because another step may still hold the host's.
@@ -40,12 +45,13 @@ main() {
 # is_reboot_asked: succeeds if a `--reboot always` for the same hosts has not finished with this host.
 is_reboot_asked() {
   if [[ -n $ROUND && -s $REBOOT_ASKED && $(<"$REBOOT_ASKED") != "$ROUND" ]]; then return 1; fi
-  # A request that is older than a week is not continued: the next call is for other updates.
+  # A mark that is older than a week is ignored, because a new call is then meant for other updates. A reboot has removed the mark, but
+  # IN_MAINTENANCE has `reboot=yes` until the host is back in service.
   [[ -n $(find "$REBOOT_ASKED" -mtime -7 2>/dev/null || true) ]] || grep -qsx reboot=yes "$IN_MAINTENANCE"
 }
 
-# find_current_held_updates: sets HELD_UPDATES from fresh package lists, because the servers may no longer have the packages of older lists.
-# A host without such updates contacts no server.
+# find_current_held_updates: sets HELD_UPDATES. If the cached package lists show any held updates, it refreshes the lists and looks again,
+# because the servers may no longer have the packages of older lists. So a host without such updates contacts no server.
 find_current_held_updates() {
   find_held_updates
   [[ -n $HELD_UPDATES ]] || return 0

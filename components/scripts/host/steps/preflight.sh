@@ -1,7 +1,8 @@
 # Checks whether a host meets the requirements of its role, before a run changes any host. It changes nothing, and reports all problems at
 # once. If there are none, it prints warnings, and lines `KIND VALUE` with the machine's identities and routes (peers.sh), which the Pulumi
 # program compares between hosts.
-# components/steps/host.ts describes the parameters. Some are only read by the files above, which have further checks.
+# components/steps/host.ts describes the parameters. Some are only read by the files listed below, which have further checks.
+# MARKER is the file that says to which cluster a host belongs. A new host has no marker until the step `prepare`, "the preparation".
 # Uses host/adoptee.sh (advice_for_changed_host, has_changed_since_adopt, is_adoptee), host/former-installer.sh (check_former_installer).
 # Uses host/former-network.sh (check_former_network), host/local-volumes.sh (warn_of_open_volumes).
 # Uses host/peers.sh (check_suspected, identities, own_interface, routes, warn_of_other_interface).
@@ -19,9 +20,10 @@
 : "${IPV6_ADDRESS:=}" "${IPV6_POD_SUBNET:=}" "${IPV6_SERVICE_SUBNET:=}" "${ROLLBACK_FROM:=}"
 : "${FIREWALL:=}" "${FIREWALL_PEERS:=}" "${TRUSTED_NETWORKS:=}" "${VOLUMES_DIRECTORY:=}"
 
-# A preflight changes nothing, so run_step writes neither a lock nor a log.
+# A preflight changes nothing, so run_step, the function that calls `main`, must write neither a lock nor a log.
 export WITHOUT_LOCK=yes
 FINDINGS=()
+# check_kubelet may leave a warning here, because nothing may be printed before announce_sftp.
 LATE_WARNING=''
 # The exit code 1 would mean that sudo has refused, so a preflight that fails exits with 3.
 trap 'code=$?; ((code != 1)) || exit 3' EXIT
@@ -53,6 +55,8 @@ main() {
     } >&2
     exit 3
   fi
+  # This says whether uploads will work. It must be the first line of the output, because text before it counts as noise of the login
+  # shell, which breaks SFTP.
   announce_sftp
   identities
   routes
@@ -68,20 +72,20 @@ main() {
   warn_of_containerd
 }
 
-# finding TEXT: records a problem. The text continues the host's name, and ends with the fix.
+# finding TEXT: records a problem. The host is the text's subject, as in "has no memory cgroup". The text ends with the fix, if any.
 finding() {
   FINDINGS+=("$*")
 }
 
-# has_its_role: succeeds if the host is prepared, or is a member of the cluster that is being taken over. Such a host rightly has what a new
-# host must not have, such as ports in use.
+# has_its_role: succeeds if the host is not new: it is prepared, or belongs to the cluster that is being taken over, whether or not it has
+# changed since `kubeadm-ha adopt`. Such a host rightly has what a new host must not have, such as ports in use.
 has_its_role() {
   [[ -f $MARKER ]] || is_adoptee || has_changed_since_adopt
 }
 
 check_system() {
   local architecture
-  # Debian's next release has no VERSION_ID.
+  # SYSTEM, such as `debian 12`, stays set for later checks. VERSION_ID is optional, because Debian's testing release has none.
   # shellcheck disable=SC1091
   SYSTEM=$(
     . /etc/os-release 2>/dev/null || true
@@ -118,7 +122,7 @@ check_own_disk() {
 
 check_disk() {
   local disk
-  # On a host that is ours the role already uses some of the space.
+  # Only a new host is checked. On any other host, the role already uses some of the space.
   ! has_its_role || return 0
   disk=$(df --output=avail -B1M "$1" | tail -n 1 | as_number)
   ((disk >= $(as_number "$2"))) || finding "has $((disk)) MiB free in $1; its role, $ROLE, needs $2"
@@ -141,8 +145,8 @@ check_address() {
 check_owner() {
   local cluster name role path others=()
   if is_adoptee; then
-    # `kubeadm-ha release` turns the claim into a directory, and removes it at its end. While it is there, the cluster may still have the
-    # former stack's record, which would stop the takeover halfway.
+    # `kubeadm-ha release` replaces the claim file with a directory, and only removes that directory when it has finished. Until then, the
+    # cluster may still have the previous stack's record, which would stop the takeover halfway.
     [[ ! -d $STATE/claim ]] ||
       finding "is not completely released; run \`kubeadm-ha release\` in its previous stack again; if that is gone, remove the directory $STATE/claim and the ConfigMap kube-system/kubeadm-ha"
     return
@@ -152,11 +156,12 @@ check_owner() {
     return
   fi
   if [[ ! -f $MARKER ]]; then
-    # POD_FILES are the files of the user's own static pods, which a new host may have already.
+    # POD_FILES are the files of the user's own static pods, which a new host may have already. `others` makes `find` skip them.
     for path in $POD_FILES; do others+=(! -path "$path"); done
     if has_files /etc/kubernetes "${others[@]}" \( -name '*.conf' -o -name '*.yaml' -o -name ca.crt \); then
       finding "already has a Kubernetes that kubeadm-ha did not install; take its cluster over with \`kubeadm-ha adopt\`, or remove it first: kubeadm reset --cleanup-tmp-dir, and delete what that leaves in /etc/kubernetes. Your static pods belong in the setting staticPods"
     fi
+    # On a node, look for the remains of an earlier pod network, and of another installer of Kubernetes.
     [[ -z $KUBERNETES_VERSION ]] || check_former_network
     [[ -z $KUBERNETES_VERSION ]] || check_former_installer
     # Workers are checked too, because a reset of any node deletes this directory's data. A new file system contains lost+found.
@@ -175,7 +180,8 @@ check_owner() {
   fi
 }
 
-# has_files DIRECTORY TEST...: succeeds if `find` finds something. An unreadable directory is a finding, because a reset would empty it.
+# has_files DIRECTORY TEST...: succeeds if `find` with these tests finds something. An unreadable directory is recorded as a problem,
+# because it may have files that a later reset of the node would delete.
 has_files() {
   local found=''
   [[ ! -e $1 ]] || found=$(find "$1/" "${@:2}" 2>/dev/null) || finding "not checked: what is in $1; make it readable"
@@ -258,16 +264,18 @@ check_kubelet() {
   [[ -n $KUBERNETES_VERSION && -e /etc/kubernetes/kubelet.conf ]] && has_its_role || return 0
   if [[ $ROLE == worker ]]; then
     setting="kubernetes.version, and its pool's kubeletVersion if it has one,"
-    # After a failed upgrade the former kubelet runs again (node-rollback.sh), and a pool may hold the worker at that version.
+    # After a failed upgrade, a systemd drop-in runs a copy of the previous kubelet (node-rollback.sh). The copy's version then counts,
+    # because the user may hold the worker's pool at that version.
     [[ ! -f /etc/systemd/system/kubelet.service.d/kubeadm-ha-former.conf || ! -x $former ]] || program=$former
   fi
   if ! version=$("$program" --version 2>/dev/null); then
-    # Nothing may be printed before announce_sftp. The run may be what installs the kubelet again, so it is not refused.
+    # This is only a warning, because this very run may be the one that installs the kubelet again.
     LATE_WARNING=$(not_checked "whether this node can change to $KUBERNETES_VERSION" "see why \`kubelet --version\` fails")$'\n'
     return
   fi
   version=${version#*v}
   if (($(minor_of "$KUBERNETES_VERSION") < $(minor_of "$version"))); then
+    # An older minor version is only allowed if kubernetes.rollback.from (ROLLBACK_FROM) names the minor version that runs now.
     [[ ${version%.*} == "${ROLLBACK_FROM%.*}" ]] ||
       finding "runs Kubernetes $version, and only a rollback goes to an older minor version; set $setting to $version or later, or set kubernetes.rollback: { from: $version } (kubeadm-ha/docs/operate/rollback.md)"
   elif [[ $ROLE == control-plane ]] && (($(minor_of "$KUBERNETES_VERSION") > $(minor_of "$version") + 1)); then
@@ -275,8 +283,8 @@ check_kubelet() {
   fi
 }
 
-# The distribution's containerd and Docker's conflict: the package manager would remove one for the other, and Docker with it. On a host
-# that is ours, the preparation checks what the change would remove.
+# The distribution's package `containerd` conflicts with Docker's `containerd.io`. Installing one would remove the other, and Docker with
+# it. Only hosts without a marker are checked here. On the others, the preparation checks what a change of the package would remove.
 check_containerd() {
   local other
   case $CONTAINERD_PACKAGE in
@@ -292,6 +300,7 @@ check_containerd() {
 check_containerd_version() {
   local version fix="update it with \`kubeadm-ha maintenance\`, or on a new host with the package manager"
   version=$(installed_version "$CONTAINERD_PACKAGE")
+  # If the distribution's version is known, it stands in for a package that is not installed yet. The fix is then Docker's package.
   if [[ $CONTAINERD_PACKAGE == containerd && -n $(distributions_containerd "$SYSTEM") ]]; then
     version=${version:-$(distributions_containerd "$SYSTEM")} fix="set containerd.package: containerd.io (kubeadm-ha/docs/configure/containerd.md)"
   fi
