@@ -187,7 +187,7 @@ async function rollBackNodes(
   // The step that installs the pod network also takes kube-proxy back. The control plane nodes' kubelets follow, and then the workers.
   const network = installClusterNetwork(cluster, [membersChecked, ...cluster.hosts.prepared]);
   const kubeletsBack = rollBackKubelets(cluster, network);
-  // The workers wait for the control plane nodes' kubelets in both respects. `joinWorkers` also updates them, which here rolls them back.
+  // `joinWorkers` also updates the workers, which here rolls them back. Both joins and updates wait for the control plane nodes' kubelets.
   const before = { membersChecked, readyForJoins: kubeletsBack, networkInstalled: kubeletsBack };
   const workers = await joinWorkers(cluster, before);
 

@@ -110,7 +110,7 @@ export const hostSteps = defineSteps({
       ...rollbackFrom,
       /** Only given if the stack file has the section `firewall`. `declined` stands for `enabled: false`. */
       FIREWALL: optional<"enabled" | "declined">(),
-      /** The other hosts whose firewalls must admit this host. The preflight checks from which address it sends to each; separated by spaces. */
+      /** The hosts whose firewalls must admit the address from which this host sends to them; separated by spaces. */
       FIREWALL_PEERS: optional(),
       /** The IPv4 networks that all firewalls admit, separated by spaces. */
       TRUSTED_NETWORKS: optional(),

@@ -35,7 +35,7 @@ function skippedHookWarnings(addon: string, skipped: readonly ManifestObject[]):
 
 /**
  * Warns if a role binding names a ServiceAccount in one namespace, while the add-on creates that account in another. That happens with a
- * file that is meant for `kubectl apply -n`: its account has no namespace, but its bindings name one. Only the first case is reported.
+ * file that is meant for `kubectl apply -n`: its account has no namespace, but its bindings name one. One binding at most is reported.
  *
  * @param allAccounts the ServiceAccounts of all add-ons.
  */

@@ -56,7 +56,7 @@ export function showFindings(findings: readonly Finding[]): void {
 export function linesOf({ hosts, what, fix }: Finding): string[] {
   const where = hosts.length === 0 ? "" : `${hosts.join(", ")}: `;
   const text = `${where}${what}${fix === undefined ? "" : `\nfix: ${fix}`}`;
-  // `what` may quote an error message with an indented `fix:` line of its own. That line loses its indentation, so that all fixes align.
+  // If the text has an indented `fix:` line of its own, that line loses its indentation, so that all fixes align.
   return text
     .split("\n")
     .map((line, i) =>

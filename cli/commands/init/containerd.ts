@@ -31,7 +31,7 @@ export function containerdDeadEnd(
     const minorVersion = minor(version) + ahead;
     const lowest = coerce(lowestContainerdFor(`1.${minorVersion}.0`));
     const nodes = hosts.filter(({ role, facts }) => {
-      // `packaged` is the version of the distribution's containerd. It is null for an unknown distribution, which is not counted as too old.
+      // `packaged` is the version of the distribution's containerd. An unknown distribution gives null, and does not count as too old.
       const packaged = coerce(distributionsContainerd.get(facts.system));
       return isKubernetesNode(role) && packaged !== null && lowest !== null && lt(packaged, lowest);
     });

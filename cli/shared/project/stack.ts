@@ -161,7 +161,7 @@ function stackFileFailure(file: StackFile, invalid: InvalidStackFile): Failure {
   return new Failure((existsSync(file.fileName) ? invalid.message : missing) + hint);
 }
 
-/** Returns a lookup for the outputs of the cluster's two `Settings` components: `settings`, and `trusted-keys` with the pinned host keys. */
+/** Returns a lookup for the outputs of the cluster's two `Settings` components: `settings`, and `trusted-keys` with the host keys. */
 function settingsOutputsIn(state: ClusterState | undefined): (kind: RecordKind) => SettingsOutputs {
   return (kind) => outputsOf(state, settingsType, kind);
 }
@@ -176,7 +176,7 @@ function settingsOrProblemsOf(file: StackFile): StackSettings | InvalidStackFile
   }
 }
 
-/** Returns the outputs of one resource of the cluster, or `{}` if the state lacks it. The suffix `pki` means a name such as `cluster-pki`. */
+/** Returns the outputs of one resource of the cluster, or `{}` if the state lacks it. The suffix `pki` stands for `cluster-pki`. */
 function outputsOf(
   state: ClusterState | undefined,
   type: string,

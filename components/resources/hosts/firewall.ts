@@ -27,7 +27,7 @@ export function configureFirewall(
   if (!hasFirewall(args.config.spec)) return undefined;
   return runStep(machine, "configure-firewall", {
     parameters: firewallParameters(args, args.config),
-    // The step runs again when this value changes. The value is also stored in the state, where the next run's `awaitingAdmission` reads it.
+    // The step runs again when this value changes. The state also keeps the value, for `awaitingAdmission` in the next run.
     runsAgainFor: { ADDRESS: machine.address },
     parent: machine,
     dependsOn,

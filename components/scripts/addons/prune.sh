@@ -16,7 +16,7 @@ DATA_KINDS='PersistentVolumeClaim PersistentVolume CustomResourceDefinition Name
 # Its controller may delete anything with it, so it also goes only if MAY_DELETE names it.
 BUILT_IN_GROUPS='admissionregistration apiextensions apiregistration authentication authorization certificates coordination discovery events'
 BUILT_IN_GROUPS+=' flowcontrol.apiserver internal.apiserver networking node rbac.authorization resource scheduling storage storagemigration'
-# The one custom resource that needs no permission is the GatewayClass of the setting `ingress`, because Traefik deletes nothing with it.
+# The exception among custom resources is the GatewayClass of the setting `ingress`, because Traefik deletes nothing with it.
 TRAEFIK_CLASS=GatewayClass.gateway.networking.k8s.io/traefik
 # An object is "retained", and not deleted, if this annotation, its resource policy, is `keep`.
 KEEP_POLICY=helm.sh/resource-policy

@@ -177,6 +177,6 @@ restart_services() {
   # With `failover: fast`, the controller managers soon take a silent node for dead. This kubelet may still renew its Lease at the slow
   # default pace. So the Lease is renewed here, to last through the restart.
   [[ -z $CLIENT_ENVIRONMENT ]] || renew_own_lease
-  # The argument says for how many seconds the new kubelet must stay up.
+  # The new kubelet must stay up for this many seconds, after which the smoke test can start its pod.
   restart_kubelet "$TEST_POD_SECONDS"
 }

@@ -45,7 +45,7 @@ main() {
 # is_reboot_asked: succeeds if a `--reboot always` for the same hosts has not finished with this host.
 is_reboot_asked() {
   if [[ -n $ROUND && -s $REBOOT_ASKED && $(<"$REBOOT_ASKED") != "$ROUND" ]]; then return 1; fi
-  # A mark that is older than a week is ignored, because a new call is then meant for other updates. A reboot has removed the mark, but
+  # A mark that is older than a week is ignored, because a new call is then meant for other updates. After a reboot the mark is gone, but
   # IN_MAINTENANCE has `reboot=yes` until the host is back in service.
   [[ -n $(find "$REBOOT_ASKED" -mtime -7 2>/dev/null || true) ]] || grep -qsx reboot=yes "$IN_MAINTENANCE"
 }
