@@ -66,7 +66,7 @@ export function registerTeardown(
  */
 export function registerClaim(site: StepSite, args: StepArgs<"claim">): remote.Command {
   const { target } = site;
-  const claim = { ...args, options: pulumi.mergeOptions(args.options, replacedInPlace) };
+  const claim = { ...args, options: pulumi.mergeOptions(args.options, deleteBeforeCreate) };
   return command(commandNameOf(site, "claim"), "claim", target, claim, {
     create: `${standardInputStep("claim", target.host.login.user)} claim`,
     delete: `${standardInputStep("claim", target.host.login.user)} release`,
@@ -85,7 +85,10 @@ export function registerMonitoring(
 ): remote.Command {
   const { target } = site;
   const step = "configure-monitoring";
-  const options = pulumi.mergeOptions(args.options, { ...replacedInPlace, deletedWith: teardown });
+  const options = pulumi.mergeOptions(args.options, {
+    ...deleteBeforeCreate,
+    deletedWith: teardown,
+  });
   const monitoring = { ...args, options };
   return command(commandNameOf(site, step), step, target, monitoring, {
     create: installedStep(step, target.host.login.user),
@@ -94,4 +97,4 @@ export function registerMonitoring(
   });
 }
 
-const replacedInPlace: pulumi.CustomResourceOptions = { deleteBeforeReplace: true };
+const deleteBeforeCreate: pulumi.CustomResourceOptions = { deleteBeforeReplace: true };

@@ -69,10 +69,10 @@ export function splitEndpoint(endpoint: string): readonly [host: string, port: s
 export function mentionPattern(former: string, present: string): string {
   if (former === present) return "";
   const [host, port] = splitEndpoint(former);
-  const noLongerNameBefore = String.raw`(?<![\w.-])`;
+  const startOfHost = String.raw`(?<![\w.-])`;
   const exactPort = String.raw`:${port}(?!\d)`;
-  const noPortOrLongerName = String.raw`(?![\w:-]|\.\w)`;
+  const endOfHostWithoutPort = String.raw`(?![\w:-]|\.\w)`;
   const keepsHost = host === splitEndpoint(present)[0];
-  const ending = keepsHost ? exactPort : `${exactPort}|${noPortOrLongerName}`;
-  return `${noLongerNameBefore}${host.replaceAll(".", "\\.")}(${ending})`;
+  const ending = keepsHost ? exactPort : `${exactPort}|${endOfHostWithoutPort}`;
+  return `${startOfHost}${host.replaceAll(".", "\\.")}(${ending})`;
 }

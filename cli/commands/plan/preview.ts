@@ -37,7 +37,7 @@ export interface Preview {
 }
 
 /** What `pulumi preview --json` prints. */
-interface Digest {
+interface PreviewJson {
   readonly steps?: readonly PreviewStep[];
   readonly diagnostics?: readonly { readonly message?: string; readonly severity?: string }[];
 }
@@ -56,8 +56,8 @@ export async function preview({ stack, configFile }: StackOptions): Promise<Prev
   // The second variable makes Pulumi print one JSON document, even if the user's environment asks for a stream of events.
   const variables = { [planFileVariable]: file, PULUMI_ENABLE_STREAMING_JSON_PREVIEW: "false" };
   try {
-    const digest = jsonIn(await runPulumi(args, "", variables)) as Digest | undefined;
-    if (digest !== undefined) return { plans: writtenPlans(), steps: digest.steps ?? [] };
+    const previewJson = jsonIn(await runPulumi(args, "", variables)) as PreviewJson | undefined;
+    if (previewJson !== undefined) return { plans: writtenPlans(), steps: previewJson.steps ?? [] };
     throw new Failure("Pulumi's preview does not say what a run would delete", {
       fix: "check that `pulumi preview --json` prints one JSON document",
     });
@@ -74,7 +74,7 @@ export async function preview({ stack, configFile }: StackOptions): Promise<Prev
 /** Puts the program's errors, which are in Pulumi's JSON, into the failure. What Node.js prints of a crash is there as `info#err`. */
 function withDiagnostics(error: unknown): unknown {
   if (!(error instanceof Failure)) return error;
-  const messages = ((jsonIn(error.printed) as Digest | undefined)?.diagnostics ?? [])
+  const messages = ((jsonIn(error.printed) as PreviewJson | undefined)?.diagnostics ?? [])
     .filter(({ severity }) => severity === "error" || severity === "info#err")
     .map(({ message = "" }) =>
       stripVTControlCharacters(message)

@@ -70,18 +70,18 @@ function skewRefusals(
 ): Objection[] {
   const { version } = spec.kubernetes;
   // `kubeletSkew` is the number of minor versions by which Kubernetes lets a kubelet be older than the API server.
-  const oldest = minor(version) - kubeletSkew;
+  const oldestAllowedMinor = minor(version) - kubeletSkew;
   const controlPlaneVersions = spec.controlPlanes.flatMap(
     ({ name }) => state.applied(`${name}-update`)?.KUBERNETES_VERSION ?? [],
   );
   const newestMinor = Math.max(...controlPlaneVersions.map((running) => minor(running)));
   // A larger jump is refused in versions.ts.
   const isMinorUpgrade = minor(version) === newestMinor + 1;
-  if (!isMinorUpgrade || minor(running) >= oldest) return [];
+  if (!isMinorUpgrade || minor(running) >= oldestAllowedMinor) return [];
   return [
     {
       problem: `the kubelet on ${hosts} has ${running}, which is too old for control planes with ${version}, and workers are upgraded last`,
-      fix: `take two runs: first upgrade ${hosts} to 1.${oldest} or later with the previous kubernetes.version, and then the control planes`,
+      fix: `take two runs: first upgrade ${hosts} to 1.${oldestAllowedMinor} or later with the previous kubernetes.version, and then the control planes`,
     },
   ];
 }

@@ -13,7 +13,10 @@ import { updateInputsOf } from "./controlPlaneUpdates";
  * What the names of the Commands end with, for each way to roll back. `in-turns` goes node by node while the API works, and `in-place`
  * changes all nodes at once, as a part of a restore.
  */
-const resourceOf = { "in-turns": "kubelet-rollback", "in-place": "rollback-in-place" } as const;
+const resourceSuffixes = {
+  "in-turns": "kubelet-rollback",
+  "in-place": "rollback-in-place",
+} as const;
 
 /**
  * Rolls one kubelet after the other back, while the API works. The static pods follow later, in the usual update.
@@ -23,8 +26,8 @@ const resourceOf = { "in-turns": "kubelet-rollback", "in-place": "rollback-in-pl
 export function rollBackKubelets(cluster: Cluster, previous: remote.Command): remote.Command {
   let last = previous;
   for (const node of nodesWithRollback(cluster, "in-turns")) {
-    const turnAfter = [last, node.secretsInstalled];
-    last = cluster.turns.take(node.host, "kubelet-rollback", turnAfter, (dependsOn) =>
+    const turnDependencies = [last, node.secretsInstalled];
+    last = cluster.turns.take(node.host, "kubelet-rollback", turnDependencies, (dependsOn) =>
       rollBack(cluster, node, "in-turns", dependsOn),
     );
   }
@@ -45,7 +48,7 @@ function nodesWithRollback(
 ): readonly ControlPlaneWithSecrets[] {
   if (spec.kubernetes.rollback === undefined) return [];
   if (rollbackMode(state, spec) === mode) return controlPlanes;
-  return controlPlanes.filter(({ host }) => state.has(`${host.name}-${resourceOf[mode]}`));
+  return controlPlanes.filter(({ host }) => state.has(`${host.name}-${resourceSuffixes[mode]}`));
 }
 
 /** A rollback is a mode of the step `update-control-plane`. Users' states have that name and the parameter ROLLBACK, so both stay. */
@@ -57,7 +60,7 @@ function rollBack(
 ): remote.Command {
   const { state, spec, beforeJoins, restoreId } = cluster;
   return runStep(node.host, "update-control-plane", {
-    resource: resourceOf[mode],
+    resource: resourceSuffixes[mode],
     parameters: { ...updateInputsOf(cluster, node).parameters, ROLLBACK: mode },
     parent: beforeJoins,
     runsAgainFor: { RESTORED: restoreId },

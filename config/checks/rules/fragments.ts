@@ -18,18 +18,18 @@ export function kubernetesFragmentProblems({ kubernetes }: Settings<"kubernetes"
 export function containerdProblems({ containerd }: Settings<"containerd">): Problem[] {
   const { settings: converted, problems } = readContainerd(containerd);
   const settingAt = (path: string): unknown => valueAt(converted.settings, path);
-  const findings: [path: string, message: string][] = [];
+  const conflicts: [path: string, message: string][] = [];
 
   // A key with the value `null` removes the value that kubeadm-ha generates, which here is `true`.
   const cgroup = "containerd.runtimes.runc.options.SystemdCgroup";
   if (settingAt(cgroup) === false || settingAt(cgroup) === null) {
-    findings.push([
+    conflicts.push([
       cgroup,
       "can only be true, because the kubelet uses systemd; remove this setting",
     ]);
   }
   if (settingAt("systemd_cgroup") === true) {
-    findings.push([
+    conflicts.push([
       "systemd_cgroup",
       "is for an old runtime, and runc uses systemd already; remove it",
     ]);
@@ -41,17 +41,17 @@ export function containerdProblems({ containerd }: Settings<"containerd">): Prob
   if (hasMirrors && !removesConfigPath) {
     const message =
       "containerd refuses it together with registry.config_path; set registries or mirror.images instead";
-    findings.push(["registry.mirrors", message]);
+    conflicts.push(["registry.mirrors", message]);
   }
   // Only the runtime `runc` has a generated `runtime_type`.
   const runtimes = valueAt(containerd.settings, "containerd.runtimes");
   for (const [name, runtime] of Object.entries(asTree(runtimes))) {
     if (name !== "runc" && isTree(runtime) && !runtime["runtime_type"]) {
-      findings.push([`containerd.runtimes.${name}.runtime_type`, "is missing"]);
+      conflicts.push([`containerd.runtimes.${name}.runtime_type`, "is missing"]);
     }
   }
   return [
     ...problems,
-    ...findings.map(([path, message]) => ({ path: `containerd.settings.${path}`, message })),
+    ...conflicts.map(([path, message]) => ({ path: `containerd.settings.${path}`, message })),
   ];
 }

@@ -16,9 +16,9 @@ export async function describeCoreDns(cluster: FoundCluster): Promise<Descriptio
   if (deployment === undefined) return describeAbsent("dns", cluster);
   const image = textAt(listAt(deployment, "spec.template.spec.containers")[0], "image");
   // kubeadm's Service is called `kube-dns`, and kubespray's is called `coredns`.
-  const isKubeadms =
+  const isFromKubeadm =
     (await cluster.get("/api/v1/namespaces/kube-system/services/kube-dns")) !== undefined;
-  const dns = settingsFor(image, isKubeadms, cluster);
+  const dns = settingsFor(image, isFromKubeadm, cluster);
   if (dns === undefined) {
     const replaced = loss(
       `no setting names CoreDNS's image ${image}, so kubeadm replaces its Deployment, with your edits of that; an edited Corefile stays`,
@@ -28,7 +28,7 @@ export async function describeCoreDns(cluster: FoundCluster): Promise<Descriptio
   }
   const pinned = note(
     `CoreDNS keeps ${image}, also through upgrades`,
-    isKubeadms
+    isFromKubeadm
       ? "remove kubernetes.cluster.dns.imageTag to let it follow kubeadm"
       : "kubeadm has not installed it, and replaces it if its image differs from that setting; from Kubernetes 1.31 on, set kubernetes.cluster.dns.disabled: true",
   );
@@ -41,17 +41,17 @@ export async function describeCoreDns(cluster: FoundCluster): Promise<Descriptio
 /** The smallest section `dns` with which kubeadm wants this image, or leaves CoreDNS alone; `undefined` if there is no such section. */
 function settingsFor(
   image: string,
-  isKubeadms: boolean,
+  isFromKubeadm: boolean,
   { version, configuration }: FoundCluster,
 ): Tree | undefined {
   if (valueAt(configuration, "dns.disabled") === true) return { disabled: true };
   // kubeadm must not touch a CoreDNS that it has not installed. Its API v1beta3 has no `disabled`, so there the image is pinned instead.
-  if (!isKubeadms && kubeadmApi(version) !== "v1beta3") return { disabled: true };
+  if (!isFromKubeadm && kubeadmApi(version) !== "v1beta3") return { disabled: true };
   const [, imageRepository, imageTag] = /^(.+)\/coredns:([\w.-]+)$/.exec(image) ?? [];
   if (imageTag === undefined) return undefined;
   // The candidates are tried from the smallest on. A CoreDNS that is not kubeadm's needs the tag, or the next upgrade would replace it.
   return [{}, { imageTag }, { imageRepository }, { imageRepository, imageTag }]
-    .filter((dns) => isKubeadms || "imageTag" in dns)
+    .filter((dns) => isFromKubeadm || "imageTag" in dns)
     .find((dns) => kubeadmImages(version, { ...configuration, dns }, false).includes(image));
 }
 
@@ -61,8 +61,8 @@ async function spreadRestarts(cluster: FoundCluster): Promise<Finding[]> {
     "/api/v1/namespaces/kube-system/pods?labelSelector=k8s-app%3Dkube-dns",
   );
   const nodes = listAt(pods, "items").flatMap((pod) => textAt(pod, "spec.nodeName") || []);
-  const hasOthers = cluster.controlPlanes.length + cluster.workers.length > 1;
-  return hasOthers && nodes.length > 1 && new Set(nodes).size === 1
+  const hasSeveralNodes = cluster.controlPlanes.length + cluster.workers.length > 1;
+  return hasSeveralNodes && nodes.length > 1 && new Set(nodes).size === 1
     ? [restart(`one pod of CoreDNS, because all of them are on ${nodes[0]}`)]
     : [];
 }
