@@ -1,5 +1,8 @@
-// Registers the Commands that `runStep` cannot: those that run before a host has kubeadm-ha's scripts (the host key and the preflight), and
-// those that run something when Pulumi deletes them (the teardown, the claim and the monitoring).
+// Registers the special steps of a host as Commands, which are Pulumi resources that run a command over SSH. Ordinary steps use `runStep`
+// (command.ts), which calls a script that is installed on the host. It cannot serve two kinds of steps:
+// - steps that run before the scripts are installed: the host key and the preflight;
+// - steps that run something when Pulumi deletes them: the teardown, the claim and the monitoring.
+// A `target` is the host with its connection. A `site` has the target, and what is needed to name the host's Commands.
 import type { remote } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 
@@ -20,9 +23,9 @@ import {
 /** The public host key that Pulumi checks. Every user of a host can read this file. */
 export const hostKeyFile = "/etc/ssh/ssh_host_ed25519_key.pub";
 
-/** Registers a Command that prints a host's public key. It runs again after every change that may mean another machine. */
+/** Registers a Command that prints a host's public key. It runs again whenever `machineInput`, which identifies the machine, changes. */
 export function readHostKey(name: string, target: StepTarget, order: StepOptions): remote.Command {
-  // The plugin can fail with "EOF" if a command ends before its standard input has been sent, so the first `cat` reads that input.
+  // Pulumi's command plugin can fail with "EOF" if a command ends before its standard input has been sent. So the first `cat` reads it.
   const create = `cat >/dev/null && cat ${hostKeyFile}`;
   const script = { create, stdin: pulumi.output(machineInput(target)) };
   return command(name, "host-key", target, { ...order, publicOutput: true }, script);
@@ -34,7 +37,8 @@ export function runPreflight(
   { resource, parameters, runsAgainFor, ...options }: StepArgs<"preflight">,
 ): remote.Command {
   const { target } = site;
-  // `bash -s` reads three things: lines that continue as root, the parameters, and the compressed script of the checks.
+  // `bash -s` reads three things from standard input: a line that switches to root (`before`), the parameters, and the compressed script of
+  // the checks (`after`). No script reads the values in `runsAgainFor`. They only make the step run again when they change.
   const before = withSudo(target.host.name, target.host.login.user);
   const texts = { before, after: packed(preflightProgram(parameters)) };
   return command(commandNameOf(site, "preflight", resource), "preflight", target, options, {
@@ -44,8 +48,10 @@ export function runPreflight(
 }
 
 /**
- * Registers the teardown, which erases a host when Pulumi deletes the Command, because the host's entry has left the stack file. Creating
- * the Command contacts no host. Pulumi also deletes a Command that it has replaced, and {@link registerClaim} protects the host then.
+ * Registers the teardown, which erases a host when Pulumi deletes the Command. Creating the Command contacts no host.
+ *
+ * Pulumi deletes the Command when the host's entry has left the stack file, but also when it replaces the Command. In the second case the
+ * host must not be erased, and {@link registerClaim} prevents that.
  */
 export function registerTeardown(
   site: StepSite,
@@ -61,8 +67,8 @@ export function registerTeardown(
 /**
  * Registers the claim: a file on the host that makes the teardown do nothing (docs/develop/design.md#claims).
  *
- * The claim depends on the teardown, so when a host is removed, Pulumi deletes the claim first. In a replacement, Pulumi must delete the
- * old claim before it creates the new one, or the deletion would remove the new file.
+ * The claim depends on the teardown. So when a host is removed, Pulumi first deletes the claim, which removes the file, and the teardown
+ * can then erase the host.
  */
 export function registerClaim(site: StepSite, args: StepArgs<"claim">): remote.Command {
   const { target } = site;
@@ -76,7 +82,9 @@ export function registerClaim(site: StepSite, args: StepArgs<"claim">): remote.C
 
 /**
  * Registers the step that lets Prometheus read a host's metrics. When `monitoring` leaves the stack file, Pulumi deletes the Command after
- * all other steps, so the rules that protect the metrics go last. When the host itself is removed, its teardown undoes the step.
+ * all other steps, so the nftables rules that protect the metrics are removed last.
+ *
+ * @param teardown the host's teardown. When the host itself is removed, the teardown undoes this step, so Pulumi skips `remove-monitoring`.
  */
 export function registerMonitoring(
   site: StepSite,
@@ -97,4 +105,5 @@ export function registerMonitoring(
   });
 }
 
+/** Makes Pulumi delete the old Command before it creates the new one. In the usual order, the deletion would undo the new one's work. */
 const deleteBeforeCreate: pulumi.CustomResourceOptions = { deleteBeforeReplace: true };

@@ -13,10 +13,11 @@ import { merge } from "../text/merge";
 import { groupByNonEmptyKey } from "./groupByNonEmptyKey";
 import { flattened, type FlatSettings } from "./words";
 
-/** Returns the settings of each service. A service restarts when one of its settings changes. */
+/** Returns the settings of each service, by paths such as `evictionHard.memory.available`. A service restarts when one of them changes. */
 export function nodeSettings(parameters: NodeUpdate): Readonly<Record<NodeService, FlatSettings>> {
   const { KUBEADM_CONFIG } = parameters;
   const { cluster, kubelet, patches } = documentsIn(parameters);
+  // FILES has the user's files for the control plane's static pods: the text of each file by its name.
   const files = asTree(loadYaml(parameters.FILES ?? ""));
   // Only a control plane node has KUBEADM_CONFIG, and static pods.
   const podSettings = (name: keyof typeof staticPods): FlatSettings =>
@@ -25,16 +26,19 @@ export function nodeSettings(parameters: NodeUpdate): Readonly<Record<NodeServic
   return {
     "kube-apiserver": {
       ...podSettings("kube-apiserver"),
+      // The second argument of `flattened` is the name under which the plan shows the value.
       ...flattened(valueAt(cluster, "etcd.external.endpoints"), "etcd's members"),
     },
     "kube-controller-manager": podSettings("kube-controller-manager"),
     "kube-scheduler": podSettings("kube-scheduler"),
+    // Only a stacked etcd, which kubeadm calls `local`, is a static pod.
     etcd: valueAt(cluster, "etcd.local") === undefined ? {} : podSettings("etcd"),
     kubelet: {
       ...flattened(kubelet),
       ...argumentsIn(parameters.KUBELET_ARGUMENTS ?? ""),
     },
     containerd: {
+      // The settings are in the table of containerd's CRI plugin.
       ...flattened(asTree(toml["plugins"])[criPlugins.server]),
       // The sandbox image comes from this repository.
       ...flattened(cluster["imageRepository"], "imageRepository"),
@@ -42,7 +46,7 @@ export function nodeSettings(parameters: NodeUpdate): Readonly<Record<NodeServic
   };
 }
 
-/** The keys of kubeadm's ClusterConfiguration that the plan reads, that cannot change, or that change no static pod. */
+/** The keys of kubeadm's ClusterConfiguration whose effect is known: the plan reads them, they cannot change, or they change no pod. */
 const knownSettings = [
   "apiVersion",
   "kind",
@@ -62,7 +66,7 @@ const knownSettings = [
   "proxy",
 ];
 
-/** Returns the remaining settings, such as `featureGates`. Only kubeadm knows which static pods they change. */
+/** Returns the settings that are not in `knownSettings`, such as `featureGates`. Only kubeadm knows which static pods they change. */
 export function otherSettings(cluster: Tree): FlatSettings {
   return flattened(
     Object.fromEntries(Object.entries(cluster).filter(([key]) => !knownSettings.includes(key))),
@@ -80,8 +84,9 @@ export function kubeletSettings(parameters: NodeUpdate): Tree {
 }
 
 function documentsIn(parameters: NodeUpdate): Record<"cluster" | "kubelet" | "patches", Tree> {
-  // A control plane node has OWN_CONFIG if its own settings differ from the shared ones. A worker has KUBELET_CONFIG, and in IMAGES a
-  // ClusterConfiguration with only the settings for images.
+  // These parameters are YAML documents for kubeadm. A control plane node has KUBEADM_CONFIG, which all such nodes share, and also
+  // OWN_CONFIG if its own settings change that configuration. A worker has KUBELET_CONFIG and IMAGES. IMAGES is a ClusterConfiguration
+  // with only the settings for images.
   const { KUBEADM_CONFIG, OWN_CONFIG = KUBEADM_CONFIG, KUBELET_CONFIG, IMAGES } = parameters;
   const documents = [OWN_CONFIG, KUBELET_CONFIG, IMAGES].flatMap((text) =>
     loadYamlDocuments(text ?? ""),
@@ -89,7 +94,7 @@ function documentsIn(parameters: NodeUpdate): Record<"cluster" | "kubelet" | "pa
   const ofKind = (kind: string): Tree =>
     asTree(documents.find((document) => asTree(document)["kind"] === kind));
   const patches = asTree(JSON.parse(parameters.PATCHES ?? "{}"));
-  // The kubelet's own settings of a node reach kubeadm as this patch.
+  // A node's own settings for the kubelet reach kubeadm as this patch.
   const ownKubelet = asTree(patches["kubeletconfiguration+merge.json"]);
   const kubelet = merge(ofKind("KubeletConfiguration"), ownKubelet);
   return { cluster: ofKind("ClusterConfiguration"), kubelet, patches };
@@ -108,7 +113,7 @@ function staticPodSettings(
   const podPatches = Object.entries(patches).filter(([file]) => file.startsWith(name));
   // A change of the user's files only restarts the pods that mount their directory.
   const readsFiles = JSON.stringify(extraVolumes ?? []).includes(controlPlaneFilesPath);
-  // A plan prints no value that contains a space, and only names its setting. The leading space keeps these values out of the plan.
+  // The plan names a changed setting, but does not print its value if that contains a space. So a leading space hides a value.
   const unprintable = (value: unknown): string | undefined =>
     value === undefined ? undefined : ` ${JSON.stringify(value)}`;
   const fileEntries = Object.entries(files).map(
@@ -128,7 +133,7 @@ function staticPodSettings(
   });
 }
 
-/** kubeadm's v1beta3 has arguments as a map. v1beta4 has a list, in which a name can repeat. */
+/** Returns `extraArgs` as a map. kubeadm's API v1beta3 has a map already. v1beta4 has a list, in which a name can repeat. */
 function argumentsByName(args: unknown): Tree {
   if (!Array.isArray(args)) return asTree(args);
   const groups = groupByNonEmptyKey(args as { name: string; value: string }[], ({ name }) => name);

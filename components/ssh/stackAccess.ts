@@ -9,10 +9,13 @@ import { absolutePath, readLocalFile } from "../../config/sources/readLocalFile"
 import { inOpenSshFormat, keyForOpenSsh } from "../../config/sources/sshPrivateKey";
 import { sshArguments } from "./arguments";
 
-/** The settings that say how to reach the hosts of a stack. */
+/** The settings that say how to reach the hosts of a stack. `logins` has each host's address, port and public host key. */
 export type AccessSettings = Pick<StackSettings, "spec" | "logins" | "bastion">;
 
-/** Writes the temporary files with which `ssh` logs in to a stack's hosts: a known_hosts file, and if necessary a copy of the key. */
+/**
+ * Lets the program `ssh` log in to a stack's hosts. The constructor writes temporary files: a known_hosts file, and if necessary a copy of
+ * the private key. Pass the result of `arguments` to `ssh`, and call `remove` at the end.
+ */
 export class StackAccess {
   private readonly directory = mkdtempSync(path.join(tmpdir(), "kubeadm-ha-"));
   private readonly knownHosts = path.join(this.directory, "known_hosts");
@@ -35,20 +38,24 @@ export class StackAccess {
     this.key = spec.ssh.agent ? undefined : this.keyFile(privateKey);
   }
 
-  /** Returns the arguments of `ssh` for a host, without the remote command. */
+  /** Returns the arguments of `ssh` for the host with this name, without the remote command. */
   arguments(host: string): string[] {
     const { knownHosts, key, settings } = this;
     return sshArguments({ knownHosts, key, bastion: settings.bastion }, loginOf(settings, host));
   }
 
-  /** Deletes the files. The owner must call this, because they may include a copy of the key. */
+  /** Deletes the temporary files. Whoever has created this object must call this method, because they may include a copy of the key. */
   remove(): void {
     rmSync(this.directory, { recursive: true, force: true });
   }
 
-  /** Returns the user's key file, or a copy if `ssh` would refuse it. Unlike Pulumi, `ssh` refuses loose permissions and other formats. */
+  /**
+   * Returns the path of a key file that `ssh` accepts: the user's own file if possible, and otherwise a temporary copy. Unlike Pulumi,
+   * `ssh` refuses a file that other accounts can access, and is strict about the key's format.
+   */
   private keyFile(privateKey: string | undefined): string {
     const userFile = absolutePath(this.settings.spec.ssh.privateKeyFile ?? "");
+    // `keyForOpenSsh` cleans up line endings and surrounding text. `inOpenSshFormat` converts an Ed25519 key from PKCS #8.
     const text = inOpenSshFormat(keyForOpenSsh(privateKey ?? readLocalFile(userFile) ?? ""));
     const stats = statSync(userFile, { throwIfNoEntry: false });
     const isUsable =

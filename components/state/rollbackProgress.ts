@@ -1,6 +1,7 @@
 // Reads from Pulumi's state whether a run rolls Kubernetes back to the previous minor version (docs/develop/design.md#rollbacks).
-// `state.applied(step)` gives the parameters of a step's last success. `state.registered(step)` and `state.has(step)` also count a step
-// that was skipped, because its host is in maintenance.
+// - `state.applied(step)` gives the parameters of a step's last success.
+// - `state.registered(step)` gives them too, but also for a step that was skipped because its host is in maintenance.
+// - `state.has(step)` says whether the state has the step, skipped or not.
 import { minor } from "semver";
 
 import { nodesOf } from "../../config/facts/topology";
@@ -12,7 +13,7 @@ import type { StackState } from "./state";
  * How a run takes nodes back to the previous minor version.
  *
  * - `in-turns`: one node after the other, like an upgrade in reverse, while the API works.
- * - `in-place`: all control plane nodes at once and without the API, as the first part of a restore.
+ * - `in-place`: all control plane nodes at once and without the API, as the first part of a restore of etcd.
  */
 export type RollbackMode = "in-turns" | "in-place";
 
@@ -20,7 +21,8 @@ export type RollbackMode = "in-turns" | "in-place";
 export function rollbackMode(state: StackState, spec: Spec): RollbackMode | undefined {
   if (spec.kubernetes.rollback === undefined || !mayHaveNewerNode(state, spec)) return undefined;
   const id = restoreId(spec.restore);
-  // The step `verify` ends a run, and records the id of its restore.
+  // `id` identifies the restore that the stack file asks for, and is empty without one. The restore is unfinished until the step `verify`,
+  // which ends a run, has recorded that id.
   const isRestoring = id !== "" && state.applied("verify")?.RESTORED !== id;
   if (!isRestoring) return "in-turns";
   // The step `restore` runs after the rollback in place, so its success shows that the rollback is done.
@@ -28,13 +30,14 @@ export function rollbackMode(state: StackState, spec: Spec): RollbackMode | unde
   return isRolledBack ? undefined : "in-place";
 }
 
-/** Whether a node that the run reaches may have a later minor version than the stack file. */
+/** Whether a node that is not in maintenance may have a later minor version than the stack file. */
 function mayHaveNewerNode(state: StackState, spec: Spec): boolean {
   const { version } = spec.kubernetes;
   const ranWithNewerMinor = (step: "check-members" | `${string}-update`): boolean =>
     minor(state.applied(step)?.KUBERNETES_VERSION ?? version) > minor(version);
-  // After an upgrade that failed halfway through the first node, only `check-members` has recorded the newer version. The first run of a
-  // rollback overwrites that version. If this run fails too, the only trace is a `rollback-check` without a rollback step after it.
+  // If an upgrade fails during the first node's update, only `check-members`, which runs before the updates, has recorded the newer version.
+  // The first run of a rollback overwrites that record. If that run fails too, one trace is left: the state has a node's `rollback-check`,
+  // but neither of the steps that roll the node back.
   const hasUnfinishedRollback = (node: string): boolean =>
     state.has(`${node}-rollback-check`) &&
     !state.has(`${node}-kubelet-rollback`) &&
@@ -46,7 +49,10 @@ function mayHaveNewerNode(state: StackState, spec: Spec): boolean {
   );
 }
 
-/** Returns the target version of the last rollback, even after the section `rollback` is gone; `undefined` if there has been none. */
+/**
+ * Returns the target version of the last rollback; `undefined` if there has been none. After the section `rollback` has left the stack
+ * file, the version is still in the parameter ROLLED_BACK_TO of `check-members`.
+ */
 export function rolledBackTo(state: StackState, { kubernetes }: Spec): string | undefined {
   if (kubernetes.rollback !== undefined) return kubernetes.version;
   return state.registered("check-members")?.ROLLED_BACK_TO;

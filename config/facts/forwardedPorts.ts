@@ -3,20 +3,20 @@ import type { ManagedLoadBalancerSpec, NodeSpec, Spec } from "../schema/spec";
 import { ingressPorts } from "./ports";
 import { managedLoadBalancerOf, nodesForPods } from "./topology";
 
-/** The settings of a forwarded port. */
+/** One item of `loadBalancer.ports` in the stack file. */
 export type PortSpec = NonNullable<ManagedLoadBalancerSpec["ports"]>[number];
 
-/** Limits that keep a single client from using up a port's connections. They suit protocols whose client speaks first: HTTP and TLS. */
+/** Limits that keep a single client from using up a port's connections. They suit protocols in which the client sends first: HTTP and TLS. */
 export interface ClientLimits {
   /** The most connections from one address. */
   readonly connections: number;
-  /** The addresses and networks without that limit. */
+  /** The addresses and networks to which `connections` does not apply. */
   readonly exempt: readonly string[];
   /** A connection that has sent nothing after this time is closed. */
   readonly silentSeconds: number;
 }
 
-/** The settings of a forwarded port. Only the ports of `ingress` have `clients`. */
+/** A forwarded port from either source: an item of `loadBalancer.ports`, or a port of `ingress`. Only the latter has `clients`. */
 interface PortEntry extends PortSpec {
   readonly clients?: ClientLimits;
 }
@@ -31,7 +31,7 @@ export function idleSecondsOf({ idleSeconds = 3600 }: Pick<PortSpec, "idleSecond
   return idleSeconds;
 }
 
-/** The settings of all forwarded ports, each with its path in the stack file. */
+/** Lists all forwarded ports, each with the path of its setting in the stack file. The list is empty if the user runs the load balancer. */
 export function portEntriesOf(
   settings: Pick<Spec, "loadBalancer" | "ingress">,
 ): { readonly path: string; readonly entry: PortEntry }[] {
@@ -43,6 +43,7 @@ export function portEntriesOf(
   ];
 }
 
+/** Returns the ports 80 and 443, which lead to the ingress controller's fixed node ports (`ingressPorts`). */
 function portsOfIngress({ ingress }: Pick<Spec, "ingress">): PortEntry[] {
   if (ingress?.enabled !== true) return [];
   const { pool, maxConnections, idleSeconds } = ingress;
@@ -51,6 +52,7 @@ function portsOfIngress({ ingress }: Pick<Spec, "ingress">): PortEntry[] {
     exempt: ingress.trustedProxies ?? [],
     silentSeconds: 30,
   };
+  // The load balancer's health check of each node.
   const check = { port: ingressPorts.health, path: "/" };
   const shared = { pool, maxConnections, idleSeconds, clients, check, proxyProtocol: true };
   return [
@@ -59,7 +61,10 @@ function portsOfIngress({ ingress }: Pick<Spec, "ingress">): PortEntry[] {
   ];
 }
 
-/** All forwarded ports. A node in maintenance stays in each port's list, and the health checks find that it is down. */
+/**
+ * Lists all forwarded ports with their nodes: the workers of the port's pool, or without a pool all nodes that run ordinary pods.
+ * A node in maintenance stays in the list, and the load balancer's health checks find that it is down.
+ */
 export function forwardedPortsOf(spec: Spec): ForwardedPort[] {
   return portEntriesOf(spec).map(({ entry }) => ({
     ...entry,

@@ -1,7 +1,7 @@
-// The schema of the stack file's section `nodes`: packages, kernel modules and sysctls. A pool has the same keys.
+// The schema of the stack file's section `nodes`: packages, kernel modules and sysctls. A pool of workers can have the same keys.
 import { z } from "zod";
 
-// apt would take a dash at the end for the order to remove the package.
+// A name must not end in a dash, because `apt-get install NAME-` removes the package.
 const packageName = z
   .string()
   .regex(
@@ -13,13 +13,14 @@ const moduleName = z
   .string()
   .regex(/^\w[\w-]*$/, "must be the name of a kernel module such as iscsi_tcp, without parameters");
 
-// A slash stands for the dot in an interface's name, such as eth0.100.
+// A name may have slashes, because sysctl writes the interface eth0.100 as eth0/100: net.ipv4.conf.eth0/100.rp_filter.
 const sysctlName = z
   .string()
   .regex(/^[a-z]+\.[\w-]+([./][\w-]+)*$/, "must be the name of a sysctl such as vm.max_map_count");
 
 const valueMessage =
   "must be a whole number, or one line of ASCII with single spaces (put a number of more than 15 digits in quotes)";
+// A text is one or more words of printable ASCII (`!` to `~`), such as "1024 65535".
 const sysctlValue = z.union(
   [z.string().regex(/^[!-~]+( [!-~]+)*$/, valueMessage), z.int(valueMessage)],
   { error: valueMessage },

@@ -1,14 +1,14 @@
 // Parses the private keys and certificates that users supply in the secret `pki`, and refuses keys that Kubernetes cannot use.
 import { createPrivateKey, X509Certificate, type KeyObject } from "node:crypto";
 
-/** The value that a text in PEM holds, or what is wrong with the text. A mistake never quotes the text. */
+/** The value that a PEM text holds, or what is wrong with the text. A `mistake` never quotes the text, which may be a private key. */
 export type Parsed<T> = { readonly value: T } | { readonly mistake: string };
 
 const minRsaBits = 2048;
-/** P-256, P-384 and P-521: Kubernetes signs with no others. */
+/** OpenSSL's names for P-256, P-384 and P-521. Kubernetes signs with no other curves. */
 const curves = ["prime256v1", "secp384r1", "secp521r1"];
 
-/** The only private key of a text, in PKCS #1, SEC 1 or PKCS #8, if Kubernetes can use it. */
+/** Parses a text that must have exactly one private key, in PKCS #1, SEC 1 or PKCS #8. The key must be one that Kubernetes can use. */
 export function privateKeyIn(text: string): Parsed<KeyObject> {
   if (/BEGIN ENCRYPTED PRIVATE KEY|Proc-Type: *4, *ENCRYPTED/.test(text)) {
     return { mistake: "has a passphrase; set what `openssl pkey -in FILE` prints" };
@@ -30,18 +30,18 @@ export function privateKeyIn(text: string): Parsed<KeyObject> {
     const kind = namedCurve || key.asymmetricKeyType;
     return { mistake: `is of the kind ${kind}; use RSA, or ECDSA with P-256, P-384 or P-521` };
   }
-  // A file may spell its curve out, or compress its point. Go reads neither form, and the key would not compare equal to its usual form.
-  // The round trip through JWK gives the usual form.
+  // An EC key has two unusual encodings: with the curve's parameters in place of its name, and with a compressed public point. Kubernetes'
+  // Go libraries read neither, and such a key would not compare equal to its usual encoding. Converting to JWK and back gives the usual one.
   return { value: createPrivateKey({ key: key.export({ format: "jwk" }), format: "jwk" }) };
 }
 
-/** A key as kubeadm writes it, whatever form it had. */
+/** Returns a key in PEM as kubeadm writes it: PKCS #1 for RSA, and SEC 1 for ECDSA. */
 export function privateKeyText(key: KeyObject): string {
   const type = key.asymmetricKeyType === "rsa" ? "pkcs1" : "sec1";
   return key.export({ type, format: "pem" }).toString();
 }
 
-/** The certificates of a text: at least one. */
+/** Parses all certificates in a text, which must have at least one. */
 export function certificatesIn(text: string): Parsed<readonly X509Certificate[]> {
   const mistake = "is no certificate in PEM, or a damaged one; set the whole file";
   try {
@@ -52,7 +52,7 @@ export function certificatesIn(text: string): Parsed<readonly X509Certificate[]>
   }
 }
 
-/** The extended key usages that matter here. */
+/** The object identifiers of the extended key usages serverAuth, clientAuth and anyExtendedKeyUsage. */
 const usages = { server: "1.3.6.1.5.5.7.3.1", client: "1.3.6.1.5.5.7.3.2", any: "2.5.29.37.0" };
 
 /** Whether a certificate's extended key usages allow all needed usages. A CA's usages also limit every certificate that it issues. */
@@ -60,11 +60,12 @@ export function allowsUsages(
   certificate: X509Certificate,
   needed: readonly ("server" | "client")[],
 ): boolean {
-  // Node's types do not say that `keyUsage` can be undefined.
+  // Node's `keyUsage` has the extended key usages. Despite its type, it is undefined for a certificate without them, which allows any usage.
   const allowed = (certificate.keyUsage as readonly string[] | undefined) ?? [usages.any];
   return allowed.includes(usages.any) || needed.every((usage) => allowed.includes(usages[usage]));
 }
 
+/** Returns the PEM blocks in a text. `label` is a regular expression for the words after BEGIN, such as `CERTIFICATE`. */
 function blocksIn(text: string, label: string): readonly string[] {
   return text.match(new RegExp(`-----BEGIN (${label})-----[^-]*-----END \\1-----`, "g")) ?? [];
 }

@@ -8,12 +8,12 @@ import type { FoundHost } from "./foundCluster";
 
 const markerFile = "/var/lib/kubeadm-ha/marker";
 
-/** The id of the cluster of kubeadm-ha that a host belongs to; `undefined` if it has none, or was released. */
+/** Returns the cluster id in a host's marker; `undefined` if the host has no marker, or was released. */
 export async function ownerOf(host: FoundHost): Promise<string | undefined> {
   return (await isReleased(host)) ? undefined : clusterIdInMarker(host);
 }
 
-/** Whether `kubeadm-ha release` has given a host up. */
+/** Whether `kubeadm-ha release` has given a host up. The id in such a host's marker begins with `released-`. */
 export async function isReleased(host: FoundHost): Promise<boolean> {
   const id = (await clusterIdInMarker(host)) ?? "";
   return id.startsWith("released-");
@@ -23,16 +23,16 @@ async function clusterIdInMarker(host: FoundHost): Promise<string | undefined> {
   return /^cluster=(.+)$/m.exec((await host.readFiles([markerFile])).get(markerFile) ?? "")?.[1];
 }
 
-/** A digest of a host's settings. The first `pulumi up` compares it, to notice edits since `adopt` has read the host. */
+/** Asks a host for a digest of its settings. With it, the takeover (the first `pulumi up`) notices edits that were made after `adopt`. */
 export async function digestOf(host: FoundHost): Promise<string> {
   return (await host.inspect("digest-settings", {})).trim();
 }
 
 /**
- * Describes the section `adopt`.
+ * Returns the section `adopt`, and an obstacle to the takeover for each host that belongs to a second cluster.
  *
- * @param digests by address. They were taken before the nodes' settings were read, so that any later edit is noticed. A host that has
- *   none here, such as an etcd host, is asked now.
+ * @param digests the results of {@link digestOf}, by the host's address. The caller took them before it read the nodes' settings, so that
+ *   any later edit is noticed. A host that is not in this map, such as an etcd host, is asked for its digest now.
  */
 export async function describeIdentity(
   hosts: readonly FoundHost[],

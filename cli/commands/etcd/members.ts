@@ -23,7 +23,7 @@ export interface Member {
   readonly alarms: readonly string[];
 }
 
-/** A line `status ADDRESS HEALTH QUOTA USED FIELDS`, which the step prints for each member that answers. */
+/** A line `status ADDRESS HEALTH QUOTA USED FIELDS`, which the step `list-etcd-members` prints for each member that answers. */
 interface StatusLine {
   readonly isHealthy: boolean;
   readonly quota: string;
@@ -32,11 +32,15 @@ interface StatusLine {
   readonly fields: ReadonlyMap<string, string>;
 }
 
-/** Reads what the step `list-etcd-members` has printed. @param hosts the hosts that have a member according to the stack's settings. */
+/**
+ * Parses the output of the step `list-etcd-members`. The result has every member that the stack or etcd knows of.
+ *
+ * @param hosts the hosts that should have a member according to the stack file.
+ */
 export function membersIn(printed: string, hosts: readonly HostAddress[]): readonly Member[] {
   const listed = listedMembersIn(printed);
   const statusLines = statusLinesIn(printed);
-  // A member's status names the alarms, such as `memberID:123 alarm:NOSPACE`. Ids are decimal in a status, and hexadecimal in the list.
+  // An alarm looks like `memberID:123 alarm:NOSPACE`. Ids are decimal in alarms and status lines, but hexadecimal in etcd's member list.
   const alarms = [...printed.matchAll(/memberID:(\d+)\s+alarm:(\w+)/g)];
   const names = new Map(hosts.map(({ name, address }) => [address, name]));
   return [...new Set([...names.keys(), ...listed.keys()])].map((address): Member => {
@@ -48,7 +52,7 @@ export function membersIn(printed: string, hosts: readonly HostAddress[]): reado
       .filter(([, memberId]) => hexadecimal(memberId) === id)
       .map(([, , name = ""]) => name);
     const isLearner = (listEntry?.learner ?? field("IsLearner")) === "true";
-    // A host only counts as absent if there is a list that could have named it.
+    // Without quorum the member list is empty, which does not show that any member is absent.
     const isAbsent = listed.size > 0 && listEntry === undefined;
     return {
       name: names.get(address) ?? listEntry?.name ?? "-",
@@ -78,7 +82,7 @@ function listedMembersIn(
   );
 }
 
-/** @param leaderId the decimal id of the leader, which is 0 if the member knows of no leader. */
+/** Tells the leader from a follower. `leaderId` is the decimal id of the leader, or "0" if the member knows of no leader. */
 function voterRoleOf(id: string | null, leaderId = "0"): Member["role"] {
   if (leaderId === "0") return null;
   return hexadecimal(leaderId) === id ? "leader" : "follower";

@@ -1,6 +1,6 @@
-// Runs `pulumi preview` for `kubeadm-ha plan`. The user's Pulumi program writes its plans into a temporary file that an environment
-// variable names, and Pulumi prints what its engine would do. Both are needed: only the program knows the clusters' settings, and only the
-// engine knows which resources the program no longer creates.
+// Runs `pulumi preview` for `kubeadm-ha plan`, and collects two results:
+// - The plans. Only the user's Pulumi program knows the clusters' settings. It writes the plans into the file that `planFileVariable` names.
+// - The steps of Pulumi's engine, which Pulumi prints as JSON. Only the engine knows which resources a run would delete.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -32,7 +32,7 @@ export interface PreviewStep {
 export interface Preview {
   /** A plan for each cluster that the program creates. */
   readonly plans: readonly WrittenPlan[];
-  /** This list is empty if a plan is refused, because such a run does not begin. */
+  /** What the engine would do. The list is empty if a plan has refusals (reasons to reject the change), because no run would begin. */
   readonly steps: readonly PreviewStep[];
 }
 
@@ -49,7 +49,7 @@ export async function preview({ stack, configFile }: StackOptions): Promise<Prev
   // The file has one line of JSON for each cluster.
   const writtenPlans = (): WrittenPlan[] =>
     (readLocalFile(file)?.match(/.+/g) ?? []).map((line) => JSON.parse(line) as WrittenPlan);
-  // Unlike an event log, the JSON goes through a pipe, so the resources' inputs get into no file.
+  // `--json` is used instead of Pulumi's event log, which is a file: the resources' inputs must not be written to disk.
   const args = ["preview", "--json", "--color", "never", "--suppress-outputs"];
   if (stack !== undefined) args.push("--stack", stack);
   if (configFile !== undefined) args.push("--config-file", configFile);
@@ -71,7 +71,10 @@ export async function preview({ stack, configFile }: StackOptions): Promise<Prev
   }
 }
 
-/** Puts the program's errors, which are in Pulumi's JSON, into the failure. What Node.js prints of a crash is there as `info#err`. */
+/**
+ * Replaces a failure of `pulumi preview` with one that shows the program's error messages. These are in the JSON that Pulumi has printed
+ * (`error.printed`). The severity `info#err` marks what Node.js prints when the program crashes.
+ */
 function withDiagnostics(error: unknown): unknown {
   if (!(error instanceof Failure)) return error;
   const messages = ((jsonIn(error.printed) as PreviewJson | undefined)?.diagnostics ?? [])

@@ -7,19 +7,21 @@ import type { Ingress } from "./ingressObject";
 export interface ShadowedPath {
   readonly ingress: Ingress;
   readonly path: string;
+  /** The shorter path that would get the requests. */
   readonly by: { readonly ingress: Ingress; readonly path: string };
 }
 
+/** One path of an Ingress, for one host. */
 interface Route {
   readonly ingress: Ingress;
   readonly host: string;
   readonly path: string;
   readonly isExact: boolean;
-  /** The length of the path's part of Traefik's rule. */
+  /** The length of the text that matches the path in Traefik's rule. Among the routes that match a request, the highest rank wins. */
   readonly rank: number;
 }
 
-/** These annotations make a rule longer, because an alias, and a canary's header or cookie, are part of it. */
+/** These annotations make an Ingress's rules longer, because Traefik adds the host's alias, or the canary's header or cookie, to them. */
 const lengtheningAnnotation = /^nginx\.ingress\.kubernetes\.io\/(server-alias|canary-by-.*)$/;
 
 function routesOf(ingress: Ingress): Route[] {
@@ -48,14 +50,15 @@ export function shadowedPaths(ingresses: readonly Ingress[]): ShadowedPath[] {
   });
 }
 
-/** Whether Traefik may give the requests for `route` to `rival`. */
+/** Whether Traefik may give the requests for `route` to `rival`. Only a prefix of the same host can take another path's requests. */
 function shadows(rival: Route, route: Route): boolean {
   if (rival.host !== route.host || rival.isExact) return false;
+  // Two routes with the same prefix are duplicates: neither path is the shorter one.
   const isSamePrefix = !route.isExact && rival.path === route.path;
   if (isSamePrefix) return false;
   const rivalPrefix = rival.path.endsWith("/") ? rival.path : `${rival.path}/`;
   const rivalMatches = `${route.path}/`.startsWith(rivalPrefix);
-  // A lengthened rule, whose rank is Infinity, is assumed to win.
+  // A route with a lengthening annotation has the rank Infinity. It is assumed to keep its requests, even against another such route.
   const rivalMayWin = route.rank !== Infinity && rival.rank >= route.rank;
   return rivalMatches && rivalMayWin;
 }

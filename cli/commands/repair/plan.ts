@@ -7,12 +7,14 @@ import { isRepairable, type RepairableCode, type Diagnosis } from "../status/dia
 import { actionNames, staticPodRestarts, stepOf, type Action } from "./actions";
 import { hasEtcdMember, type Patient } from "./patient";
 
-/** The parts whose data a repair can put aside. */
+/** The parts of a host whose data a repair can "put aside": move into a directory where they stay until the user deletes them. */
 export const partsWithData = ["etcd", "containerd", "kubelet"] as const;
 
 /** The options with which the user asks for actions, whatever the repair finds. */
 export interface ForcedActions {
+  /** `--all-steps`: repeat all of the host's steps. */
   readonly allSteps?: true | undefined;
+  /** `--put-aside PART`: put this part's data aside, as if they were damaged. */
   readonly putAside?: (typeof partsWithData)[number] | undefined;
 }
 
@@ -23,7 +25,10 @@ export interface RepairPlan {
   readonly leftToPulumi: readonly string[];
 }
 
-/** The actions for each part whose data are damaged. After containerd's data are gone, `step:prepare` pulls the images again. */
+/**
+ * The actions for each part whose data are damaged. The actions `containerd` and `etcd` put that part's data aside, and `checkpoints` does
+ * so with the kubelet's checkpoints. `step:prepare` then pulls the images again, and `step:join` repeats the etcd member's join.
+ */
 const actionsForDamage: Readonly<Record<string, readonly Action[]>> = {
   containerd: ["containerd", "step:prepare"],
   kubelet: ["checkpoints"],
@@ -31,6 +36,7 @@ const actionsForDamage: Readonly<Record<string, readonly Action[]>> = {
   etcd: ["etcd", "step:join"],
 };
 
+/** The actions that restart a part. A load balancer is first configured again. */
 function restartOf(part: string): readonly string[] {
   const isLoadBalancer = ["haproxy", "nginx", "keepalived"].includes(part);
   return isLoadBalancer ? ["step:configure", `restart:${part}`] : [`restart:${part}`];
@@ -40,14 +46,16 @@ function restartOf(part: string): readonly string[] {
 const actionsForCause: Readonly<Record<RepairableCode, (part: string) => readonly string[]>> = {
   down: restartOf,
   stopped: restartOf,
-  // An external etcd comes from an archive, and not from a package.
+  // `binaries` takes corrupt binaries from their packages again. An external etcd has no package, so `prepare` installs it from its archive.
   binary: (part) => [part === "etcd" ? "step:prepare" : "binaries", ...restartOf(part)],
   damaged: (part) => actionsForDamage[part] ?? [],
+  // The action `credential` puts the kubelet's certificates aside, and lets the node join again.
   credential: () => ["credential", "metadata"],
   certificate: () => ["certificates", "restart:etcd", ...staticPodRestarts],
+  // A lost voter is an etcd member that some other members no longer count as a voter. It must join again.
   "lost-voter": () => ["etcd", "step:join"],
-  // A lost voter is an etcd member that other members no longer count. If it is the leader, another member must lead before its repair,
-  // so that the others can show their quorum. The next diagnosis then finds `lost-voter`.
+  // If the lost voter is the leader, another member must lead first, so that the others can show that they have quorum without it. The
+  // next diagnosis then finds `lost-voter`.
   "lost-leader": () => ["leadership"],
   "node-missing": () => ["registration", "metadata"],
   "pod-network": () => ["pod-network"],
@@ -59,7 +67,7 @@ const versionedSteps = ["update", "static-pods", "join"];
 /**
  * Plans the next actions from a host's diagnosis and from its differences to the stack.
  *
- * @param drift what differs on the host; `undefined` if the host's scripts do not work, in which case `prepare` installs them again.
+ * @param drift what differs on the host; `undefined` if kubeadm-ha's scripts do not work there. The step `prepare` then reinstalls them.
  * @throws Failure if the user asks to put a part aside that the host does not have.
  */
 export function planRepair(
@@ -69,6 +77,7 @@ export function planRepair(
   { allSteps, putAside }: ForcedActions,
 ): RepairPlan {
   const wanted = [...actionsForDiagnosis(diagnosis), ...actionsForDrift(drift)];
+  // `stepOf` returns NAME for an action `step:NAME`, and `undefined` for all other actions.
   if (allSteps) wanted.push(...actionNames.filter(stepOf), "metadata");
   if (putAside !== undefined) wanted.push(...forcedActionsFor(patient, putAside));
   // Filtering the list of all actions also removes duplicates, and puts the actions in their proper order.
@@ -93,7 +102,8 @@ function actionsForDiagnosis({ findings, unfinished: interruptedActions }: Diagn
   if (findings.some(({ part }) => part === "kubelet" || part === "containerd"))
     actions.push("metadata");
   if (interruptedActions !== undefined) {
-    // What an interrupted repair has begun is done again, with the steps that must follow.
+    // The actions of an interrupted repair are done again. `etcd` and `containerd` are also keys of `actionsForDamage`, which adds the step
+    // that must follow each of them.
     const resumed = interruptedActions.flatMap((action) => actionsForDamage[action] ?? action);
     actions.push(...resumed, "metadata");
   }
@@ -115,13 +125,14 @@ function mayRepeat(step: string, patient: Patient, drift: HostAnswer | undefined
   const differences = [...(drift?.baselines.values() ?? [])].flat();
   // After a manual upgrade, a repeated step could take the control plane back to an older minor version. Only a run checks for that.
   if (differences.some(isManualUpgrade)) return false;
-  // An unfinished run may have installed other packages or keys, which the step's old parameters would not fit.
+  // `patient.unfinished` is what the last `pulumi up` has left unfinished on this host: a change, or a restore of etcd. That run may have
+  // installed other packages or keys, which the step's old parameters would not fit.
   if (patient.unfinished === "change") return !versionedSteps.includes(step);
   if (patient.unfinished === "restore") return step === "prepare";
   return true;
 }
 
-/** The diagnosis finds these differences too, and has a gentler remedy than the step. */
+/** Whether the difference is a missing credential or a stopped kubelet. The diagnosis finds these too, and has a gentler remedy. */
 function isLeftToDiagnosis({ kind, name, expected }: Difference): boolean {
   return kind === "credential" || (kind === "unit" && name === "kubelet" && expected === "active");
 }
@@ -142,9 +153,10 @@ function forcedActionsFor(
   ];
 }
 
-/** Whether an action applies to this host. A node's `join` is never repeated, because it would reset a node that has left the cluster. */
+/** Whether an action applies to this host. A step applies if it has succeeded there before, in which case `callOf` returns its call. */
 function appliesTo(patient: Patient, action: Action): boolean {
   const step = stepOf(action);
+  // Only an etcd host repeats its `join`. A node's `join` would reset a node that has left the cluster.
   if (action === "step:join") return !patient.isNode && patient.callOf("join") !== undefined;
   if (step !== undefined) return patient.callOf(step) !== undefined;
   if (action === "restart:etcd") return hasEtcdMember(patient);

@@ -20,21 +20,22 @@ export interface UpgradeReport {
     readonly kubernetes: string;
     /** The release of etcd afterwards; `null` if it is not known. */
     readonly etcd: string | null;
-    /** The release that etcd gets before that one; `null` if it needs none. */
+    /** A release that etcd must get first, on its way to `etcd`; `null` if it needs none. */
     readonly intermediateEtcd: string | null;
   }[];
+  /** The checksums, packages, images and archives that any run needs and cannot get. One host of each kind is asked. */
   readonly missing: Missing;
   /** A sentence for each API that clients have used, and that a version on the route has removed. */
   readonly removedApis: readonly string[];
   readonly warnings: readonly string[];
   /**
-   * What each host cannot download for the first run, or could not check. (`missing` covers all runs, but asks one host of each kind.)
-   * This is only present if the stack has a mirror, and nothing else stands against the route.
+   * A closer check of the first run only, on every host: the "gaps" are what a host cannot download, or could not check.
+   * This field is only present if the stack has a mirror, and nothing else prevents the upgrade.
    */
   readonly downloads?: Gaps | undefined;
 }
 
-/** Whether nothing stands against the route. */
+/** Whether the upgrade can begin: no download is missing, and no client uses an API that the route removes. */
 export function isClear(report: UpgradeReport): boolean {
   return !lacksDownloads(report) && report.removedApis.length === 0;
 }
@@ -42,7 +43,8 @@ export function isClear(report: UpgradeReport): boolean {
 function lacksDownloads({ missing, downloads }: UpgradeReport): boolean {
   const { checksums, packages, images, archives } = missing;
   if ([checksums, packages, images, archives].some(({ length }) => length > 0)) return true;
-  // For the first run, only packages count, because an add-on may never use a missing image.
+  // Of the first run's gaps, only a missing package and an installation that apt refuses (`conflict`) prevent the upgrade. A missing image
+  // does not, because it may be an add-on's image that is never used.
   return (downloads?.missing ?? []).some(({ kind }) => kind === "package" || kind === "conflict");
 }
 
@@ -60,6 +62,7 @@ export function reportText(report: UpgradeReport, spec: Spec & { readonly name: 
     table(all.map(({ source, mirror }) => [source, mirror === null ? "" : `belongs at ${mirror}`]));
   const lines = (all: readonly string[]): string => table(all.map((line) => [line]));
   const hasGaps = downloads && downloads.missing.length + downloads.unchecked.length > 0;
+  // The report only says that nothing is missing if every check could be made.
   const hasUnchecked = warnings.some((warning) => warning.startsWith(uncheckedLabel));
   const isComplete = !lacksDownloads(report) && !hasGaps && !hasUnchecked;
   return [

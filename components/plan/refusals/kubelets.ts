@@ -1,5 +1,5 @@
-// Refuses versions that the workers' kubelets cannot change to, or cannot work with. A worker's version is that of its last update that
-// succeeded.
+// The part of the plan that refuses a run if a worker's kubelet cannot change to its wanted version, or would be too old for the control
+// plane.
 import { minor } from "semver";
 
 import type { Objection } from "../../../config/common/failure";
@@ -15,12 +15,15 @@ interface WorkerGroup {
   /** The workers' names, as a list in words. */
   readonly hosts: string;
   readonly pool: string | undefined;
+  /** The version of the workers' last successful update. */
   readonly running: string;
+  /** The version that the stack file wants for these workers. */
   readonly wanted: string;
 }
 
 /**
- * Checks the workers' versions. A restore is not checked: it may come with reinstalled machines, whose versions only their preflights know.
+ * Checks the workers' versions. A run that restores etcd is not checked: its machines may have been reinstalled, and then the versions in
+ * Pulumi's state are wrong. Only the hosts' preflights know the real ones.
  */
 export function kubeletRefusals(situation: Situation): Objection[] {
   if (situation.isRestoring) return [];
@@ -30,6 +33,7 @@ export function kubeletRefusals(situation: Situation): Objection[] {
   ]);
 }
 
+/** Groups the workers, so that one refusal can name several. New or replaced workers, and those in maintenance, are left out. */
 function groupsOf({ state, stayingHosts, wanted: { spec } }: Situation): WorkerGroup[] {
   const names = new Set(namesOf(stayingHosts, "worker"));
   const workers = spec.workers.flatMap((worker) => {
@@ -46,7 +50,10 @@ function groupsOf({ state, stayingHosts, wanted: { spec } }: Situation): WorkerG
   });
 }
 
-/** A kubelet can only go back together with the control plane, and only as far. rollback.ts checks an older `kubernetes.version`. */
+/**
+ * Refuses a pool's `kubeletVersion` that would take its kubelets back to an older minor version. Going back to the minor version of
+ * `kubernetes.version` is not refused here: that belongs to a rollback of the whole cluster, which rollback.ts checks.
+ */
 function downgradeRefusals({ wanted: { spec } }: Situation, group: WorkerGroup): Objection[] {
   const { hosts, pool = "", running, wanted } = group;
   const goesBack = minor(wanted) < minor(running);
@@ -61,8 +68,8 @@ function downgradeRefusals({ wanted: { spec } }: Situation, group: WorkerGroup):
 }
 
 /**
- * The control plane is upgraded first, so the kubelets that run now must fit its new version. Once it has that version, nothing is refused:
- * a worker that returns from a long maintenance must be able to catch up.
+ * Refuses a minor upgrade that would leave the running kubelets too far behind, because the control plane is upgraded before the workers.
+ * Once the control plane has the new version, nothing is refused: a worker that returns from a long maintenance must be able to catch up.
  */
 function skewRefusals(
   { state, wanted: { spec } }: Situation,
@@ -75,7 +82,7 @@ function skewRefusals(
     ({ name }) => state.applied(`${name}-update`)?.KUBERNETES_VERSION ?? [],
   );
   const newestMinor = Math.max(...controlPlaneVersions.map((running) => minor(running)));
-  // A larger jump is refused in versions.ts.
+  // versions.ts refuses a jump by more than one minor version.
   const isMinorUpgrade = minor(version) === newestMinor + 1;
   if (!isMinorUpgrade || minor(running) >= oldestAllowedMinor) return [];
   return [

@@ -1,5 +1,5 @@
-// Builds the files with which a host serves metrics for the setting `monitoring`: the exporter's unit, and the rules that limit its
-// readers.
+// Builds two files for the setting `monitoring`: the systemd unit of Prometheus' node exporter, and the nftables rules that say who may
+// read a host's metrics.
 import { metricsPorts } from "../../../config/facts/ports";
 import { header } from "../../text/header";
 
@@ -11,17 +11,16 @@ export const metricsRulesFile = "/etc/kubeadm-ha-metrics.nft";
 export const ownMetricsDirectory = "/run/kubeadm-ha-metrics";
 
 /**
- * Builds nftables rules that let only the readers reach metrics that have no password. The set has `typeof`, because the nft of older
- * kube-proxy images crashes at a set with `type`.
- *
- * etcd serves its metrics over plain HTTP, because over HTTPS, Prometheus would need a client certificate with full access to etcd.
+ * Builds nftables rules that let only the `readers` reach the metrics that are served without authentication. These include etcd's metrics:
+ * etcd serves them over plain HTTP, because for HTTPS Prometheus would need a client certificate with full access to etcd.
  *
  * @param ports the ports at which the host serves such metrics.
- * @param readers addresses and networks, which may overlap.
+ * @param readers the IPv4 addresses and networks that may read them. They may overlap.
  */
 export function metricsRules(ports: readonly number[], readers: readonly string[]): string {
   const toMetrics = `tcp dport { ${ports.join(", ")} }`;
   // The first `table` line creates the table if it is missing, so that `delete` cannot fail.
+  // The set is declared with `typeof`, because the nft in older kube-proxy images crashes when the host has a set with `type`.
   return `# Written by kubeadm-ha.
 table ${metricsTable}
 delete table ${metricsTable}
@@ -42,16 +41,19 @@ table ${metricsTable} {
 `;
 }
 
-/** What the exporter of a host reads beside its file systems, addresses, clock and {@link ownMetricsDirectory}. */
+/** The settings of a host's exporter. Every exporter also reads the file systems, addresses, clock and {@link ownMetricsDirectory}. */
 export interface ExporterSettings {
+  /** The address at which the exporter listens. */
   readonly address: string;
-  /** Services whose state and restarts are read. */
+  /** The systemd services whose state and number of restarts the exporter reports. */
   readonly services: readonly string[];
 }
 
 /**
- * Builds the systemd unit of Prometheus' node exporter, with few collectors. The unit of Debian's package is left to the user. After a
- * boot, this unit loads the rules before anything serves metrics. The `+` runs those commands as root.
+ * Builds kubeadm-ha's own systemd unit for the node exporter, with few collectors. The unit in Debian's package stays free for the user.
+ *
+ * The unit also loads the rules of {@link metricsRules}. `Before=` makes that happen at a boot before another service serves metrics.
+ * The `+` in `ExecStartPre` runs a command as root.
  */
 export function exporterUnit({ address, services }: ExporterSettings): string {
   const flags = [

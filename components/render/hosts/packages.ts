@@ -1,4 +1,4 @@
-// Lists the packages that a host's preparation installs, by its role and the stack's settings.
+// Lists the Debian packages that the step `prepare` installs on a host, by the host's role and the stack's settings.
 import { hasFastFailover } from "../../../config/facts/failover";
 import { portEntriesOf } from "../../../config/facts/forwardedPorts";
 import { hasApiGuard } from "../../../config/facts/guards";
@@ -28,7 +28,7 @@ const nodePackages = [
 const rolePackages: Readonly<Record<Role, readonly string[]>> = {
   "load-balancer": [],
   etcd: ["ca-certificates", "curl", "jq", "openssl"],
-  // `host` and `ping` test the cluster's network, and `kubeadm-ha drill` disconnects a control plane node with nftables.
+  // The smoke test needs `host` (bind9-host) and `ping`. `kubeadm-ha drill` disconnects a control plane node with nftables.
   "control-plane": [...nodePackages, "bind9-host", "iputils-ping", "nftables"],
   worker: nodePackages,
 };
@@ -36,16 +36,17 @@ const balancerPackages = ["ca-certificates", "curl", "iproute2", "openssl", "soc
 
 /** The packages that a host needs only with some settings. The "rules" below are those of nftables. */
 const optionalPackages = {
+  // restic copies etcd's snapshots to `backup.repository`.
   repository: ["restic"],
   nginx: ["libnginx-mod-stream"],
-  // The guard's rules reset the connections to an unhealthy API server.
+  // The guard is a service whose rules reset the connections to an unhealthy API server.
   apiGuard: ["nftables"],
   // Rules drop the VRRP packets of hosts that are not load balancers.
   virtualIp: ["nftables"],
-  // Rules take a node out of the forwarded ports.
+  // With rules, a worker stops taking connections to the ports that the load balancers forward to it.
   forwardedPorts: ["nftables"],
   firewall: ["nftables"],
-  // `kubeadm-ha drill node` disconnects a worker with nftables.
+  // With `failover: fast`, `kubeadm-ha drill node` disconnects a worker with nftables.
   failover: ["nftables"],
   // Rules protect the metrics. The exporter asks systemd for the state of services over D-Bus.
   monitoring: ["nftables", "dbus"],
@@ -65,9 +66,13 @@ export const allRolePackages: readonly string[] = [
   ]),
 ];
 
-/** Lists a role's packages. `SERVICES` are those among them that must not start with the package's own configuration. */
+/**
+ * Returns two parameters of the step `prepare`, each a list of names separated by spaces. `PACKAGES` has the packages for a role.
+ * `SERVICES` has those of them whose service must not start with the package's default configuration.
+ */
 export function packagesOf(role: Role, spec: Spec): { PACKAGES: string; SERVICES: string } {
   const { backup, monitoring } = spec;
+  // This is `undefined` if kubeadm-ha runs no load balancer on hosts of this role.
   const balancer = loadBalancerOfRole(role, spec);
   const services = [
     ...loadBalancerServices(role, spec),

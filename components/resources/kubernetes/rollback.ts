@@ -1,7 +1,7 @@
 // Takes the control plane nodes back to the previous minor version of Kubernetes (docs/develop/design.md#rollbacks).
 //
-// A step of a rollback that has ended stays in the state, and does not run again, for as long as the stack file has the section
-// `rollback`. So these functions also register Commands in a run that rolls nothing back.
+// After a rollback has ended, its steps stay in Pulumi's state for as long as the stack file has the section `rollback`. They do not run
+// again. So these functions also register Commands (Pulumi's resources for steps) in a run that rolls nothing back.
 import type { remote } from "@pulumi/command";
 
 import { onlyIfDue, runStep, type Dependencies } from "../../engine/command";
@@ -10,8 +10,8 @@ import type { Cluster, ControlPlaneWithSecrets } from "./cluster";
 import { updateInputsOf } from "./controlPlaneUpdates";
 
 /**
- * What the names of the Commands end with, for each way to roll back. `in-turns` goes node by node while the API works, and `in-place`
- * changes all nodes at once, as a part of a restore.
+ * The end of a Command's name in each mode, as in `cp1-kubelet-rollback`. `in-turns` goes node by node while the API works. `in-place`
+ * changes all nodes at once, as a part of a restore of etcd.
  */
 const resourceSuffixes = {
   "in-turns": "kubelet-rollback",
@@ -19,13 +19,15 @@ const resourceSuffixes = {
 } as const;
 
 /**
- * Rolls one kubelet after the other back, while the API works. The static pods follow later, in the usual update.
+ * Rolls the kubelets back one node after the other, while the API works. The static pods follow later, in the step `update`.
  *
- * @returns the last Command, which is `previous` without such a rollback.
+ * @param previous the Command that the first node waits for.
+ * @returns the last Command; `previous` if there is no rollback in turns.
  */
 export function rollBackKubelets(cluster: Cluster, previous: remote.Command): remote.Command {
   let last = previous;
   for (const node of nodesWithRollback(cluster, "in-turns")) {
+    // A node's turn waits for the node before it, and for the step that puts the cluster's keys on its host.
     const turnDependencies = [last, node.secretsInstalled];
     last = cluster.turns.take(node.host, "kubelet-rollback", turnDependencies, (dependsOn) =>
       rollBack(cluster, node, "in-turns", dependsOn),
@@ -51,7 +53,10 @@ function nodesWithRollback(
   return controlPlanes.filter(({ host }) => state.has(`${host.name}-${resourceSuffixes[mode]}`));
 }
 
-/** A rollback is a mode of the step `update-control-plane`. Users' states have that name and the parameter ROLLBACK, so both stay. */
+/**
+ * Registers one node's rollback. It is the step `update-control-plane` with the extra parameter ROLLBACK. Existing stacks have both names
+ * in their states, so neither can be renamed.
+ */
 function rollBack(
   cluster: Cluster,
   node: ControlPlaneWithSecrets,
@@ -63,9 +68,10 @@ function rollBack(
     resource: resourceSuffixes[mode],
     parameters: { ...updateInputsOf(cluster, node).parameters, ROLLBACK: mode },
     parent: beforeJoins,
+    // No script reads this value. A new restore changes it, which makes the step run again.
     runsAgainFor: { RESTORED: restoreId },
     dependsOn,
-    // The step of an ended rollback ignores its new inputs, and so does not run.
+    // Once the rollback has ended, `onlyIfDue(false)` makes Pulumi ignore new parameters, so that the step does not run again.
     options: onlyIfDue(rollbackMode(state, spec) === mode),
   });
 }

@@ -1,4 +1,4 @@
-// The last phase of a run: the record of its end, and the cluster's outputs.
+// The last phase of a run: it records in Pulumi's state that the run has ended, and builds the cluster's outputs.
 import type { remote } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 import { z } from "zod";
@@ -16,13 +16,15 @@ import { markEnd } from "./runRecords";
 export interface CreatedCluster {
   readonly kubeconfig: pulumi.Output<string>;
   readonly health: pulumi.Output<Health>;
+  /** The credentials with which Prometheus reads metrics; `undefined` without the setting `monitoring`. */
   readonly monitoring: pulumi.Output<ClientAccess> | undefined;
 }
 
 /**
- * Records that the run has ended, and releases the cluster's lock.
+ * Records that the run has ended, and releases the lock that keeps other operations away from the cluster.
  *
- * @param verified the smoke test.
+ * @param verified the Command of the step `verify`, which runs the smoke test.
+ * @param lastSteps the steps that the record of the end waits for.
  */
 export function endRun(
   { parent, config, state, plan, lock }: Run,
@@ -30,11 +32,13 @@ export function endRun(
   verified: remote.Command,
   lastSteps: Dependencies,
 ): CreatedCluster {
-  // Once the program has ended without an error, Pulumi deletes what has left the stack file, even if steps have failed or were left out.
-  // So the ledger, which knows whether all steps are done, fails the program where such a deletion would do harm.
+  // `close` waits for all steps in the ledger, and resolves to false if Pulumi has left some out. It rejects if a step has failed, or if
+  // Pulumi would delete a resource although steps were left out. That fails the program, and Pulumi deletes nothing after a failed program.
+  // `throwPlainly` passes the error on.
   const allStepsDone = ledgerOf(parent).close().catch(throwPlainly);
-  // The record and the lock only need a yes or no. The error itself reaches Pulumi through the output `health`.
+  // The record and the lock only need to know whether all steps are done. The error itself reaches Pulumi through the output `health`.
   const hasEnded = allStepsDone.catch(() => false);
+  // `plan.ended` is the content of the record. Pulumi keeps the previous record if `hasEnded` is false.
   const end = markEnd(state, plan.ended, {
     parent,
     after: lastSteps,
@@ -48,6 +52,7 @@ export function endRun(
   return {
     // The kubeconfig waits for the smoke test, because whatever uses the kubeconfig needs a cluster that works.
     kubeconfig: pulumi.all([pki.kubeconfig, verified.id]).apply(([text]) => text),
+    // `outputOf` gives what a Command has printed.
     health: pulumi.output(allStepsDone).apply(() => outputOf(verified).apply(parseHealth)),
     monitoring: pki.monitoringAccess,
   };

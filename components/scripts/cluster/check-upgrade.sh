@@ -1,21 +1,25 @@
 # The part of the step check-members that checks the cluster before an upgrade of Kubernetes or etcd. It reports all obstacles in one list.
-# The hosts' preflights have already compared the versions.
+# The hosts' preflights have already compared the installed versions with the wanted one, KUBERNETES_VERSION.
+# `pick LAYOUT COLUMNS CONDITION...` prints the named columns of a list's matching lines. `among LAYOUT COLUMN WORDS` keeps the lines that
+# have one of the words in that column. MEMBERS lists the nodes of the stack file in the layout `member`. Its column `identity` is `-` for a
+# node in maintenance, so `identity!=-` selects the nodes that the run works on.
 # Uses backup/snapshots.sh (snapshot_before), cluster/cluster.sh (find_stacked_etcd, node_states).
 # Uses etcd/etcd-upgrade.sh (make_etcd_ready_for, release_before_upgrade).
 # Uses etcd/etcdctl.sh (etcd_members, etcdctl_at, host_of, serves, status_field), lib/commands.sh (cannot_check, run_logged).
 # Uses lib/lib.sh (as_number, die, not_checked, note), lib/records.sh (among, index_by_name, pick).
 # Uses lib/versions.sh (later_minor, lowest_etcd_before, minor_of, older), node/node.sh (api_answers, kube, kubeadm_images, node_versions).
 
-# check_upgrade: ends the step if the cluster cannot be upgraded to KUBERNETES_VERSION. MEMBERS must list the hosts as the stack file has
-# them (lib/members.sh), where a host in maintenance has the identity `-`. So `identity!=-` selects the hosts that the run works on.
+# check_upgrade: ends the step if the cluster cannot be upgraded to KUBERNETES_VERSION. MEMBERS must still be as the stack file has it.
 check_upgrade() {
   local recorded kubelets lowest minor problems
   recorded=$(kubeadm_configmap_version)
-  # A rollback is recognized by kubeadm's ConfigMap, because the preflights only know the kubelets, which an upgrade changes last.
+  # A newer version in kubeadm's ConfigMap means a rollback. The preflights may miss that: they only see the kubelets, which an upgrade
+  # changes last.
   if later_minor "$recorded" "$KUBERNETES_VERSION"; then
     begin_rollback "$recorded"
     return
   fi
+  # Kubernetes keeps its version, but the stack file may choose another release of etcd.
   if [[ $recorded == "$KUBERNETES_VERSION" ]]; then
     if [[ $ETCD_TOPOLOGY == stacked ]] && etcd_release_changes; then check_etcd_release; fi
     return
@@ -23,13 +27,14 @@ check_upgrade() {
   kubelets=$(kubelet_versions)
   # Nothing is left to check if all control plane nodes' kubelets have the version.
   if [[ -z $kubelets || $kubelets == "$KUBERNETES_VERSION" ]]; then return; fi
-  # An interrupted upgrade goes on without checks, because an unhealthy node may be waiting for it. An upgrade begins on this host.
+  # An interrupted upgrade goes on without checks, because a node may be unhealthy until the upgrade is complete. It is enough to look at
+  # this host, because every upgrade begins here.
   if was_interrupted; then return; fi
   require_kubelet_versions
   lowest=$(head -n 1 <<<"$kubelets")
   minor=$(minor_of "$KUBERNETES_VERSION")
   note "an upgrade from Kubernetes $lowest to $KUBERNETES_VERSION"
-  # find_stacked_etcd ends the step if no member answers, which it could not do in the subshell below.
+  # find_stacked_etcd sets HEALTHY_MEMBER to the address of a working etcd member, or ends the step. It could do neither in the subshell below.
   if [[ $ETCD_TOPOLOGY == stacked ]]; then
     find_stacked_etcd
     warn_of_unknown_etcd_release
@@ -46,12 +51,12 @@ check_upgrade() {
   )
   [[ -z $problems ]] || die "these prevent the upgrade from Kubernetes $lowest to $KUBERNETES_VERSION:
 $problems" "solve them, then $RUN_AGAIN; no node was upgraded"
-  # Before a new minor version, etcd may have to save a checkpoint (etcd/etcd-upgrade.sh).
+  # Before its own minor upgrade, etcd may have to save a checkpoint, so that the new release replays no log entries that it cannot handle.
   if [[ $ETCD_TOPOLOGY == stacked ]]; then make_etcd_ready_for "$(etcd_release)"; fi
 }
 
-# begin_rollback VERSION: ends the step unless the stack file confirms a rollback from this version, and takes a snapshot of etcd. The nodes
-# need not be healthy, because the rollback may be their repair.
+# begin_rollback VERSION: ends the step unless kubernetes.rollback.from (ROLLBACK_FROM) has the same minor version as VERSION. It then takes
+# a snapshot of a stacked etcd. The nodes need not be healthy, because the rollback may be what repairs them.
 begin_rollback() {
   [[ ${1%.*} == "${ROLLBACK_FROM%.*}" ]] ||
     die "control planes have Kubernetes $1 already, and only a rollback goes to an older minor version" \
@@ -63,7 +68,7 @@ begin_rollback() {
 }
 
 # check_etcd_release: checks a change of stacked etcd's release without an upgrade of Kubernetes. The members need not be healthy, because
-# the change may be their repair.
+# the change may be what repairs them.
 check_etcd_release() {
   local problems
   find_stacked_etcd
@@ -79,6 +84,7 @@ etcd_release_changes() {
   local wanted
   wanted=$(etcd_release) || cannot_check "whether etcd's release changes: $(tail -n 1 "$LOG" | cut -c 1-300)" \
     "see why \`kubeadm config images list\` fails on this host"
+  # With the ConfigMap's text as KUBEADM_CONFIG, etcd_release prints the release that the ConfigMap leads to.
   [[ $(KUBEADM_CONFIG=$(read_kubeadm_configmap) etcd_release) != "$wanted" ]]
 }
 
@@ -87,12 +93,14 @@ warn_of_unknown_etcd_release() {
     "let kubernetes.cluster.etcd.local.imageTag begin with etcd's version"
 }
 
-# etcd_release: prints the wanted release, or nothing if the image's tag is no version. The new kubeadm is already installed on this host.
+# etcd_release: prints the release of etcd that kubeadm chooses with KUBEADM_CONFIG, or nothing if the image's tag is no version. This is
+# the wanted release, because the new kubeadm is already installed on this host.
 etcd_release() {
   kubeadm_images | etcd_release_in
 }
 
-# etcd_tag_of RELEASE: prints this release's tag in the repository of the wanted image, as etcdImageOf does (config/facts/kubeadmImages.ts).
+# etcd_tag_of RELEASE: prints the image tag for this release, in the style of the wanted image: `v3.6.4` or `3.6.4-0`. etcdImageOf in
+# config/facts/kubeadmImages.ts has the same rule.
 etcd_tag_of() {
   if [[ $(kubeadm_images) == */etcd:v* ]]; then echo "v$1"; else echo "$1-0"; fi
 }
@@ -103,7 +111,7 @@ etcd_release_in() {
 }
 
 # was_interrupted: succeeds if the upgrade to this version was interrupted on this host. An interrupted update leaves the previous manifests
-# in FORMER_MANIFESTS, and the wanted ones in RENDERED. After a mere change of settings, those have the old version.
+# in FORMER_MANIFESTS, and the wanted ones in RENDERED. The version in RENDERED tells an upgrade from an update that only changed settings.
 was_interrupted() {
   [[ -d $FORMER_MANIFESTS ]] && grep -qs "kube-apiserver:v$KUBERNETES_VERSION$" "$RENDERED/kube-apiserver.yaml"
 }
@@ -117,8 +125,8 @@ kubeadm_configmap_version() {
   read_kubeadm_configmap | sed -n 's/^kubernetesVersion: v//p'
 }
 
-# write_kubeadm_configmap VERSION: writes kubeadm's ConfigMap with this version, for API servers that do not have the stack file's version
-# yet.
+# write_kubeadm_configmap VERSION: writes KUBEADM_CONFIG into kubeadm's ConfigMap, but with this version. Restores and rollbacks call this
+# while the API servers do not have the stack file's version yet.
 write_kubeadm_configmap() {
   # shellcheck disable=SC2001 # a whole line
   run_logged kubeadm init phase upload-config kubeadm --config /dev/stdin --kubeconfig "$ADMIN_CONF" \
@@ -135,10 +143,11 @@ problem() {
   printf '    %s\n' "$1"
 }
 
-# require_kubelet_versions: ends the step if a member's Node reports no valid version. Workers in maintenance are not checked.
+# require_kubelet_versions: ends the step if a Node reports no valid kubelet version. Workers in maintenance are not checked.
 require_kubelet_versions() {
   local compared unknown
-  # This selects the names of all control plane nodes, and of all members that are not in maintenance, which the identity `-` marks.
+  # `compared` has the names of all control plane nodes, and of all nodes that are not in maintenance. node_versions prints `NAME VERSION`
+  # for each Node, with NO_VERSION in place of an invalid version.
   compared=$(pick member name role=control-plane <<<"$MEMBERS" && pick member name identity!=- <<<"$MEMBERS")
   unknown=$(node_versions | among node-version name "$compared" | pick node-version name version="$NO_VERSION")
   [[ -z $unknown ]] || die "what these Nodes report as their kubelet's version is no version: ${unknown//$'\n'/ }" \
@@ -173,6 +182,7 @@ unhealthy_nodes() {
   local name address role states
   local -A ready=()
   states=$(node_states)
+  # This fills ready[NAME] with the status of each Node's condition Ready. A node that has not joined gets no element.
   index_by_name ready node-state ready "$states"
   while read -r name address role; do
     [[ -n ${ready[$name]:-} ]] || continue
@@ -181,8 +191,8 @@ unhealthy_nodes() {
   done < <(pick member 'name address role' identity!=- <<<"$MEMBERS")
 }
 
-# control_planes_left_behind: reports control plane nodes in maintenance that the upgrade would harm. They keep their version, and cannot
-# skip a minor version later. Also, no kubelet may be newer than an API server that it reaches.
+# control_planes_left_behind: reports control plane nodes in maintenance, which keep their version, in two cases. The node would be two minor
+# versions behind, and could not catch up in one upgrade. Or its API server still runs, and would be older than the kubelets that reach it.
 control_planes_left_behind() {
   local name address version versions
   versions=$(node_versions)
@@ -197,6 +207,7 @@ control_planes_left_behind() {
   done < <(pick member 'name address' role=control-plane identity=- <<<"$MEMBERS")
 }
 
+# stacked_etcd_problems: reports unhealthy members, alarms, and a release that etcd cannot change to. `client` is a member's client URL.
 stacked_etcd_problems() {
   local name client alarms
   while read -r name client; do
@@ -221,6 +232,8 @@ etcd_release_problem() {
     return
   fi
   minor=$(minor_of "$wanted")
+  # `lowest` is the oldest release from which etcd's guides allow an upgrade to the wanted minor version. It is compared with the running
+  # release, or with a later patch release if this run installs one first (release_before_upgrade).
   lowest=$(lowest_etcd_before "$minor")
   if (($(minor_of "$running") > minor)); then
     problem "etcd has $running, and cannot go back to $wanted: set kubernetes.cluster: { etcd: { local: { imageTag: $(etcd_tag_of "$running") } } }"

@@ -7,11 +7,13 @@ read_time() {
 }
 
 # read_disks: prints the used and free space and inodes of each file system that etcd, containerd, the kubelet or local volumes write to.
-# awk turns the output of df into JSON, with 0 where a file system does not count inodes.
 read_disks() {
   local root
   # containerd's directory is the setting `root`, which can only stand before the first [table] of its configuration.
   root=$(sed -nE '/^\s*\[/q; s/^\s*root\s*=\s*.([^"'\'']+).*/\1/p' /etc/containerd/config.toml 2>>"$LOG") || true
+  # df fails for a directory that this host lacks, but still prints the others. READ_SECONDS is the time limit for one reading.
+  # awk turns df's output into JSON, with one element for each mount point. In a mount point, `?` replaces quotes, backslashes, and all but
+  # printable ASCII. A count that is no number becomes 0, as on a file system that does not count inodes.
   { timeout "${READ_SECONDS:-2}" df -k --output=used,avail,itotal,iavail,target /var/lib/{etcd,kubelet} "${root:-/var/lib/containerd}" \
     /run/containerd /var/log/pods ${VOLUMES_DIRECTORY:+"$VOLUMES_DIRECTORY"} 2>>"$LOG" || true; } | awk '
     function number(text) { return text ~ /^[0-9]+$/ ? text : 0 }
@@ -26,12 +28,14 @@ read_disks() {
     END { if (all) print "{\"disks\":[" all "]}" }'
 }
 
-# keepalived_in_fault: succeeds if the last state that keepalived has logged is FAULT. Asking keepalived would make it write a file and log.
+# keepalived_in_fault: succeeds if the last state that keepalived has logged is FAULT. The journal is read because keepalived, when asked
+# for its state, would write a file and add to its log.
 keepalived_in_fault() {
   [[ $(timeout 1 journalctl -q -b -u keepalived -r -o cat 2>>"$LOG" | grep -im 1 'entering [a-z]* state') == *" FAULT "* ]]
 }
 
-# read_certificate_dates: prints the dates of the kubelet's certificate, and the latest start and the earliest expiry of all others.
+# read_certificate_dates: prints the period of validity of the kubelet's client certificate. For all other certificates together, it prints
+# the latest beginning and the earliest expiry.
 read_certificate_dates() {
   certificate_dates | awk '
     { begins = $1; expires = $2; is_kubelet = $3 }
@@ -47,18 +51,20 @@ first_expiry() {
   certificate_dates | awk '!$3 { print $2 }' | sort -n | sed -n 1p
 }
 
-# certificate_dates: prints a line for each certificate of Kubernetes and etcd on this host: when it begins and when it expires, in seconds
-# since 1970, and 1 for the kubelet's client certificate or else 0. One openssl reads them all, because one for each would be too slow for
-# `kubeadm-ha status`.
+# certificate_dates: prints a line `BEGINS EXPIRES IS-KUBELET` for each certificate of Kubernetes and etcd on this host. The dates are in
+# seconds since 1970. IS-KUBELET is 1 for the kubelet's client certificate, and otherwise 0. A single openssl process reads them all,
+# because a process for each would be too slow for `kubeadm-ha status`.
 certificate_dates() {
-  # sed reduces openssl's text to three lines for each certificate: its two dates, and @1 or @0. epoch_seconds reads these two as the
-  # times 1 and 0, and paste joins the three lines.
+  # sed reduces openssl's text to three lines for each certificate: its two dates, and `@1` for a kubelet's subject or `@0` for any other.
+  # epoch_seconds converts each line to seconds. `@N` is the notation for N seconds since 1970, so the third line becomes 1 or 0.
+  # paste joins the three lines into one.
   host_certificates 2>>"$LOG" | openssl storeutl -noout -text -certs /dev/stdin 2>>"$LOG" |
     sed -nE 's/^ {12}Not (Before|After ): //p; s/^ {8}Subject:.*system:node:.*/@1/p; s/^ {8}Subject:.*/@0/p' |
     epoch_seconds | paste -d ' ' - - - || true
 }
 
-# host_certificates: prints the certificates of Kubernetes and etcd on this host in PEM.
+# host_certificates: prints in PEM the certificates in the PKI directories and in the control plane's kubeconfigs, and the kubelet's client
+# certificate. Each `|| true` is for hosts whose role has no such files.
 host_certificates() {
   local encoded
   # `awk 1` ends each file with a line break.

@@ -1,10 +1,11 @@
 # shellcheck disable=SC2153 # ADDRESS is a parameter
-# The part of the preflight that concerns firewalls: the host's own firewall, the setting `firewall`, and a public host that has neither.
+# The part of the preflight that concerns firewalls. It detects a firewall that the host has of its own, warns of a public host without any
+# firewall, and checks that kubeadm-ha's firewall (the setting `firewall`) would admit this host on the other hosts.
 # Uses host/steps/preflight.sh (finding), lib/lib.sh (not_checked, warn).
 
 # report_firewall: prints `firewall KIND` if a new host, which has no marker yet, has a firewall of its own. KIND is `ufw`, `firewalld`, or
-# `rules` for plain rules of nftables or iptables. That firewall may already allow the cluster's ports, so the Pulumi program, which reads
-# this line, only says what to allow (components/render/hosts/firewallAdvice.ts).
+# `rules` for plain rules of nftables or iptables. This is no error, because the firewall may already allow the cluster's ports. The Pulumi
+# program reads the line, and tells the user which ports to allow (components/render/hosts/firewallAdvice.ts).
 report_firewall() {
   local kind
   if [[ $(ufw status 2>/dev/null) == "Status: active"* ]]; then
@@ -14,28 +15,29 @@ report_firewall() {
   elif refuses_the_rest; then
     kind=rules
   else
-    # FIREWALL is only empty if the stack file has no section `firewall`, so that the user has not decided yet.
+    # FIREWALL is empty if the stack file has no section `firewall`. A user who has written that section has decided, and gets no warning.
     [[ -n $FIREWALL ]] || warn_of_public_address
     return 0
   fi
   [[ -f $MARKER ]] || printf 'firewall %s\n' "$kind"
 }
 
-# refuses_the_rest: succeeds if the host denies by default, that is, refuses all incoming or forwarded packets that no rule has accepted.
-# A chain does that by its policy, or by a rule without a condition. iptables' chain FORWARD, which nft lists in the table `ip filter` or
-# `ip6 filter`, does not count: flannel and kube-proxy add rules to that chain which accept their packets before its policy applies.
+# refuses_the_rest: succeeds if the host denies by default: it refuses all incoming or forwarded packets that no rule has accepted. A chain
+# does that by its policy, or by a rule without a condition.
 refuses_the_rest() {
   local rules
   if ! rules=$(nft list ruleset 2>/dev/null); then
-    # A host without either program has nothing that loads rules.
+    # nft is missing or fails, so iptables is asked. A host with neither program has no rules.
     [[ -n $(type -P nft iptables) ]] || return 1
     rules=$(iptables -S INPUT 2>/dev/null) || not_checked "the firewall's rules" "see why \`nft list ruleset\` fails"
     grep -qE '^-(P INPUT|A INPUT -j) (DROP|REJECT)' <<<"$rules"
     return
   fi
-  # `checked` is set from a chain's hook to its closing brace. Input chains are always checked, and forward chains only on a node, which
-  # forwards its pods' packets: `pods` is empty on other hosts. In a checked chain, awk looks for the policy `drop`, or for a rule that has
-  # nothing but a counter before `reject` or `drop`.
+  # awk looks for the policy `drop`, or for a rule that has at most a counter before `reject` or `drop`. `checked` is 1 inside these chains:
+  # - every input chain;
+  # - on a node, every forward chain, because a node forwards its pods' packets. POD_SUBNET is empty on other hosts.
+  # The exception is iptables' chain FORWARD, which nft lists in the tables `ip filter` and `ip6 filter`. flannel and kube-proxy add rules
+  # to that chain, which accept their packets before its policy applies.
   awk -v pods="$POD_SUBNET" '
     /^table / { table = $2 " " $3 }
     / hook input / || (pods != "" && / hook forward / && table !~ /^ip6? filter$/) { checked = 1; if (/policy drop/) found = 1 }
@@ -48,6 +50,7 @@ refuses_the_rest() {
 # link-local, for benchmarks (198.18.0.0/15) or for carrier-grade NAT (100.64.0.0/10). An IPv6 address is public if it is in 2000::/3.
 warn_of_public_address() {
   local address
+  # In the output of `ip`, field 3 is the family, and field 4 is ADDRESS/PREFIX. awk skips the addresses that are not public.
   address=$(ip -oneline address show scope global | awk '
     { sub("/.*", "", $4) }
     $3 == "inet6" && $4 !~ /^[23]...:/ { next }
@@ -57,8 +60,8 @@ warn_of_public_address() {
     "set firewall: { enabled: true }, or { enabled: false } if another firewall protects this host (kubeadm-ha/docs/configure/firewall.md)"
 }
 
-# check_source_addresses: reports if this host would send to a peer from an address that the peer's firewall does not admit. The firewalls
-# only admit this host's cluster address and the trusted networks, and a host may have several addresses.
+# check_source_addresses: reports a problem if this host would send to another host (FIREWALL_PEERS) from an address that the firewall there
+# does not admit. A host may have several addresses. Only ADDRESS, its address in the cluster, and those in TRUSTED_NETWORKS are admitted.
 check_source_addresses() {
   local network peer source admitted=" $ADDRESS "
   for network in $TRUSTED_NETWORKS; do

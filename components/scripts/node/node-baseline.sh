@@ -1,5 +1,6 @@
-# Adds the kubelet's files to the baseline `update`: the record of what the last update or join has written (lib/baseline.sh). kubeadm
-# writes most of these files, so write_file does not add them. With the baseline's copies, an update also undoes manual edits.
+# Adds the kubelet's files to the baseline `update`: the record of what the last update or join has written (lib/baseline.sh).
+# write_file records a file by itself, but kubeadm writes most of the kubelet's files, so they are recorded here.
+# The baseline also keeps copies of the files, with which the next update undoes manual edits.
 # Uses host/hardened-files.sh (hardened_files_to_baseline), lib/baseline.sh (text_to_baseline, to_baseline).
 # Uses lib/files.sh (is_ours, set_access, write_file), lib/lib.sh (note), node/node-rollback.sh (keep_node_files).
 
@@ -8,6 +9,8 @@ BASELINE_COPIES=$BASELINES/update/texts
 # A node that lacks one of these paths has to join again.
 KUBELET_CREDENTIALS=(/etc/kubernetes/kubelet.conf /var/lib/kubelet/pki)
 
+# kubelet_to_baseline: records the kubelet's files, and that the kubelet runs. `to_baseline KIND NAME` adds one entry to the new baseline,
+# which is stored when the step succeeds. is_ours succeeds if kubeadm-ha has written the file.
 kubelet_to_baseline() {
   local path
   settings_to_baseline "$KUBELET_CONFIG_FILE"
@@ -20,8 +23,8 @@ kubelet_to_baseline() {
   hardened_files_to_baseline
 }
 
-# settings_to_baseline FILE: adds a file that kubeadm has written, with its text. kubeadm keeps the mode of an existing file, so the mode is
-# set here.
+# settings_to_baseline FILE: records a file that kubeadm has written, and a copy of its text. The mode is set here, because kubeadm keeps
+# whatever mode an existing file has.
 settings_to_baseline() {
   [[ -f $1 ]] || return 0
   set_access 0600 "$1"
@@ -30,21 +33,21 @@ settings_to_baseline() {
   text_to_baseline "$1" <"$1"
 }
 
-# refresh_baseline_copies FILE...: copies files that have passed the smoke test into the stored baseline at once. The update may still fail,
-# and the next update must not take these files for manual changes.
+# refresh_baseline_copies FILE...: replaces the stored baseline's copies with these files, which have passed the smoke test. This does not
+# wait for the end of the update: if the update still fails, the next one must not take these files for manual edits.
 refresh_baseline_copies() {
   local file
   for file; do
+    # write_file returns 1 if the copy has this text already.
     [[ ! -f $BASELINE_COPIES$file ]] || write_file "$BASELINE_COPIES$file" 0600 <"$file" || true
   done
 }
 
-# undo_kubelet_edits: puts back the files that somebody has changed or deleted, because the update may start the kubelet before it writes
-# them. keep_node_files first copies the edited files. update_node then sees that the files differ from the copies, and restarts the
-# kubelet.
+# undo_kubelet_edits: restores the kubelet's configuration and arguments from the baseline's copies, if somebody has changed or deleted them.
+# This comes early in an update, which may start the kubelet before it writes these files anew.
 undo_kubelet_edits() {
   local file edited=()
-  # An interrupted update has newer files than the baseline.
+  # FORMER_NODE_FILES is left by an interrupted update. The kubelet's files are then newer than the baseline, and are no manual edits.
   [[ ! -d $FORMER_NODE_FILES ]] || return 0
   # A node without its credentials has to join again, which writes these files anew.
   for file in "${KUBELET_CREDENTIALS[@]}"; do [[ -e $file ]] || return 0; done
@@ -53,7 +56,8 @@ undo_kubelet_edits() {
   done
   ((${#edited[@]} > 0)) || return 0
   note "undoing manual changes of ${edited[*]}"
+  # This saves the edited files in FORMER_NODE_FILES. update_node later sees that the files differ from those, and restarts the kubelet.
   keep_node_files
-  # An empty DRAFT keeps write_file from adding the file to the new baseline, which kubelet_to_baseline does later.
+  # DRAFT='' keeps write_file from adding the file to the new baseline. kubelet_to_baseline adds it later.
   for file in "${edited[@]}"; do DRAFT='' write_file "$file" 0600 <"$BASELINE_COPIES$file" || true; done
 }

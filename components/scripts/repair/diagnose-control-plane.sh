@@ -1,23 +1,25 @@
-# The part of the step diagnose for a control plane node's certificates and static pods. Each function examine_* reports the cause of a
-# fault with report_cause (findings.sh), which always fails, or succeeds silently.
+# The part of the step diagnose that examines a control plane node's certificates and static pods. Each function examine_* succeeds silently
+# if it finds no fault. Otherwise it calls `report_cause PART CODE TEXT [ERROR]`, which prints the cause and returns 1, so that the diagnosis
+# stops there. cli/commands/status/diagnosis.ts explains the codes, such as `down`.
 # Uses control-plane/running-pods.sh (second_manifests), control-plane/static-pods.sh (running_containers, works).
 # Uses lib/baseline.sh (diff_from), node/node.sh (embedded), repair/diagnose-node.sh (certificate_problem).
 # Uses repair/findings.sh (best_error_line, pod_log, report_cause, service_log).
 
-# broken_certificates: prints a line for each certificate or kubeconfig that a component needs and cannot use: its path below
-# /etc/kubernetes without the extension, and the problem.
+# broken_certificates: prints a line `PATH PROBLEM` for each certificate or kubeconfig that a component needs and cannot use. PATH is
+# relative to /etc/kubernetes, and has no extension. certificate_problem takes a name for its message, a certificate and a key.
 broken_certificates() {
   local name file problem names=(apiserver apiserver-kubelet-client front-proxy-client)
   [[ $ETCD_TOPOLOGY != stacked ]] || names+=(apiserver-etcd-client etcd/server etcd/peer)
   for name in "${names[@]}"; do
     file=$KUBEADM_PKI/$name
-    # A cluster that was taken over may keep this certificate elsewhere.
+    # A certificate that no manifest names is skipped: an adopted cluster may keep it elsewhere. STOPPED_MANIFESTS has those of stopped pods.
     grep -qsF "$file.crt" "$MANIFESTS"/*.yaml "$STOPPED_MANIFESTS"/*.yaml || continue
     problem=$(certificate_problem "$file.crt" "$file.crt" "$file.key")
     [[ -z $problem ]] || echo "pki/$name $problem"
   done
   for name in admin controller-manager scheduler; do
     file=/etc/kubernetes/$name.conf
+    # `embedded` prints the client certificate or the key inside a kubeconfig.
     problem=$(certificate_problem "$file" <(embedded certificate "$file") <(embedded key "$file"))
     [[ -z $problem ]] || echo "$name $problem"
   done
@@ -32,6 +34,7 @@ examine_certificates() {
 examine_static_pods() {
   local name
   for name in kube-apiserver kube-controller-manager kube-scheduler; do
+    # `works` runs the pod's health check. best_error_line chooses one line of the pod's log. The first pod that fails ends the loop.
     works "$name" 2>>"$LOG" || static_pod_finding "$name" "$(pod_log "$name" | best_error_line)" || return
   done
 }
@@ -39,6 +42,7 @@ examine_static_pods() {
 # static_pod_finding NAME ERROR: reports the first cause that applies to a static pod that does not work. ERROR is its last error.
 static_pod_finding() {
   local manifest=$MANIFESTS/$1.yaml problem="is not ready" error=$2 second failed
+  # A second manifest is another file from which the kubelet reads a pod of the same name. second_manifests prints `POD<tab>FILE` for each.
   second=$(second_manifests | awk -F '\t' -v pod="kube-system/$1" '$1 == pod { print $2 }' | xargs -d '\n')
   if [[ -n $second ]]; then
     report_cause "$1" second-manifest "$1 does not work, and has a second manifest: $second" "$error"
@@ -49,9 +53,10 @@ static_pod_finding() {
     # A container that has never started has no log, so the kubelet's last error about the pod is taken.
     [[ -n $error ]] || error=$(service_log kubelet | grep -aF -e "$1-$HOST_NAME" -e "$manifest" | best_error_line) || true
   elif [[ $1 == kube-apiserver ]]; then
-    # The API server lists each check that fails as `[-]NAME`. With a stacked etcd, examine_etcd has already reported a fault of etcd.
+    # The API server lists each check that fails as `[-]NAME`.
     failed=$(curl -sk -m 3 "https://$ADDRESS:6443/readyz?verbose" | sed -n 's/^\[-\]\([^ ]*\).*/\1/p' | xargs) || true
     problem+=${failed:+, because these checks fail: ${failed:0:200}}
+    # A fault of a stacked etcd is not reported here, because examine_etcd has done that already.
     if [[ $ETCD_TOPOLOGY != stacked && $failed == etcd* ]]; then
       report_cause "$1" lacks-etcd "$1 does not reach etcd" "$error"
       return
@@ -63,6 +68,7 @@ static_pod_finding() {
     # BASELINE_COPIES has copies of the files with which the last update has succeeded.
     report_cause "$1" down "$1 $problem, and $manifest has been changed" "$error"
   elif [[ $error =~ $DAMAGED_IMAGE ]]; then
+    # DAMAGED_IMAGE matches the errors for an image with missing or empty files. The part to repair is then containerd, which stores it.
     report_cause containerd damaged "the image of $1 is damaged" "$error"
   else
     report_cause "$1" down "$1 $problem" "$error"

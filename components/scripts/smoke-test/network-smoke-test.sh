@@ -1,11 +1,13 @@
 # The part of the cluster's smoke test (cluster-smoke-test.sh) that checks the network: the test pods ("probes") reach each other with
-# full-size packets, DNS follows the API, and a new Service works. An argument NAMES has the names of nodes, a line each.
+# full-size packets, DNS learns of a new Service, and that Service works. An argument NAMES has the names of nodes, a line each.
+# `fail_check TEXT FIX` stores its arguments in FAULT and FIX for the caller's message, and always fails.
+# PROBES has a line `NODE STATE ADDRESS POD` for each test pod (the layout `test-pod`). `pick` and `among` select from it by column names.
 # Uses lib/lib.sh (as_number), lib/records.sh (among, pick), lib/wait.sh (wait_until), node/node-smoke-test.sh (pod_process).
 # Uses node/node.sh (kube), smoke-test/cluster-smoke-test.sh (all_pass, fail_check, fail_with_write_error).
 # Uses smoke-test/test-objects.sh (probe_labels), smoke-test/test-pods.sh (probes_are), smoke-test/user-policies.sh (skip_check).
 
-# dns_service: prints the Service of the cluster's DNS, if kube-system has one. kubeadm's Service is at DNS_ADDRESS, but other installers
-# choose another address and name. The kubelets' clusterDNS does not tell, because it may be a cache on the node.
+# dns_service: prints the Service of the cluster's DNS as JSON, if kube-system has one. kubeadm puts it at DNS_ADDRESS, but other installers
+# choose another address and name. The kubelets' setting clusterDNS is no help, because it may be the address of a cache on the node.
 dns_service() {
   # Among the Services with port 53 and an address, jq prefers the one at DNS_ADDRESS, then the usual names, then the usual labels.
   kube -n kube-system get services -o json | jq -c --arg address "$DNS_ADDRESS" '
@@ -14,34 +16,40 @@ dns_service() {
       (.[] | select(.metadata.labels["k8s-app"] | IN("kube-dns", "coredns"))))'
 }
 
-# create_probe_service: creates a second Service for the pods of the cluster's DNS, and sets DNS_ADDRESS, PROBE_SERVICE and
-# PROBE_SERVICE_ADDRESS. If those pods are unknown, or admission refuses the Service, nothing is created, and the checks ask the existing
-# Service. With dual stack the new Service has both families, and PROBE_SERVICE_IPV6 is its second address.
+# create_probe_service: creates a second Service for the DNS pods, so that the checks have a Service that is new. It sets:
+# - DNS_ADDRESS to the address of the existing DNS Service;
+# - PROBE_SERVICE to the new Service's NAME.NAMESPACE, and PROBE_SERVICE_ADDRESS to its address;
+# - PROBE_SERVICE_IPV6 to its second address, with dual stack.
+# If the DNS pods are unknown, or an admission policy refuses the Service, nothing is created, and the checks use the existing Service.
 create_probe_service() {
   local dns created families='{}' second=''
   [[ -z ${DUAL_STACK:-} ]] || families='{"ipFamilyPolicy": "RequireDualStack"}' second=' {.spec.clusterIPs[1]}'
-  # fail_with_write_error turns the error in the file ANSWER into FAULT, and always fails. It sets REFUSAL if admission is the reason.
+  # fail_with_write_error reads kubectl's error from the file ANSWER, sets FAULT, and always fails. If an admission policy is the reason,
+  # it also sets REFUSAL and REFUSAL_FIX.
   dns=$(dns_service 2>"$ANSWER") || fail_with_write_error "a new Service" || return 1
   [[ -z $dns ]] || DNS_ADDRESS=$(jq -r .spec.clusterIP <<<"$dns")
   # These values apply if no new Service can be created.
   PROBE_SERVICE=kubernetes.default PROBE_SERVICE_ADDRESS=$DNS_ADDRESS PROBE_SERVICE_IPV6=''
+  # Without a selector, the DNS pods are unknown.
   [[ $(jq '.spec.selector | length' <<<"$dns" | as_number) -gt 0 ]] || return 0
+  # jq builds the new Service from the selector and port 53 of the existing one. Its name begins with PROBE, the test pods' name.
   if created=$(jq --arg app "$PROBE" --argjson labels "$(probe_labels)" --argjson families "$families" '{apiVersion, kind,
     metadata: {generateName: "\($app)-", labels: $labels},
     spec: ({selector: .spec.selector, ports: [.spec.ports[] | select(.port == 53) | del(.nodePort)]} + $families)}' <<<"$dns" |
     kube -n kube-system create -o "jsonpath={.metadata.name}.kube-system {.spec.clusterIP}$second" -f - 2>"$ANSWER"); then
     read -r PROBE_SERVICE PROBE_SERVICE_ADDRESS PROBE_SERVICE_IPV6 <<<"$created"
   else
+    # A refusal by an admission policy only skips the check, with a warning. Any other error fails the smoke test.
     fail_with_write_error "a new Service" || [[ -n $REFUSAL ]] || return 1
     skip_check newService "whether DNS and the nodes learn of a new Service, because $FAULT" "$REFUSAL_FIX"
   fi
 }
 
-# find_own_probe: sets IN_POD to the words that run a command in the network of this node's test pod. Without such a pod, commands run on
-# the host.
+# find_own_probe: sets the array IN_POD to a prefix that runs a command in the network namespace of this node's test pod. Without such a
+# pod, the prefix is empty, and commands run on the host.
 find_own_probe() {
   local pid
-  # `pick` selects the names of this node's test pods that have an address.
+  # pod_process prints a process id of this node's test pod. A pod without an address has `-` in that column, and is skipped.
   pid=$(pod_process "$(pick test-pod pod node="$HOST_NAME" address!=- <<<"$PROBES" | sed -n 1p)") ||
     fail_check "not checked: the pod network, because containerd on $HOST_NAME does not answer" "journalctl -u containerd" || return 1
   IN_POD=()
@@ -62,7 +70,8 @@ running_probes() {
 reach_probes() {
   local node address
   all_pass "the pod network" answers_full_size "$1" && return
-  # STILL_FAILING has the lines that have failed. The first one gets a ping of the default size, 56 bytes.
+  # all_pass has retried answers_full_size for each line, and left those that still fail in STILL_FAILING. If the first of these pods
+  # answers a small ping of 56 bytes, the MTU is at fault.
   read -r node address <<<"$STILL_FAILING"
   if pings "$address" 56 >>"$LOG" 2>&1; then
     fail_check "full-size packets do not get from $HOST_NAME to the pod $address on $node and back; small ones do" \
@@ -77,7 +86,8 @@ reach_probes() {
 restart_command() {
   local i daemon selector
   for i in "${!NETWORK_DAEMONS[@]}"; do
-    # The two arrays have, for each known network, NAMESPACE/DAEMONSET and a path that ends in `labelSelector=SELECTOR`.
+    # For each known pod network, NETWORK_DAEMONS has NAMESPACE/DAEMONSET. NETWORK_POD_LISTS has, at the same index, an API path that ends
+    # in `labelSelector=SELECTOR`, with `=` encoded as %3D.
     daemon=${NETWORK_DAEMONS[i]} selector=${NETWORK_POD_LISTS[i]#*=}
     [[ -n $(kube -n "${daemon%/*}" get daemonset "${daemon#*/}" --ignore-not-found -o name 2>>"$LOG" || true) ]] || continue
     printf ': %s' "\`kubectl -n ${daemon%/*} delete pod -l ${selector//%3D/=} --field-selector spec.nodeName=$1\`"
@@ -85,8 +95,8 @@ restart_command() {
   done
 }
 
-# answers_full_size NODE ADDRESS: pings with the largest packet that the MTU allows. A route may have a smaller MTU than its interface. The
-# headers of IP and ICMP have 28 bytes, or 48 with IPv6.
+# answers_full_size NODE ADDRESS: pings the address with the largest packet that the MTU allows. NODE is not used. The route's MTU counts if
+# it has one, and otherwise the interface's. The headers of IP and ICMP have 28 bytes, or 48 with IPv6.
 answers_full_size() {
   local route mtu headers=28
   [[ $2 != *:* ]] || headers=48
@@ -102,8 +112,8 @@ pings() {
   "${IN_POD[@]}" ping -n -q -c 1 -W 2 -M "do" -s "$2" "$1"
 }
 
-# check_cluster_dns: if the name of the new Service resolves, the DNS still follows the API. If the Service's address answers, kube-proxy
-# does, too.
+# check_cluster_dns: checks three things in order. CoreDNS answers at all. It resolves the new Service's name, so it still watches the API.
+# It also answers at the new Service's address, so kube-proxy still watches the API too.
 check_cluster_dns() {
   local pods="kubectl -n kube-system get pods -l k8s-app=kube-dns -o wide"
   wait_until "$CHECK_SECONDS" "the cluster's DNS" resolves kubernetes.default "$DNS_ADDRESS" ||
@@ -113,17 +123,19 @@ check_cluster_dns() {
   wait_until "$CHECK_SECONDS" "a new Service" resolves "$PROBE_SERVICE" "$PROBE_SERVICE_ADDRESS" || services_fault "$HOST_NAME"
 }
 
-# resolves SERVICE SERVER: reads what `host` prints, because it also succeeds if the answer has no address.
+# resolves SERVICE SERVER: succeeds if this DNS server has an address for the Service. The exit code of `host` does not tell, because it
+# is also 0 for an answer without an address.
 resolves() {
   [[ $("${IN_POD[@]}" host -t A -W 2 "$1.svc.$DNS_DOMAIN." "$2") == *" has address "* ]]
 }
 
-# check_service_from_nodes NAMES: waits until the test pods are Ready, which means that their kubelets have reached the new Service.
+# check_service_from_nodes NAMES: waits until these nodes' test pods are Ready. Their readiness probe connects to the new Service, so Ready
+# means that the node's kubelet has reached it. A node with no room for a test pod (the state `full`) also passes.
 check_service_from_nodes() {
   wait_until "$CHECK_SECONDS" "a new Service on every node" probes_are 'ready full' "$1" || services_fault "${STILL_FAILING//$'\n'/ }"
 }
 
-# services_fault NAMES: fails with the fault that these nodes do not reach the new Service.
+# services_fault NAMES: fails the check because these nodes do not reach the new Service. Here the names are separated by spaces.
 services_fault() {
   fail_check "a new Service cannot be reached from $1" \
     "see what kube-proxy logs there (kubectl -n kube-system get pods -l k8s-app=kube-proxy -o wide), and that the node reaches the nodes with CoreDNS"

@@ -6,6 +6,7 @@ import type { Settings } from "./rule";
 
 /** Checks that kubeadm, the kubelet and kube-proxy understand each of their settings, and that each setting can take effect. */
 export function kubernetesFragmentProblems({ kubernetes }: Settings<"kubernetes">): Problem[] {
+  // `readKubernetes` converts the fragments to the form that the programs get, and reports problems such as unknown keys.
   const { settings, problems } = readKubernetes(kubernetes);
   const path = "kubelet.memorySwap.swapBehavior";
   const swap = valueAt(settings, path) ?? "";
@@ -14,13 +15,14 @@ export function kubernetesFragmentProblems({ kubernetes }: Settings<"kubernetes"
   return [...problems, { path: `kubernetes.${path}`, message }];
 }
 
-/** Checks that containerd understands each of its settings, and that they fit the settings that kubeadm-ha generates. */
+/** Checks that containerd understands each of its settings, and that they fit kubeadm-ha's generated settings, over which they are merged. */
 export function containerdProblems({ containerd }: Settings<"containerd">): Problem[] {
+  // `converted` is the whole section `containerd` after conversion. Its key `settings` has the fragment.
   const { settings: converted, problems } = readContainerd(containerd);
   const settingAt = (path: string): unknown => valueAt(converted.settings, path);
   const conflicts: [path: string, message: string][] = [];
 
-  // A key with the value `null` removes the value that kubeadm-ha generates, which here is `true`.
+  // kubeadm-ha generates `SystemdCgroup: true`. The value `null` would remove that key, and so is as wrong as `false`.
   const cgroup = "containerd.runtimes.runc.options.SystemdCgroup";
   if (settingAt(cgroup) === false || settingAt(cgroup) === null) {
     conflicts.push([
@@ -35,7 +37,7 @@ export function containerdProblems({ containerd }: Settings<"containerd">): Prob
     ]);
   }
   const hasMirrors = Object.keys(asTree(settingAt("registry.mirrors"))).length > 0;
-  // kubeadm-ha generates `config_path`, so it is set unless the user removes it.
+  // containerd refuses `mirrors` together with `config_path`. kubeadm-ha generates `config_path`, so it is set unless the user removes it.
   const configPath = settingAt("registry.config_path");
   const removesConfigPath = configPath === null || configPath === "";
   if (hasMirrors && !removesConfigPath) {
@@ -43,7 +45,7 @@ export function containerdProblems({ containerd }: Settings<"containerd">): Prob
       "containerd refuses it together with registry.config_path; set registries or mirror.images instead";
     conflicts.push(["registry.mirrors", message]);
   }
-  // Only the runtime `runc` has a generated `runtime_type`.
+  // Every runtime needs a `runtime_type`, and kubeadm-ha only generates one for `runc`.
   const runtimes = valueAt(containerd.settings, "containerd.runtimes");
   for (const [name, runtime] of Object.entries(asTree(runtimes))) {
     if (name !== "runc" && isTree(runtime) && !runtime["runtime_type"]) {

@@ -8,14 +8,16 @@ import { textAt } from "../record";
 import { describeAbsent } from "./absentAddon";
 
 /**
- * Finds the settings with which an adopted cluster keeps its CoreDNS. `pulumi up` leaves the Deployment and its Corefile alone as long as
- * it has the image that kubeadm wants, so the settings must make kubeadm want the running image.
+ * Finds the settings with which an adopted cluster keeps its CoreDNS. `pulumi up` leaves the Deployment and its Corefile alone if the
+ * Deployment has the image that kubeadm would install. So the settings must make kubeadm choose the running image.
+ *
+ * The findings tell the user what the takeover would end (`loss`) or restart (`restart`), or what else to know (`note`).
  */
 export async function describeCoreDns(cluster: FoundCluster): Promise<Description> {
   const deployment = await cluster.get("/apis/apps/v1/namespaces/kube-system/deployments/coredns");
   if (deployment === undefined) return describeAbsent("dns", cluster);
   const image = textAt(listAt(deployment, "spec.template.spec.containers")[0], "image");
-  // kubeadm's Service is called `kube-dns`, and kubespray's is called `coredns`.
+  // The Service's name shows who has installed CoreDNS: kubeadm calls it `kube-dns`, and kubespray calls it `coredns`.
   const isFromKubeadm =
     (await cluster.get("/api/v1/namespaces/kube-system/services/kube-dns")) !== undefined;
   const dns = settingsFor(image, isFromKubeadm, cluster);
@@ -38,24 +40,28 @@ export async function describeCoreDns(cluster: FoundCluster): Promise<Descriptio
   };
 }
 
-/** The smallest section `dns` with which kubeadm wants this image, or leaves CoreDNS alone; `undefined` if there is no such section. */
+/**
+ * Returns the smallest section `dns` of kubeadm's ClusterConfiguration (`configuration`) with which kubeadm chooses this image, or leaves
+ * CoreDNS alone. Returns `undefined` if there is no such section.
+ */
 function settingsFor(
   image: string,
   isFromKubeadm: boolean,
   { version, configuration }: FoundCluster,
 ): Tree | undefined {
   if (valueAt(configuration, "dns.disabled") === true) return { disabled: true };
-  // kubeadm must not touch a CoreDNS that it has not installed. Its API v1beta3 has no `disabled`, so there the image is pinned instead.
+  // kubeadm must not touch a CoreDNS that it has not installed. kubeadm's API v1beta3 has no `disabled`, so the image is pinned instead.
   if (!isFromKubeadm && kubeadmApi(version) !== "v1beta3") return { disabled: true };
   const [, imageRepository, imageTag] = /^(.+)\/coredns:([\w.-]+)$/.exec(image) ?? [];
   if (imageTag === undefined) return undefined;
-  // The candidates are tried from the smallest on. A CoreDNS that is not kubeadm's needs the tag, or the next upgrade would replace it.
+  // The first candidate with which kubeadm would pull the image wins (`false` leaves etcd's image out of kubeadm's list).
+  // A CoreDNS from another installer needs a pinned tag, or the next upgrade would replace it.
   return [{}, { imageTag }, { imageRepository }, { imageRepository, imageTag }]
     .filter((dns) => isFromKubeadm || "imageTag" in dns)
     .find((dns) => kubeadmImages(version, { ...configuration, dns }, false).includes(image));
 }
 
-/** If all pods of CoreDNS share a node, `pulumi up` restarts one (`spread_coredns` in reconcile-members.sh). */
+/** Announces a restart if all CoreDNS pods share a node: `pulumi up` then restarts one pod (`spread_coredns` in reconcile-members.sh). */
 async function spreadRestarts(cluster: FoundCluster): Promise<Finding[]> {
   const pods = await cluster.get(
     "/api/v1/namespaces/kube-system/pods?labelSelector=k8s-app%3Dkube-dns",

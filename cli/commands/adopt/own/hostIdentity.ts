@@ -19,7 +19,7 @@ export interface Marker {
 export interface HostIdentity extends HostEntry {
   /** `undefined` on a new or reinstalled machine. */
   readonly marker: Marker | undefined;
-  /** The sections of the step `read-identity`, by name. Some are secret. */
+  /** The output of the step `read-identity`, which is divided into named sections, such as `marker`. Some sections are secret. */
   readonly sections: ReadonlyMap<string, string>;
 }
 
@@ -27,7 +27,7 @@ export interface HostIdentity extends HostEntry {
 const timeLimitMs = 120_000;
 
 /**
- * Asks all hosts of the stack file, except those that are marked as gone.
+ * Asks all hosts of the stack file, except those whose entry has `gone: true`.
  *
  * @throws Failure if a host does not answer.
  */
@@ -37,6 +37,7 @@ export function readIdentities(
   const hosts = new StackHosts(stack);
   return forAllHosts(hostEntriesOf(stack.settings.spec), async (entry) => {
     const { name, address } = entry.host;
+    // The step prints these files of /etc/kubernetes/pki. `ownKeyNames` are the cluster's three CAs and the key of the service accounts.
     const files =
       entry.role === "control-plane"
         ? [...ownKeyNames.flatMap(pkiFileNamesOf), "apiserver.crt"]

@@ -1,5 +1,5 @@
-// What the readers for `kubeadm-ha init --from FILE` share. They import the hosts from another tool's file (kubespray, k0sctl or KubeOne),
-// and tell the user which of its settings are not imported.
+// `kubeadm-ha init --from FILE` imports the hosts from another tool's file (kubespray, k0sctl or KubeOne), and tells the user which of
+// that file's settings are not imported. Each tool has its own parser, and this file has what the parsers share.
 import { existsSync } from "node:fs";
 import path from "node:path";
 
@@ -9,7 +9,7 @@ import { machineAddress } from "../../../../config/schema/values";
 import { absolutePath } from "../../../../config/sources/readLocalFile";
 import { targetIn, type Target, type WantedHost } from "../../../shared/setup/target";
 
-/** What another tool's file says. */
+/** What a parser has found in the other tool's file. */
 export interface HostList {
   readonly hosts: readonly WantedHost[];
   /** A line for each thing that is not imported. The lines have the names of settings, but no values, which may be passwords. */
@@ -18,15 +18,16 @@ export interface HostList {
   readonly warnings?: readonly string[];
 }
 
-/** One map in such a file. It remembers which keys were read, so that the others can be reported as not imported. */
+/** One map of keys and values in the other tool's file. It remembers which keys were read. The others are reported as not imported. */
 export class Section {
   private readonly tree: Tree;
   private readonly read = new Set<string>();
   private readonly children: Section[] = [];
 
   /**
-   * @param place the file and the host, for messages.
-   * @param prefix the path of this map, for messages, such as `spec.`.
+   * @param value the parsed map. A missing or null value counts as an empty map.
+   * @param place where the map is, for messages: the file's name, and for a host's map also the host.
+   * @param prefix the keys that lead from `place` to this map, for messages, such as `spec.`.
    */
   constructor(
     value: unknown,
@@ -39,7 +40,7 @@ export class Section {
     this.tree = value ?? {};
   }
 
-  /** The value of a key, without counting it as imported. */
+  /** Returns the value of a key, without counting the key as read. `null` becomes `undefined`. */
   peek(key: string): unknown {
     return this.tree[key] ?? undefined;
   }
@@ -87,7 +88,7 @@ export class Section {
     return sections;
   }
 
-  /** Counts keys as imported. */
+  /** Counts keys as read, so that they are not reported as not imported. */
   markAsRead(...keys: readonly string[]): void {
     for (const key of keys) this.read.add(key);
   }
@@ -119,9 +120,12 @@ export class Section {
 }
 
 /**
- * Resolves the relative path of an SSH key. The other tool was run in the imported file's directory or above it, so we look there.
+ * Resolves the relative path of an SSH key. The path starts in the directory in which the other tool was run. That is probably the
+ * imported file's directory or one above it, so the key is searched there.
  *
- * @param file the imported file.
+ * @param file the path of the imported file.
+ * @param key the key's path as that file has it.
+ * @returns the key's path from the current directory. A path that begins with `/` or `~` is returned unchanged.
  */
 export function keyFileFrom(file: string, key: string | undefined): string | undefined {
   if (key === undefined || /^[/~]/.test(key)) return key;
@@ -132,7 +136,7 @@ export function keyFileFrom(file: string, key: string | undefined): string | und
   }
 }
 
-/** The line that lists keys which are not imported; no line if there are none. */
+/** Returns the line `WHAT: KEY, KEY` for {@link HostList.notImported}, or no line if there are no keys. */
 export function notImportedLine(what: string, keys: readonly string[]): string[] {
   return keys.length === 0 ? [] : [`${what}: ${[...new Set(keys)].join(", ")}`];
 }

@@ -2,8 +2,11 @@
 # The check before a restore, on the host whose etcd member is restored. It refuses the restore while etcd works, gets the snapshot, and
 # makes sure that the source is intact and that no host has newer data. It does not change etcd.
 # - MEMBERS has a line `NAME ADDRESS` for each host with an etcd member.
-# - FROM is restore.from: `latest`, `member`, a snapshot's name, or a path. RESTORE is the restore's id; each host takes part in it once.
-# - INSPECTED is what inspect-etcd-data has printed on the other hosts.
+# - FROM is restore.from: `latest` (the newest snapshot), `member` (this host's own etcd data), a snapshot's name, or a path.
+# - RESTORE is the restore's id, which is derived from restore.reason. Each host takes part in a restore only once.
+# - EVEN_IF_HEALTHY is restore.evenIfHealthy, as `yes` or `no`.
+# - INSPECTED is what the step inspect-etcd-data has printed on the other hosts, in the format of FOUND below.
+# `pick LAYOUT COLUMNS CONDITION...` prints the named columns of the lines that meet the conditions. The column `line` is the whole line.
 # Uses backup/etcd-data.sh (inspect_etcd_data, member_databases, newest_etcd_data).
 # Uses backup/restore.sh (get_snapshot, highest_revision, is_restored, require_etcdutl, require_space, require_space_for_old_data).
 # Uses backup/restore.sh (took_part), backup/snapshots.sh (member_revision), control-plane/running-pods.sh (refuse_second_manifests).
@@ -11,14 +14,17 @@
 # Uses lib/records.sh (pick).
 : "${HOST_NAME:?}" "${MEMBERS:?}" "${FROM:?}" "${RESTORE:?}" "${EVEN_IF_HEALTHY:?}" "${INSPECTED:=}"
 
-# The copies of etcd's data on all hosts, as lines `HOST FROM STATE REVISION` (the layout `etcd-data` of lib/records.sh).
+# The copies of etcd's data on all hosts, as lines `NAME FROM STATE REVISION` (the layout `etcd-data`). NAME is the host. FROM is the value
+# of restore.from that chooses the copy. STATE is intact, damaged, empty or unchecked. An unknown REVISION is 0.
 FOUND=''
-# The snapshot only replaces FETCHED_SNAPSHOT after all checks, because after a refusal the user may return to an unfinished restore.
+# The restore reads the file FETCHED_SNAPSHOT. A new snapshot only replaces it after all checks, because after a refusal the user may return
+# to an unfinished restore, which needs the old file.
 NEW_SNAPSHOT=$FETCHED_SNAPSHOT.new
 
 main() {
   ETCD_HOSTS=$MEMBERS
-  # is_restored asks the members in ETCD_HOSTS, and sets HEALTHY_MEMBER if etcd has quorum.
+  # Nothing is left to do if this host, or etcd as a whole, has been through this restore. is_restored asks the members in ETCD_HOSTS, and
+  # also sets HEALTHY_MEMBER if etcd has quorum.
   if took_part "$RESTORE" || is_restored "$RESTORE"; then
     refuse_another_source
     return
@@ -27,13 +33,15 @@ main() {
     die "etcd works: it has quorum; nothing was changed" \
       "remove the section \`restore\` from the stack file; to undo all changes since the snapshot, set restore.evenIfHealthy: true"
   require_etcdutl
-  # The kubelet would start a stopped member again from a second manifest.
+  # `owner` prints this host's cluster id, name and role. On a control plane node, the kubelet would start a stopped member again if
+  # another file among its manifests described the same pod.
   [[ $(owner) != *" control-plane" ]] || refuse_second_manifests
   trap 'rm -f "$NEW_SNAPSHOT"' EXIT
   find_etcd_data
   local source
+  # The first of member_databases is the member's database, or else the latest one that a restore has put aside.
   source=$(member_databases | sed -n 1p)
-  # `source` becomes the file that is restored: the member's own database, or the new snapshot.
+  # `source` becomes the file that is restored: that database, or the new snapshot.
   if is_from_member "$source"; then
     check_member "$source"
   else
@@ -42,22 +50,23 @@ main() {
   fi
   require_space_for_old_data
   install -d -m 0700 "$ETCD_DATA"
-  # COPIED is the size of the old data if they move to another file system, which frees that much on etcd's disk.
+  # require_space_for_old_data has set COPIED to the size of the old data if they move to another file system. That much becomes free here.
   require_space "$ETCD_DATA" $(($(stat -c %s "$source") - $(as_number "${COPIED:-0}")))
-  # The restored etcd must begin above every revision that any host has seen. `pick` selects those revisions from FOUND.
+  # The restored etcd must begin above every revision that any host has seen, so the highest one is saved in the file HIGHEST_REVISION.
   # shellcheck disable=SC2046 # numbers
   write_if_changed "$HIGHEST_REVISION" 0600 "$(highest_revision $(pick etcd-data revision <<<"$FOUND"))"
   # After a failed restore of the same snapshot, both paths are links to one file, which `mv` refuses.
   if [[ $source == "$NEW_SNAPSHOT" && ! $source -ef $FETCHED_SNAPSHOT ]]; then mv -f "$source" "$FETCHED_SNAPSHOT"; fi
 }
 
-# is_from_member DATABASE: succeeds if FROM means the member's data, which are in this database: by the word `member`, or by their path.
+# is_from_member DATABASE: succeeds if FROM chooses the member's data. FROM is then the word `member`, or the path of the live database
+# (MEMBER_DATABASE), provided that DATABASE is that file and not one that was put aside.
 is_from_member() {
   [[ $FROM == member || ($FROM == "$MEMBER_DATABASE" && $FROM == "$1") ]]
 }
 
-# refuse_another_source: ends the step if restore.from has changed, and restore.reason has not. Each reason restores once, so that change
-# would silently do nothing.
+# refuse_another_source: ends the step if restore.from has changed since the restore, and restore.reason has not. Each reason restores only
+# once, so the change would silently do nothing. The file RESTORED_DATA has the id and the source of the last restore.
 refuse_another_source() {
   local id from
   [[ -f $RESTORED_DATA ]] || return 0
@@ -66,8 +75,8 @@ refuse_another_source() {
     "to restore from $FROM, write another restore.reason; otherwise remove the section \`restore\`"
 }
 
-# find_etcd_data: sets FOUND. A member whose database was not checked, such as one in maintenance, is asked for its revision. This host is
-# inspected last, so that in an etcd that works no other member seems to be ahead.
+# find_etcd_data: sets FOUND. If another host has not checked its member's database, for example because it is in maintenance, the running
+# member is asked for its revision. This host is inspected last: a working etcd's revision keeps rising, and no other member must seem newer.
 find_etcd_data() {
   local name address revision
   FOUND=$(pick etcd-data line state!=unchecked <<<"$INSPECTED")
@@ -88,6 +97,7 @@ check_member() {
     empty) refuse_source "this host has no etcd data" ;;
     damaged) refuse_source "the data of the etcd member on this host are damaged" ;;
     unchecked)
+      # A lack of space in kubeadm-ha's directory, STATE, may be why the check could not run. That gets its own message.
       require_space "$STATE" "$(stat -c %s "$1")"
       cannot_check "whether the data of the etcd member on this host are intact; nothing was changed" "see $LOG on this host"
       ;;
@@ -99,14 +109,15 @@ check_member() {
 # check_snapshot: gets the snapshot. With FROM=latest, the default, it ends the step if a member has newer data. A user who names a
 # snapshot, or sets evenIfHealthy, wants to go back in time.
 check_snapshot() {
-  # get_snapshot ends its errors with the advice OTHER_SNAPSHOT_ADVICE. While etcd is down, that also proposes the newest data on the hosts.
+  # get_snapshot ends its errors with OTHER_SNAPSHOT_ADVICE. While etcd is down, the advice also proposes the newest data on the hosts.
   if [[ -z ${HEALTHY_MEMBER:-} && -n $(newest_etcd_data <<<"$FOUND") ]]; then OTHER_SNAPSHOT_ADVICE+="; or $(propose_source)"; fi
   get_snapshot "$FROM" "$NEW_SNAPSHOT"
   [[ $FROM == latest && $EVEN_IF_HEALTHY == no ]] || return 0
   refuse_older "the snapshot $SNAPSHOT_NAME" "$SNAPSHOT_REVISION" "$SNAPSHOT_NAME" < <(pick etcd-data line from=member <<<"$FOUND")
 }
 
-# refuse_older WHAT REVISION FROM < LINES: ends the step if a line has newer data. FROM is the restore.from that would accept the loss.
+# refuse_older WHAT REVISION CHOICE < LINES: ends the step if one of these lines of FOUND has a higher revision than the source. WHAT
+# describes the source, and REVISION is its revision. CHOICE is the value of restore.from with which the user accepts losing the newer data.
 refuse_older() {
   local name revision
   read -r name revision <<<"$(newest_etcd_data | pick etcd-data 'name revision')"
@@ -114,7 +125,7 @@ refuse_older() {
   refuse_source "$name has newer data than $1 (revision $2)" "to lose the newer writes, set restore.from: $3; otherwise "
 }
 
-# refuse_source WHAT [BEGINNING-OF-THE-FIX]: ends the step with a list of all copies of the data, and proposes the newest.
+# refuse_source PROBLEM [BEGINNING-OF-THE-FIX]: ends the step with a list of all copies of the data, and proposes the newest.
 refuse_source() {
   local name from state revision list=''
   while read -r name from state revision; do
@@ -126,7 +137,7 @@ refuse_source() {
 }
 
 # propose_source: prints a fix that ends with a section `restore` for the newest data. The section is one line, so that it can be pasted
-# however Pulumi indents it. Its reason is new, because the present reason may belong to a restore that has begun.
+# however Pulumi indents the message. The section has a new `reason`, because the present one may belong to a restore that has begun.
 propose_source() {
   local name from state confirmation='' first=''
   read -r name from state _ <<<"$(newest_etcd_data <<<"$FOUND")"

@@ -1,5 +1,7 @@
 # Runs after the joins of an external etcd, on one of its hosts. It removes the members that the stack file has dropped, verifies the rest,
-# and prints them. MEMBERS has a line `NAME ADDRESS ID MODE` for each wanted member (the layout `joined-etcd` of lib/records.sh).
+# and prints them. MEMBERS has a line `NAME ADDRESS ID MODE` for each wanted member (the layout `joined-etcd`). MODE is `maintenance` for a
+# host in maintenance, and ID is `-` if the member's id is not known.
+# `pick LAYOUT COLUMNS CONDITION...` prints the named columns of the lines that meet the conditions. The column `line` is the whole line.
 # Uses etcd/etcd-member.sh (refuse_alarms, require_majority, write_etcd_record).
 # Uses etcd/etcdctl.sh (etcd_members, etcd_record, etcdctl_at, peer_urls, remove_members_at), lib/commands.sh (repair_advice).
 # Uses lib/lib.sh (die), lib/members.sh (removed_members), lib/ports.sh (is_silent), lib/records.sh (except, pick).
@@ -7,6 +9,7 @@
 : "${HOST_NAME:?}" "${CLUSTER_ID:?}" "${MEMBERS:?}"
 
 main() {
+  # require_majority ends the step unless etcd has quorum.
   require_majority
   refuse_alarms
   wait_until 120 "every member to be healthy" all_healthy ||
@@ -21,11 +24,10 @@ all_healthy() {
   [[ -z $(unhealthy) ]]
 }
 
-# unhealthy: prints the members that run and are not healthy. A member whose host is down (is_silent: not even a refusal comes back) does
-# no harm, because etcd has quorum without it.
+# unhealthy: prints the names of the members that are not healthy although their host is up. A member whose host is down is tolerated,
+# because etcd has quorum without it. is_silent recognizes such a host: it neither accepts nor refuses a connection.
 unhealthy() {
   local name address
-  # The loop reads the name and address of each member that is not in maintenance.
   while read -r name address; do
     reports_health "$address" || is_silent "$address" 2379 || printf '%s\n' "$name"
   done < <(pick joined-etcd 'name address' mode!=maintenance <<<"$MEMBERS")
@@ -49,27 +51,29 @@ report_etcd_members() {
   done < <(pick joined-etcd 'name address id mode' id!=- <<<"$MEMBERS")
 }
 
-# remove_unwanted_members: removes the recorded members that the stack file no longer has. A member that somebody else has added is not in
-# the record, and verify_members reports it.
+# remove_unwanted_members: removes the members that the stack file no longer has. kubeadm-ha keeps a record of its members in etcd, and only
+# removes those. A member that somebody else has added is not in the record, and verify_members reports it.
 remove_unwanted_members() {
   local recorded removed name address
   recorded=$(etcd_record members)
   removed=$(removed_members "$recorded" "$(pick joined-etcd name <<<"$MEMBERS")")
   while read -r name address; do
+    # The last argument has the names that stay. It protects a wanted member that has taken over the removed member's address.
     remove_members_at "$address" "$name" "$(pick joined-etcd name <<<"$MEMBERS")"
     recorded=$(pick member line name!="$name" <<<"$recorded")
     write_etcd_record members "$recorded"
   done < <(pick member 'name address' <<<"$removed")
 }
 
-# verify_members: ends the step unless etcd has exactly the wanted members. Hosts in maintenance are not compared: etcd may have been
-# restored without such a host, and what an interrupted join left is no member yet.
+# verify_members: ends the step unless etcd has exactly the wanted members. Hosts in maintenance are not compared, because etcd may have
+# been restored without such a host, or the host's join may have been interrupted.
 verify_members() {
   local id name address wanted away there
-  # These are the lines that etcd_members prints for voters that have started: id, status, name, peer URL, client URL, and "is a learner".
+  # `wanted` has the lines that etcd_members should print, with the columns id, status, name, peer URL, client URL, and "is a learner".
   wanted=$(pick joined-etcd 'id name address' mode!=maintenance <<<"$MEMBERS" | while read -r id name address; do
     echo "$id started $name https://$address:2380 https://$address:2379 false"
   done | sort)
+  # `away` has the peer URLs of the hosts in maintenance. `there` has etcd's actual members, except those with one of these URLs.
   away=$(pick joined-etcd address mode=maintenance <<<"$MEMBERS" | peer_urls)
   there=$(etcd_members | except etcd peer "$away" | sort)
   [[ $wanted == "$there" ]] || die "etcd's members are not those of the stack file:

@@ -1,6 +1,6 @@
 # Makes a node ready for kubeadm: kernel settings, container runtime, packages and images. It runs on all nodes at once, before their joins
-# and updates, so it leaves changes of a running kubelet to the node's update.
-# Most parameters are read by the files above. components/steps/host.ts describes them.
+# and updates. So it does not change a running kubelet, which is left to the step `update`.
+# Most parameters are read by the functions that the `# Uses` lines name. components/steps/host.ts describes the parameters.
 # Uses etcd/etcd-programs.sh (install_etcd_programs), host/adopted-node.sh (fit_adopted_node).
 # Uses host/containerd.sh (configure_containerd, refuse_lost_settings, write_registry_mirror), host/images.sh (pull_images).
 # Uses host/ipv6.sh (forward_ipv6), host/kernel.sh (load_modules, set_sysctls, turn_swap_off).
@@ -18,44 +18,57 @@
 : "${NODE_PACKAGES:=}" "${NODE_MODULES:=}" "${NODE_SYSCTLS:=}" "${VOLUMES_DIRECTORY:=}"
 
 main() {
+  # This marks the host as the cluster's, and makes it ready to install packages.
   prepare_base
+  # A control plane node may still run a load balancer that the stack file no longer puts there.
   if [[ $ROLE == control-plane && $HAS_LOAD_BALANCER == no ]]; then give_up_load_balancer; fi
+  # An adopted node gets the files and kubelet flags that it would have if kubeadm-ha had set it up.
   fit_adopted_node
+  # This ends the step if somebody has added settings to containerd's config.toml, which configure_containerd would overwrite.
   refuse_lost_settings
   load_modules
   set_sysctls
   forward_ipv6
+  # This keeps systemd-networkd from deleting the cluster's addresses and routes.
   fit_networkd
   provide_resolv_conf
   turn_swap_off
   allow_shutdown_delay "$SHUTDOWN_SECONDS"
   wait_for_disks
-  # kubeadm only sets the mode of a directory that it creates, and not the mode of a mounted data disk.
+  # etcd's directory may be a mounted disk. kubeadm only sets the mode of a directory that it creates itself.
   if [[ $HAS_ETCD == yes && -d /var/lib/etcd ]]; then chmod 0700 /var/lib/etcd; fi
+  # VOLUMES_DIRECTORY holds the node's local volumes. close_volumes denies the host's other accounts access to it. mark_below_disk puts a
+  # file underneath the mount point of its disk, so that no volume is created while the disk is missing. `attempt` tolerates a failure.
   close_volumes "$VOLUMES_DIRECTORY"
   [[ -z $VOLUMES_DIRECTORY ]] || attempt mark_below_disk "$VOLUMES_DIRECTORY"
   install_kubernetes
+  # This provides the packages, kernel modules and sysctls of the stack file's section `nodes`.
   provide_node_needs
+  # This caches kubeadm's list of images, so kubeadm must not change after this line.
   remember_images
   record_containerd_source
-  # A member's kubelet gets new arguments in this node's update (update-node.sh). That step's baseline has the file, so DRAFT='' keeps it
-  # out of this step's baseline.
+  # The kubelet of a node that has joined gets new arguments in the step `update`, whose baseline has the file with the arguments.
+  # DRAFT='' keeps that file out of this step's baseline.
   joined_before || DRAFT='' write_kubelet_arguments
   unmask kubelet.service
   run_logged systemctl enable --no-reload kubelet
+  # This records in the baseline that the kubelet is enabled, for `kubeadm-ha drift`.
   to_baseline enabled kubelet
   write_registry_mirror
-  # This reloads systemd, also for the changes of the kubelet's unit.
+  # configure_containerd also reloads systemd, which applies the above changes of the kubelet's unit.
   configure_containerd
-  # The timer also fires when the clock is set: after a wrong clock is corrected, the certificates that it has dated may be invalid.
+  # `schedule STEP CALENDAR PARAMETERS SERVICE-TYPE TIMER-SETTING` installs a systemd timer. This one also fires when the clock is set,
+  # because certificates that were issued while the clock was wrong may be invalid afterwards.
   if [[ $ROLE == control-plane ]]; then schedule renew-certificates "$(weekly)" "HOST_NAME=$HOST_NAME" oneshot OnClockChange=true; fi
   schedule_approvals
   pull_images
   if [[ $HAS_ETCD == yes || (-n $EXISTING_ETCD && $ROLE == control-plane) ]]; then install_etcd_programs; fi
 }
 
-# wait_for_disks: makes the kubelet wait for its disks, which a boot does not do where /etc/fstab has `nofail`. The same drop-in raises
-# the limits of inotify after a boot, and finds a disk for volumes that has been added since this step.
+# wait_for_disks: writes a drop-in for the kubelet's unit, which does three things before each start of the kubelet:
+# - It waits for the disks of etcd and the kubelet. A boot does not wait for a disk that has `nofail` in /etc/fstab.
+# - It raises the limits of inotify.
+# - With local volumes, it runs mark_below_disk, in case a disk for the volumes has been added since this step.
 wait_for_disks() {
   local volumes="
 ExecStartPre=-/usr/bin/timeout 10 /bin/bash -c 'source $SCRIPTS/shared/local-volumes.sh && mark_below_disk $VOLUMES_DIRECTORY'"
@@ -66,8 +79,8 @@ RequiresMountsFor=$(realpath -m /var/lib/{etcd,kubelet} | xargs)
 ExecStartPre=-/bin/bash -c 'source $SCRIPTS/shared/inotify.sh && raise_inotify_limits'${VOLUMES_DIRECTORY:+$volumes}"
 }
 
-# schedule_approvals: starts or removes the service that approves the kubelets' serving certificates. It must run before the first kubelet
-# asks for a certificate, and with the scripts of this release.
+# schedule_approvals: starts or removes the service that approves the kubelets' serving certificates. The service is restarted here, so
+# that it runs before the first kubelet asks for a certificate, and uses the scripts of this release of kubeadm-ha.
 schedule_approvals() {
   if [[ -n $APPROVES_KUBELETS ]]; then
     schedule approve-kubelets minutely "HOST_NAME=$HOST_NAME" exec
