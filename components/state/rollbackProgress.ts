@@ -35,7 +35,7 @@ function mayHaveNewerNode(state: StackState, spec: Spec): boolean {
   const { version } = spec.kubernetes;
   const ranWithNewerMinor = (step: "check-members" | `${string}-update`): boolean =>
     minor(state.applied(step)?.KUBERNETES_VERSION ?? version) > minor(version);
-  // If an upgrade fails during the first node's update, only `check-members`, which runs before the updates, has recorded the newer version.
+  // If an upgrade fails during the first node's update, only `check-members`, which runs earlier, has recorded the newer version.
   // The first run of a rollback overwrites that record. If that run fails too, one trace is left: the state has a node's `rollback-check`,
   // but neither of the steps that roll the node back.
   const hasUnfinishedRollback = (node: string): boolean =>

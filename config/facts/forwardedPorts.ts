@@ -6,7 +6,7 @@ import { managedLoadBalancerOf, nodesForPods } from "./topology";
 /** One item of `loadBalancer.ports` in the stack file. */
 export type PortSpec = NonNullable<ManagedLoadBalancerSpec["ports"]>[number];
 
-/** Limits that keep a single client from using up a port's connections. They suit protocols in which the client sends first: HTTP and TLS. */
+/** Limits that keep one client from using up a port's connections. They suit protocols in which the client sends first: HTTP and TLS. */
 export interface ClientLimits {
   /** The most connections from one address. */
   readonly connections: number;

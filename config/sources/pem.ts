@@ -31,7 +31,7 @@ export function privateKeyIn(text: string): Parsed<KeyObject> {
     return { mistake: `is of the kind ${kind}; use RSA, or ECDSA with P-256, P-384 or P-521` };
   }
   // An EC key has two unusual encodings: with the curve's parameters in place of its name, and with a compressed public point. Kubernetes'
-  // Go libraries read neither, and such a key would not compare equal to its usual encoding. Converting to JWK and back gives the usual one.
+  // Go libraries read neither, and such a key would not compare equal to its usual encoding. A round trip through JWK normalizes it.
   return { value: createPrivateKey({ key: key.export({ format: "jwk" }), format: "jwk" }) };
 }
 
@@ -60,7 +60,7 @@ export function allowsUsages(
   certificate: X509Certificate,
   needed: readonly ("server" | "client")[],
 ): boolean {
-  // Node's `keyUsage` has the extended key usages. Despite its type, it is undefined for a certificate without them, which allows any usage.
+  // Node's `keyUsage` has the extended key usages. Despite its type, it is undefined if there are none, which allows any usage.
   const allowed = (certificate.keyUsage as readonly string[] | undefined) ?? [usages.any];
   return allowed.includes(usages.any) || needed.every((usage) => allowed.includes(usages[usage]));
 }

@@ -1,5 +1,6 @@
 // Runs `pulumi preview` for `kubeadm-ha plan`, and collects two results:
-// - The plans. Only the user's Pulumi program knows the clusters' settings. It writes the plans into the file that `planFileVariable` names.
+// - The plans. Only the user's Pulumi program knows the clusters' settings. It writes the plans into a temporary file, whose path it
+//   gets in an environment variable (`planFileVariable`).
 // - The steps of Pulumi's engine, which Pulumi prints as JSON. Only the engine knows which resources a run would delete.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -46,7 +46,7 @@ function restartOf(part: string): readonly string[] {
 const actionsForCause: Readonly<Record<RepairableCode, (part: string) => readonly string[]>> = {
   down: restartOf,
   stopped: restartOf,
-  // `binaries` takes corrupt binaries from their packages again. An external etcd has no package, so `prepare` installs it from its archive.
+  // `binaries` restores corrupt binaries from their packages. An external etcd has no package, so `prepare` installs it from its archive.
   binary: (part) => [part === "etcd" ? "step:prepare" : "binaries", ...restartOf(part)],
   damaged: (part) => actionsForDamage[part] ?? [],
   // The action `credential` puts the kubelet's certificates aside, and lets the node join again.

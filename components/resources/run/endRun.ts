@@ -34,7 +34,7 @@ export function endRun(
 ): CreatedCluster {
   // `close` waits for all steps in the ledger, and resolves to false if Pulumi has left some out. It rejects if a step has failed, or if
   // Pulumi would delete a resource although steps were left out. That fails the program, and Pulumi deletes nothing after a failed program.
-  // `throwPlainly` passes the error on.
+  // `throwPlainly` rethrows the error in a form to which Pulumi adds no text.
   const allStepsDone = ledgerOf(parent).close().catch(throwPlainly);
   // The record and the lock only need to know whether all steps are done. The error itself reaches Pulumi through the output `health`.
   const hasEnded = allStepsDone.catch(() => false);

@@ -34,7 +34,7 @@ check_upgrade() {
   lowest=$(head -n 1 <<<"$kubelets")
   minor=$(minor_of "$KUBERNETES_VERSION")
   note "an upgrade from Kubernetes $lowest to $KUBERNETES_VERSION"
-  # find_stacked_etcd sets HEALTHY_MEMBER to the address of a working etcd member, or ends the step. It could do neither in the subshell below.
+  # find_stacked_etcd sets HEALTHY_MEMBER to a working member's address, or ends the step. It could do neither in the subshell below.
   if [[ $ETCD_TOPOLOGY == stacked ]]; then
     find_stacked_etcd
     warn_of_unknown_etcd_release
@@ -191,8 +191,9 @@ unhealthy_nodes() {
   done < <(pick member 'name address role' identity!=- <<<"$MEMBERS")
 }
 
-# control_planes_left_behind: reports control plane nodes in maintenance, which keep their version, in two cases. The node would be two minor
-# versions behind, and could not catch up in one upgrade. Or its API server still runs, and would be older than the kubelets that reach it.
+# control_planes_left_behind: reports control plane nodes in maintenance, which keep their version, in two cases:
+# - The node would be two minor versions behind, and could not catch up in one upgrade.
+# - Its API server still runs, and would be older than the kubelets that reach it.
 control_planes_left_behind() {
   local name address version versions
   versions=$(node_versions)

@@ -43,7 +43,7 @@ refresh_baseline_copies() {
   done
 }
 
-# undo_kubelet_edits: restores the kubelet's configuration and arguments from the baseline's copies, if somebody has changed or deleted them.
+# undo_kubelet_edits: restores the kubelet's configuration and arguments from the baseline's copies, if they were edited or deleted.
 # This comes early in an update, which may start the kubelet before it writes these files anew.
 undo_kubelet_edits() {
   local file edited=()

@@ -1,6 +1,6 @@
 # The part of the step diagnose that examines a control plane node's certificates and static pods. Each function examine_* succeeds silently
-# if it finds no fault. Otherwise it calls `report_cause PART CODE TEXT [ERROR]`, which prints the cause and returns 1, so that the diagnosis
-# stops there. cli/commands/status/diagnosis.ts explains the codes, such as `down`.
+# if it finds no fault. Otherwise it calls `report_cause PART CODE TEXT [ERROR]`, which prints the cause and returns 1, so that the
+# diagnosis stops there. cli/commands/status/diagnosis.ts explains the codes, such as `down`.
 # Uses control-plane/running-pods.sh (second_manifests), control-plane/static-pods.sh (running_containers, works).
 # Uses lib/baseline.sh (diff_from), node/node.sh (embedded), repair/diagnose-node.sh (certificate_problem).
 # Uses repair/findings.sh (best_error_line, pod_log, report_cause, service_log).
@@ -12,7 +12,7 @@ broken_certificates() {
   [[ $ETCD_TOPOLOGY != stacked ]] || names+=(apiserver-etcd-client etcd/server etcd/peer)
   for name in "${names[@]}"; do
     file=$KUBEADM_PKI/$name
-    # A certificate that no manifest names is skipped: an adopted cluster may keep it elsewhere. STOPPED_MANIFESTS has those of stopped pods.
+    # A certificate is skipped if no manifest of a running or stopped pod names it, because an adopted cluster may keep it elsewhere.
     grep -qsF "$file.crt" "$MANIFESTS"/*.yaml "$STOPPED_MANIFESTS"/*.yaml || continue
     problem=$(certificate_problem "$file.crt" "$file.crt" "$file.key")
     [[ -z $problem ]] || echo "pki/$name $problem"

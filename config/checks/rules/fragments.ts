@@ -15,7 +15,7 @@ export function kubernetesFragmentProblems({ kubernetes }: Settings<"kubernetes"
   return [...problems, { path: `kubernetes.${path}`, message }];
 }
 
-/** Checks that containerd understands each of its settings, and that they fit kubeadm-ha's generated settings, over which they are merged. */
+/** Checks that containerd understands each of its settings, and that they fit the generated settings over which they are merged. */
 export function containerdProblems({ containerd }: Settings<"containerd">): Problem[] {
   // `converted` is the whole section `containerd` after conversion. Its key `settings` has the fragment.
   const { settings: converted, problems } = readContainerd(containerd);

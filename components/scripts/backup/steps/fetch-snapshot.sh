@@ -76,7 +76,8 @@ refuse_another_source() {
 }
 
 # find_etcd_data: sets FOUND. If another host has not checked its member's database, for example because it is in maintenance, the running
-# member is asked for its revision. This host is inspected last: a working etcd's revision keeps rising, and no other member must seem newer.
+# member is asked for its revision. This host is inspected last: a working etcd's revision keeps rising, so a member that is
+# asked later would seem to have newer data.
 find_etcd_data() {
   local name address revision
   FOUND=$(pick etcd-data line state!=unchecked <<<"$INSPECTED")

@@ -1,6 +1,6 @@
 # Runs after the joins of an external etcd, on one of its hosts. It removes the members that the stack file has dropped, verifies the rest,
 # and prints them. MEMBERS has a line `NAME ADDRESS ID MODE` for each wanted member (the layout `joined-etcd`). MODE is `maintenance` for a
-# host in maintenance, and ID is `-` if the member's id is not known.
+# host in maintenance, and ID is `-` if such a host has never joined.
 # `pick LAYOUT COLUMNS CONDITION...` prints the named columns of the lines that meet the conditions. The column `line` is the whole line.
 # Uses etcd/etcd-member.sh (refuse_alarms, require_majority, write_etcd_record).
 # Uses etcd/etcdctl.sh (etcd_members, etcd_record, etcdctl_at, peer_urls, remove_members_at), lib/commands.sh (repair_advice).

@@ -80,8 +80,8 @@ claims_stop() {
   evict_users true
 }
 
-# claims_restart: evicts the pods that were created during the move, and are on another node or still pending. The kubelet would take two
-# minutes to try a pending pod's volume again.
+# claims_restart: evicts the pods that have waited for the volume during the move. Such a pod is either on another node than the target,
+# or it is pending on the target, where the next try to use the volume would only come in two minutes.
 claims_restart() {
   local node
   node=$(requested .node)
@@ -100,8 +100,8 @@ evict_users() {
     "if a pod's node has died, run \`kubeadm-ha out-of-service\` for that node; $(drain_advice)"
 }
 
-# choose_users: is called by evict_pods in each round. It sets CHOSEN to a line `VERDICT NAMESPACE NAME UID TEXT` for each pod of UIDS that
-# still exists. VERDICT is `ending` for a pod that is terminating already, and otherwise `evict`.
+# choose_users: is called by evict_pods in each round. It sets CHOSEN to a line `STATE NAMESPACE NAME UID TEXT` for each pod of UIDS that
+# still exists. STATE is `ending` for a pod that is terminating already, and otherwise `evict`.
 choose_users() {
   survey pods || return 1
   [[ $UIDS != null ]] || UIDS=$(ask_about_claims "[\$users[] | select($CHOOSES).uid]")
