@@ -26,10 +26,12 @@ const page = "kubeadm-ha/docs/operate/endpoint.md";
 
 /** In the first run of a move, returns the cluster's present endpoint, which the stack file no longer asks for. */
 function endpointBeingLeft({ state, wanted }: Situation): string | undefined {
-  const was = establishedEndpoint(state);
+  const presentEndpoint = establishedEndpoint(state);
   // A preview does not know the endpoint if it is the address of a machine that has yet to be created.
-  const is = wanted.kubeadm.endpoint;
-  return was === is || wanted.isUnknown(is) ? undefined : was;
+  const wantedEndpoint = wanted.kubeadm.endpoint;
+  return presentEndpoint === wantedEndpoint || wanted.isUnknown(wantedEndpoint)
+    ? undefined
+    : presentEndpoint;
 }
 
 /** In the second run of a move, returns the former endpoint, which stops working because `formerLoadBalancer` has left the stack file. */

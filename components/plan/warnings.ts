@@ -76,9 +76,9 @@ export function agingWarnings({ wanted }: Situation): Objection[] {
 /** Warns before a cluster gets a minor version that its pod network is not tested with. Later runs do not repeat the warning. */
 export function untestedNetwork({ state, wanted: { spec } }: Situation): Objection[] {
   const verified = state.applied("verify")?.KUBERNETES_VERSION;
-  const hasMinorVersion =
+  const runsThisMinorAlready =
     verified !== undefined && minor(verified) === minor(spec.kubernetes.version);
-  return hasMinorVersion ? [] : podNetworkWarnings(spec);
+  return runsThisMinorAlready ? [] : podNetworkWarnings(spec);
 }
 
 /**
@@ -86,17 +86,19 @@ export function untestedNetwork({ state, wanted: { spec } }: Situation): Objecti
  * `clusterIdentifier` stays the same. Pulumi then replaces all resources of that provider. This warns if the stack has such a provider.
  */
 export function providerWarnings({ state, wanted }: Situation): Objection[] {
-  const was = establishedEndpoint(state);
-  const is = wanted.kubeadm.endpoint;
+  const presentEndpoint = establishedEndpoint(state);
+  const wantedEndpoint = wanted.kubeadm.endpoint;
   // The suffixes identify the certificates of the trusted CAs, so this text changes when the kubeconfig's CAs do.
   const trustedCasOf = (keys: KeyState): string =>
     keysInUse(keys, "ca").trusted.map(certificateSuffix).join(" ");
   const changes: string[] = [];
-  if (was !== is && !wanted.isUnknown(is)) changes.push("endpoint");
+  if (presentEndpoint !== wantedEndpoint && !wanted.isUnknown(wantedEndpoint))
+    changes.push("endpoint");
   if (trustedCasOf(wanted.keys.former) !== trustedCasOf(wanted.keys.next)) changes.push("CAs");
   const providerNames = state.surroundings.kubernetesProviders
     .filter(
-      ({ hasIdentifier, kubeconfig }) => !hasIdentifier && kubeconfig.includes(`https://${was}`),
+      ({ hasIdentifier, kubeconfig }) =>
+        !hasIdentifier && kubeconfig.includes(`https://${presentEndpoint}`),
     )
     .map(({ name }) => name);
   if (changes.length === 0 || providerNames.length === 0) return [];

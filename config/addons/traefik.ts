@@ -36,7 +36,7 @@ const deadPodTimeouts = { dialTimeout: "500ms", idleConnTimeout: "2s" } as const
  * safe, because the load balancers limit the connections of each client. Traefik could not do that: behind the PROXY protocol, it has no
  * limit of connections for a source.
  */
-const requestTime = "1h";
+const requestReadTimeout = "1h";
 
 /** The resources of a Traefik pod, with the defaults for what the user leaves out. */
 export function traefikResources({ resources }: IngressSpec): {
@@ -85,7 +85,7 @@ export function traefikArguments(spec: Spec, settings: IngressSpec): string[] {
       "proxyprotocol.trustedips": balancerSources(spec).join(","),
       // `@file` refers to a definition in `traefikFiles`.
       "http.middlewares": "next-pod@file",
-      "transport.respondingtimeouts.readtimeout": requestTime,
+      "transport.respondingtimeouts.readtimeout": requestReadTimeout,
       ...(proxies && { "forwardedheaders.trustedips": proxies }),
     });
   add("", { "entrypoints.websecure.http.tls": true, "ping.entrypoint": "health" });

@@ -59,18 +59,18 @@ function unknownMinorWarnings({
 function endOfLifeWarnings(spec: Spec, now: Date): VersionWarning[] {
   const { version } = spec.kubernetes;
   const warnings: VersionWarning[] = [];
-  const ofCluster = endOfLifeText(version, now);
-  if (ofCluster !== undefined) {
-    const first = minor(version) === supportedMinors.highest ? "update kubeadm-ha, and " : "";
-    const fix = `${first}upgrade to a later minor version (kubeadm-ha/docs/operate/upgrades.md)`;
-    warnings.push({ problem: ofCluster, fix });
+  const clusterProblem = endOfLifeText(version, now);
+  if (clusterProblem !== undefined) {
+    const updateFirst = minor(version) === supportedMinors.highest ? "update kubeadm-ha, and " : "";
+    const fix = `${updateFirst}upgrade to a later minor version (kubeadm-ha/docs/operate/upgrades.md)`;
+    warnings.push({ problem: clusterProblem, fix });
   }
   for (const { pool, kubeletVersion } of heldPoolsOf(spec)) {
-    const ofPool = endOfLifeText(kubeletVersion, now);
+    const poolProblem = endOfLifeText(kubeletVersion, now);
     // A pool on the cluster's own minor version would only repeat the cluster's warning.
-    if (ofPool === undefined || ofPool === ofCluster) continue;
+    if (poolProblem === undefined || poolProblem === clusterProblem) continue;
     warnings.push({
-      problem: `the pool ${pool} holds its kubelets at ${kubeletVersion}, and ${ofPool}`,
+      problem: `the pool ${pool} holds its kubelets at ${kubeletVersion}, and ${poolProblem}`,
       fix: `raise or remove the kubeletVersion of the pool ${pool}`,
     });
   }

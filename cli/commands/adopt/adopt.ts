@@ -38,13 +38,17 @@ export async function adopt(address: string | undefined, options: AdoptOptions):
     });
   }
   const overrides = overridesOf(options);
-  const target = parseTarget(address);
-  const targets = parseTargets(options.ssh);
+  const firstTarget = parseTarget(address);
+  const sshTargets = parseTargets(options.ssh);
   const jump = options.jump === undefined ? undefined : parseTarget(options.jump);
   const project = findProject();
   const questions = new Questions(options.yes === true);
   const connections = new Connections();
-  const logins = await Logins.open(target, jump, targets, { connections, questions, overrides });
+  const logins = await Logins.open(firstTarget, jump, sshTargets, {
+    connections,
+    questions,
+    overrides,
+  });
   const owningStack = await stackThatOwnsHost(logins, options);
   if (owningStack !== undefined) return adoptOwnCluster({ stack: owningStack });
   const stack = await planStack(project, options, questions);

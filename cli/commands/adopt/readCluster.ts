@@ -62,8 +62,8 @@ export async function readCluster(
   if (hostObstacle !== undefined) return refused(hostObstacle);
 
   const get = apiOf(view(logins.first));
-  const [record, list] = await Promise.all([readRecord(get), get("/api/v1/nodes")]);
-  const nodes = nodesIn(list);
+  const [record, nodeList] = await Promise.all([readRecord(get), get("/api/v1/nodes")]);
+  const nodes = nodesIn(nodeList);
   const version = versionIn(record);
   const configuration = withImpliedEndpoint(withCanonicalSubnets(record), nodes);
   // A node is unfit if it is not Ready, for example, or has no containerd. It gets an obstacle, and we do not log in to it.
@@ -89,24 +89,24 @@ export async function readCluster(
   if (recordObstacles.length > 0 || lacksEndpoint || lacksControlPlane || isAmbiguous)
     return refused(...findings);
 
-  const first = fitNodes.find(
+  const firstNode = fitNodes.find(
     ({ role, address }) => role === "control-plane" && logins.firstAddresses.includes(address),
   );
-  if (first === undefined) {
+  if (firstNode === undefined) {
     const what =
       "no Node with the label node-role.kubernetes.io/control-plane has an address of this host as its InternalIP";
     const fix =
       "name another control plane, or run `kubectl label node NODE node-role.kubernetes.io/control-plane=`";
     return refused(...findings, obstacle(what, fix, [logins.first.name]));
   }
-  const isDirect = isWithoutLoadBalancer(
+  const hasNoLoadBalancer = isWithoutLoadBalancer(
     configuration,
     nodes.filter(({ role }) => role === "control-plane"),
   );
   // A login to the endpoint may lead to any node, and so is not reused. That risk does not exist without a load balancer.
-  const balancedEndpoint = isDirect ? "" : endpointIn(configuration).host;
-  logins.identifyFirst(first, balancedEndpoint);
-  const ordered = [first, ...fitNodes.filter((node) => node !== first)];
+  const balancedEndpoint = hasNoLoadBalancer ? "" : endpointIn(configuration).host;
+  logins.identifyFirst(firstNode, balancedEndpoint);
+  const ordered = [firstNode, ...fitNodes.filter((node) => node !== firstNode)];
   let hosts: readonly FoundHost[];
   try {
     hosts = (await logins.reach(ordered)).map(view);

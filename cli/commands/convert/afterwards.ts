@@ -105,8 +105,8 @@ async function readWithCopiedKeys(
 /** A file's text after the conversion. */
 function textAfter(path: string, text: string, plan: ConversionPlan): string {
   if (path === kubeletConf) return withServer(text, plan);
-  const isCorrected = path === kubeletFile || path.startsWith(`${manifestsDirectory}/`);
-  return isCorrected ? withUsualKeys(text, plan) : text;
+  const namesKeyFiles = path === kubeletFile || path.startsWith(`${manifestsDirectory}/`);
+  return namesKeyFiles ? withUsualKeys(text, plan) : text;
 }
 
 /** Replaces the previous directory of the keys in a text, as `with_usual_keys` in conversion.sh does. */

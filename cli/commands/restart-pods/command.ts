@@ -94,11 +94,11 @@ async function restartPods(spec: Spec, turns: Turns, print: (line: string) => vo
   for (const { nodes, applications } of (await previewRestarts(spec, turns)).turns) {
     const [node = ""] = nodes;
     // `stays` marks the pods that a turn leaves alone, such as those of Jobs.
-    const due = applications.flatMap((affected) =>
+    const toRestart = applications.flatMap((affected) =>
       affected.effect === "stays" ? [] : affected.application,
     );
-    if (due.length === 0) continue;
-    print(`${node}: restarting the pods of ${formatList(due, 10)}`);
+    if (toRestart.length === 0) continue;
+    print(`${node}: restarting the pods of ${formatList(toRestart, 10)}`);
     // `begin` evicts the pods, and says whether `end` has to wait for their applications.
     const isBegun = await turns.begin(node, "pods");
     await turns.end(node, "pods", isBegun);

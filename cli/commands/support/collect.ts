@@ -44,13 +44,13 @@ export interface Collected {
 /**
  * Collects everything that is available. What fails is noted in missing.txt, and does not stop the rest.
  *
- * @param wanted the hosts to describe.
+ * @param hostsToDescribe the hosts to describe.
  * @param name the name of the directory in the archive.
  */
 export async function collect(
   stack: Pick<Stack, "settings" | "state" | "history">,
   hosts: Pick<StackHosts, "run">,
-  wanted: readonly HostEntry[],
+  hostsToDescribe: readonly HostEntry[],
   name: string,
 ): Promise<Collected> {
   const { spec } = stack.settings;
@@ -66,13 +66,13 @@ export async function collect(
       return undefined;
     }
   };
-  const state = await tryOrNoteMissing("Pulumi's state", () => withTimeLimit(stack.state()));
+  const state = await tryOrNoteMissing("Pulumi's state", () => withLocalTimeLimit(stack.state()));
   // Without the state, the user's own secrets are unknown, and only what looks like a secret is redacted.
   const redact = redactor(state === undefined ? [] : knownSecretsIn(state, spec));
   const archive = new Archive(name, redact);
   // A step prints several files as the sections of one output. `addSections` stores each section as a file.
   const addFile = (file: string, text: () => Promise<string>): Promise<unknown> =>
-    tryOrNoteMissing(file, async () => archive.add(file, await withTimeLimit(text())));
+    tryOrNoteMissing(file, async () => archive.add(file, await withLocalTimeLimit(text())));
   const addSections = (directory: string, printed: () => Promise<string>): Promise<unknown> =>
     tryOrNoteMissing(directory, async () => {
       for (const [file, text] of sectionsIn(await printed()))
@@ -93,12 +93,12 @@ export async function collect(
     addSections("cluster", () => describeCluster(spec, hosts)),
   ]);
   await withProgress("reading the cluster's objects", readingCluster);
-  const readingHosts = inPool(wanted, (entry) =>
+  const readingHosts = inPool(hostsToDescribe, (entry) =>
     addSections(`hosts/${entry.host.name}`, () =>
-      hosts.run(entry.host.name, "describe-host", hostParameters(entry, spec), hostLimit()),
+      hosts.run(entry.host.name, "describe-host", hostParameters(entry, spec), hostTimeoutSignal()),
     ),
   );
-  const names = wanted.map(({ host }) => host.name);
+  const names = hostsToDescribe.map(({ host }) => host.name);
   await withProgress(
     `reading ${names.length > 8 ? formatList(names, 8) : names.join(", ")}`,
     readingHosts,
@@ -134,7 +134,8 @@ export function hostParameters({ role, host }: HostEntry, spec: Spec): Values<"d
 async function describeCluster(spec: Spec, hosts: Pick<StackHosts, "run">): Promise<string> {
   const { printed } = await onFirstWorkingHost(
     spec.controlPlanes.filter(({ maintenance }) => !maintenance),
-    ({ name, address }) => hosts.run(name, "describe-cluster", { ADDRESS: address }, hostLimit()),
+    ({ name, address }) =>
+      hosts.run(name, "describe-cluster", { ADDRESS: address }, hostTimeoutSignal()),
   );
   return printed;
 }
@@ -148,11 +149,11 @@ Node.js ${process.version} on ${process.platform} ${process.arch}
 `;
 }
 
-function hostLimit(): AbortSignal {
+function hostTimeoutSignal(): AbortSignal {
   return AbortSignal.timeout(timeLimits.host * 1000);
 }
 
-function withTimeLimit<T>(work: Promise<T>): Promise<T> {
+function withLocalTimeLimit<T>(work: Promise<T>): Promise<T> {
   return new Promise((resolve, reject) => {
     const late = new Failure(`no answer within ${timeLimits.here} s`);
     setTimeout(() => reject(late), timeLimits.here * 1000).unref();

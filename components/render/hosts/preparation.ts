@@ -223,11 +223,11 @@ export function proxyExceptions(spec: Spec): string[] {
 
 /** Lists the entries for /etc/hosts: the endpoint's name, the former endpoint's name during a move, and each node. */
 function hostsFileEntries(spec: Spec): HostAddress[] {
-  const present = endpointEntries(spec, endpointOf(spec).host, managedLoadBalancerOf(spec));
+  const presentEntries = endpointEntries(spec, endpointOf(spec).host, managedLoadBalancerOf(spec));
   const isNew = (entry: HostAddress): boolean =>
-    !present.some(({ name, address }) => name === entry.name && address === entry.address);
+    !presentEntries.some(({ name, address }) => name === entry.name && address === entry.address);
   return [
-    ...present,
+    ...presentEntries,
     ...formerEndpointEntries(spec).filter(isNew),
     ...nodesOf(spec).map(({ name, address }) => ({ name, address })),
   ];

@@ -122,9 +122,9 @@ export class ClusterPki extends RecordKeeper {
       certificate: etcdAccess.certificate,
     };
     this.serviceAccount = trustOf(certificates, keys, "sa");
-    const secretKeys = secretKeysOf(name, args, permanent);
+    const encryptionKeys = secretKeysOf(name, args, permanent);
     this.encryptsSecrets = encryptsSecrets;
-    this.encryptionConfiguration = secretKeys?.configuration;
+    this.encryptionConfiguration = encryptionKeys?.configuration;
 
     // `pulumi destroy --continue-on-error` keeps the id as long as a host has not been erased. The id depends on the keys, so that the CAs
     // stay too, and that host can join again.
@@ -134,7 +134,7 @@ export class ClusterPki extends RecordKeeper {
     const givenKeys = givenKeysOf(keys);
     const id = new random.RandomId(`${name}-id`, idArgsOf(args, givenKeys), {
       ...permanent,
-      dependsOn: [...keyResources, ...(secretKeys?.resources ?? [])],
+      dependsOn: [...keyResources, ...(encryptionKeys?.resources ?? [])],
     });
     this.isAdopted = adoptedId !== undefined;
     // An adopted cluster keeps its id. The `apply` only makes that value wait for the resource, which records it.

@@ -42,11 +42,11 @@ export function withPortableVolumes(
   const volumesOf = (paths: readonly string[]): ReadonlySet<string | undefined> =>
     new Set(paths.map((path) => hostLocationOf(intent, path)?.mount.name));
   const pathsInVariables = pathsIn(JSON.stringify(containerOf(intent)["env"] ?? {}));
-  const pathsInFlags = [...running.flags.values()].flat().flatMap(pathsIn);
+  const pathsInRunningFlags = [...running.flags.values()].flat().flatMap(pathsIn);
   const logPaths = ["audit-log-path", "log-file"].flatMap((name) => flagOf(intent, name) ?? []);
   const isOutsideStack = (path: string): boolean => !path.startsWith(`${controlPlaneFilesPath}/`);
   const stillNeeded = volumesOf([...pathsInUse, ...pathsInVariables].filter(isOutsideStack));
-  const namedByFlags = volumesOf(pathsInFlags);
+  const namedByRunningFlags = volumesOf(pathsInRunningFlags);
   const logVolumes = volumesOf(logPaths);
 
   const isObsolete = ({ name, hostPath, mountPath }: HostMount): boolean => {
@@ -56,7 +56,7 @@ export function withPortableVolumes(
       (path) => !posix.relative(hostPath, path).startsWith(".."),
     );
     // A volume that no flag has named, and from which no file has moved, stays, because we cannot tell what it is for.
-    return (namedByFlags.has(name) || hadMovedFile) && !stillNeeded.has(name);
+    return (namedByRunningFlags.has(name) || hadMovedFile) && !stillNeeded.has(name);
   };
 
   const kubeadmVolumes = treeAt(defaultPod.pod, "spec.volumes");

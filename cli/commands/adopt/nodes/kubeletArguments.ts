@@ -58,7 +58,7 @@ export function readKubeletArguments(inventory: Inventory, isDualStack = false):
   const args = argumentsOf(inventory);
   const { host } = inventory;
   const ipv6 = isDualStack ? ipv6AddressIn(host) : undefined;
-  const addresses = ipv6 === undefined ? [host.address] : [host.address, ipv6];
+  const wantedNodeIps = ipv6 === undefined ? [host.address] : [host.address, ipv6];
   const custom = [...args].filter(
     ([name]) =>
       !(coveredElsewhere.includes(name) || name in fixedArguments || name in thresholdArguments),
@@ -80,13 +80,13 @@ export function readKubeletArguments(inventory: Inventory, isDualStack = false):
           "move them to /var/lib/kubelet/config.yaml, and restart the kubelet",
         ),
       ),
-      ...findingIfAny(replacedNodeIps(inventory, args, addresses.join()), (address) =>
+      ...findingIfAny(replacedNodeIps(inventory, args, wantedNodeIps.join()), (address) =>
         loss(
-          `the kubelet's --node-ip ${address} becomes ${addresses.join()}`,
+          `the kubelet's --node-ip ${address} becomes ${wantedNodeIps.join()}`,
           `to keep it, move it to ${kubeadmFile}`,
         ),
       ),
-      ...addressRemarks(inventory, args, addresses.length),
+      ...addressRemarks(inventory, args, wantedNodeIps.length),
       ...pendingRemarks(inventory),
       ...variableRemarks(inventory, leaves.length > 0),
     ],
@@ -205,13 +205,17 @@ function variablesIn({ files }: Inventory, file: string): Map<string, string> {
 function parseArguments(words: readonly string[]): Map<string, string> {
   const args = new Map<string, string>();
   for (const [i, word] of words.entries()) {
-    const [, given, attached] = /^--?([\w-]+)(?:=(.*))?$/.exec(word) ?? [];
-    if (given === undefined) continue;
-    const name = given.replaceAll("_", "-");
+    const [, rawName, valueAfterEquals] = /^--?([\w-]+)(?:=(.*))?$/.exec(word) ?? [];
+    if (rawName === undefined) continue;
+    const name = rawName.replaceAll("_", "-");
     const next = words[i + 1];
-    const value = attached ?? (next === undefined || /^--?[a-z]/.test(next) ? "true" : next);
-    const before = additive.test(name) ? args.get(name) : undefined;
-    args.set(name, before ? [...new Set(`${before},${value}`.split(","))].join(",") : value);
+    const value =
+      valueAfterEquals ?? (next === undefined || /^--?[a-z]/.test(next) ? "true" : next);
+    const earlierValue = additive.test(name) ? args.get(name) : undefined;
+    args.set(
+      name,
+      earlierValue ? [...new Set(`${earlierValue},${value}`.split(","))].join(",") : value,
+    );
   }
   return args;
 }

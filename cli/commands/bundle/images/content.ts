@@ -8,23 +8,23 @@ import { z } from "zod";
 import { Failure } from "../../../../config/common/failure";
 import { ociDigestOf } from "../../../../config/common/sha256";
 
-const platform = z.object({
+const platformSchema = z.object({
   os: z.string(),
   architecture: z.string(),
   variant: z.string().optional(),
 });
-const part = z.object({
+const descriptorSchema = z.object({
   digest: z.string().regex(/^sha256:[\da-f]{64}$/),
   size: z.number(),
-  platform: platform.optional(),
+  platform: platformSchema.optional(),
 });
-const manifest = z.union([
-  z.object({ manifests: z.array(part) }),
-  z.object({ config: part, layers: z.array(part).nullish() }),
+const manifestSchema = z.union([
+  z.object({ manifests: z.array(descriptorSchema) }),
+  z.object({ config: descriptorSchema, layers: z.array(descriptorSchema).nullish() }),
 ]);
 
 /** The manifest of one platform's image, or an index of such manifests. */
-export type ImageManifest = z.output<typeof manifest>;
+export type ImageManifest = z.output<typeof manifestSchema>;
 
 /** A complete copy of an image in a directory. */
 export interface Copy {
@@ -41,7 +41,7 @@ export function hexOf(digest: string): string {
 /** @throws Failure unless the text is a manifest in the format of OCI, or in Docker's schema 2. */
 export function parseManifest(text: string): ImageManifest {
   try {
-    return manifest.parse(JSON.parse(text));
+    return manifestSchema.parse(JSON.parse(text));
   } catch {
     throw new Failure("the manifest has neither OCI's format nor Docker's schema 2", {
       fix: "use a newer build of the image",
@@ -56,7 +56,7 @@ export function parseManifest(text: string): ImageManifest {
  */
 export function platformsOf(platformFields: readonly unknown[]): string[] {
   const names = platformFields.flatMap((value) => {
-    const { data } = platform.safeParse(value);
+    const { data } = platformSchema.safeParse(value);
     // Attestations have the system "unknown".
     return data === undefined || data.os === "unknown" ? [] : `${data.os}/${data.architecture}`;
   });
@@ -74,19 +74,19 @@ export function readCopy(directory: string, digest: string): Copy | undefined {
   const verifyManifest = (name: string, expectedDigest: string): ImageManifest => {
     const text = readAndList(name);
     if (ociDigestOf(text) !== expectedDigest) throw new Error(`${name} is damaged`);
-    const found = parseManifest(text);
-    if ("manifests" in found) {
-      for (const child of found.manifests)
+    const parsed = parseManifest(text);
+    if ("manifests" in parsed) {
+      for (const child of parsed.manifests)
         verifyManifest(`${hexOf(child.digest)}.manifest.json`, child.digest);
-      return found;
+      return parsed;
     }
-    for (const descriptor of [found.config, ...(found.layers ?? [])]) {
+    for (const descriptor of [parsed.config, ...(parsed.layers ?? [])]) {
       const blob = hexOf(descriptor.digest);
       files.add(blob);
       if (statSync(path.join(directory, blob)).size !== descriptor.size)
         throw new Error(`${blob} is cut`);
     }
-    return found;
+    return parsed;
   };
   try {
     // Every whole copy has skopeo's file `version`.
