@@ -1,4 +1,5 @@
-// The functions that Pulumi calls before a Command connects to its host, and after the connection has failed.
+// The hooks that Pulumi calls before a Command connects to its host, and after the connection has failed. A Command is the resource of
+// @pulumi/command that runs one step over SSH. "The plugin" is that package's provider, which makes the connections.
 import { AsyncResource } from "node:async_hooks";
 import { setTimeout as pause } from "node:timers/promises";
 
@@ -9,7 +10,7 @@ import type { Step } from "../steps/steps";
 import { connectionFailure, isRetryable, type SshHost } from "./connectionFailure";
 import { firstContact, type RecentContacts } from "./firstContact";
 
-/** The host and the step that a message about a Command names. */
+/** The host and the step of a Command, for messages. "upload" and "host-key" stand for the resources that connect without running a step. */
 export interface StepOnHost {
   readonly host: SshHost;
   readonly step: Step | "upload" | "host-key";
@@ -21,21 +22,22 @@ interface TrackedCommand extends StepOnHost {
 }
 
 /**
- * Connections are retried for a minute, because a host behind a jump host may still boot, and because a jump host rejects some
- * connections when many arrive at the same time (MaxStartups).
+ * Connections are retried for a minute. A host behind a jump host may still be booting. And a jump host rejects some connections when many
+ * arrive at the same time (sshd's MaxStartups).
  */
 const retryMilliseconds = 60_000;
 
 /**
- * The two hooks that all Commands of a cluster share. The first waits until the SSH server answers, because the plugin would wait without
- * a limit. The second retries a failed connection if that may help, or explains why the host cannot be reached. A step that has begun is
- * never retried.
+ * The two hooks that all Commands of a cluster share. `before` waits until the SSH server answers, and gives up after a while; the plugin
+ * itself would wait forever. `onError` retries a failed connection if that may help, and otherwise explains why the host cannot be reached.
+ * A step whose script has started is never retried.
  */
 export class ConnectionHooks {
   /** A check that runs before each step, and fails the step by throwing. `beforeEachStep` in hooks.ts sets it. */
   guard?: (step: StepOnHost["step"]) => Promise<void>;
 
   private readonly commands = new Map<string, TrackedCommand>();
+  /** The recent checks of SSH servers, which `firstContact` reuses. */
   private readonly contacts: RecentContacts = new Map();
   private before?: pulumi.ResourceHook[];
   private onError?: pulumi.ErrorHook[];
@@ -47,7 +49,8 @@ export class ConnectionHooks {
    * Returns the hooks for a Command.
    *
    * @param name the Command's logical name.
-   * @param hasDelete whether the Command has a `delete`. Pulumi may run a deletion without the program, and an error hook would then fail.
+   * @param hasDelete whether the Command has a `delete` script. Such a Command gets no error hook: Pulumi may run a deletion without this
+   *   program, and would then fail because the hook is missing.
    */
   of(name: string, command: StepOnHost, hasDelete: boolean): pulumi.ResourceHookBinding {
     this.commands.set(name, { ...command });
@@ -64,7 +67,7 @@ export class ConnectionHooks {
     this.onError ??= [
       new pulumi.ErrorHook(
         `kubeadm-ha-connection-${this.cluster}`,
-        // When kubeadm-ha runs as a plugin, `pulumi.log` only finds the engine in the async context that has created the cluster.
+        // `bind` keeps the present async context. If kubeadm-ha runs as a Pulumi component provider, `pulumi.log` only works in that context.
         AsyncResource.bind((args: pulumi.ErrorHookArgs) =>
           afterError(this.commands.get(args.name), args.errors),
         ),
@@ -75,7 +78,7 @@ export class ConnectionHooks {
   }
 }
 
-/** The SSH agent is checked here and not in the validation, because a preview and a run without changes need no login. */
+/** Fails if the login needs an SSH agent, and there is none. The validation leaves this out, because a preview needs no login. */
 function requireAgent({ host, step }: StepOnHost): void {
   const noAgent = host.usesAgent === true ? missingSshAgent() : undefined;
   if (noAgent !== undefined) throw new Error(`${host.name}: ${step}: ${noAgent}`);
@@ -84,6 +87,7 @@ function requireAgent({ host, step }: StepOnHost): void {
 async function beforeConnecting(command: TrackedCommand, contacts: RecentContacts): Promise<void> {
   const { host, step } = command;
   try {
+    // This waits for the SSH server that the plugin connects to first: the jump host (`bastion`), or else the host itself.
     await firstContact(host.bastion ?? host.login, contacts);
   } catch (error) {
     const message = String(error);
@@ -93,7 +97,7 @@ async function beforeConnecting(command: TrackedCommand, contacts: RecentContact
 }
 
 /**
- * Decides whether the plugin tries again. If not, it logs the explanation.
+ * Returns whether the plugin tries to connect again. If not, this logs why the connection has failed.
  *
  * @param errors the errors of all attempts, the newest first.
  */
@@ -109,7 +113,7 @@ async function afterError(
     return true;
   }
   const text = connectionFailure(command.host, command.step, error);
-  // The message is not attached to the resource. It would wait for the resource's URN, which a failed resource never gets.
+  // The message is logged without a resource. With a resource, `log.error` would wait for its URN, which a failed resource never gets.
   if (text !== undefined) await pulumi.log.error(text);
   return false;
 }

@@ -2,7 +2,8 @@
 // hosts. A move takes two runs. In the first, the stack file keeps the old load balancer as `formerLoadBalancer`, and both endpoints work.
 // In the second, that section is removed, and the old endpoint is given up.
 //
-// The step `leave-endpoint` records how far the move has come.
+// The functions take a `Situation`: `state` is what earlier runs have done, and `wanted` is what the stack file asks for now.
+// `state.applied(STEP)` returns the parameters of that step's last success. The step `leave-endpoint` records how far a move has come.
 import type { Objection } from "../../config/common/failure";
 import { ingressAddon } from "../../config/constants/builtInAddons";
 import { formerEndpointText } from "../../config/facts/formerLoadBalancer";
@@ -36,7 +37,7 @@ function endpointBeingLeft({ state, wanted }: Situation): string | undefined {
 
 /** In the second run of a move, returns the former endpoint, which stops working because `formerLoadBalancer` has left the stack file. */
 function endpointBeingShutDown({ state, wanted }: Situation): string | undefined {
-  // `state.applied` returns the parameters of a step's last success. KEPT is set if that run's stack file had `formerLoadBalancer`.
+  // KEPT is set if the stack file had `formerLoadBalancer` when the step last ran.
   const { KEPT, FORMER_ENDPOINT } = state.applied("leave-endpoint") ?? {};
   return KEPT && wanted.spec.formerLoadBalancer === undefined ? FORMER_ENDPOINT : undefined;
 }
@@ -55,8 +56,10 @@ function isApiServerAddress({ state }: Situation, endpoint: string): boolean {
 /** Lists the move itself, the end of the former endpoint, and control plane nodes that get or lose a load balancer. */
 export function endpointActions(situation: Situation): Action[] {
   const { state, wanted, stayingHosts } = situation;
+  // `stayingHosts` are the hosts that are in the cluster before and after this run, except those in maintenance.
   const controlPlanes = namesOf(stayingHosts, "control-plane");
   const wantsBalancers = loadBalancerOfRole("control-plane", wanted.spec) !== undefined;
+  // The step `<node>-configure` sets up a load balancer. A control plane node only has that step if it is a load balancer, too.
   const hasBalancer = (name: string): boolean => state.applied(`${name}-configure`) !== undefined;
   const changed = controlPlanes.filter((name) => hasBalancer(name) !== wantsBalancers);
   const actions = moveActions(situation);
@@ -79,9 +82,9 @@ export function endpointActions(situation: Situation): Action[] {
 function moveActions(situation: Situation): Action[] {
   const { state, wanted, stayingHosts, stayingNodeNames } = situation;
   const move = endpointMoveOf(state, wanted.spec, wanted.isUnknown);
-  // The count is 0 if the stack file has `formerLoadBalancer`, but the endpoint has never changed.
+  // `count` numbers the cluster's moves. It is 0 if the stack file has `formerLoadBalancer`, but the endpoint has never changed.
   if (!move?.count) return [];
-  // Moves are numbered, and `leave-endpoint` has the number of the last move that a run has completed.
+  // MOVE is the number of the last move that a run has completed.
   const isDone = state.applied("leave-endpoint")?.MOVE === String(move.count);
   if (isDone) return [];
   const remark =
@@ -105,8 +108,8 @@ export function endpointRefusals(situation: Situation): Objection[] {
   const present = endpointBeingLeft(situation);
   const former = formerEndpointText(wanted.spec);
   if (present === undefined) {
-    // The endpoint stays. Without `formerLoadBalancer`, the load balancers may be changing their hosts unannounced, or this may be the
-    // second run of a move.
+    // The endpoint does not change in this run. With `formerLoadBalancer`, nothing is given up either. Without that section, two dangers
+    // remain: the load balancers change their hosts unannounced, or the second run of a move ends an endpoint that pods still use.
     if (former !== undefined) return [];
     return [...movedLoadBalancerRefusals(situation), ...dependentPodRefusals(situation)];
   }
@@ -134,7 +137,10 @@ function lastUsesOfFormerEndpoint({ state }: Situation): string[] {
   );
 }
 
-/** Refuses to give up an endpoint that pods still depend on. A pod network that loses the API starts no pod, and may not restart itself. */
+/**
+ * Refuses to give up an endpoint that pods still depend on. For example, if the pod network's own pods lose the API, no new pod starts, and
+ * the network may be unable to recover.
+ */
 function dependentPodRefusals(situation: Situation): Objection[] {
   if (endpointBeingShutDown(situation) === undefined) return [];
   return lastUsesOfFormerEndpoint(situation)
@@ -145,7 +151,10 @@ function dependentPodRefusals(situation: Situation): Objection[] {
     }));
 }
 
-/** Refuses to move the load balancers unannounced under the same endpoint: the old hosts would stop before the new ones have taken over. */
+/**
+ * Refuses to move the load balancers onto or off the control plane nodes without `formerLoadBalancer`, while the endpoint stays the same.
+ * The old load balancers would stop before the new ones have taken over.
+ */
 function movedLoadBalancerRefusals(situation: Situation): Objection[] {
   const { state, wanted, stayingHosts, erasedHosts } = situation;
   const isOnControlPlanes = loadBalancerOnControlPlanes(wanted.spec);
@@ -186,16 +195,19 @@ function maintenanceRefusals({ wanted }: Situation): Objection[] {
   ];
 }
 
-/** Tokens name their issuer. An issuer at the old endpoint must stay, so that tokens remain valid, and needs a second issuer beside it. */
+/**
+ * Refuses a move while the API servers' `service-account-issuer` depends on the present endpoint. Every token names its issuer. So an issuer
+ * at the present endpoint must stay in the arguments, or the tokens become invalid. A second issuer at another address must be there, too.
+ */
 function issuerRefusals({ state, wanted }: Situation, present: string): Objection[] {
   const pattern = new RegExp(mentionPattern(present, wanted.kubeadm.endpoint));
   const issuersIn = (update: NodeUpdate = {}): string[] =>
     nodeSettings(update)["kube-apiserver"]["service-account-issuer"]?.split(",") ?? [];
+  // `effective` has the settings with the values that `profile` and `failover` add. The step `<node>-update` has a node's arguments.
   const dependsOnEndpoint = wanted.effective.controlPlanes.some((node) => {
     const before = issuersIn(state.applied(`${node.name}-update`));
     const after = issuersIn(wantedUpdate(state, wanted, node));
     const atEndpoint = [...before, ...after].filter((issuer) => pattern.test(issuer));
-    // The move is safe if every issuer at the old endpoint stays, and at least one issuer is somewhere else.
     const isSafe =
       atEndpoint.every((issuer) => after.includes(issuer)) &&
       after.some((issuer) => !pattern.test(issuer));
@@ -233,7 +245,7 @@ export function endpointWarnings(situation: Situation): Objection[] {
   }));
   const warnings: Objection[] = [];
   if (files.length > 0) warnings.push(inFiles);
-  // In the first run of a move, no search for this former endpoint has taken place yet.
+  // In the first run of a move, `leave-endpoint` has not yet searched for this former endpoint, so its findings are left out.
   if (beingLeft === undefined) warnings.push(...inCluster);
   // If only the load balancers' hosts change, the former endpoint equals the new one, and clients notice nothing.
   const endpointToAvoid = beingLeft ?? beingShutDown;
@@ -247,7 +259,7 @@ function mentioningFiles({ wanted }: Situation, pattern: string): string[] {
   if (pattern === "") return [];
   const files = { ...wanted.spec.kubernetes.files, ...wanted.secretFiles };
   const texts = [
-    // The built-in ingress is left out: Traefik mentions the former load balancers on purpose, to trust them while the stack file has them.
+    // The built-in ingress is left out. Traefik lists the former load balancers on purpose, to trust their connections during the move.
     ...wanted.addons
       .filter(({ name }) => name !== ingressAddon)
       .map(({ name, manifest }) => [`the add-on ${name}`, manifest] as const),

@@ -1,4 +1,6 @@
-// The warnings of a plan that belong to no subject in actions/. Each function returns a problem and its fix, and none stops the run.
+// The plan's general warnings; those about a single subject are in actions/. Each has a problem and its fix, and none stops the run.
+// The functions take a `Situation`: `state` is what earlier runs have done, and `wanted` is what the stack file asks for now.
+// `state.applied(STEP)` returns the parameters of that step's last success.
 import { minor } from "semver";
 
 import { podNetworkWarnings, versionWarnings } from "../../config/checks/versionWarnings";
@@ -25,7 +27,8 @@ export function finishedSections({ state, wanted, isRestoring }: Situation): Obj
     problem: "the key rotation has ended",
     fix: fix("keys.replace"),
   };
-  // Each change of keys raises the stage, so an equal stage means that the last phase, `drop`, began in an earlier run.
+  // `former` and `next` are the keys before and after this run. Each change of keys raises their `stage`, so with equal stages this run
+  // changes no key. `hasEnded` says that the last change has reached all hosts. `drop` is the last phase of a rotation.
   const { former, next, hasEnded } = wanted.keys;
   const hasRotated = next.replacement?.phase === "drop" && next.stage === former.stage && hasEnded;
   // A takeover has ended when a smoke test (`verify`) has passed.
@@ -37,7 +40,7 @@ export function finishedSections({ state, wanted, isRestoring }: Situation): Obj
   return warnings;
 }
 
-/** Warns of removed entries that were in maintenance, because the removal contacts their hosts. */
+/** Warns if a host was in maintenance when its entry left the stack file. The host may still be down, but the run must reach it to erase it. */
 export function removedInMaintenance({ state, erasedHosts }: Situation): Objection[] {
   const inMaintenance = (state.applied("reconcile-members")?.NODES_IN_MAINTENANCE ?? "").split(" ");
   return erasedHosts
@@ -48,9 +51,10 @@ export function removedInMaintenance({ state, erasedHosts }: Situation): Objecti
     }));
 }
 
-/** Warns if the state has lost a record of the last runs. Without it, no run knows which steps have failed halfway. */
+/** Warns if the state has lost its record of the last run. Without that record, no run knows which steps have failed halfway. */
 export function lostRunRecords({ state }: Situation): Objection[] {
-  // Each run leaves a record when it begins, and another when it ends.
+  // Each run leaves one record when it begins (the resource `run-begun`), and another when it ends. If there is any trace of a run, the
+  // record of its beginning must be readable.
   const { begun, ended } = state.runs;
   const hasEverBegun = state.has("run-begun") || ended !== undefined;
   const hasLostRecord = hasEverBegun && begun === undefined;
@@ -60,7 +64,7 @@ export function lostRunRecords({ state }: Situation): Objection[] {
   return [{ problem, fix: "run `kubeadm-ha drift` after this run" }];
 }
 
-/** Warns for as long as the override for an emergency is in the stack file. */
+/** Warns for as long as the stack file has `kubernetes.rollout.emergency`. */
 export function emergencyWarnings({ wanted }: Situation): Objection[] {
   const problem = "this run does not wait for applications, and may leave them without a Ready pod";
   const fix =
@@ -75,6 +79,7 @@ export function agingWarnings({ wanted }: Situation): Objection[] {
 
 /** Warns before a cluster gets a minor version that its pod network is not tested with. Later runs do not repeat the warning. */
 export function untestedNetwork({ state, wanted: { spec } }: Situation): Objection[] {
+  // This is the version with which the cluster last passed its smoke test.
   const verified = state.applied("verify")?.KUBERNETES_VERSION;
   const runsThisMinorAlready =
     verified !== undefined && minor(verified) === minor(spec.kubernetes.version);
@@ -82,19 +87,20 @@ export function untestedNetwork({ state, wanted: { spec } }: Situation): Objecti
 }
 
 /**
- * The provider of @pulumi/kubernetes takes a kubeconfig with another server or other CAs for that of another cluster, unless its
- * `clusterIdentifier` stays the same. Pulumi then replaces all resources of that provider. This warns if the stack has such a provider.
+ * Warns if this run would make Pulumi replace the user's @pulumi/kubernetes resources. When a provider's kubeconfig gets another server or
+ * other CAs, the provider assumes another cluster, and Pulumi replaces all its resources. A constant `clusterIdentifier` prevents that.
  */
 export function providerWarnings({ state, wanted }: Situation): Objection[] {
   const presentEndpoint = establishedEndpoint(state);
   const wantedEndpoint = wanted.kubeadm.endpoint;
-  // The suffixes identify the certificates of the trusted CAs, so this text changes when the kubeconfig's CAs do.
+  // A suffix identifies one version of a CA's certificate. So this text changes when the CAs in the kubeconfig change.
   const trustedCasOf = (keys: KeyState): string =>
     keysInUse(keys, "ca").trusted.map(certificateSuffix).join(" ");
   const changes: string[] = [];
   if (presentEndpoint !== wantedEndpoint && !wanted.isUnknown(wantedEndpoint))
     changes.push("endpoint");
   if (trustedCasOf(wanted.keys.former) !== trustedCasOf(wanted.keys.next)) changes.push("CAs");
+  // `surroundings` are the stack's resources outside of the cluster's component.
   const providerNames = state.surroundings.kubernetesProviders
     .filter(
       ({ hasIdentifier, kubeconfig }) =>

@@ -1,5 +1,6 @@
-// Joins the files of components/scripts into the programs that hosts get. A program is one text of bash, which Pulumi or a command sends
-// over SSH. The step `prepare` installs most scripts on a host, so only that step and those that must work without it need a program.
+// Joins the files of components/scripts into programs. A program is one self-contained text of bash, which Pulumi or a command sends to a
+// host over SSH. Most steps need no program, because the step `prepare` has installed their scripts on the host. Only `prepare` itself, and
+// the steps that must work on an unprepared host, bring a program. A "shared script" is a library of shell functions for several steps.
 import { createHash } from "node:crypto";
 import { readdirSync, readFileSync } from "node:fs";
 import { basename, join } from "node:path";
@@ -15,13 +16,13 @@ import { networkVariables } from "./networkVariables";
 import { preflightText } from "./preflightText";
 import { scriptsOf } from "./sharedScripts";
 
-/** Where the preparation installs the scripts on a host; `run` in it takes a step's name. */
+/** The directory in which the step `prepare` installs the scripts on a host. `run STEP` in that directory starts a step. */
 export const scriptsPath = "/usr/local/lib/kubeadm-ha/scripts";
 
 /** The directory with everything that runs on hosts. */
 const scriptsDirectory = join(__dirname, "..", "scripts");
 
-/** Each script's path by its name. Hosts have no directories by subject, so no two scripts may have the same name. */
+/** Each script's path by its name. A host gets the scripts without our subdirectories, so no two scripts may have the same name. */
 const pathByName = new Map(
   readdirSync(scriptsDirectory, { recursive: true, encoding: "utf8" })
     .filter((path) => path.endsWith(".sh") || path.endsWith(".jq"))
@@ -29,7 +30,7 @@ const pathByName = new Map(
 );
 
 /**
- * Returns the text of a script by its name without `.sh`. The scripts about pod networks get further variables at their end.
+ * Returns the text of a script by its name without `.sh`. For the few scripts about pod networks, `networkVariables` appends arrays.
  * `NAME.jq` becomes a script that sets `JQ_NAME` to the file's text, because a program on standard input has no files on the host.
  */
 function scriptText(name: string): string {
@@ -42,13 +43,14 @@ function scriptText(name: string): string {
 }
 
 /**
- * Returns a line of bash that ends a program if a later release of kubeadm-ha has prepared the host. The line must follow the parameters.
- * It only calls a check that is installed on the host, because Pulumi's state has the line several times for each host.
+ * Returns a line of bash that ends a program if a later release of kubeadm-ha has prepared the host. `storedFormat` is the version number
+ * of what this release stores. The line reads CLUSTER_ID, so it must come after the step's parameters. Pulumi's state has the line several
+ * times for each host. To stay short, the line only calls a check that is installed on the host.
  */
 export function formatGuard(): string {
   const check = `bash ${scriptsPath}/check-format ${storedFormat} \${CLUSTER_ID-}`;
-  // The check prints its refusal on standard output, which goes to standard error here, and exits with 3. Any other failure is ignored, and
-  // bash's own complaints are dropped, so that a preparation can repair a missing or damaged check.
+  // The check refuses with exit code 3, and prints the reason on standard output, which is redirected to standard error here.
+  // Any other failure is ignored, and its message is dropped. So a preparation can still repair a missing or damaged check.
   return `${check} >&2 2>/dev/null || (($? != 3)) || exit 3\n`;
 }
 
@@ -69,7 +71,7 @@ export function installedScripts(...roles: readonly Role[]): ReadonlyMap<string,
   ]);
 }
 
-/** Returns the program that checks a host before anything is installed there. It only works with exactly these parameters. */
+/** Returns the program that checks a host before anything is installed there. The program is tailored to these parameters of the step. */
 export function preflightProgram(parameters: object): string {
   return `${formatGuard()}${compact(preflightText(scriptText, { ...parameters }))}run_step preflight\n`;
 }
@@ -98,9 +100,9 @@ const inspectionScripts = [
 
 /**
  * Returns the program of a step that does not rely on installed scripts: some shared scripts, the step's own script, and the line that runs
- * the step. bash has read the whole program when the step begins.
+ * the step. That line is the last one, so bash has read the whole program when the step begins.
  *
- * @param role the role whose shared scripts a program of the kind `role` contains.
+ * @param role whose shared scripts the program gets, if the step's definition has `program: "role"`.
  */
 export function programOf(step: Step, role: Role = "control-plane"): string {
   // `program` is the kind of the step's program, and `needs` names further shared scripts (`StepDefinition` in steps/definition.ts).
@@ -125,10 +127,10 @@ export function programOf(step: Step, role: Role = "control-plane"): string {
       );
     }
     case "short":
-      // Pulumi's state keeps this program, so it has no comments.
+      // Pulumi's state keeps this program, so `compact` removes its comments and indentation.
       return formatGuard() + compact(joinedScripts(withStepScripts())) + runLine;
     case "lock":
-      // The step runs every few seconds, so it is called without `run_step`, and writes nothing to the journal.
+      // The step for the cluster's lock runs every few seconds. It is called without `run_step`, which would write to the journal each time.
       return `${joinedScripts(withStepScripts())}main </dev/null; exit\n`;
     case "stream":
       // Data may follow this program on standard input. With the `exit` in its last line, bash never takes the data for commands.
@@ -182,14 +184,18 @@ export function uploadRunner(): string {
 /**
  * Returns the program that starts the teardown which is installed on a host.
  *
- * @param hasRegistries also removes the registries' files. A host may have them before its preparation has installed the teardown.
+ * @param hasRegistries whether the program also removes the files of the setting `registries`. They are written before the preparation,
+ *   so a host may have them although no teardown is installed yet.
  */
 export function teardownProgram(hasRegistries = false): string {
   const registries = `${scriptText("files")}${scriptText("registry-files")}undo_early_registries\n`;
   return formatGuard() + compact((hasRegistries ? registries : "") + scriptText("begin-teardown"));
 }
 
-/** Returns the program with which `kubeadm-ha bundle create` gets Kubernetes' keyring as a host does. It takes a repository and a file. */
+/**
+ * Returns the program with which `kubeadm-ha bundle create` downloads the keyring of Kubernetes' apt repository, in the same way as a host.
+ * The program's arguments are the repository and the file to write.
+ */
 export function keyringProgram(): string {
   // The shell function `apt_kubernetes_keyring` takes the command with which it downloads as its first argument.
   const download = 'download() { /usr/lib/apt/apt-helper download-file "$@" >/dev/null; }';
@@ -205,7 +211,7 @@ export function guardProgram(
   servers: readonly HostAddress[],
   settings: Readonly<Record<string, string>>,
 ): string {
-  // Another order in the stack file must not restart the guard.
+  // The servers are sorted, because a changed text restarts the guard, and another order in the stack file must not do that.
   const SERVERS = hostLines(servers.toSorted((a, b) => a.name.localeCompare(b.name, "en")));
   const header = "#!/bin/bash\n# Written by kubeadm-ha.\n";
   const text = compact(scriptText(program) + scriptText("close-connections"));

@@ -19,22 +19,22 @@ export const gatewayGroup = "gateway.networking.k8s.io";
 /** Traefik's ports inside its pod. A Gateway's listeners must name these numbers, so HTTP and HTTPS have their usual ports. */
 export const entryPoints = { web: 80, websecure: 443, health: 8081 } as const;
 
-/** Where the pod has {@link traefikFiles}, and the default certificate. */
+/** The directory in Traefik's pod that has the {@link traefikFiles} and the default certificate. */
 export const traefikDirectory = "/config";
 
-/** How long a stopping Traefik fails its health check and still accepts connections, and how long it then waits for open requests. */
+/** The two phases of Traefik's shutdown. First it fails its health check, but still accepts connections. Then it finishes open requests. */
 export const stopSeconds = { accepting: 5, finishing: 30 } as const;
 
 /**
- * The pods of a machine without power stay in their Services until its node is NotReady. Traefik tries another pod if it cannot connect,
- * but loses the request that it sends on an idle connection to such a pod.
+ * The timeouts for Traefik's connections to pods. When a machine loses power, its pods stay in their Services until its Node is NotReady.
+ * A short `dialTimeout` lets Traefik try another pod soon. A request on an idle connection to a dead pod is lost, so those are closed early.
  */
 const deadPodTimeouts = { dialTimeout: "500ms", idleConnTimeout: "2s" } as const;
 
 /**
- * Traefik has one time limit for a request's headers and its body, which also ends the client's half of a gRPC stream. A long limit is
- * safe, because the load balancers limit the connections of each client. Traefik could not do that: behind the PROXY protocol, it has no
- * limit of connections for a source.
+ * The time within which a client must send a whole request. Traefik has only this one limit for headers and body, and it also cuts off
+ * the client's side of a gRPC stream. So the limit is long. Slow clients cannot pile up connections, because the load balancers limit the
+ * connections of each client. Traefik itself has no such limit behind the PROXY protocol.
  */
 const requestReadTimeout = "1h";
 
@@ -63,6 +63,7 @@ export function traefikArguments(spec: Spec, settings: IngressSpec): string[] {
   const addressField = isIP(host) === 0 ? "hostname" : "ip";
   // Traefik ignores the case of an argument's name, so the map's keys are in lowercase.
   const args = new Map<string, string>();
+  // For example, `add("log.", { level: "WARN" })` sets `--log.level=WARN`, and replaces an earlier argument of that name.
   const add = (
     prefix: string,
     values: Readonly<Record<string, string | number | boolean>>,
@@ -83,7 +84,7 @@ export function traefikArguments(spec: Spec, settings: IngressSpec): string[] {
       asdefault: true,
       // The load balancers pass the client's address on with the PROXY protocol, which Traefik only believes from these sources.
       "proxyprotocol.trustedips": balancerSources(spec).join(","),
-      // `@file` refers to a definition in `traefikFiles`.
+      // This applies the middleware `next-pod`, which retries a request on another pod. `@file` says that `traefikFiles` defines it.
       "http.middlewares": "next-pod@file",
       "transport.respondingtimeouts.readtimeout": requestReadTimeout,
       ...(proxies && { "forwardedheaders.trustedips": proxies }),
@@ -103,7 +104,8 @@ export function traefikArguments(spec: Spec, settings: IngressSpec): string[] {
   if (settings.gatewayApi)
     add("providers.kubernetesgateway.", {
       [`statusaddress.${addressField}`]: host,
-      // Otherwise an HTTPRoute's backend could be Traefik's own API, or the backend of any Ingress.
+      // Only routes in this namespace may refer to other providers. Otherwise any HTTPRoute could lead to Traefik's API, or to the backend
+      // of any Ingress.
       crossprovidernamespaces: namespace,
     });
   if (settings.nginxClass !== undefined)
@@ -122,15 +124,17 @@ function balancerSources(spec: Spec): string[] {
   const specs = [spec, specOfSeparateFormer(spec) ?? spec];
   const hosts = specs.flatMap((settings) => loadBalancerHostsOf(settings));
   const sources = new Set(hosts.map(({ address }) => address));
-  // Without kube-proxy, Cilium connects a socket directly to the pod behind its own node's host port, from an address in the pod network.
+  // A load balancer on a control plane node also connects to Traefik on that same node. If Cilium replaces kube-proxy, it connects the
+  // socket directly to the pod, and the connection then comes from an address in the pod network.
   const translatesSockets = cni.plugin === "cilium" && cni.replaceKubeProxy;
   if (translatesSockets && specs.some(loadBalancerOnControlPlanes)) sources.add(podSubnet);
   return [...sources].sort();
 }
 
 /**
- * The files for Traefik's file provider. They depend on no setting, because running pods get a changed file too, and serve no HTTPS if
- * it names a certificate that they lack. Only a pod with a default certificate mounts `certificate.yaml`.
+ * The files for Traefik's file provider. Their texts must not depend on any setting, because a changed file also reaches the running pods.
+ * Such a pod would stop serving HTTPS if the new file named a certificate that the pod lacks. So the default certificate has its own file,
+ * `certificate.yaml`, which only the pods with that certificate mount.
  */
 export function traefikFiles(): Record<"middlewares.yaml" | "certificate.yaml", string> {
   const middlewares = {
@@ -138,8 +142,8 @@ export function traefikFiles(): Record<"middlewares.yaml" | "certificate.yaml", 
     "next-pod": { retry: { attempts: 10 } },
     // An Ingress can ask for this redirect with an annotation.
     "https-only": { redirectScheme: { scheme: "https", permanent: true } },
-    // The health check (ingress.ts) uses the next two. The first passes only while Traefik's own /ping succeeds, which fails in a shutdown.
-    // The second then answers with a redirect, so the check needs no backend.
+    // The health check in ingress.ts passes through the next two middlewares. `not-stopping` asks Traefik's own /ping, which fails during a
+    // shutdown. If that succeeds, `to-ping` answers with a redirect, so the check needs no backend.
     "not-stopping": {
       forwardAuth: {
         address: `http://127.0.0.1:${entryPoints.health}/ping`,

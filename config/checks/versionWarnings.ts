@@ -1,4 +1,5 @@
-// Warns of versions and settings that age. The result depends on the date, so it may be shown, and must never reach a resource's inputs.
+// Warns of versions and settings whose support ends. The warnings depend on today's date. So they are only shown, and must never become
+// an input of a Pulumi resource.
 import { minor } from "semver";
 
 import { ciliumMinors, ciliumVersion, isTestedWithCilium } from "../constants/cilium";
@@ -39,8 +40,9 @@ export function podNetworkWarnings({ kubernetes, network }: Spec): VersionWarnin
 }
 
 /**
- * Warns if the cluster runs `unknownMinor`, the minor version after the highest supported one. Also warns of an `allowUnknownMinor` that
- * names any other version, as it does after an update of kubeadm-ha.
+ * `unknownMinor` is the number of the first minor version that kubeadm-ha does not support, such as 38 for 1.38. The setting
+ * `allowUnknownMinor` can allow only that version. This warns if the cluster runs that version. It also warns if the setting names another
+ * version, as happens after an update of kubeadm-ha. The default below makes a missing setting pass that second check.
  */
 function unknownMinorWarnings({
   kubernetes: { version, allowUnknownMinor = unknownMinor },
@@ -65,6 +67,7 @@ function endOfLifeWarnings(spec: Spec, now: Date): VersionWarning[] {
     const fix = `${updateFirst}upgrade to a later minor version (kubeadm-ha/docs/operate/upgrades.md)`;
     warnings.push({ problem: clusterProblem, fix });
   }
+  // A pool of workers is "held" if its `kubeletVersion` keeps its kubelets at an older version than the cluster's.
   for (const { pool, kubeletVersion } of heldPoolsOf(spec)) {
     const poolProblem = endOfLifeText(kubeletVersion, now);
     // A pool on the cluster's own minor version would only repeat the cluster's warning.
@@ -96,10 +99,11 @@ function faultWarnings({ kubernetes: { version } }: Spec): VersionWarning[] {
   return [{ problem: `Kubernetes ${version} ${fault.harm}`, fix }];
 }
 
-/** Warns of `ipvs`, and of the settings that the next minor version would refuse. */
+/** Warns of the settings that the next minor version would refuse, and of kube-proxy's mode `ipvs`, which Kubernetes is removing. */
 function endingSettingWarnings({ kubernetes }: Spec): VersionWarning[] {
   const next = minor(kubernetes.version) + 1;
-  // The settings are valid for the present version, so whatever the rules refuse for the next version is something that it removes.
+  // This validates the settings again as if the cluster had the next minor version. They are valid for the present version, so each problem
+  // is a setting or an argument that the next version removes.
   const upgraded = { kubernetes: { ...kubernetes, version: `1.${next}.0` } };
   const refusedByNext = [
     ...kubernetesFragmentProblems(upgraded),

@@ -15,10 +15,10 @@ export const staticPods = {
   etcd: "etcd.local",
 } as const;
 
-/** The keys of a component that `cluster` can have in a control plane node's entry. */
+/** The keys that a control plane node's entry can override for each static pod. */
 export const ownComponentKeys = ["extraArgs", "extraVolumes", "extraEnvs"] as const;
 
-/** The paths that `cluster` can have in a control plane node's entry, such as `apiServer.extraArgs`. */
+/** The paths below `cluster` that a control plane node's entry can override, such as `apiServer.extraArgs`. */
 export const ownClusterPaths: readonly string[] = Object.values(staticPods).flatMap((component) =>
   ownComponentKeys.map((key) => `${component}.${key}`),
 );
@@ -33,7 +33,7 @@ const sharedPaths = {
 
 /**
  * Translates the path of a shared setting into its path in an entry: `kubernetes.kubelet.maxPods` becomes `workers[0].kubelet.maxPods`.
- * Returns `undefined` if no entry can override the setting.
+ * `entryPath` is `workers[0]` in this example. Returns `undefined` if no entry can override the setting.
  */
 export function pathInEntry(entryPath: string, path: string): string | undefined {
   // The added dots keep `kubernetes.kubeletArguments` from counting as a path below `kubernetes.kubelet`.
@@ -57,8 +57,8 @@ export function ownSettingsOf(entry: Entry): OwnSettings {
 }
 
 /**
- * Returns the settings with the overrides of a host's entry or of a pool merged in. A `kubeletVersion` replaces `kubernetes.version`.
- * Patches are not merged, because kubeadm applies one after the other.
+ * Returns the stack's settings (`spec`) with the overrides of a host's entry, or of a pool of workers, merged in. A `kubeletVersion` replaces
+ * `kubernetes.version`. `patches` are not merged here, because kubeadm applies the shared and the own patches one after the other.
  */
 export function specWithOverrides<S extends Pick<Spec, "kubernetes" | "containerd">>(
   spec: S,
@@ -91,7 +91,7 @@ function overlay(shared: Tree, own: Tree): Tree {
   return { ...shared, ...Object.fromEntries(merged) };
 }
 
-/** Merges an entry's `cluster` over `kubernetes.cluster`: each list in {@link ownClusterPaths} by the names of its items. */
+/** Merges an entry's `cluster` over `kubernetes.cluster`. Only the paths in {@link ownClusterPaths} can differ, and each is merged by name. */
 function mergedCluster(shared: Tree, own: Tree): Tree {
   return ownClusterPaths.reduce((merged, path) => {
     const list = valueAt(own, path);
@@ -100,7 +100,10 @@ function mergedCluster(shared: Tree, own: Tree): Tree {
   }, shared);
 }
 
-/** Own items replace the shared items of the same name. kubeadm's v1beta3 has `extraArgs` as a map, and everything else is a list. */
+/**
+ * Lets own items replace the shared items of the same name. The items are a list of objects with a `name`, except that version v1beta3 of
+ * kubeadm's configuration has `extraArgs` as a map.
+ */
 function mergedByName(path: string, shared: unknown, own: unknown): unknown {
   // Kubernetes reads an underscore in an argument's name as a dash.
   const normalize: Normalize = (name) =>
@@ -114,6 +117,7 @@ type Normalize = (name: unknown) => string;
 
 function mergedArgumentMap(shared: unknown, own: Tree, normalize: Normalize): Tree {
   const overridden = Object.keys(own).map(normalize);
+  // `argumentsOf` returns pairs of name and value, whether the shared arguments are a map or a list.
   const inherited = argumentsOf({ extraArgs: shared }).filter(
     ([name]) => !overridden.includes(normalize(name)),
   );
@@ -121,8 +125,8 @@ function mergedArgumentMap(shared: unknown, own: Tree, normalize: Normalize): Tr
 }
 
 /**
- * A name can occur several times, as a repeated argument does. The own items of a name then replace all its shared items. They take the
- * place of the first shared item, because an environment variable can refer to an earlier variable.
+ * Merges two lists by name. A name can occur several times, as a repeated argument does. The own items of a name replace all its shared
+ * items, at the position of the first shared item. The order matters, because an environment variable can refer to an earlier variable.
  */
 function mergedList(shared: unknown, own: unknown, normalize: Normalize): unknown[] {
   const nameOf = (item: unknown): string => normalize(valueAt(item, "name"));
@@ -131,6 +135,7 @@ function mergedList(shared: unknown, own: unknown, normalize: Normalize): unknow
     const items: readonly unknown[] = Array.isArray(list) ? list : [];
     for (const name of items.map(nameOf)) {
       const namesakes = items.filter((item) => nameOf(item) === name);
+      // A Map keeps the position of a key that is set again.
       itemsByName.set(name, namesakes);
     }
   }

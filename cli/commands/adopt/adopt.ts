@@ -23,9 +23,9 @@ import { showCluster, showFindings } from "./report";
 import { lossesText } from "./stackFileText";
 
 /**
- * Reads the cluster of the control plane node at `address`, and writes a Pulumi project and a stack file that describe the cluster. The
- * files are written last, and only if nothing prevents the takeover (an "obstacle"), and the user has accepted each "loss": a setting of
- * the cluster that the stack file cannot express.
+ * Reads the cluster of the control plane node at `address`, and writes a Pulumi project and a stack file that describe the cluster.
+ * Two kinds of findings keep the files from being written. An "obstacle" prevents the takeover. A "loss" is a setting of the cluster that
+ * the stack file cannot express, and the user can accept it.
  *
  * @param address if it is missing, an existing stack file names the hosts, and the command rebuilds that stack's lost state.
  * @throws Failure
@@ -37,6 +37,7 @@ export async function adopt(address: string | undefined, options: AdoptOptions):
       fix: "leave either the host or that option out",
     });
   }
+  // `overrides` are the settings that the user gives with options such as `--set`.
   const overrides = overridesOf(options);
   const firstTarget = parseTarget(address);
   const sshTargets = parseTargets(options.ssh);
@@ -50,13 +51,16 @@ export async function adopt(address: string | undefined, options: AdoptOptions):
     overrides,
   });
   const owningStack = await stackThatOwnsHost(logins, options);
+  // For a cluster that kubeadm-ha already manages, `adoptOwnCluster` only adds the cluster's id and keys to the existing stack file.
   if (owningStack !== undefined) return adoptOwnCluster({ stack: owningStack });
+  // This settles the new stack's name, backend and passphrase, and creates nothing yet.
   const stack = await planStack(project, options, questions);
-  // Without a terminal, this throws for all questions that could not be asked, before the slow reading of the cluster.
+  // Without a terminal, no question could be asked. This throws for all unanswered questions, before the slow reading of the cluster.
   questions.requireAnswers();
 
   const { etcdCaKey } = options;
   const examiner = { connections, overrides, stack, etcdCaKey };
+  // `found` has the cluster and the proposed stack file. It is missing if obstacles have prevented a closer look.
   const { findings, isChecked, found } = await examine(logins, examiner);
   if (found) showCluster(found.cluster, found.description.hosts, logins);
   showFindings(findings);
@@ -97,7 +101,10 @@ function adoptByStackFile(options: AdoptOptions): Promise<void> {
   return adoptOwnCluster({ stack, configFile });
 }
 
-/** Returns the stack's name if kubeadm-ha owns the first host and the stack's file still exists. That file knows more than the hosts. */
+/**
+ * Returns the stack's name if kubeadm-ha already manages the host that the user has named, and the stack's file still exists. The caller
+ * then uses that file, which has more settings than the hosts can report.
+ */
 async function stackThatOwnsHost(
   logins: Logins,
   options: AdoptOptions,
@@ -108,6 +115,7 @@ async function stackThatOwnsHost(
   // The file counts as this cluster's if its text has one of the host's IPv4 addresses.
   const addressesInFile: readonly string[] = readFileSync(fileName, "utf8").match(/[\d.]+/g) ?? [];
   const hasHost = logins.firstAddresses.some((address) => addressesInFile.includes(address));
+  // `kubeadm-ha release` gives a cluster up, and leaves it running. `ownerOf` returns the cluster id in the host's marker.
   if (hasHost && (await isReleased(logins.first))) {
     throw new Failure(
       `${fileName} has the settings of a cluster that was released, and the takeover needs new ones; nothing was written`,
@@ -128,7 +136,7 @@ function obstaclesFailure(count: number, isChecked: boolean): Failure {
   });
 }
 
-/** A file may be left by an earlier attempt that has failed. The checks have shown that such a file has the right text. */
+/** Writes the files that the stack file names. A failed attempt may have left some, and `examine` has checked that their text is right. */
 function writeMissingFiles(files: Readonly<Record<string, string>>): void {
   for (const [name, text] of Object.entries(files).filter(([file]) => !existsSync(file))) {
     mkdirSync(path.dirname(name), { recursive: true });

@@ -1,5 +1,6 @@
 // The first look of `kubeadm-ha adopt` at a cluster. It reads the Nodes and kubeadm's record (the ConfigMap kubeadm-config) through the
 // host that the user has named, refuses clusters that cannot be adopted at all, and logs in to the other nodes.
+// An "obstacle" is a finding that prevents the takeover. Each function called `…Refusals` returns a list of obstacles.
 import { asFailure, Failure } from "../../../config/common/failure";
 import { jsonIn } from "../../../config/common/json";
 import { isTree, type Tree } from "../../../config/common/tree";
@@ -30,16 +31,16 @@ import {
 export interface ClusterReading {
   /** `undefined` if the obstacles prevent a closer look. */
   readonly cluster?: FoundCluster;
-  /** Whether a stack file can express the cluster's endpoint and its nodes. */
+  /** Whether a stack file can express the cluster's endpoint and its nodes. If not, the caller skips its checks of the stack file. */
   readonly isDescribable: boolean;
   /** The obstacles, and the notes about the Nodes. */
   readonly findings: readonly Finding[];
 }
 
-/** The static pod of a control plane's API server. */
+/** The path of the API server's static pod manifest on a control plane node. */
 export const apiServerManifest = "/etc/kubernetes/manifests/kube-apiserver.yaml";
 
-/** Wraps a host to change what the checks see of it. `kubeadm-ha convert` shows them a host as it will be after the conversion. */
+/** Wraps a host to change what the checks read from it. With a view, `kubeadm-ha convert` checks a host as if it were converted already. */
 export type View = (host: FoundHost) => FoundHost;
 
 /** kubespray's file with the kubelet's arguments, which a conversion removes. */
@@ -65,6 +66,7 @@ export async function readCluster(
   const [record, nodeList] = await Promise.all([readRecord(get), get("/api/v1/nodes")]);
   const nodes = nodesIn(nodeList);
   const version = versionIn(record);
+  // This is kubeadm's ClusterConfiguration. If that has no endpoint, the address of the only control plane node is filled in.
   const configuration = withImpliedEndpoint(withCanonicalSubnets(record), nodes);
   // A node is unfit if it is not Ready, for example, or has no containerd. It gets an obstacle, and we do not log in to it.
   const fitNodes = nodes.filter((node) => unfitNodeRefusals(node).length === 0);
@@ -80,7 +82,7 @@ export async function readCluster(
     ...versionDifferences(version, fitNodes),
     ...fitNodes.flatMap(pressureRefusals),
   ];
-  // Without one of the control plane nodes, or with two nodes at one address, the later checks would report things that are not true.
+  // The reading ends here if the later checks would report untrue things, as with an unfit control plane node, or two nodes at one address.
   const lacksControlPlane = nodes.some(
     (node) => node.role === "control-plane" && !fitNodes.includes(node),
   );
@@ -103,7 +105,8 @@ export async function readCluster(
     configuration,
     nodes.filter(({ role }) => role === "control-plane"),
   );
-  // A login to the endpoint may lead to any node, and so is not reused. That risk does not exist without a load balancer.
+  // `identifyFirst` tells `logins` which Node the named host is, so that the existing login is reused for that Node. A login that went to a
+  // load balancer's address is not reused, because it may lead to any node next time. The endpoint "" means that there is no such address.
   const balancedEndpoint = hasNoLoadBalancer ? "" : endpointIn(configuration).host;
   logins.identifyFirst(firstNode, balancedEndpoint);
   const ordered = [firstNode, ...fitNodes.filter((node) => node !== firstNode)];
@@ -119,6 +122,7 @@ export async function readCluster(
       : "; --ssh NAME=[USER@]ADDRESS[:PORT] gives a node another login";
     return refused(...findings, obstacle(what, fix + optionHint));
   }
+  // `reach` keeps the order of its argument, so the index finds each host's Node object.
   const found = hosts.map((host, i) => ({ ...host, node: ordered[i]?.node ?? {} }));
   const cluster: FoundCluster = {
     version,

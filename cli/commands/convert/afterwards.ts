@@ -1,7 +1,7 @@
-// Lets `kubeadm-ha convert --dry-run` predict what `kubeadm-ha adopt` will find afterwards. It runs adopt's checks against a "view": the
-// real hosts, whose answers are rewritten as the conversion's scripts (components/scripts/conversion/) would change them.
-// For example, if a cluster has its keys in /etc/kubernetes/ssl, the view shows them in /etc/kubernetes/pki. So a change of what those
-// scripts write must be repeated here.
+// Lets `kubeadm-ha convert --dry-run` predict what `kubeadm-ha adopt` will find afterwards. A conversion gives a cluster, such as one of
+// kubespray, the layout that `adopt` expects. This file runs adopt's checks against a "view": the real hosts, whose answers are rewritten
+// as if the conversion had run. For example, if a cluster has its keys in /etc/kubernetes/ssl, the view shows them in /etc/kubernetes/pki.
+// If you change what the scripts in components/scripts/conversion/ write, repeat the change here.
 import { basename } from "node:path/posix";
 
 import { stringify } from "yaml";
@@ -32,7 +32,8 @@ export async function examineAfterwards(
   const examination = await cluster
     .examine(viewAfter(plan))
     .catch((error: unknown) => ({ findings: [obstacleOf(error)], isChecked: false }));
-  // The conversion adds the endpoint to the API servers' certificates, which a view cannot show. So that obstacle is dropped.
+  // The conversion adds the endpoint to the API servers' certificates, and a view cannot show that. So the finding that the certificates
+  // lack the endpoint is dropped. `uncertifiedEndpoint` returns the text of that finding.
   const obsoleteObstacle = uncertifiedEndpoint(
     endpointIn({ controlPlaneEndpoint: plan.endpoint }).host,
   );
@@ -40,12 +41,12 @@ export async function examineAfterwards(
   return { ...examination, findings };
 }
 
-/** Each host with the files, the programs and the API's objects that it has after the conversion. */
+/** Returns the view that shows each host's files, programs and API objects as they will be after the conversion. */
 export function viewAfter(plan: ConversionPlan): View {
   return (host) => {
     // `parts` is what the conversion replaces on this host: any of `containerd`, `kubernetes` and `keys`.
     const parts = plan.nodesToDrain.find(({ name }) => name === host.name)?.parts ?? [];
-    // The host runs `read-node` at most once.
+    // `inspect` runs a step that only reads the host. The step `read-node` reports the host's programs, and its output is cached here.
     let nodeOutput: Promise<string> | undefined;
     const readNode = (): Promise<string> => (nodeOutput ??= host.inspect("read-node", {}));
     return {
@@ -56,7 +57,7 @@ export function viewAfter(plan: ConversionPlan): View {
         files.delete(kubesprayVariables);
         if (parts.includes("kubernetes") && patterns.includes(kubeletFile)) {
           files.set(kubeletFile, await presentKubeletConfig(host, await readNode()));
-          // The conversion fills this file with the arguments of the running kubelet, which the checks read anyway.
+          // The conversion rewrites this file from the running kubelet's arguments. The checks read those anyway, so the old file is hidden.
           files.delete(flagsFile);
         }
         return new Map([...files].map(([path, text]) => [path, textAfter(path, text, plan)]));
@@ -81,7 +82,7 @@ async function presentKubeletConfig(host: FoundHost, nodeOutput: string): Promis
   return [...files.values()].join("");
 }
 
-/** Reads files as if the keys had been copied to /etc/kubernetes/pki. That directory keeps its other files. */
+/** Reads files as if the keys had been copied from the plan's `keysDirectory` to /etc/kubernetes/pki, over the files that are there. */
 async function readWithCopiedKeys(
   host: FoundHost,
   patterns: readonly string[],
@@ -109,7 +110,7 @@ function textAfter(path: string, text: string, plan: ConversionPlan): string {
   return namesKeyFiles ? withUsualKeys(text, plan) : text;
 }
 
-/** Replaces the previous directory of the keys in a text, as `with_usual_keys` in conversion.sh does. */
+/** Replaces the plan's `keysDirectory` in a text with /etc/kubernetes/pki, as `with_usual_keys` in conversion.sh does. */
 function withUsualKeys(text: string, { keysDirectory }: ConversionPlan): string {
   if (keysDirectory === "") return text;
   // The directory must begin a path, and end at a slash or at the end of the path: /etc/ssl does not match in /etc/ssl2.
@@ -127,7 +128,7 @@ function withServer(kubeconfig: string, { endpoint }: ConversionPlan): string {
     : kubeconfig;
 }
 
-/** Rewrites an object of the API, as convert-records.sh does. */
+/** Rewrites kubeadm's, Calico's and kube-proxy's ConfigMap, as convert-records.sh does. `path` is the object's path in the API. */
 function objectAfter(path: string, json: string, plan: ConversionPlan): string {
   const { configuration, endpoint, movesCalico } = plan;
   const withData = (data: Tree): string =>
@@ -179,7 +180,7 @@ function nodeOutputAfter(printed: string, parts: readonly string[], plan: Conver
       return `${others.trimEnd()}\n--config=${kubeletFile}`;
     },
   };
-  // The character U+001E begins a section.
+  // This joins the sections again in the script's format: the character U+001E, the section's name, a line break, and the text.
   return [...sectionsIn(printed)]
     .map(([name, text]) => `\u001e${name}\n${edits[name]?.(text) ?? text}\n`)
     .join("");

@@ -1,6 +1,7 @@
 // Alert rules that `kubeadm-ha monitoring` writes for Prometheus. `series(metric, ...matchers)` selects a metric of this cluster.
 // The metric `up` is 1 while Prometheus can scrape a target. In PromQL, `A and on () B` keeps A only if B has any result, and
 // `A unless on () B` only if B has none.
+// The label `host` names the scraped host, and the constant `host` puts that label into a summary. `ofHosts` selects the node exporters.
 import { podNetworkOf } from "../../../components/network/podNetwork";
 import { nodesOf } from "../../../config/facts/topology";
 import type { NamedSpec } from "../../../config/schema/spec";
@@ -8,9 +9,10 @@ import { isKubeadmAddonEnabled, usesLease, type Leader } from "../status/expecte
 import { etcdHealthOf, jobs, seriesOf } from "./jobs";
 import { host, namePattern, ofHosts, ofJob, type Rule, type Rules } from "./rule";
 
-/** Returns the rules about what pods need to start and to work: the leaders, the kubelets, the network and DNS. */
+/** Returns the rules about what pods need to start and to work: the controller manager, the scheduler, the kubelets, the network and DNS. */
 export function nodeAndPodRules(spec: NamedSpec): Rules {
   const series = seriesOf(spec);
+  // This selects the controller manager or the scheduler that has won the leader election.
   const leading = (job: string): string =>
     `${series("leader_election_master_status", ofJob(job), `name="${job}"`)} == 1`;
   const apiAndEtcdWork = `${series("up", ofJob(jobs.endpoint))} == 1 and on () sum(${etcdHealthOf(spec)}) > 0`;
@@ -21,7 +23,7 @@ export function nodeAndPodRules(spec: NamedSpec): Rules {
     severity: "critical",
     summary: `no ${job} is the leader`,
   });
-  // This ending silences an alert while any node is not Ready, which has an alert of its own.
+  // Appended to an expression, this clause silences the alert while any node is not Ready. Another alert reports such a node.
   const unlessNodesDown = `unless on () sum(${series("node_collector_unhealthy_nodes_in_zone")}) > 0`;
   const reachableNodes = `${series("up", ofHosts, `host=~"${namePattern(nodesOf(spec))}"`)} == 1`;
   const failedKubeletRequests = series(
@@ -33,8 +35,8 @@ export function nodeAndPodRules(spec: NamedSpec): Rules {
   const kubeletIsSilent = `${series("up", ofJob(jobs.kubelet))} == 0 and on (host) ${reachableNodes}`;
   const kubeletRequestsFail = `sum by (host) (increase(${failedKubeletRequests}[15m])) > 3`;
   const kubeletRestarts = `increase(${series("node_systemd_service_restart_total", 'name="kubelet.service"')}[5m]) > 3`;
-  // This metric is 1 for each ready system pod, with the labels `app` and `node`. Each control plane node writes it every two minutes, if
-  // its API server answers. So the alerts wait six minutes, for three values.
+  // This metric is 1 for each ready system pod, with the labels `app` and `node`. Each control plane node whose API server answers writes
+  // the metric every two minutes. The alerts on it wait six minutes, so that they have seen three values.
   const podReady = (...matchers: string[]): string => series("kubeadm_ha_pod_ready", ...matchers);
   // This selects the reachable nodes without a ready pod of an app. `label_replace` copies `node` to `host`, so that both sides match.
   const nodesWithoutPod = (app: string): string =>
@@ -42,11 +44,12 @@ export function nodeAndPodRules(spec: NamedSpec): Rules {
   const { daemonSets, needsKubeProxy } = podNetworkOf(spec);
   const withoutNetwork = daemonSets.map(nodesWithoutPod);
   if (isKubeadmAddonEnabled(spec, "proxy")) {
-    // Another pod network may replace kube-proxy. Then a node only lacks it if some other node has it.
+    // A pod network may replace kube-proxy. Unless the network is known to need kube-proxy, the alert only fires if some node runs it.
     const ifAnyNodeHasIt = needsKubeProxy ? "" : ` and on () ${podReady('app="kube-proxy"')}`;
     withoutNetwork.push(nodesWithoutPod("kube-proxy") + ifAnyNodeHasIt);
   }
   return {
+    // A component only gets this alert if it elects its leader with the default lease. The user's arguments can change that.
     ...(usesLease(spec, jobs.controllerManager) && {
       ControllerManagerMissing: noLeader(jobs.controllerManager),
     }),
@@ -64,7 +67,7 @@ export function nodeAndPodRules(spec: NamedSpec): Rules {
       summary: "{{ $value }} pods wait, and no node accepts ordinary pods",
     },
     KubeletUnreachable: {
-      // A kubelet that restarts has an alert of its own.
+      // The last clause silences this alert while any kubelet keeps restarting, which another alert reports.
       expr: `(${kubeletIsSilent} or ${kubeletRequestsFail}) ${unlessNodesDown} unless on () ${kubeletRestarts}`,
       for: "10m",
       severity: "warning",
@@ -72,7 +75,7 @@ export function nodeAndPodRules(spec: NamedSpec): Rules {
     },
     ...(withoutNetwork.length > 0 && {
       NodeNetworkDown: {
-        // If nobody reports any pod, every node would seem to lack one. So the metric must exist.
+        // `and on ()` requires that some pod is reported. Without any report, every node would seem to lack its pod.
         expr: `(${withoutNetwork.join(" or ")}) and on () ${podReady()} ${unlessNodesDown}`,
         for: "6m",
         severity: "critical",

@@ -28,6 +28,7 @@ import {
 
 type Options = StackOptions & TurnOptions & DryRunOptions & YesOption;
 
+/** The name under which this command takes the cluster's lock, and records its turns. */
 const caller = "kubeadm-ha restart-pods";
 
 /** `kubeadm-ha restart-pods`. */
@@ -69,20 +70,22 @@ async function run(options: Options): Promise<void> {
   }
   const preview = await previewRestarts(spec, turns);
   if (options.json) print(JSON.stringify({ version: 1, ...preview }, undefined, 2));
+  // `withMayInterrupt` words the advice for an application that blocks a turn: "add --may-interrupt NAME".
   else print(...previewLines(preview, withMayInterrupt));
   if (isBlocked(preview)) process.exitCode = 1;
 }
 
 type Turns = Pick<NodeTurns, "begin" | "end" | "preview" | "unfinished">;
 
-/** Asks which pods have an old key on the nodes that are not in maintenance. @throws Failure */
+/** Previews a turn of the kind `pods` for each node that is not in maintenance. Such a turn only evicts the pods with an old key. */
 function previewRestarts(spec: Spec, turns: Turns): Promise<TurnPreview> {
   const nodes = maintainedHostsOf(spec).filter(isNode);
   return turns.preview({ turns: nodes.map(({ name }) => ({ nodes: [name], kind: "pods" })) });
 }
 
 /**
- * Gives a turn to each node that has such pods. No progress is stored: the next call finds the pods that are left.
+ * Gives a turn to each node that has pods with an old key. After an interruption, the next call ends the open turn, and finds the pods
+ * that are left.
  *
  * @throws Failure at the first node whose pods cannot be restarted.
  */
@@ -92,6 +95,7 @@ async function restartPods(spec: Spec, turns: Turns, print: (line: string) => vo
     await turns.end(node, "pods");
   }
   for (const { nodes, applications } of (await previewRestarts(spec, turns)).turns) {
+    // `previewRestarts` puts exactly one node into each turn.
     const [node = ""] = nodes;
     // `stays` marks the pods that a turn leaves alone, such as those of Jobs.
     const toRestart = applications.flatMap((affected) =>

@@ -1,6 +1,7 @@
-// Keeps `kubeadm-ha status` from blaming the wrong host. Each failing host names a `Cause`: one of its parts, and what is wrong with it.
-// But an etcd member or an API server that accepts connections and cannot work is "sick": it makes its clients fail on healthy hosts.
-// The causes that those hosts name are only symptoms, which no repair there would fix.
+// Keeps `kubeadm-ha status` from blaming the wrong host. A failing host reports a `Cause`: a `part`, such as "kubelet", and a `code` for
+// what is wrong with that part, such as "down". diagnosis.ts explains the codes.
+// An etcd member or an API server is "sick" if it accepts connections but cannot work. Its clients on healthy hosts then fail, too.
+// The causes that those hosts report are only symptoms, and a repair of those hosts would not help.
 import { factsOf, isTooSlow, isUp } from "./cluster";
 import { restartingKubelets } from "./kubernetesProblems";
 import type { Cause, Observations } from "./observations";
@@ -8,7 +9,7 @@ import type { Cause, Observations } from "./observations";
 /** Leaves out the causes that a sick server may explain. If one of them is real, it shows again once no server is sick. */
 export function withoutSymptoms(seen: Observations, causes: readonly Cause[]): readonly Cause[] {
   const isMemberSick = hasSickEtcdMember(seen, causes);
-  // A stacked member only serves its own node, so it cannot harm the control plane on other nodes.
+  // With stacked etcd, each API server only uses the member on its own node. So a sick member cannot harm other control plane nodes.
   const harmsControlPlanes = isMemberSick && seen.spec.etcd.topology !== "stacked";
   const harmsKubelets = isMemberSick || hasSickApiServer(seen, causes);
 
@@ -24,7 +25,7 @@ export function withoutSymptoms(seen: Observations, causes: readonly Cause[]): r
         // A node that does not reach the API may only have been sent to the sick server.
         return harmsKubelets;
       case "kubelet down":
-        // A kubelet that runs has only failed to report that its Node is Ready.
+        // If the kubelet runs, "down" only means that it could not tell the sick server that its Node is Ready.
         return harmsKubelets && kubeletRuns(seen, cause.host);
       default:
         return false;
@@ -34,14 +35,16 @@ export function withoutSymptoms(seen: Observations, causes: readonly Cause[]): r
 }
 
 function hasSickEtcdMember({ answers, cluster }: Observations, causes: readonly Cause[]): boolean {
-  // This code stands for a sick member of an etcd that the user manages.
+  // The code "existing-member" stands for a sick member of an etcd that the user manages.
   if (causes.some(({ code }) => code === "existing-member")) return true;
   return cluster.etcd.some((member) => {
+    // `factsOf` returns what a host has reported about itself. `isTooSlow` means that a server has not answered in time.
     const hasAnswered = factsOf(answers, member.name).etcd !== undefined;
     const acceptsConnections = hasAnswered || isTooSlow(member);
     if (!acceptsConnections) return false;
     const blamedParts = partsBlamedBy(member.name, causes);
-    // A member that seems to work is only sick if its host blames etcd itself. Otherwise any fault counts, such as a full disk.
+    // A member that seems to work is sick only if its host reports a cause in etcd itself. For a member that does not work, any cause on
+    // its host counts, such as a full disk.
     return isUp(member) ? blamedParts.includes("etcd") : blamedParts.length > 0;
   });
 }
@@ -58,15 +61,17 @@ function partsBlamedBy(host: string, causes: readonly Cause[]): string[] {
   return causes.filter((cause) => cause.host === host).map(({ part }) => part);
 }
 
-/** Whether an API server lacks nothing but etcd, and its host is not known to be cut off from all healthy members. */
+/** Whether an API server would work with a healthy etcd member: only etcd fails it, and its host is not cut off from the healthy members. */
 function couldUseHealthyMember({ answers }: Observations, { host, code }: Cause): boolean {
   const { apiServerReady, readyApartFromEtcd, takenOut = [] } = factsOf(answers, host);
   const lacksOnlyEtcd =
     code === "lacks-etcd" || apiServerReady === true || readyApartFromEtcd === true;
+  // `takenOut` lists the servers that this host's guards have taken out. With "no-etcd", the guard reaches no healthy member.
   const reachesNoHealthyMember = takenOut.some(({ reason }) => reason === "no-etcd");
   return lacksOnlyEtcd && !reachesNoHealthyMember;
 }
 
+/** Whether at least one API server reaches the host's kubelet, and that kubelet does not keep restarting. */
 function kubeletRuns(seen: Observations, host: string): boolean {
   const httpStatuses = [...seen.readings.kubelets.values()].map((byNode) => byNode[host]);
   return httpStatuses.includes(200) && !restartingKubelets(seen).has(host);

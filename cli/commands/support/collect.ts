@@ -31,7 +31,10 @@ import { withProgress } from "../../shared/terminal/progress";
 import { waitForHealth } from "../status/waitForHealth";
 import { resourcesText, runsText, settingsText } from "./stackFacts";
 
-/** In seconds, for work on this machine and on a host. A host starts nothing new after 90 seconds, so it answers within its limit. */
+/**
+ * The time limits in seconds for one piece of work on this machine (`here`), and for one step on a host. A step starts no further command
+ * after 90 seconds, so that it ends within the limit.
+ */
 const timeLimits = { here: 60, host: 150 } as const;
 
 /** What {@link collect} has got. */
@@ -44,8 +47,9 @@ export interface Collected {
 /**
  * Collects everything that is available. What fails is noted in missing.txt, and does not stop the rest.
  *
- * @param hostsToDescribe the hosts to describe.
- * @param name the name of the directory in the archive.
+ * @param hosts runs steps on the stack's hosts.
+ * @param hostsToDescribe the hosts whose logs go into the archive.
+ * @param name the name of the archive's top directory.
  */
 export async function collect(
   stack: Pick<Stack, "settings" | "state" | "history">,
@@ -70,9 +74,9 @@ export async function collect(
   // Without the state, the user's own secrets are unknown, and only what looks like a secret is redacted.
   const redact = redactor(state === undefined ? [] : knownSecretsIn(state, spec));
   const archive = new Archive(name, redact);
-  // A step prints several files as the sections of one output. `addSections` stores each section as a file.
   const addFile = (file: string, text: () => Promise<string>): Promise<unknown> =>
     tryOrNoteMissing(file, async () => archive.add(file, await withLocalTimeLimit(text())));
+  // A step prints several files as the sections of one output. This stores each section as a file.
   const addSections = (directory: string, printed: () => Promise<string>): Promise<unknown> =>
     tryOrNoteMissing(directory, async () => {
       for (const [file, text] of sectionsIn(await printed()))
@@ -81,9 +85,9 @@ export async function collect(
 
   archive.add("settings.yaml", settingsText(stack.settings));
   if (state !== undefined) archive.add("pulumi/resources.txt", resourcesText(state));
-  // The status comes first, because the collection keeps the hosts busy.
+  // The status comes first, because collecting the logs puts load on the hosts, which could distort the status.
   await addFile("status.json", async () => {
-    // The deadline 0 has passed, so the cluster is looked at only once.
+    // The argument 0 is a deadline that has already passed. So this reads the status once, and does not wait for a healthy cluster.
     const status = await waitForHealth(stack, hosts, 0, { lastRun: true });
     return jsonText(status);
   });
@@ -93,6 +97,7 @@ export async function collect(
     addSections("cluster", () => describeCluster(spec, hosts)),
   ]);
   await withProgress("reading the cluster's objects", readingCluster);
+  // `inPool` limits how many hosts are read at the same time.
   const readingHosts = inPool(hostsToDescribe, (entry) =>
     addSections(`hosts/${entry.host.name}`, () =>
       hosts.run(entry.host.name, "describe-host", hostParameters(entry, spec), hostTimeoutSignal()),
@@ -117,8 +122,8 @@ export function hostParameters({ role, host }: HostEntry, spec: Spec): Values<"d
     etcd: hasEtcd(role, spec),
   };
   const parts = Object.entries(has).flatMap(([part, isThere]) => (isThere ? [part] : []));
-  // Each line is `NAME journal OPTION...` or `NAME files PATTERN...`. If a log has both, its files are called NAME-files, so that they do
-  // not overwrite its journal in the archive.
+  // A line of LOGS names a log, and says where it is: `NAME journal OPTION...` or `NAME files PATTERN...`. If a log is in both places, the
+  // second line has the name NAME-files. Otherwise the files would overwrite the journal in the archive.
   const logs = [...logsOf(role, spec)].flatMap(([name, { journal, files }]) => [
     ...(journal ? [`${name} journal ${journal.join(" ")}`] : []),
     ...(files ? [`${name}${journal ? "-files" : ""} files ${files.join(" ")}`] : []),
@@ -174,7 +179,7 @@ class Archive {
     process.once("exit", () => rmSync(this.directory, { recursive: true, force: true }));
   }
 
-  /** Adds a file. */
+  /** Redacts a text, and adds it as a file. `name` is its path below the archive's top directory. */
   add(name: string, text: string): void {
     const file = path.join(this.directory, this.name, name);
     mkdirSync(path.dirname(file), { recursive: true, mode: 0o700 });

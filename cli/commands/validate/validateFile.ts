@@ -1,4 +1,5 @@
-// Checks one stack file for `kubeadm-ha validate`. The file is read "sealed": with placeholders for its secrets, without a passphrase.
+// Checks one stack file for `kubeadm-ha validate`. The file is read "sealed": its secrets stay encrypted, so no passphrase is needed.
+// The file's `unreadSecrets` then lists those secrets, and their contents are not checked.
 import { spawnSync } from "node:child_process";
 import path from "node:path";
 
@@ -13,7 +14,7 @@ import { sealedStackFile } from "../../shared/project/sealedStackFile";
 import type { ValidationResult } from "./report";
 import { virtualIpWarnings } from "./virtualIp";
 
-/** A stack file to check. `fileName` is its path from the current directory. */
+/** A stack file to check. `fileName` is its path from the current directory. `defaultName` names the cluster if the file does not. */
 export interface ValidationTarget extends Pick<StackFile, "fileName" | "defaultName"> {
   readonly project: Project;
   /** The stack's name for Pulumi, which may have an organization. */
@@ -21,7 +22,8 @@ export interface ValidationTarget extends Pick<StackFile, "fileName" | "defaultN
 }
 
 /**
- * Checks a stack file.
+ * Checks a stack file. For a valid file, the result has the warnings, and lists what this command could not check.
+ * `localFiles` is false with `--no-local-files`. Then the files that the settings name are not read, and `pki` is not decrypted.
  *
  * @throws Failure with the file's problems.
  */
@@ -33,11 +35,11 @@ export function validateFile(
   // A Pulumi program may pass the settings as arguments instead of reading the stack file. There is nothing to check then.
   if (project.readsStackFile === false) return { file: fileName, verdict: "unchecked" };
   const sealed = sealedStackFile(project, path.resolve(fileName), names);
-  // If the program's source does not tell whether it reads the stack file, the setting `controlPlanes` shows that it does.
+  // `readsStackFile` is undefined if the program's source does not tell. Then a file with `controlPlanes` counts as a cluster's file.
   const hasClusterSettings = project.readsStackFile === true || "controlPlanes" in sealed.values;
   if (!hasClusterSettings) return { file: fileName, verdict: "unchecked" };
   const file = localFiles ? withDecryptedPki(sealed, project, stack) : sealed;
-  // A stack file's key `environment` imports settings from Pulumi ESC, which only Pulumi can read.
+  // The top-level key `environment` of a stack file imports settings from the service Pulumi ESC. Only Pulumi can read those settings.
   const hasEnvironment = file.text !== undefined && "environment" in file.text.top;
   const previousDirectory = process.cwd();
   let hasCharts: boolean;

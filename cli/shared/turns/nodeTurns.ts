@@ -17,7 +17,7 @@ import type { TurnPreview, TurnQuestion } from "./preview";
 /** Takes the nodes of a stack out of service and back, with the same steps as `pulumi up`. */
 export class NodeTurns {
   /**
-   * @param caller the command, such as `kubeadm-ha maintenance`.
+   * @param caller the command, such as `kubeadm-ha maintenance`. Each turn is recorded under this name, which {@link unfinished} looks for.
    * @param rules say how long applications may take to recover, and which of them may be interrupted.
    */
   constructor(
@@ -31,6 +31,7 @@ export class NodeTurns {
   /**
    * Checks that the node's applications can do without the node, and moves its pods.
    *
+   * @param kind what happens to the node, such as `drain`, or `restart` for a restart of the kubelet without a drain.
    * @returns whether {@link end} has anything to wait for.
    * @throws Failure
    */
@@ -46,7 +47,12 @@ export class NodeTurns {
     return hasBegun(printed) === "yes";
   }
 
-  /** Lets a node take pods again, and waits for its applications. @param isBegun what {@link begin} has returned. @throws Failure */
+  /**
+   * Lets a node take pods again, and waits for its applications.
+   *
+   * @param isBegun what {@link begin} has returned.
+   * @throws Failure
+   */
   async end(node: string, kind: TurnKind, isBegun = true): Promise<void> {
     await this.onControlPlane("end-turn", {
       ...this.parameters(node, kind),
@@ -67,13 +73,14 @@ export class NodeTurns {
     return unfinished.flatMap(({ node, by }) => (by === this.caller ? node : []));
   }
 
+  /** Returns the parameters that the steps `begin-turn` and `end-turn` share. */
   private parameters(NODE: string, KIND: TurnKind) {
     return { NODE, KIND, CALLER: this.caller, ...rulesParameter(this.rules) };
   }
 
   /**
-   * Runs a step on the first control plane node that can be reached, and tries the turn's own node last. A step that refuses is not tried
-   * elsewhere, because it would refuse there, too.
+   * Runs a step on the first control plane node that can be reached. The node whose turn it is comes last. Only an unreachable node makes
+   * this try the next one: a step that has refused would refuse there, too.
    */
   private async onControlPlane<S extends Step>(
     step: S,
@@ -95,7 +102,7 @@ export class NodeTurns {
   }
 }
 
-/** Asks the first control plane node that answers what turns would do. @throws Failure */
+/** Asks the first control plane node that answers what the turns in `question` would do to the applications. @throws Failure */
 export async function previewTurns(
   { controlPlanes }: Spec,
   hosts: Pick<StackHosts, "run">,
@@ -107,6 +114,6 @@ export async function previewTurns(
     controlPlanes.filter(({ maintenance }) => !maintenance),
     ({ name }) => hosts.run(name, "preview-turns", parameters),
   );
-  // The login shell may have printed something before.
+  // The JSON is the last line. The login shell may have printed other lines before it.
   return JSON.parse(printed.trimEnd().split("\n").at(-1) ?? "") as TurnPreview;
 }

@@ -6,7 +6,7 @@ import { Failure } from "../../../config/common/failure";
 import { namespacedName } from "../../../config/schema/rollout";
 import { note } from "../terminal/print";
 
-/** The options with which a command goes on although applications are interrupted. */
+/** The options that let a command go on even if it interrupts applications. */
 export interface TurnOptions {
   readonly mayInterrupt?: readonly string[];
   readonly emergency?: true;
@@ -32,7 +32,7 @@ export interface DryRunOptions {
   readonly json?: true;
 }
 
-/** Adds `--dry-run` with this help, and `--json`, which implies it. A user who has not asked for a dry run is told so. */
+/** Adds `--dry-run`, with `help` as its description, and `--json`. `--json` implies a dry run, and a user who gives it alone is told so. */
 export function withDryRunOptions(command: Command, help: string): Command {
   return command
     .option("--dry-run", help)
@@ -45,6 +45,7 @@ export function withDryRunOptions(command: Command, help: string): Command {
     });
 }
 
+/** Parses one value of `--may-interrupt`. The option can be repeated, and commander passes the names so far as `earlier`. */
 function parseApplications(text: string, earlier: readonly string[] = []): string[] {
   const names = text.split(",");
   if (names.every((name) => namespacedName.safeParse(name).success)) return [...earlier, ...names];

@@ -47,7 +47,10 @@ import { hasFirewall } from "./firewall";
 import { etcdReleases, packagesOf } from "./packages";
 import { coversDefaultMirror } from "./registries";
 
-/** The step that prepares a role, with its parameters. `T` is the type of the cluster's id: an Output in a run, a string in the plan. */
+/**
+ * A union with one member for each preparing step: the step's name, and its parameters as `inputs`. `T` is the type of the parameter
+ * CLUSTER_ID: an Output in a run, and a string in the plan.
+ */
 export type PrepareParameters<T> = {
   readonly [S in PrepareStep]: {
     readonly step: S;
@@ -68,7 +71,7 @@ export interface HostToPrepare<T> extends HostEntry {
 const workerImages = ["coredns", "kube-proxy", "pause"];
 const controlPlaneImages = ({ etcd }: Spec): readonly string[] => [
   ...workerImages,
-  // With an existing etcd, steps need the etcdctl in this image.
+  // The etcd image is pulled for a stacked etcd. It is also pulled for an existing etcd, because steps need the etcdctl in it.
   ...(etcd.topology === "external" ? [] : ["etcd"]),
   "kube-apiserver",
   "kube-controller-manager",
@@ -91,7 +94,7 @@ export function prepareParameters<T>(context: HostToPrepare<T>): PrepareParamete
         inputs: {
           ...base,
           ...nodeParameters(role, host, config.spec),
-          // `ADOPT` is set for a node that is taken over from an existing cluster. Only such a node gets its address.
+          // `ADOPT` is set for a node that is taken over from an existing cluster. Only such a node needs ADDRESS, for its --node-ip.
           ADDRESS: base.ADOPT === undefined ? undefined : host.address,
           IPV6_ADDRESS: ipv6AddressOf(host),
           ...nodeNeedParameters(config.spec, host),
@@ -122,7 +125,10 @@ export function etcdDownload(
   };
 }
 
-/** Builds containerd's `hosts.toml` for `mirror.images`; empty without that mirror, or if the step for `registries` writes the file. */
+/**
+ * Builds containerd's `hosts.toml` for the setting `mirror.images`. The text is empty without that mirror. It is also empty if the setting
+ * `registries` covers that file, because another step then writes it.
+ */
 export function defaultMirror(spec: Spec): string {
   const { images } = spec.mirror;
   return images === undefined || coversDefaultMirror(spec) ? "" : registryMirror(images);
@@ -170,7 +176,10 @@ export function nodeNeedParameters(
   };
 }
 
-/** A worker that is held at an older version keeps that version's sandbox image, because another image would restart containerd. */
+/**
+ * Builds the extra parameters of a worker whose `kubeletVersion` holds it at an older minor version than the cluster's. The worker needs that
+ * version's apt repository. It also keeps that version's sandbox (pause) image, because another image would restart containerd.
+ */
 function heldKubeletParameters(
   { kubernetes: { version, cluster }, mirror }: Spec,
   kubeletVersion: string,
@@ -200,8 +209,8 @@ function baseParameters<T>({ host, role, config, clusterId }: HostToPrepare<T>) 
 }
 
 /**
- * Lists what a host reaches without its HTTP proxy: the cluster's networks, its endpoint and the mirror. Single hosts are left out,
- * because each new host would restart containerd on all others.
+ * Lists what a host reaches without its HTTP proxy: the cluster's networks, its endpoint and the mirror. The hosts' addresses are left out.
+ * Otherwise each new host would change the list, and a changed list restarts containerd on all other hosts.
  */
 export function proxyExceptions(spec: Spec): string[] {
   const { mirror, network } = spec;
@@ -240,7 +249,7 @@ function formerEndpointEntries(spec: Spec): HostAddress[] {
   const balancerOnSameHosts = sharedFormerBalancerOf(spec);
   if (balancerOnSameHosts !== undefined)
     return endpointEntries(spec, endpoint, balancerOnSameHosts);
-  // If the former load balancer has other hosts, only the settings from before the move list them.
+  // The former load balancer has other hosts. `specOfSeparateFormer` rebuilds the settings as they were before the move, with those hosts.
   const specBeforeMove = specOfSeparateFormer(spec);
   if (specBeforeMove === undefined) return [];
   return endpointEntries(specBeforeMove, endpoint, managedLoadBalancerOf(specBeforeMove));
@@ -271,7 +280,8 @@ export function hostsEntries(entries: readonly HostAddress[]): string {
 export function shutdownParameter(kubelet: Tree): { readonly SHUTDOWN_SECONDS?: string } {
   const byPriority = kubelet["shutdownGracePeriodByPodPriority"];
   const periods: readonly unknown[] = Array.isArray(byPriority) ? byPriority : [];
-  // The kubelet ends the pods of one priority after the other, so the periods add up. It accepts only one of the two settings.
+  // The kubelet ends the pods of one priority after the other, so the periods add up. It accepts either these periods or
+  // `shutdownGracePeriod`, and not both. So `Math.max` below picks the setting that is there.
   const sum = periods.reduce<number>(
     (total, period) => total + Number(valueAt(period, "shutdownGracePeriodSeconds") ?? 0),
     0,

@@ -12,7 +12,8 @@ import { header } from "../../text/header";
 export const haproxyCaFile = "/var/lib/kubeadm-ha/pki/ca.crt";
 
 /**
- * The same certificate, marked as trusted by `configure-load-balancer`. Without the mark, HAProxy would look for an intermediate CA's root.
+ * A copy of that certificate, which the step `configure-load-balancer` marks as trusted. It is for a CA that the user has provided. That may
+ * be an intermediate CA, and without the mark HAProxy would look for its root.
  */
 export const haproxyTrustedCaFile = "/var/lib/kubeadm-ha/pki/trusted-ca.pem";
 
@@ -27,6 +28,7 @@ export interface HaproxySettings {
   readonly port: number;
   /** The port of the former endpoint, if these hosts still serve it. */
   readonly formerPort?: number | undefined;
+  /** The health checks' interval, and after how many results in a row a server counts as down (`fall`) or as up (`rise`). */
   readonly check: { readonly intervalMs: number; readonly fall: number; readonly rise: number };
   /** Where `/metrics` and `/healthz` are served, in addition to the loopback address. */
   readonly metrics: { readonly address: string; readonly port: number };
@@ -35,11 +37,11 @@ export interface HaproxySettings {
 /**
  * Builds HAProxy's configuration: TCP load balancing for the API servers, with a health check of `/readyz` over TLS.
  *
- * The timeouts are chosen for a control plane node that fails without closing its connections, and the health check for an etcd that
+ * The timeouts are chosen for a control plane node that fails without closing its connections. The health check is chosen for an etcd that
  * loses its leader (docs/develop/design.md#haproxy).
  *
  * - `timeout connect` is 500 ms, because the second attempt must succeed before a client with a timeout of one second gives up.
- * - Each server is listed a second time, as a backup without checks, so the backend always counts as `UP`.
+ * - Each server is listed a second time, as a backup without checks. So HAProxy still tries the servers when all of them fail the check.
  * - The connections to a server that is marked as down are closed, because they would otherwise hang.
  */
 export function haproxyConfig(
@@ -62,7 +64,7 @@ export function haproxyConfig(
   const servers = backends.map(
     ({ name, address }) => `  server ${name} ${address}:${apiServerPort} check`,
   );
-  // A host's name cannot have an underscore, so these names are unique.
+  // A host's name cannot have an underscore, so the suffix `_unchecked` cannot collide with another server's name.
   const unchecked = backends.map(
     ({ name, address }) => `  server ${name}_unchecked ${address}:${apiServerPort} backup`,
   );
@@ -131,7 +133,10 @@ function connectionLimit(forwarded: readonly ForwardedPort[]): string {
   no strict-limits`;
 }
 
-/** Builds the section of a forwarded port. Unlike an API server, a node that is marked as down keeps its connections, to finish them. */
+/**
+ * Builds the section that forwards one port to a port of the nodes. A node that is marked as down may finish its open connections, whereas
+ * those of an API server are closed.
+ */
 function portSection(
   forwarded: ForwardedPort,
   { intervalMs, fall, rise }: HaproxySettings["check"],
@@ -148,7 +153,8 @@ function portSection(
     `timeout client ${idleSecondsOf(forwarded)}s`,
     `timeout server ${idleSecondsOf(forwarded)}s`,
     "balance roundrobin",
-    // Several nodes may be out of service at once. They refuse connections, but pass a check on another port, so all may have to be tried.
+    // Several nodes may be out of service at once. Such a node refuses connections, but may still pass the health check, which uses another
+    // port. So there are enough retries to try every node.
     `retries ${Math.max(10, nodes.length)}`,
     "option dontlog-normal",
   ];
@@ -188,7 +194,7 @@ export function apiHealthCheck(topology: EtcdTopology): { path: string; timeout:
     : { path: "/readyz?exclude=etcd&exclude=etcd-readiness", timeout: "1s" };
 }
 
-/** The metrics always include the loopback address, which the host's own health check uses. */
+/** Builds the `bind` lines of the metrics. The host's own health check needs the loopback address, which 0.0.0.0 already includes. */
 function metricsBinds(
   { address, port }: HaproxySettings["metrics"],
   hostAddress: string | undefined,

@@ -1,5 +1,5 @@
-// Copies the add-ons' manifests to a host with `ssh`. The manifests are no resource's input, because the state would then have two
-// encrypted copies of them, and Pulumi writes the whole state after each step (docs/develop/design.md#add-ons).
+// Copies the add-ons' manifests to a host with `ssh`, for the step `apply-manifests`. As a resource's input, the manifests would be in the
+// state twice, encrypted. That would slow runs down, because Pulumi writes the whole state after each step (docs/develop/design.md#add-ons).
 import { execFile } from "node:child_process";
 
 import * as pulumi from "@pulumi/pulumi";
@@ -20,17 +20,19 @@ import { printableLine } from "../../text/printable";
 
 /**
  * The script that receives the manifests. `bash -s` reads only this line of standard input, and `cat` writes the rest into the file that
- * scripts/addons/applied-addons.sh reads. The file may have secrets, so it is in memory, only root can read it, and the step deletes it.
+ * scripts/addons/applied-addons.sh reads. The file may have secrets, so it is in /run, which is in memory, and only root can read it.
+ * The step `apply-manifests` deletes it.
  */
 const receivingScript = "umask 077; mkdir -p /run/kubeadm-ha && cat >/run/kubeadm-ha/addons; exit";
 
 /**
- * Fails a run at its beginning if it could not send the manifests at its end. A preview is not checked: it sends nothing, and may run on
- * another machine.
+ * Checks at the beginning of a run that `ssh` works on this machine, because the run only sends the manifests at its end. A preview is not
+ * checked: it sends nothing, and may run on another machine.
  *
  * @throws RunError if the run applies manifests, and `ssh` cannot work on this machine.
  */
 export function requireSshForAddons(state: StackState, config: ClusterConfig): void {
+  // Nothing is sent in a test with Pulumi's mocks either.
   if (isMocked() || pulumi.runtime.isDryRun()) return;
   if (!mustApplyManifests(state, config.spec, summariesOf(config))) return;
   const fault = sshClientFault();
@@ -46,7 +48,8 @@ export function requireSshForAddons(state: StackState, config: ClusterConfig): v
  * step, which needs all manifests, and `beforeUpdate` for a step with changed inputs, which needs only the changes.
  *
  * @param cluster the name of the cluster's component.
- * @param delivery builds what is sent. `isNew` is true for the step's first run, and for `pulumi up --replace`.
+ * @param host the name of the host on which the step runs.
+ * @param delivery builds the text to send. `isNew` is true for the step's first run, and for `pulumi up --replace`.
  */
 export function sendingHooks(
   cluster: string,
@@ -63,6 +66,7 @@ export function sendingHooks(
 }
 
 async function send(config: ClusterConfig, host: string, delivery: string): Promise<void> {
+  // `settle` awaits the Output with the private key, if the stack has such a key.
   const key = config.sshPrivateKey && (await settle(config.sshPrivateKey)).known?.value;
   const command = `${asRoot("apply-manifests", loginOf(config, host).user)} bash -s`;
   // `StackAccess` builds the arguments of `ssh`. They may name temporary files, which `remove` deletes.
@@ -70,7 +74,7 @@ async function send(config: ClusterConfig, host: string, delivery: string): Prom
   await new Promise<void>((resolve, reject) => {
     const child = execFile("ssh", [...access.arguments(host), command], (error, _, stderr) => {
       if (error === null) return resolve();
-      // If `ssh` cannot work on this machine at all, that explains more than the output does.
+      // A problem with this machine's `ssh` is reported first, because it explains more than the command's output does.
       const { problem, fix } = sshClientFault() ?? {
         problem: printableLine(stderr.trim()) || "no answer",
         fix: `see that \`kubeadm-ha ssh ${host}\` works`,

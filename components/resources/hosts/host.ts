@@ -19,7 +19,8 @@ import { configureMonitoring, type ClaimedHost } from "./removable";
 
 /**
  * A machine that is prepared for its role. The constructor registers the steps for that: registries, packages and images, the firewall and
- * monitoring. `Machine` is the same host before any change, and is the Pulumi component that these steps belong to.
+ * monitoring. Each step is a Command, the resource of @pulumi/command that runs a script over SSH.
+ * `Machine` is the same host before any change, and is the Pulumi component that these steps belong to.
  */
 export class Host {
   /** The host's name in the stack file, which is also the name of its Node. */
@@ -31,10 +32,12 @@ export class Host {
   readonly role: Role;
   /** How steps reach this host. */
   readonly target: StepTarget;
-  /** After this Command, the host is ready for its role, and its ports and metrics are protected. */
+  /** The last step of the preparation. A step that depends on it finds the host ready, with its firewall and monitoring if it has those. */
   readonly prepared: remote.Command;
 
   /**
+   * The second argument has two earlier Commands. Deleting `teardown` erases the host, and `claim` prevents that while the stack has the host.
+   *
    * @param protection in a takeover, the resource that carries the setting `protect`. It must exist before anything is changed on the host.
    * @param dependsOn what else must have succeeded before the preparation.
    */
@@ -54,6 +57,7 @@ export class Host {
     const parent = machine;
     const registries = configureRegistries(machine, { parent, dependsOn: [claim, ...protection] });
     const { step, inputs: parameters } = machine.preparation;
+    // The preparation's `program` is uploaded by SFTP if the host accepts that. `wasUploaded` says whether the state has such an upload.
     const { program, acceptsUpload, wasUploaded } = machine;
     const prepared = runPreparation<PrepareStep>(
       name,
@@ -72,17 +76,21 @@ export class Host {
   }
 
   /**
-   * Returns a word that changes when another machine gets this host's name: `machine-id/address/generation`.
+   * Returns a word that changes when another machine gets this host's name: `machine-id/address/generation`. `generation` is a number in the
+   * host's entry, which the user raises if a reinstalled machine has kept its machine-id.
    *
    * @param results the output of each host's last preflight, by name.
-   * @returns `-` for a host in maintenance, which the steps take for the same machine as before.
+   * @returns `-` for a host in maintenance (`isOutOfReach`). The steps read `-` as "the same machine as before".
    */
   identity(results: Readonly<Record<string, string>>): string {
     if (this.target.isOutOfReach) return "-";
     return `${machineIdIn(results[this.name] ?? "")}/${this.address}/${this.target.generation}`;
   }
 
-  /** Runs a step on this host, but names its Command after the cluster (`cluster-init`), so that another host can take the step over. */
+  /**
+   * The first argument of `runStep` for a step of the whole cluster. The step runs on this host, but its Command is named after the cluster,
+   * as in `cluster-init`. So another host can take the step over.
+   */
   get forCluster(): StepSite {
     return { resourceName: this.machine.args.state.cluster, target: this.target };
   }

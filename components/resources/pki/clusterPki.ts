@@ -20,7 +20,7 @@ import { keyRecordOf } from "./keyRecord";
 import { secretKeysOf } from "./secretKeys";
 import { trustWithoutKey, trustOf, type Signer, type Trust } from "./signers";
 
-/** The keys and certificates that a step installs on a host (secret). */
+/** The parameters of a step that installs keys and certificates on a host (secret), without the two that come from elsewhere. */
 export type HostCertificates<S extends CertificatesStep> = Omit<
   StepInputs<S>,
   "BACKUP_SETTINGS" | "FILES"
@@ -48,7 +48,7 @@ export interface ClusterPkiArgs {
   readonly state: StackState;
 }
 
-/** Client certificates are valid as long as a generated CA, because a renewal would change the input of every join. */
+/** Client certificates are valid for as long as a generated CA. A renewal would change an input of every host's join. */
 const clientValidityHours = caValidityHours;
 
 const administratorName = "kubernetes-admin";
@@ -60,6 +60,7 @@ const joinerName = "kubeadm-ha-joiner";
  * node holds the only copy, and nothing has to be uploaded or fetched for a join.
  *
  * CAs and keys ignore every change of their inputs: nothing may ever replace them by accident. New keys are new resources.
+ * The base class, `RecordKeeper`, keeps Pulumi from replacing this component, because later runs read its outputs.
  */
 export class ClusterPki extends RecordKeeper {
   /** A random hexadecimal id, which tells this cluster's hosts and backups from those of another cluster. */
@@ -68,22 +69,22 @@ export class ClusterPki extends RecordKeeper {
   readonly isAdopted: boolean;
   /** Which version of each key the cluster uses, and how far a rotation has come. */
   readonly keys: KeyState;
-  /** The step parameter that lists the keys that rotations have dropped. With that list, a host refuses a run from an older state. */
+  /** The step parameter that lists the keys that rotations have dropped. With it, a host can refuse a run whose state still has such a key. */
   readonly droppedKeys: ValuesOf<typeof droppedKeys>;
   /** The certificate of the Kubernetes CA, or the old and the new one during a rotation (PEM, not secret). */
   readonly caCertificate: pulumi.Output<string>;
   /** The certificate of the front proxy's CA, or the old and the new one during a rotation (PEM, not secret). */
   readonly frontProxyCertificate: pulumi.Output<string>;
-  /** Whether the user has supplied such a CA, which may then be an intermediate CA. */
+  /** Whether the user has supplied the Kubernetes CA, which may then be an intermediate CA. */
   readonly hasOwnCa: boolean;
   /** The stack's kubeconfig, for an administrator (secret). */
   readonly kubeconfig: pulumi.Output<string>;
   /**
-   * A client certificate that can only read metrics and health checks, by a role that Kubernetes has for its group. etcd gets no such
-   * certificate, because its client certificates give full access.
+   * A client certificate for Prometheus. Kubernetes lets its group, system:monitoring, read only metrics and health checks. There is no such
+   * certificate for etcd, because every client certificate of etcd gives full access.
    */
   readonly monitoringAccess: pulumi.Output<ClientAccess> | undefined;
-  /** etcd's CA, with which kubeadm signs for a stacked etcd, and the stack for an external one. For an existing etcd it has no key. */
+  /** etcd's CA. For a stacked etcd kubeadm signs with it, and for an external etcd the stack does. For an existing etcd it has no key. */
   readonly etcdTrust: Trust;
   /** What a worker needs to join: the CA's certificate, and the join credential. */
   readonly workerCertificates: HostCertificates<"certificates-worker">;
@@ -105,12 +106,13 @@ export class ClusterPki extends RecordKeeper {
       args;
     super("kubeadm-ha:index:ClusterPki", `${name}-pki`, opts);
     const certificates = new Certificates({ parent: this, prefix: name });
+    // These are the options of a resource that must never be replaced.
     const permanent = certificates.permanent();
 
     this.keys = keys;
     this.droppedKeys = keys.dropped.length > 0 ? { DROPPED_KEYS: keys.dropped.join("\n") } : {};
-    // A `Trust` has the versions of one key that are in use: the `signer` of what hosts get, the `newest`, and a `bundle` of all their
-    // certificates. The versions only differ during a rotation. Of an existing etcd's CA, the stack has only the certificates.
+    // A `Trust` has the versions of one key, which only differ during a rotation. `signer` signs what the hosts get, `newest` signs what
+    // people get, and `bundle` has the certificates of all versions. Of an existing etcd's CA, the stack has only the certificates.
     this.ca = trustOf(certificates, keys, "ca");
     this.hasOwnCa = hasUsersCa(keys);
     this.frontProxyCa = trustOf(certificates, keys, "front-proxy-ca");
@@ -126,8 +128,8 @@ export class ClusterPki extends RecordKeeper {
     this.encryptsSecrets = encryptsSecrets;
     this.encryptionConfiguration = encryptionKeys?.configuration;
 
-    // `pulumi destroy --continue-on-error` keeps the id as long as a host has not been erased. The id depends on the keys, so that the CAs
-    // stay too, and that host can join again.
+    // The id depends on the keys for the sake of `pulumi destroy --continue-on-error`. If a host cannot be erased, Pulumi keeps the id, and
+    // therefore the keys too. So that host can join again.
     const keyResources = [this.ca, this.frontProxyCa, this.etcdTrust, this.serviceAccount].flatMap(
       ({ signer }) => signer.resource ?? [],
     );
@@ -139,8 +141,8 @@ export class ClusterPki extends RecordKeeper {
     this.isAdopted = adoptedId !== undefined;
     // An adopted cluster keeps its id. The `apply` only makes that value wait for the resource, which records it.
     this.clusterId = adoptedId === undefined ? id.hex : id.hex.apply(() => adoptedId);
-    // The user may exchange the keys of the secret `pki` until the id has recorded their digests. A certificate is never issued again, so
-    // certificates wait for the id.
+    // Until the id has recorded the digests of the keys in the secret `pki`, the user may still exchange those keys. A certificate is never
+    // issued again, so it must not be signed before then. `this.certificates` therefore waits for the id, unlike `certificates` above.
     const certificatesAfter = givenKeys.size > 0 ? [id] : [];
     this.certificates = new Certificates({ parent: this, prefix: name, after: certificatesAfter });
 
@@ -183,7 +185,8 @@ export class ClusterPki extends RecordKeeper {
       ? this.clientAccessWith(this.clientCertificate("monitoring", newest, monitoringSubject))
       : undefined;
     this.monitoringAccess = monitoring;
-    // The commands of `kubeadm-ha` read these outputs, because a program need not export them, and a failed first run has no stack outputs.
+    // The commands of `kubeadm-ha` read these outputs of the component. They cannot rely on the stack's outputs: a user's program need not
+    // export any, and a failed first run leaves none.
     this.registerOutputs({
       kubeconfig: this.kubeconfig,
       ...(monitoring && { monitoring }),
@@ -201,7 +204,7 @@ export class ClusterPki extends RecordKeeper {
     externalEtcdClient: Leaf | undefined,
   ): HostCertificates<"certificates-control-plane"> {
     const { ca, frontProxyCa, etcdTrust, serviceAccount } = this;
-    // With stacked etcd, the certificate is created here.
+    // The first two exist for an external and for an existing etcd. With stacked etcd, the certificate is created here.
     const etcdClient =
       externalEtcdClient ??
       this.existingEtcdClient ??
@@ -229,11 +232,12 @@ export class ClusterPki extends RecordKeeper {
     };
   }
 
-  /** Returns the parameters that tell a restore whether keys have changed, because the snapshot may be older than that change. */
+  /** Returns the parameters that tell a restore whether keys have changed or were revoked. The snapshot may be older than that change. */
   restoredKeys(): Pick<
     StepInputs<"restore-etcd">,
     "CURRENT_CAS" | "CURRENT_PROXY_CAS" | "HAS_REVOKED"
   > {
+    // `stage` counts the changes of keys.
     const hasChanged = this.keys.stage > 0;
     return {
       CURRENT_CAS: hasChanged ? this.caCertificate : undefined,
@@ -260,6 +264,7 @@ export class ClusterPki extends RecordKeeper {
     subject: Pick<LeafArgs, "commonName" | "organization">,
   ): Leaf {
     const validityHours = clientValidityHours;
+    // The suffix differs for each version of the CA, so a new CA gives a new resource.
     return this.certificates.leaf(name + ca.suffix, ca, {
       ...subject,
       use: "client",
@@ -278,7 +283,10 @@ function givenKeysOf(keys: KeyState): GivenKeys {
   );
 }
 
-/** The `keepers` of the cluster's id record what no later run may change. identity.ts compares them with the stack file. */
+/**
+ * Builds the arguments of the cluster's random id. `keepers` is a map that Pulumi stores with the id. Here it records what no later run may
+ * change, and identity.ts compares it with the stack file.
+ */
 function idArgsOf(
   { encryptionKey, adoptedId, etcdAccess }: ClusterPkiArgs,
   givenKeys: GivenKeys,

@@ -1,18 +1,20 @@
 # Takes over a release that Helm has installed, when the stack file gets a chart with the same name and namespace. charts.sh calls
 # take_fields before it applies the chart, and end_takeover afterwards. The objects only become ours in end_takeover. So a user who gives up
 # after a failure, and deletes the chart's entry, loses none of them.
+# Kubernetes records in an object's managedFields which "field manager" has set each field. Helm is one manager, and kubeadm-ha another.
 # In the arguments, ADDON is the add-on's JSON, WHAT names it in messages, and OWNER is the value of our annotation on its objects, such as
 # `addons`. OBJECTS are the chart's objects now, and HELMS-OBJECTS are the objects that Helm has installed, both as JSON lines.
 # Uses addons/charts.sh (has_secrets, placed_objects, release_objects, release_record), addons/fields.sh (field_manager).
 # Uses addons/manifests.sh (apply_manifest, censor_chart_errors, installed_objects, manifest_fails, objects_in, record_objects).
 # Uses lib/commands.sh (run_logged), lib/lib.sh (die, warn), node/node.sh (kube).
 
-# During a takeover, the objects have this owner, which no run prunes. It is also the revision in our record of the release (charts.sh)
-# while end_takeover relabels Helm's Secrets, so that the next run resumes a takeover that was interrupted there.
+# This value has two uses. During a takeover it is the objects' owner, and no run prunes the objects of this owner. And while end_takeover
+# relabels Helm's Secrets, it is the revision in our record of the release (a Secret; see charts.sh). By that revision, the next run
+# recognizes an interrupted takeover, and resumes it.
 TAKING_OVER=helm
 
-# helm_revisions ADDON: prints the status and the content of Helm's last deployed revision and of later ones, which may have created
-# objects before they failed. It prints nothing for a release that is uninstalled.
+# helm_revisions ADDON: prints a line `STATUS CONTENT` for Helm's last deployed revision, and for each later one. A later revision has not
+# succeeded, but may have created objects. Nothing is printed for a release that is uninstalled.
 helm_revisions() {
   # Helm keeps a Secret for each revision. Its labels have `version` and `status`, and its data have the content in `release`.
   kube -n "$(jq -r .namespace <<<"$1")" get secrets -l "owner=helm,name=$(jq -r .release.name <<<"$1")" -o json | jq -r '
@@ -32,6 +34,7 @@ helm_objects() {
     # The content is compressed JSON, in Base64 twice: once by Helm, and once as the data of a Secret.
     manifest=$(base64 -d <<<"$content" | base64 -d | gzip -dcf | jq -r '.manifest // ""' 2>/dev/null) ||
       die "Helm's release of $1 is damaged" "see what \`helm history\` says, and delete the Secret of that revision, then $RUN_AGAIN"
+    # A manifest without objects is skipped. objects_in turns the YAML into JSON lines, and placed_objects fills in missing namespaces.
     [[ $manifest != *apiVersion* ]] || objects_in "Helm's release of $1" "$manifest" | placed_objects "$2" || exit
   done <<<"$revisions"
 }
@@ -40,14 +43,16 @@ helm_objects() {
 # the chart no longer has.
 take_fields() {
   local hooks of_helm
+  # release_objects prints what a chart has besides its manifest: its hooks, and our record of the release.
   hooks=$(release_objects "$2" "$3") || exit
-  # A Secret of Helm's is left out if the new objects mention its name. It may have the password that Helm has generated, and be the
-  # chart's `existingSecret` now. If it became ours, it would be pruned.
+  # of_helm gets Helm's objects, except for the Secrets whose names the new objects mention. Such a Secret may have a password that Helm has
+  # generated, and now be the chart's `existingSecret`. If it became ours, it would be pruned, because the chart no longer renders it.
   of_helm=$(jq -cn --slurpfile wanted <(printf %s "$4$hooks") '
     INDEX($wanted[] | select(.kind != "CustomResourceDefinition") | .. | strings; .) as $mentioned
     | inputs | select((.kind == "Secret" and $mentioned[.metadata.name]) | not)' <<<"$5")
-  # Hooks and the objects of crds/ lack Helm's annotations, so they count as the release's if Helm has fields in them. Helm's entries in
-  # managedFields and ours are merged into one entry of ours. An object without an owner gets the owner TAKING_OVER.
+  # The filter has three parts. It selects the release's objects by Helm's annotations. Hooks and the objects of crds/ lack those, and are
+  # selected if Helm manages any of their fields. It then merges Helm's entries in managedFields with ours. Last, an object without an owner
+  # gets the owner TAKING_OVER. fields_of and is_of (fields.sh) return the fields of these managers, and test whether an entry is theirs.
   # shellcheck disable=SC2016 # These variables are jq's.
   edit_objects "$1" "$2" "$3" "$4"$'\n'"$hooks"$'\n'"$of_helm" '
     def annotated_release: .metadata.annotations | [.["meta.helm.sh/release-name", "meta.helm.sh/release-namespace"] | values];
@@ -64,9 +69,11 @@ take_fields() {
 # Secrets. Then `helm uninstall` and `helm upgrade` cannot touch the objects, while the Secrets keep the release's values and history.
 end_takeover() {
   local hooks namespace name HAS_SECRETS
+  # The functions of manifests.sh read HAS_SECRETS, and censor the API's errors if it is `yes`.
   HAS_SECRETS=$(has_secrets "$3")
   hooks=$(release_objects "$2" "$3") || exit
   namespace=$(jq -r .namespace <<<"$3") name=$(jq -r .release.name <<<"$3")
+  # This adds Helm's objects to our list of the objects that OWNER has applied, from which runs prune.
   record_objects "$1" "$5"
   # shellcheck disable=SC2016 # These variables are jq's.
   edit_objects "$1" "$2" "$3" "$4"$'\n'"$hooks"$'\n'"$5" 'select(owner == $taking) | .metadata.annotations[$key] = $owner'
@@ -79,8 +86,9 @@ end_takeover() {
 }
 
 # edit_objects OWNER WHAT ADDON OBJECTS JQ-FILTER: passes each of these objects, as the cluster has it, through the filter, and writes it
-# back if it has changed. A controller may write the same object meanwhile, so this tries several times. The filter may use $owner, its
-# field manager $manager, the name $key of the owner's annotation, $taking, $addon, and the jq functions of manifests.sh and fields.sh.
+# back if it has changed. A controller may write the same object meanwhile, so this tries up to ten times. The filter may use the jq
+# functions of manifests.sh and fields.sh, and these variables: $owner, $manager (OWNER's field manager), $key (the name of the annotation
+# that has the owner), $taking (TAKING_OVER), and $addon (the release's name and namespace).
 edit_objects() {
   local manager edited said tries
   manager=$(field_manager "$1")

@@ -1,16 +1,18 @@
-# The checks around metrics-server in the step apply-manifests: before, that the cluster has no other; afterwards, that it serves metrics.
+# The checks of metrics-server in the step apply-manifests. Before the step applies the manifest, the cluster must have no other
+# metrics-server. Afterwards, ours must serve metrics.
 # Uses addons/manifests.sh (installed_objects), cluster/cluster.sh (node_states), lib/lib.sh (die, warn), lib/records.sh (except, pick).
 # Uses lib/wait.sh (wait_until), node/node.sh (kube).
 
 METRICS_API=v1beta1.metrics.k8s.io
-# Its pods may take this long to pull their image, and to read the kubelets twice.
+# metrics-server's pods may take this long to pull their image, and to read the kubelets twice.
 METRICS_SECONDS=300
 
-# refuse_other_metrics_server OBJECTS: ends the step if somebody else has installed these objects. Only one program can serve the metrics
-# API, and our changes could not be removed again from somebody else's objects.
+# refuse_other_metrics_server OBJECTS: ends the step if somebody else has installed the APIService or the Deployment among these objects
+# (JSON lines). Only one program can serve the metrics API. And if we changed somebody else's objects, we could not undo that.
 refuse_other_metrics_server() {
   local other
-  # `owner` (OBJECT_FUNCTIONS in manifests.sh) reads the annotation that kubeadm-ha puts on the objects that it creates.
+  # installed_objects prints those of the objects that the cluster has. The jq function `owner` (OBJECT_FUNCTIONS in manifests.sh) reads
+  # the annotation that kubeadm-ha puts on its own objects.
   other=$(installed_objects "$(jq -c 'select(.kind | IN("APIService", "Deployment"))' <<<"$1")" |
     jq -r "$OBJECT_FUNCTIONS"' select(owner | not) | "\(.kind) \(.metadata.name)"' | paste -sd ,)
   [[ -z $other ]] || die "the cluster has another metrics-server (${other//,/, }); nothing was changed" \
@@ -21,7 +23,7 @@ refuse_other_metrics_server() {
 # be in maintenance, and lack its serving certificate.
 require_metrics() {
   local ready lacking=''
-  # This selects the names of the Nodes that are Ready.
+  # node_states prints `NAME READY` for each Node, and pick prints the names of those that are Ready. has_metrics_of sets `lacking`.
   ready=$(node_states | pick node-state name ready=True)
   if [[ -z $ready ]]; then
     warn "no node is Ready, so metrics-server was not verified" "install a pod network, then try \`kubectl top nodes\`"
@@ -34,7 +36,8 @@ $(metrics_server_state | cut -c 1-400 | sed 's/^/    /')" \
     warn "no metrics of: $(paste -sd ' ' <<<"$lacking")" "kubectl -n kube-system logs -l k8s-app=metrics-server"
 }
 
-# serves_metrics: succeeds if the Deployment is rolled out, so that no pod of an earlier manifest answers, and a node has metrics.
+# serves_metrics: succeeds if the Deployment is rolled out, and at least one node has metrics. Before the rollout has ended, a pod of an
+# earlier manifest might answer.
 serves_metrics() {
   kube -n kube-system get deployment metrics-server -o json | jq -e '.metadata.generation as $wanted | .status
     | .observedGeneration == $wanted and .updatedReplicas == .replicas and .availableReplicas > 0' && [[ -n $(nodes_with_metrics) ]]
@@ -47,7 +50,7 @@ nodes_with_metrics() {
 
 # has_metrics_of NAMES: succeeds if all these nodes have metrics, and sets the caller's `lacking` to the nodes without.
 has_metrics_of() {
-  # `except host name LIST` drops the lines whose name is in the list.
+  # `except host name LIST` (records.sh) passes on the lines of its input, here the NAMES, that are not in LIST.
   lacking=$(except host name "$(nodes_with_metrics || true)" <<<"$1")
   [[ -z $lacking ]]
 }

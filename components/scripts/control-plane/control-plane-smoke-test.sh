@@ -1,5 +1,6 @@
 # The smoke test of a control plane node whose static pods an update has replaced. The pods must serve and stay up, and the cluster must be
-# able to create and place a pod through this API server. A check that fails sets FAILED to the component, and FAULT to its error.
+# able to create and place (schedule) a pod through this API server. A check that fails sets FAILED to the component, and FAULT to its error.
+# `fault TEXT` sets FAULT and always fails, so `CHECK || fault TEXT || return 1` returns if the check fails.
 # Uses control-plane/static-pod-rollback.sh (failing_static_pod, last_error, wait_for_static_pods).
 # Uses control-plane/static-pods.sh (running_containers, static_pods, works), lib/wait.sh (wait_until).
 # Uses node/leases.sh (own_lease, wait_for_own_lease), node/node-smoke-test.sh (fault, kubelet_error).
@@ -9,18 +10,18 @@
 # Whether the cluster created and placed a pod before the change. If not, the smoke test does not demand it afterwards: the change may be a
 # repair, and one repaired control plane node may not be enough.
 PLACED_PODS_BEFORE=yes
-# Whether admission accepted the test pods before the change. If it did, a refusal comes from the new settings.
+# Whether the API's admission control accepted the test pods before the change. If it did, a refusal afterwards comes from the new settings.
 ADMITTED_BEFORE=no
 
 # remember_control_plane: sets the two variables above. Call it before the change.
 remember_control_plane() {
-  # CHECK_SECONDS is the time limit of each wait. A check sets REFUSAL if admission has refused the test pods.
+  # `works` runs a static pod's health check. CHECK_SECONDS limits each wait. A check sets REFUSAL if admission has refused the test pods.
   if ! { works kube-apiserver && CHECK_SECONDS=30 control_plane_places_pods; }; then PLACED_PODS_BEFORE=no; fi
   [[ -n $REFUSAL ]] || ADMITTED_BEFORE=yes
 }
 
-# smoke_test_control_plane: runs the smoke test. It tries twice, because a component may end once for another reason. For example, a leader
-# ends if its API server was unavailable for too long.
+# smoke_test_control_plane: runs the smoke test. If a container restarts during the test, the test runs a second time, because the restart
+# may have nothing to do with the update. For example, a leader exits if its API server was unavailable for too long.
 smoke_test_control_plane() {
   local _ begin containers_before
   for _ in first second; do
@@ -31,7 +32,8 @@ smoke_test_control_plane() {
     fi
     begin=$SECONDS containers_before=$(static_containers)
     if [[ $PLACED_PODS_BEFORE == yes ]]; then check_control_plane_serves || return 1; fi
-    # After ten seconds, FAILED becomes the first pod that no longer has the container that it had before.
+    # This waits until ten seconds have passed since `begin`. FAILED then becomes the first pod whose container has changed or is missing.
+    # `NF > 1` drops the pods without a container from the new list, so that they never count as unchanged.
     await_hold_seconds "$begin"
     FAILED=$(grep -vxF "$(static_containers | awk 'NF > 1')" <<<"$containers_before" | awk '{ print $1; exit }') || true
     [[ -n $FAILED ]] || return 0
@@ -39,13 +41,15 @@ smoke_test_control_plane() {
   fault "it does not stay up: $(last_error "$FAILED")"
 }
 
-# check_control_plane_serves: checks that pods are placed, and that the kubelet can use this API server. `fault` sets FAULT, and fails.
+# check_control_plane_serves: checks that pods are placed, and that the kubelet can use this API server. The kubelet shows that by renewing
+# its node's Lease.
 check_control_plane_serves() {
   local lease
   lease=$(own_lease)
   control_plane_places_pods || fault "$FAULT; $(last_error "$FAILED")" || return 1
   wait_for_own_lease 60 "$lease" || fault "the kubelet cannot use it: $(kubelet_error)" || return 1
-  # With `failover: fast`, the kubelet may have renewed its lease at another API server.
+  # CHOSEN_SERVER_FILE only exists with the setting `failover: fast`. The kubelet may then have renewed its lease at another API server,
+  # so this API server is asked directly.
   [[ -f $CHOSEN_SERVER_FILE ]] || return 0
   wait_until 30 "the kubelet's access" admits_kubelet ||
     fault "the kubelet cannot use it: $(admits_kubelet 2>&1 | tail -n 1 | cut -c 1-400)"
@@ -64,12 +68,15 @@ control_plane_places_pods() {
     FAILED=kube-apiserver
     if through_api_server "$ADDRESS" check_kubelets_answer "$HOST_NAME"; then result=0; fi
   fi
+  # This deletes the test pods.
   remove_probes
   return "$result"
 }
 
-# test_pod_is_placed_or_excused: a refusal by admission is only excused if admission did not accept test pods before the change either.
+# test_pod_is_placed_or_excused: succeeds if a test pod is placed on this node. It also succeeds if admission refuses the test pod, and has
+# refused it before the change, too.
 test_pod_is_placed_or_excused() {
+  # The empty argument means that the pod does not test the DNS.
   if through_api_server "$ADDRESS" check_pods_are_placed '' "$HOST_NAME"; then return 0; fi
   [[ $ADMITTED_BEFORE == no ]] && skip_pod_checks_if_refused
 }

@@ -1,20 +1,21 @@
-# The part of a move to a new endpoint that only a control plane node can do. It changes the `server` in the kubeconfigs of its components,
-# and in the kubeconfigs that the cluster's ConfigMaps contain.
+# The part of a move to a new API endpoint that only a control plane node can do. It changes the `server` in the kubeconfigs of the node's
+# components, and in the kubeconfigs that the cluster's ConfigMaps contain. ENDPOINT is the new `host:port`, and ADDRESS is this node's IP.
 # Uses control-plane/static-pods.sh (end_containers), endpoint/servers.sh (move_component, server_in, set_server).
 # Uses failover/failover-server.sh (record_server, uses_server), lib/commands.sh (run_logged), lib/files.sh (contains), lib/lib.sh (note).
 # Uses node/node.sh (kube).
 
-# The ConfigMap kube-proxy has this annotation from the change of its server until its pods are being replaced.
+# This annotation on the ConfigMap kube-proxy says that the server has changed, and that kube-proxy has yet to restart. With it, the next
+# run still restarts kube-proxy if this run is interrupted.
 RESTART_DUE=kubeadm-ha/restart
 
 # move_control_plane: points the administrator's kubeconfigs at ENDPOINT, and the components at their own API server. It restarts the
 # controller manager and the scheduler if their server has changed.
 move_control_plane() {
   local name on_own_server=(kubelet controller-manager scheduler)
-  # MOVING_FILE lists the components that have got another server, and have yet to restart (servers.sh).
+  # move_component (servers.sh) changes a component's server, and lists the component in MOVING_FILE, because it has yet to restart.
   : >>"$MOVING_FILE"
-  # With `failover: fast`, CHOSEN_SERVER_FILE has the server of the kubelet and the controller manager. If that is the load balancer, both
-  # get the new endpoint, and only the scheduler uses this node's API server.
+  # CHOSEN_SERVER_FILE only exists with the setting `failover: fast`. It names the server that the kubelet and the controller manager use
+  # now: this node's API server, or the load balancer. In the second case, both get the new endpoint, and record_server updates the file.
   if [[ -f $CHOSEN_SERVER_FILE ]] && ! contains "$CHOSEN_SERVER_FILE" "$ADDRESS:6443"; then
     record_server "$ENDPOINT"
     for name in kubelet controller-manager; do uses_server "$name" "$ENDPOINT" || move_component "$name" "$ENDPOINT"; done
@@ -24,13 +25,15 @@ move_control_plane() {
     [[ $(server_in "/etc/kubernetes/$name.conf") == @("$ADDRESS"|127.0.0.1|localhost):6443 ]] || move_component "$name" "$ADDRESS:6443"
   done
   for name in super-admin admin; do set_server "/etc/kubernetes/$name.conf" "$ENDPOINT"; done
+  # The kubelet starts new containers in place of those that end here.
   for name in controller-manager scheduler; do
     if grep -qx "$name" "$MOVING_FILE"; then end_containers "kube-$name"; fi
   done
 }
 
-# set_server_in_map NAMESPACE NAME KEY ANNOTATIONS: points the kubeconfig in this ConfigMap at ENDPOINT, if it exists. The patch has the
-# ConfigMap's resourceVersion, so it cannot undo an edit that somebody makes meanwhile.
+# set_server_in_map NAMESPACE NAME KEY ANNOTATIONS: points the kubeconfig under KEY in a ConfigMap at ENDPOINT. The same patch adds the
+# ANNOTATIONS, a JSON object. Nothing happens if the ConfigMap is missing or already right. The patch has the ConfigMap's resourceVersion,
+# so it cannot undo an edit that somebody makes meanwhile.
 set_server_in_map() {
   local object patch
   object=$(kube -n "$1" get configmap "$2" --ignore-not-found -o json)
@@ -40,8 +43,8 @@ set_server_in_map() {
   [[ -z $patch ]] || run_logged kube -n "$1" patch configmap "$2" --type merge -p "$patch"
 }
 
-# move_kube_proxy: points kube-proxy at ENDPOINT and restarts it, because it only reads its kubeconfig when it starts. Its rules stay in the
-# kernel during the restart.
+# move_kube_proxy: points kube-proxy at ENDPOINT and restarts it, because it only reads its kubeconfig when it starts. Services keep working
+# during the restart, because kube-proxy's rules stay in the kernel.
 move_kube_proxy() {
   local installed annotations
   installed=$(kube -n kube-system get daemonset kube-proxy --ignore-not-found -o name)

@@ -1,18 +1,22 @@
-# Replaces the user's own etcd service with ours when an etcd host is adopted, and puts the user's back if ours fails. prepare-etcd records
-# the user's service, and join-etcd replaces it. Each function can run again after an interruption anywhere in this file
-# (docs/develop/design.md#taking-over-an-external-etcd).
+# Replaces the user's own ("former") etcd service with ours when an etcd host is adopted, and puts the user's service back if ours fails.
+# The step prepare-etcd calls remember_former_etcd. The step join-etcd calls keep_former_files and replace_former_files, and then
+# forget_former_etcd, or return_former_files after a failure. Each function can run again after an interruption anywhere in this file
+# (docs/develop/design.md#taking-over-an-external-etcd). UNITS is /etc/systemd/system, and ETCD_DATA is our data directory, /var/lib/etcd.
 # Uses etcd/etcd-member.sh (configure_member, install_certificates), inspection/etcd-service.sh (etcd_data_folder, find_etcd_service).
 # Uses lib/commands.sh (cannot_check, run_logged), lib/files.sh (write_if_changed), lib/flush.sh (flush_to_disk), lib/lib.sh (die).
 
-# This directory exists until the member runs as ours. Its file `service` has the user's unit, the owner of the data and their directory.
-# Its directory `files` has the user's original files, and exists while any of them may be replaced.
+# This directory exists until the member runs as our service. It contains:
+# - service: one line with the user's unit, the owner of the data, and the data directory.
+# - files: copies of the user's original files. It exists while any of the originals may be replaced.
+# - new: the same copies while they do not count, because they are incomplete or outdated.
+# - modes: the permissions that the files in /etc/etcd had.
 FORMER_ETCD=$STATE/former-etcd
 
 awaits_takeover() {
   [[ -f $FORMER_ETCD/service ]]
 }
 
-# refuse_former_etcd: ends the step if the member is still the user's. Whatever would stop the member or delete its data calls this first.
+# refuse_former_etcd: ends the step if the member is still the user's. Any code that would stop the member or delete its data calls this first.
 refuse_former_etcd() {
   ! awaits_takeover || die "the etcd member of this host has not been taken over yet; nothing was changed" \
     "keep the section adopt in the stack file, remove restore if it has that, and $RUN_AGAIN"
@@ -21,6 +25,7 @@ refuse_former_etcd() {
 # remember_former_etcd: records the user's service as it runs now.
 remember_former_etcd() {
   local folder=''
+  # find_etcd_service sets ETCD_PROCESS_UNIT to the systemd unit of the running etcd.
   if find_etcd_service; then folder=$(etcd_data_folder); fi
   [[ -n $folder ]] || die "no systemd service runs etcd here, so there is no member to take over" "start your etcd, then $RUN_AGAIN"
   write_if_changed "$FORMER_ETCD/service" 0600 "$ETCD_PROCESS_UNIT $(stat -c %u:%g "$folder/member") $folder"
@@ -35,14 +40,15 @@ former_units() {
   printf '%s\n' "$FORMER_UNIT" etcd.service | uniq
 }
 
-# files_in_the_way: prints the paths that we replace or remove, except the units. The drop-ins would apply to our unit.
+# files_in_the_way: prints the paths that we replace or remove, except the unit files. The user's drop-ins are among them, because they
+# would apply to our unit, too.
 files_in_the_way() {
   printf '%s\n' "$ETCD_SETTINGS" "$ETCD_PKI"/{ca.crt,{server,peer,client}.{crt,key}} /usr/local/bin/{etcd,etcdctl,etcdutl} \
     {/etc,/run,/lib}/systemd/system/etcd.service.d {/etc,/run}/systemd/system.control/etcd.service.d
   former_units | sed "s|^|$UNITS/multi-user.target.wants/|"
 }
 
-# is_being_replaced: succeeds once the user's files are saved, from which moment on the host may have a mixture of theirs and ours.
+# is_being_replaced: succeeds once the user's files are saved. From then on, the host may have a mixture of the user's files and ours.
 is_being_replaced() {
   [[ -d $FORMER_ETCD/files ]]
 }
@@ -70,6 +76,7 @@ mask_both_units() {
     # This fails for a unit that does not exist.
     systemctl stop "$unit" >>"$LOG" 2>&1 || true
     [[ $(systemctl show -p MainPID --value "$unit") == 0 ]] || die "$unit does not stop" "journalctl -u $unit"
+    # This masks the unit: one rename replaces its file with a link to /dev/null.
     ln -sfn /dev/null "$UNITS/$unit.new"
     mv -Tf "$UNITS/$unit.new" "$UNITS/$unit"
   done
@@ -91,7 +98,8 @@ replace_former_files() {
   run_logged systemctl enable etcd
 }
 
-# move_member FROM TO: renames the data. It never copies them, because an interruption would leave half of them in each place.
+# move_member FROM TO: moves etcd's data, the directory `member`, from one data directory to another. It only renames, and never copies to
+# another file system, because an interrupted copy would leave half of the data in each place.
 move_member() {
   local mount
   [[ ! $1 -ef $2 && -e $1/member ]] || return 0
@@ -103,8 +111,8 @@ move_member() {
   sync "$1" "$2"
 }
 
-# restrict_etcd_files: moves a restriction from these directories to the files in them. install_certificates opens the directories to all
-# users, and keys of the user may be in them.
+# restrict_etcd_files: keeps the user's private keys private. They may be protected only by the permissions of these two directories, which
+# install_certificates is about to open to all users. So the files themselves get those restrictions first.
 restrict_etcd_files() {
   local folder who
   for folder in /etc/etcd "$ETCD_PKI"; do
@@ -115,7 +123,7 @@ restrict_etcd_files() {
   done
 }
 
-# return_former_files: puts the user's files back, and starts the user's service. The unit returns last, when all that it needs is back.
+# return_former_files: puts the user's files back, and starts the user's service. The unit file comes last, after all that the unit needs.
 return_former_files() {
   local path mode unit
   mask_both_units
@@ -132,11 +140,11 @@ return_former_files() {
   sync "$UNITS"
   run_logged systemctl daemon-reload
   start_former_etcd
-  # The copies no longer count, because the user may change these files before the next run, which then saves them again.
+  # The rename marks the copies as outdated. The user may change the originals before the next run, which then saves them again.
   mv -T "$FORMER_ETCD/files" "$FORMER_ETCD/new"
 }
 
-# return_former_file PATH: puts the original in its place in one move, or removes ours if there was none.
+# return_former_file PATH: puts the user's original back at PATH with one rename. If there was no original, it removes our file.
 return_former_file() {
   local original=$FORMER_ETCD/files$1
   if [[ ! -e $original && ! -L $original ]]; then
@@ -144,7 +152,7 @@ return_former_file() {
     return
   fi
   rm -rf "$1.new"
-  # A boot empties /run.
+  # The directory may be missing, because a boot empties /run.
   mkdir -p "${1%/*}"
   run_logged cp -aT "$original" "$1.new"
   flush_to_disk "${1%/*}"
@@ -156,7 +164,8 @@ start_former_etcd() {
   run_logged systemctl start --no-block "$FORMER_UNIT"
 }
 
-# forget_former_etcd: ends the takeover with a single rename. The originals of an earlier adoption stay, under a numbered name.
+# forget_former_etcd: ends the takeover with a single rename, which moves the copies of the user's files to BEFORE_ADOPTION. If the copies
+# of an earlier adoption are there, they get a numbered name.
 forget_former_etcd() {
   flush_to_disk
   mv -T --backup=numbered "$FORMER_ETCD" "$BEFORE_ADOPTION/etcd"

@@ -1,15 +1,18 @@
-# Works around a bug of etcd 3.6, which can save a checkpoint (raft's snapshot file) that lacks a voter. After its next start, the member
-# then ignores that voter for good, although `member list` shows it (docs/develop/design.md#lost-voters). Each planned stop of a member
-# checks for such lost voters first, and `kubeadm-ha status` reports them.
+# Works around a bug of etcd 3.6. A checkpoint (raft's snapshot file) lists the voters, the members that count for the quorum. etcd 3.6 can
+# save a checkpoint that lacks a voter. After its next start, the member ignores that voter for good, although `member list` shows it
+# (docs/develop/design.md#lost-voters). Each planned stop of a member checks for such lost voters first, and `kubeadm-ha status` reports them.
+# "The member" is the one on this host, at ADDRESS.
 # Uses etcd/etcd-upgrade.sh (reach_first_checkpoint, write_empty_entries).
 # Uses etcd/etcdctl.sh (etcd_members, etcdctl_at, host_of, status_field), lib/commands.sh (cannot_check), lib/lib.sh (die, note).
 # Uses lib/records.sh (pick), lib/wait.sh (wait_until, waited).
 
-# secure_checkpoint: lets the member save a checkpoint from which it starts with the voters that it counts now. The caller has set
-# HEALTHY_MEMBER. If that takes too long, this gives up, and lost_voters still names the missing voters.
+# secure_checkpoint: makes the member replace a wrong checkpoint. A member that has not started from that checkpoint yet still knows the right
+# voters, so its next checkpoint is right. This gives up silently if it takes too long, and lost_voters then still names the missing voters.
+# The caller must have set HEALTHY_MEMBER to the address of a member that answers.
 secure_checkpoint() {
   local former begin=$SECONDS
   can_lose_voters || return 0
+  # A young cluster has no checkpoint yet. This writes empty entries until it has one.
   reach_first_checkpoint
   [[ -n $(lost_voters) ]] || return 0
   note "writing empty entries, because etcd's last checkpoint has wrong voters"
@@ -18,6 +21,7 @@ secure_checkpoint() {
   while [[ $(newest_checkpoint) == "$former" ]] && ((SECONDS - begin < 600)); do
     wait_until 20 "etcd's HTTP API" write_empty_entries 1000 || break
   done
+  # This logs how long the wait has taken.
   waited "$begin" "etcd's checkpoint"
 }
 
@@ -27,31 +31,32 @@ refuse_lost_voters() {
   lost=$(lost_voters) || cannot_check "the voters in etcd's checkpoint $(newest_checkpoint); etcd was not restarted" \
     "if that file is damaged, run \`kubeadm-ha repair $HOST_NAME --put-aside etcd\`"
   [[ -n $lost ]] || return 0
-  # This selects the name of the host that has the first address in `lost`.
+  # ETCD_HOSTS has a line for each etcd host. This looks up the name of the host with the first address in `lost`.
   name=$(pick host name address="${lost%%$'\n'*}" <<<"${ETCD_HOSTS:-}")
   die "etcd has lost the voter on ${name:-$lost}, so a restart of the member on $HOST_NAME could cost its quorum; etcd was not restarted" \
     "run \`kubeadm-ha repair ${name:-HOST}\`, then $RUN_AGAIN"
 }
 
-# lost_voters: prints the addresses of the members that must join again, so that the member on this host has the right voters. If it
-# counts a voter that was removed, that is its own address. This needs no quorum.
+# lost_voters: prints the addresses of the members that must join etcd again to correct this member's voters. For a voter that the checkpoint
+# lacks, that is the voter's address. If the checkpoint still has a removed voter, it is this host's own address. This needs no quorum.
 lost_voters() {
   local checkpoint differences members kind id peer
   checkpoint=$(newest_checkpoint)
   if [[ -z $checkpoint ]] || ! can_lose_voters; then return 0; fi
-  # od prints the file's bytes as numbers. checkpoint.jq turns them into lines `lost ID`, for a voter that the checkpoint lacks, and
+  # od prints the file's bytes as numbers. JQ_CHECKPOINT (checkpoint.jq) turns them into lines `lost ID`, for a voter that the file lacks, and
   # `removed ID`, for a voter that it should no longer have.
   differences=$(od -An -v -tu1 "$checkpoint" | jq -rs "$JQ_CHECKPOINT differences" 2>>"$LOG") || return 1
   [[ -n $differences ]] || return 0
+  # This asks the member itself. `--consistency=s` (serializable) lets it answer without a quorum.
   members=$(HEALTHY_MEMBER=$ADDRESS etcd_members --consistency=s 2>>"$LOG") || return 1
   while read -r kind id; do
-    # An id that etcd no longer lists does not count: that voter has joined again with a new id, which the log after the checkpoint adds.
+    # This looks up the voter's peer URL. If etcd no longer lists the id, the voter has joined again since the checkpoint, and is not lost.
     peer=$(pick etcd peer id="$id" <<<"$members")
     if [[ $kind == removed ]]; then echo "$ADDRESS"; elif [[ -n $peer ]]; then printf '%s\n' "$(host_of "$peer")"; fi
   done <<<"$differences" | sort -u
 }
 
-# can_lose_voters: succeeds if the member runs etcd 3.6. etcd 3.5 saves no such checkpoint, and 3.7 takes the voters from its database.
+# can_lose_voters: succeeds if the member runs etcd 3.6. etcd 3.5 saves no wrong checkpoints, and 3.7 takes the voters from its database.
 can_lose_voters() {
   [[ $(etcdctl_at "$ADDRESS" endpoint status -w fields 2>>"$LOG" | status_field Version) == 3.6.* ]]
 }

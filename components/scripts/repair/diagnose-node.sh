@@ -1,5 +1,7 @@
-# The part of the step diagnose for what every node has: containerd, the kubelet, and the Node in the cluster. Each function examine_*
-# reports the cause of a fault with report_cause (findings.sh), which always fails, or succeeds silently.
+# The part of the step diagnose that examines what every node has: containerd, the kubelet, and the Node in the cluster. Each function
+# examine_* succeeds silently, or reports a fault with `report_cause PART CODE TEXT [ERROR]` and fails. report_cause prints one line, and
+# always returns 1, so `report_cause … || return` ends the function. service_finding does the same for a service that does not work.
+# service_state prints `runs`, `stopped` or `fails`.
 # Uses host/containerd-service.sh (containerd_root), host/containerd.sh (has_cri), lib/dates.sh (epoch_seconds).
 # Uses repair/findings.sh (best_error_line, report_cause, service_finding, service_log, service_state).
 
@@ -8,7 +10,8 @@ DAMAGED_DATABASE='invalid database|checksum error|version mismatch|file size too
 # A kubelet or a container reports an image whose files are missing or empty with these words.
 DAMAGED_IMAGE='exec format error|blob not found|content digest sha256:[0-9a-f]+: not found|failed to stat parent|parent snapshot .* does not exist'
 
-# examine_containerd: reports damaged data if a running containerd or the log of a crashed one says so, and otherwise the service's state.
+# examine_containerd: looks for damaged data, first by asking a running containerd, and then in the log of a crashed one. If containerd does
+# not work for another reason, it reports the service's state.
 examine_containerd() {
   local log error
   error=$(database_error)
@@ -17,7 +20,7 @@ examine_containerd() {
   if [[ $(service_state containerd) == fails ]]; then
     log=$(service_log containerd)
     error=$(best_error_line <<<"$log")
-    # Only the last error counts, and the stack trace that follows it.
+    # best_error_line has picked the line that best explains the crash. Only that line and the 40 after it, its stack trace, are searched.
     if [[ -n $error && $(grep -aF -A 40 -e "$error" <<<"$log") =~ $DAMAGED_DATABASE|"failed to recover state" ]]; then
       report_cause containerd damaged "containerd's data are damaged" "$error" || return
     fi
@@ -25,8 +28,9 @@ examine_containerd() {
   service_finding containerd "does not serve the kubelet"
 }
 
-# database_error: prints a running containerd's error for a database that it cannot open, or nothing. containerd goes on without the plugins
-# that need its main database. It opens a snapshotter's database only on demand, so the Node stays Ready although no container can start.
+# database_error: prints a running containerd's error for a database that it cannot open, or nothing. containerd keeps running in both of
+# these cases. If its main database is damaged, it only disables the plugins that need it, and `plugins ls` shows the error. A snapshotter's
+# database is only opened on demand, which `snapshots ls` provokes. With that damage, the Node stays Ready although no container can start.
 database_error() {
   local database snapshotter
   {
@@ -58,7 +62,8 @@ examine_kubelet() {
   fi
 }
 
-# kubelet_works: succeeds if the kubelet answers at all. A failed handshake (curl's 35) counts: it may wait for its serving certificate.
+# kubelet_works: succeeds if the kubelet answers at all. A failed TLS handshake (curl's exit code 35) counts as an answer, because the
+# kubelet may be waiting for its serving certificate.
 kubelet_works() {
   local port
   [[ $(service_state kubelet) == runs ]] || return 1
@@ -66,8 +71,8 @@ kubelet_works() {
   curl -sk -o /dev/null -m 3 "https://$ADDRESS:${port:-10250}/healthz" || (($? == 35))
 }
 
-# lacks_kubelet_files: succeeds if only kubeadm can bring the kubelet's settings back: its configuration is missing, and the baseline
-# (BASELINE_COPIES) has no copy; or its file of flags is missing or damaged.
+# lacks_kubelet_files: succeeds if the kubelet has lost a file that only kubeadm can write again. That is its file of flags, or its
+# configuration file. The configuration does not count as lost if kubeadm-ha has a copy of it below BASELINE_COPIES.
 lacks_kubelet_files() {
   [[ ! -e $KUBELET_CONFIG_FILE && ! -f $BASELINE_COPIES$KUBELET_CONFIG_FILE ]] || ! grep -qs '^KUBELET_KUBEADM_ARGS=' "$KUBEADM_FLAGS_FILE"
 }
@@ -81,11 +86,13 @@ credential_problem() {
   elif [[ $ROLE == worker ]] && ! openssl x509 -noout -in "$KUBEADM_PKI/ca.crt" 2>>"$LOG"; then
     echo "$KUBEADM_PKI/ca.crt is missing or damaged"
   elif grep -qF "$KUBELET_CERTIFICATE" "$KUBELET_CONF"; then
+    # The kubelet keeps its client certificate and its key in one file. That file's path is also the name for the message.
     certificate_problem "$KUBELET_CERTIFICATE" "$KUBELET_CERTIFICATE" "$KUBELET_CERTIFICATE"
   fi
 }
 
-# certificate_problem NAME CERTIFICATE-FILE KEY-FILE: prints why nobody accepts this pair, or nothing. The files may be pipes.
+# certificate_problem NAME CERTIFICATE-FILE KEY-FILE: prints why this certificate and key are unusable, or nothing. NAME is for the message.
+# Each file is read only once, so it may be a pipe.
 certificate_problem() {
   local certificate key
   certificate=$(openssl x509 -pubkey -dates -noout -in "$2" 2>>"$LOG") || true
@@ -100,8 +107,8 @@ certificate_problem() {
   fi
 }
 
-# damaged_checkpoints [ERROR]: prints the files in which the kubelet remembers what it has given to pods, if they are no JSON or if the
-# error names them.
+# damaged_checkpoints [ERROR]: prints the kubelet's checkpoint files that are not valid JSON, or that ERROR names. In these files, the kubelet
+# remembers which CPUs, memory and devices it has given to pods.
 damaged_checkpoints() {
   local file
   for file in /var/lib/kubelet/*_state /var/lib/kubelet/device-plugins/kubelet_internal_checkpoint; do
@@ -113,7 +120,7 @@ damaged_checkpoints() {
 # examine_node: reports if the kubelet's credential cannot read the Node, or if the Node is not Ready or under pressure.
 examine_node() {
   local answer ready pressure tries=0
-  # An API server that is starting rejects every credential, so a rejection is tried five times.
+  # An API server that is starting rejects every credential. So a rejection only counts after five attempts, and any other error at once.
   until answer=$(own_node 2>&1); do
     if [[ ! $answer =~ Unauthorized|"must be logged in"|Forbidden ]] || ((++tries == 5)); then
       report_unreadable_node "$answer"
@@ -142,13 +149,14 @@ report_unreadable_node() {
   esac
 }
 
-# own_node: prints the conditions of this host's Node, as its kubelet's credential gets them.
+# own_node: prints a line `TYPE STATUS MESSAGE` for each condition of this host's Node. It reads the Node with the kubelet's credential.
 own_node() {
   timeout 10 kubectl --kubeconfig "$KUBELET_CONF" --request-timeout=4s get --raw "/api/v1/nodes/$HOST_NAME" |
     jq -r '.status.conditions[]? | "\(.type) \(.status) \(.message)"'
 }
 
-# report_empty_dirs: prints a line `empty-dir UID NAMESPACE/NAME` for each pod that has files in an emptyDir.
+# report_empty_dirs: prints a line `empty-dir UID NAMESPACE/NAME` for each pod that has files in an emptyDir. `kubeadm-ha repair` warns of
+# these volumes, because a repaired kubelet deletes those of the pods that were evicted meanwhile.
 report_empty_dirs() {
   local pod uid name
   for pod in /var/lib/kubelet/pods/*-*; do

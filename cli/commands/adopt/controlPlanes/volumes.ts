@@ -2,6 +2,9 @@
 // starts on a new control plane node.
 // For example, a volume that only provided an audit policy is dropped, because the stack now delivers that file. The volume of the audit
 // log stays, and its type `Directory` becomes `DirectoryOrCreate`.
+//
+// An `Intent` is a static pod as it should be after the adoption. In its `pod`, lists such as `volumes` have become objects with keys.
+// `withPodChanges(intent, containerFields, volumes)` merges changes into the pod, and `null` removes a key.
 import { posix } from "node:path";
 
 import { valueAt } from "../../../../config/common/tree";
@@ -20,7 +23,7 @@ import {
   type StaticPod,
 } from "./staticPod";
 
-/** The types of a volume with which a pod also starts on a host that lacks the path. */
+/** Maps a hostPath type to the type with which the kubelet creates a missing path. */
 const creatingTypes: Readonly<Record<string, string>> = {
   Directory: "DirectoryOrCreate",
   File: "FileOrCreate",
@@ -28,6 +31,8 @@ const creatingTypes: Readonly<Record<string, string>> = {
 
 /**
  * Drops the volumes that only provided files which the stack now delivers. For the other volumes, lets the kubelet create a missing path.
+ *
+ * The first argument has the intended pod, the paths that its flags and files still name, and the host paths of the copied files.
  *
  * @param running the component's pod as it runs.
  * @param defaultPod the pod that kubeadm renders without any setting.
@@ -55,7 +60,7 @@ export function withPortableVolumes(
     const hadMovedFile = copiedHostFiles.some(
       (path) => !posix.relative(hostPath, path).startsWith(".."),
     );
-    // A volume that no flag has named, and from which no file has moved, stays, because we cannot tell what it is for.
+    // A volume is obsolete if it used to provide files, and no path leads into it now. A volume whose purpose we cannot tell stays.
     return (namedByRunningFlags.has(name) || hadMovedFile) && !stillNeeded.has(name);
   };
 
@@ -68,14 +73,14 @@ export function withPortableVolumes(
       continue;
     }
     const isForLogs = logVolumes.has(mount.name);
-    // The user need not provide logs, nor the contents of flexvolume-dir, which is a volume of kubeadm's controller manager.
+    // The user need not fill a volume for logs. Nor does flexvolume-dir need contents: it is a volume of kubeadm's controller manager.
     if (!isForLogs && mount.name !== "flexvolume-dir") {
       report(
         "note",
         `${intent.component} keeps its volume ${mount.hostPath}, whose contents you still manage: provide them on each new control plane before that joins`,
       );
     }
-    // Only a log file may be created. Any other empty file would hide that the right file is missing.
+    // The kubelet may create any directory, but only a log file. Any other empty file would hide that the right file is missing.
     if (isForLogs || mount.pathType !== "File") result = withCreatingType(result, mount);
   }
   return result;
@@ -105,7 +110,11 @@ function isMounted({ pod }: StaticPod, volume: string): boolean {
     .some((mount) => valueAt(mount, "name") === volume);
 }
 
-/** Adds the volume of the stack's files to the intended pod. kubeadm-ha mounts that volume wherever a flag names such a file. */
+/**
+ * Adds the volume of the stack's files to the intended pod. kubeadm-ha mounts that volume wherever a flag names such a file.
+ *
+ * @param rendered the pod that kubeadm renders from the stack's settings. The volume is copied from this pod, if it is there.
+ */
 export function withFilesVolume(intent: Intent, rendered: StaticPod): Intent {
   const name = hostMountsOf(rendered).find(
     ({ mountPath }) => mountPath === controlPlaneFilesPath,

@@ -1,5 +1,8 @@
 // Translates the command line of a node's kubelet into the setting `kubeletArguments`, for `kubeadm-ha adopt`, and reports the arguments
 // that cannot be kept. They come from the running process, and from two environment files: kubeadm's and the user's.
+//
+// An `Inventory` is what a node has reported about itself. There are three kinds of findings: an `obstacle` prevents the takeover, a `loss`
+// is something that the takeover ends, and a `note` only informs. `findingIfAny` makes one finding for a list, unless the list is empty.
 import { listAt } from "../../../../config/common/tree";
 import { canonicalList } from "../../../../config/schema/ipv6";
 import { kubernetes } from "../../../../config/schema/kubernetes";
@@ -35,13 +38,16 @@ const coveredElsewhere = [
   "fail-swap-on",
 ];
 
-/** The values of these arguments have a `<`, which `kubeletArguments` does not take, so they become these keys of the configuration. */
+/**
+ * The values of these arguments contain a `<`, which `kubeletArguments` does not accept. So each argument is mapped to the key of the
+ * kubelet's configuration file that replaces it.
+ */
 export const thresholdArguments = {
   "eviction-hard": "evictionHard",
   "eviction-soft": "evictionSoft",
 };
 
-/** Lists and maps, to which each repetition of the argument adds. */
+/** Matches the arguments whose values are lists or maps. A repetition of such an argument adds to the earlier value. */
 const additive =
   /^(feature-gates|cluster-dns|tls-cipher-suites|allowed-unsafe-sysctls|enforce-node-allocatable|(kube|system|qos)-reserved|eviction-(hard|soft|soft-grace-period|minimum-reclaim)|.*-policy-options)$/;
 
@@ -53,11 +59,12 @@ export function argumentsOf(inventory: Inventory): ReadonlyMap<string, string> {
   ]);
 }
 
-/** What `kubeletArguments` needs so that this node, and a machine that replaces it, have these arguments. */
+/** Returns the entries of `kubeletArguments` that give this node, or its replacement, the present arguments, and the findings about them. */
 export function readKubeletArguments(inventory: Inventory, isDualStack = false): ProgramSettings {
   const args = argumentsOf(inventory);
   const { host } = inventory;
   const ipv6 = isDualStack ? ipv6AddressIn(host) : undefined;
+  // The takeover gives the kubelet these addresses as --node-ip.
   const wantedNodeIps = ipv6 === undefined ? [host.address] : [host.address, ipv6];
   const custom = [...args].filter(
     ([name]) =>
@@ -101,6 +108,7 @@ function obstacles(inventory: Inventory, args: ReadonlyMap<string, string>): Fin
     const value = args.get(name);
     return value === undefined || usual.test(value) ? [] : [`--${name}=${value}`];
   });
+  // After the takeover, the identity in kubeadm's file counts. So that file must not contradict the running kubelet.
   const inKubeadmFile = argumentsInFiles(inventory, kubeadmFile);
   const conflicting = identityArguments.filter(
     (name) => inKubeadmFile.has(name) && inKubeadmFile.get(name) !== args.get(name),
@@ -167,7 +175,11 @@ function pendingRemarks(inventory: Inventory): Finding[] {
   );
 }
 
-/** Reports other variables in the user's file. @param isReplaced whether the node gets `kubeletArguments`, which replace that file. */
+/**
+ * Reports the variables in the user's file other than KUBELET_EXTRA_ARGS.
+ *
+ * @param isReplaced whether the node gets `kubeletArguments`. kubeadm-ha then overwrites that file.
+ */
 function variableRemarks(inventory: Inventory, isReplaced: boolean): Finding[] {
   const names = [...variablesIn(inventory, usersFile).keys()];
   const fix = "move them to a drop-in of the service kubelet: systemctl edit kubelet";
@@ -194,7 +206,7 @@ function argumentsInFiles(inventory: Inventory, ...files: readonly string[]): Ma
   return parseArguments(text.join(" ").replace(/["']/g, "").split(/\s+/).filter(Boolean));
 }
 
-/** The variables of one of systemd's environment files. A value goes on after a backslash, and up to its closing quote. */
+/** Parses one of systemd's environment files. A value can span lines: after a backslash at the end of a line, or inside quotes. */
 function variablesIn({ files }: Inventory, file: string): Map<string, string> {
   const text = (files.get(file) ?? "").replace(/^\s*[#;].*$/gm, "").replaceAll("\\\n", "");
   const found = text.matchAll(/^[ \t]*(\w+)[ \t]*=[ \t]*("[^"]*"|'[^']*'|.*)/gm);

@@ -13,6 +13,7 @@ const platformSchema = z.object({
   architecture: z.string(),
   variant: z.string().optional(),
 });
+/** OCI's "descriptor": a reference to a manifest, an image's configuration or a layer. */
 const descriptorSchema = z.object({
   digest: z.string().regex(/^sha256:[\da-f]{64}$/),
   size: z.number(),
@@ -30,6 +31,7 @@ export type ImageManifest = z.output<typeof manifestSchema>;
 export interface Copy {
   /** The platforms that the copy has, such as `linux/amd64`. */
   readonly platforms: readonly string[];
+  /** The names of the copy's files in its directory. */
   readonly files: readonly string[];
 }
 
@@ -57,13 +59,18 @@ export function parseManifest(text: string): ImageManifest {
 export function platformsOf(platformFields: readonly unknown[]): string[] {
   const names = platformFields.flatMap((value) => {
     const { data } = platformSchema.safeParse(value);
-    // Attestations have the system "unknown".
+    // An index also lists attestations, which describe a build and are no images. Their `os` is "unknown".
     return data === undefined || data.os === "unknown" ? [] : `${data.os}/${data.architecture}`;
   });
   return [...new Set(names)].sort();
 }
 
-/** Verifies a copy. @returns `undefined` unless the directory has the manifest with this digest, and all its parts with their sizes. */
+/**
+ * Verifies the copy of an image in a directory, and lists its platforms and files.
+ *
+ * @param digest the digest that the copy's manifest.json must have.
+ * @returns `undefined` if a file is missing or damaged.
+ */
 export function readCopy(directory: string, digest: string): Copy | undefined {
   const files = new Set<string>();
   const readAndList = (name: string): string => {
@@ -89,7 +96,7 @@ export function readCopy(directory: string, digest: string): Copy | undefined {
     return parsed;
   };
   try {
-    // Every whole copy has skopeo's file `version`.
+    // Every complete copy has skopeo's file `version`. This throws if the file is missing.
     readAndList("version");
     const top = verifyManifest("manifest.json", digest);
     const platformFields: unknown[] =
