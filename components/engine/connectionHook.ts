@@ -10,7 +10,7 @@ import type { Step } from "../steps/steps";
 import { connectionFailure, isRetryable, type SshHost } from "./connectionFailure";
 import { firstContact, type RecentContacts } from "./firstContact";
 
-/** The host and the step of a Command, for messages. "upload" and "host-key" stand for the resources that connect without running a step. */
+/** The host and the step of a Command, for messages. "upload" and "host-key" stand for resources that connect without running a step. */
 export interface StepOnHost {
   readonly host: SshHost;
   readonly step: Step | "upload" | "host-key";
@@ -67,7 +67,7 @@ export class ConnectionHooks {
     this.onError ??= [
       new pulumi.ErrorHook(
         `kubeadm-ha-connection-${this.cluster}`,
-        // `bind` keeps the present async context. If kubeadm-ha runs as a Pulumi component provider, `pulumi.log` only works in that context.
+        // `bind` keeps the present async context. If kubeadm-ha runs as a Pulumi component provider, `pulumi.log` only works there.
         AsyncResource.bind((args: pulumi.ErrorHookArgs) =>
           afterError(this.commands.get(args.name), args.errors),
         ),

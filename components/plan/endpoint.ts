@@ -196,7 +196,7 @@ function maintenanceRefusals({ wanted }: Situation): Objection[] {
 }
 
 /**
- * Refuses a move while the API servers' `service-account-issuer` depends on the present endpoint. Every token names its issuer. So an issuer
+ * Refuses a move if the API servers' `service-account-issuer` depends on the present endpoint. Every token names its issuer. So an issuer
  * at the present endpoint must stay in the arguments, or the tokens become invalid. A second issuer at another address must be there, too.
  */
 function issuerRefusals({ state, wanted }: Situation, present: string): Objection[] {

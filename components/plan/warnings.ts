@@ -40,7 +40,7 @@ export function finishedSections({ state, wanted, isRestoring }: Situation): Obj
   return warnings;
 }
 
-/** Warns if a host was in maintenance when its entry left the stack file. The host may still be down, but the run must reach it to erase it. */
+/** Warns if a host was in maintenance when its entry left the stack file. The host may be down, but the run must reach it to erase it. */
 export function removedInMaintenance({ state, erasedHosts }: Situation): Objection[] {
   const inMaintenance = (state.applied("reconcile-members")?.NODES_IN_MAINTENANCE ?? "").split(" ");
   return erasedHosts

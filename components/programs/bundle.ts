@@ -130,7 +130,7 @@ export function programOf(step: Step, role: Role = "control-plane"): string {
       // Pulumi's state keeps this program, so `compact` removes its comments and indentation.
       return formatGuard() + compact(joinedScripts(withStepScripts())) + runLine;
     case "lock":
-      // The step for the cluster's lock runs every few seconds. It is called without `run_step`, which would write to the journal each time.
+      // The step for the cluster's lock runs every few seconds. It does without `run_step`, which would write to the journal each time.
       return `${joinedScripts(withStepScripts())}main </dev/null; exit\n`;
     case "stream":
       // Data may follow this program on standard input. With the `exit` in its last line, bash never takes the data for commands.

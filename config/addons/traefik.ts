@@ -27,7 +27,7 @@ export const stopSeconds = { accepting: 5, finishing: 30 } as const;
 
 /**
  * The timeouts for Traefik's connections to pods. When a machine loses power, its pods stay in their Services until its Node is NotReady.
- * A short `dialTimeout` lets Traefik try another pod soon. A request on an idle connection to a dead pod is lost, so those are closed early.
+ * A short `dialTimeout` lets Traefik try another pod soon. A request on an idle connection to a dead pod is lost, so those close early.
  */
 const deadPodTimeouts = { dialTimeout: "500ms", idleConnTimeout: "2s" } as const;
 

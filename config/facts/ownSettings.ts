@@ -57,7 +57,7 @@ export function ownSettingsOf(entry: Entry): OwnSettings {
 }
 
 /**
- * Returns the stack's settings (`spec`) with the overrides of a host's entry, or of a pool of workers, merged in. A `kubeletVersion` replaces
+ * Returns the stack's settings (`spec`) with the overrides of a host's entry or of a worker pool merged in. A `kubeletVersion` replaces
  * `kubernetes.version`. `patches` are not merged here, because kubeadm applies the shared and the own patches one after the other.
  */
 export function specWithOverrides<S extends Pick<Spec, "kubernetes" | "containerd">>(
@@ -91,7 +91,7 @@ function overlay(shared: Tree, own: Tree): Tree {
   return { ...shared, ...Object.fromEntries(merged) };
 }
 
-/** Merges an entry's `cluster` over `kubernetes.cluster`. Only the paths in {@link ownClusterPaths} can differ, and each is merged by name. */
+/** Merges an entry's `cluster` over `kubernetes.cluster`. Each list in {@link ownClusterPaths} is merged by the names of its items. */
 function mergedCluster(shared: Tree, own: Tree): Tree {
   return ownClusterPaths.reduce((merged, path) => {
     const list = valueAt(own, path);

@@ -57,7 +57,7 @@ export function viewAfter(plan: ConversionPlan): View {
         files.delete(kubesprayVariables);
         if (parts.includes("kubernetes") && patterns.includes(kubeletFile)) {
           files.set(kubeletFile, await presentKubeletConfig(host, await readNode()));
-          // The conversion rewrites this file from the running kubelet's arguments. The checks read those anyway, so the old file is hidden.
+          // The conversion rewrites this file from the running kubelet's arguments. The checks read those anyway, so the file is hidden.
           files.delete(flagsFile);
         }
         return new Map([...files].map(([path, text]) => [path, textAfter(path, text, plan)]));

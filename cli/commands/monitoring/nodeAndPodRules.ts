@@ -9,7 +9,7 @@ import { isKubeadmAddonEnabled, usesLease, type Leader } from "../status/expecte
 import { etcdHealthOf, jobs, seriesOf } from "./jobs";
 import { host, namePattern, ofHosts, ofJob, type Rule, type Rules } from "./rule";
 
-/** Returns the rules about what pods need to start and to work: the controller manager, the scheduler, the kubelets, the network and DNS. */
+/** Returns the rules about what pods need to start and work: the controller manager, the scheduler, the kubelets, the network and DNS. */
 export function nodeAndPodRules(spec: NamedSpec): Rules {
   const series = seriesOf(spec);
   // This selects the controller manager or the scheduler that has won the leader election.

@@ -61,7 +61,7 @@ function partsBlamedBy(host: string, causes: readonly Cause[]): string[] {
   return causes.filter((cause) => cause.host === host).map(({ part }) => part);
 }
 
-/** Whether an API server would work with a healthy etcd member: only etcd fails it, and its host is not cut off from the healthy members. */
+/** Whether an API server would work with a healthy etcd member: only etcd fails it, and its host is not cut off from healthy members. */
 function couldUseHealthyMember({ answers }: Observations, { host, code }: Cause): boolean {
   const { apiServerReady, readyApartFromEtcd, takenOut = [] } = factsOf(answers, host);
   const lacksOnlyEtcd =

@@ -177,7 +177,7 @@ export function nodeNeedParameters(
 }
 
 /**
- * Builds the extra parameters of a worker whose `kubeletVersion` holds it at an older minor version than the cluster's. The worker needs that
+ * Builds the parameters of a worker whose `kubeletVersion` holds it at an older minor version than the cluster's. The worker needs that
  * version's apt repository. It also keeps that version's sandbox (pause) image, because another image would restart containerd.
  */
 function heldKubeletParameters(

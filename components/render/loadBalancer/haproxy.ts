@@ -12,7 +12,7 @@ import { header } from "../../text/header";
 export const haproxyCaFile = "/var/lib/kubeadm-ha/pki/ca.crt";
 
 /**
- * A copy of that certificate, which the step `configure-load-balancer` marks as trusted. It is for a CA that the user has provided. That may
+ * A copy of that certificate, which the step `configure-load-balancer` marks as trusted. It is for a CA that the user provides. That may
  * be an intermediate CA, and without the mark HAProxy would look for its root.
  */
 export const haproxyTrustedCaFile = "/var/lib/kubeadm-ha/pki/trusted-ca.pem";

@@ -1,5 +1,5 @@
 // Copies the add-ons' manifests to a host with `ssh`, for the step `apply-manifests`. As a resource's input, the manifests would be in the
-// state twice, encrypted. That would slow runs down, because Pulumi writes the whole state after each step (docs/develop/design.md#add-ons).
+// state twice, encrypted. That would slow runs, because Pulumi writes the whole state after each step (docs/develop/design.md#add-ons).
 import { execFile } from "node:child_process";
 
 import * as pulumi from "@pulumi/pulumi";

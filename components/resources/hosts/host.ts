@@ -36,7 +36,7 @@ export class Host {
   readonly prepared: remote.Command;
 
   /**
-   * The second argument has two earlier Commands. Deleting `teardown` erases the host, and `claim` prevents that while the stack has the host.
+   * The second argument has two earlier Commands. Deleting `teardown` erases the host. `claim` prevents that while the host is in use.
    *
    * @param protection in a takeover, the resource that carries the setting `protect`. It must exist before anything is changed on the host.
    * @param dependsOn what else must have succeeded before the preparation.
@@ -76,7 +76,7 @@ export class Host {
   }
 
   /**
-   * Returns a word that changes when another machine gets this host's name: `machine-id/address/generation`. `generation` is a number in the
+   * Returns a word that changes if another machine gets this host's name: `machine-id/address/generation`. `generation` is a number in the
    * host's entry, which the user raises if a reinstalled machine has kept its machine-id.
    *
    * @param results the output of each host's last preflight, by name.
@@ -88,7 +88,7 @@ export class Host {
   }
 
   /**
-   * The first argument of `runStep` for a step of the whole cluster. The step runs on this host, but its Command is named after the cluster,
+   * `runStep`'s first argument for a step of the whole cluster. The step runs on this host, but its Command is named after the cluster,
    * as in `cluster-init`. So another host can take the step over.
    */
   get forCluster(): StepSite {

@@ -69,7 +69,7 @@ export class ClusterPki extends RecordKeeper {
   readonly isAdopted: boolean;
   /** Which version of each key the cluster uses, and how far a rotation has come. */
   readonly keys: KeyState;
-  /** The step parameter that lists the keys that rotations have dropped. With it, a host can refuse a run whose state still has such a key. */
+  /** The step parameter that lists the keys that rotations have dropped. With that list, a host refuses a run from an older state. */
   readonly droppedKeys: ValuesOf<typeof droppedKeys>;
   /** The certificate of the Kubernetes CA, or the old and the new one during a rotation (PEM, not secret). */
   readonly caCertificate: pulumi.Output<string>;
@@ -80,7 +80,7 @@ export class ClusterPki extends RecordKeeper {
   /** The stack's kubeconfig, for an administrator (secret). */
   readonly kubeconfig: pulumi.Output<string>;
   /**
-   * A client certificate for Prometheus. Kubernetes lets its group, system:monitoring, read only metrics and health checks. There is no such
+   * A client certificate for Prometheus. Its group, system:monitoring, may only read metrics and health checks. There is no such
    * certificate for etcd, because every client certificate of etcd gives full access.
    */
   readonly monitoringAccess: pulumi.Output<ClientAccess> | undefined;

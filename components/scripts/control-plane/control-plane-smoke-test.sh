@@ -1,5 +1,5 @@
 # The smoke test of a control plane node whose static pods an update has replaced. The pods must serve and stay up, and the cluster must be
-# able to create and place (schedule) a pod through this API server. A check that fails sets FAILED to the component, and FAULT to its error.
+# able to create and place (schedule) a pod through this API server. A failed check sets FAILED to the component, and FAULT to its error.
 # `fault TEXT` sets FAULT and always fails, so `CHECK || fault TEXT || return 1` returns if the check fails.
 # Uses control-plane/static-pod-rollback.sh (failing_static_pod, last_error, wait_for_static_pods).
 # Uses control-plane/static-pods.sh (running_containers, static_pods, works), lib/wait.sh (wait_until).

@@ -16,7 +16,7 @@ awaits_takeover() {
   [[ -f $FORMER_ETCD/service ]]
 }
 
-# refuse_former_etcd: ends the step if the member is still the user's. Any code that would stop the member or delete its data calls this first.
+# refuse_former_etcd: ends the step if the member is still the user's. Call this before you stop the member or delete its data.
 refuse_former_etcd() {
   ! awaits_takeover || die "the etcd member of this host has not been taken over yet; nothing was changed" \
     "keep the section adopt in the stack file, remove restore if it has that, and $RUN_AGAIN"

@@ -1,12 +1,12 @@
 # Works around a bug of etcd 3.6. A checkpoint (raft's snapshot file) lists the voters, the members that count for the quorum. etcd 3.6 can
 # save a checkpoint that lacks a voter. After its next start, the member ignores that voter for good, although `member list` shows it
-# (docs/develop/design.md#lost-voters). Each planned stop of a member checks for such lost voters first, and `kubeadm-ha status` reports them.
+# (docs/develop/design.md#lost-voters). Each planned stop of a member checks for lost voters first, and `kubeadm-ha status` reports them.
 # "The member" is the one on this host, at ADDRESS.
 # Uses etcd/etcd-upgrade.sh (reach_first_checkpoint, write_empty_entries).
 # Uses etcd/etcdctl.sh (etcd_members, etcdctl_at, host_of, status_field), lib/commands.sh (cannot_check), lib/lib.sh (die, note).
 # Uses lib/records.sh (pick), lib/wait.sh (wait_until, waited).
 
-# secure_checkpoint: makes the member replace a wrong checkpoint. A member that has not started from that checkpoint yet still knows the right
+# secure_checkpoint: makes the member replace a wrong checkpoint. Until the member starts from that checkpoint, it knows the right
 # voters, so its next checkpoint is right. This gives up silently if it takes too long, and lost_voters then still names the missing voters.
 # The caller must have set HEALTHY_MEMBER to the address of a member that answers.
 secure_checkpoint() {
@@ -37,13 +37,13 @@ refuse_lost_voters() {
     "run \`kubeadm-ha repair ${name:-HOST}\`, then $RUN_AGAIN"
 }
 
-# lost_voters: prints the addresses of the members that must join etcd again to correct this member's voters. For a voter that the checkpoint
+# lost_voters: prints the addresses of the members that must join again to correct this member's voters. For a voter that the checkpoint
 # lacks, that is the voter's address. If the checkpoint still has a removed voter, it is this host's own address. This needs no quorum.
 lost_voters() {
   local checkpoint differences members kind id peer
   checkpoint=$(newest_checkpoint)
   if [[ -z $checkpoint ]] || ! can_lose_voters; then return 0; fi
-  # od prints the file's bytes as numbers. JQ_CHECKPOINT (checkpoint.jq) turns them into lines `lost ID`, for a voter that the file lacks, and
+  # od prints the file's bytes as numbers. checkpoint.jq turns them into lines `lost ID`, for a voter that the checkpoint lacks, and
   # `removed ID`, for a voter that it should no longer have.
   differences=$(od -An -v -tu1 "$checkpoint" | jq -rs "$JQ_CHECKPOINT differences" 2>>"$LOG") || return 1
   [[ -n $differences ]] || return 0

@@ -107,7 +107,7 @@ certificate_problem() {
   fi
 }
 
-# damaged_checkpoints [ERROR]: prints the kubelet's checkpoint files that are not valid JSON, or that ERROR names. In these files, the kubelet
+# damaged_checkpoints [ERROR]: prints the kubelet's checkpoint files that are not valid JSON, or that ERROR names. In them, the kubelet
 # remembers which CPUs, memory and devices it has given to pods.
 damaged_checkpoints() {
   local file

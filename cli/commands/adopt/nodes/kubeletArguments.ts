@@ -59,7 +59,7 @@ export function argumentsOf(inventory: Inventory): ReadonlyMap<string, string> {
   ]);
 }
 
-/** Returns the entries of `kubeletArguments` that give this node, or its replacement, the present arguments, and the findings about them. */
+/** Returns the entries of `kubeletArguments` that give this node, or its replacement, the present arguments, and findings about them. */
 export function readKubeletArguments(inventory: Inventory, isDualStack = false): ProgramSettings {
   const args = argumentsOf(inventory);
   const { host } = inventory;
