@@ -27,7 +27,7 @@ export interface ManifestObject {
   readonly value: Tree;
 }
 
-/** What is wrong at a line of a manifest. The message never quotes the manifest's values, which may be secret. */
+/** What is wrong at a line of a manifest. The message may name an object's kind and name, but no other values, which may be secret. */
 export interface ManifestFault {
   readonly line: number;
   readonly message: string;

@@ -26,7 +26,7 @@ export interface SurveyedHost extends WantedHost {
   readonly facts: SurveyFacts;
 }
 
-/** The hosts, and the private key and jump host (`access`) with which the login has worked on all of them. */
+/** The hosts, and the private key and jump host (`access`) that have worked for all of them. The first host decides which key is used. */
 export interface Survey {
   readonly hosts: readonly SurveyedHost[];
   readonly access: SshRoute;

@@ -1,8 +1,8 @@
 # A small service on a load balancer that forwards ports to the nodes. It closes the connections to a node that has died, so that their
 # clients connect again and get another node (docs/develop/design.md#the-guards). New connections need no help, because HAProxy and nginx
 # skip a dead node by themselves.
-# HAProxy's own options for this would also end healthy connections: `tcp-ut` an upload whose application reads nothing for ten seconds, and
-# `shutdown-sessions` the requests that the ingress controller, Traefik, still answers while it stops.
+# HAProxy's own options for this would also end healthy connections. `tcp-ut` would end an upload whose application reads nothing for ten
+# seconds. `shutdown-sessions` would end the requests that the ingress controller, Traefik, still answers while it stops.
 # This is a program of its own without `set -e`, because it must outlive every failed command. SERVERS has a line `NAME ADDRESS` for each
 # node, and PORTS has the forwarded node ports. A node is suspect after SILENT_SECONDS without an answer. The load balancer runs as
 # CLIENT_USER, and close_connections reads that user's id from CLIENT_UID.

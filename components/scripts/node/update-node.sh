@@ -1,7 +1,7 @@
 # Brings this node's kubelet and containerd to the version and the settings of the stack file, and runs the node's smoke test. If the test
 # fails, the node gets its previous settings and programs back. The updates of workers and of control plane nodes both call update_node.
 #
-# - Before a change, the node's files are copied to the directory FORMER_NODE_FILES. It only exists while a change is half done.
+# - Every update copies the node's files to the directory FORMER_NODE_FILES before it writes any. A copy left over marks an unfinished run.
 # - The step `prepare` has already downloaded new packages, and has put a new configuration of containerd into WANTED_CONTAINERD_TOML.
 # - changes_containerd is only about the package: it succeeds while the node has yet to switch to CONTAINERD_PACKAGE.
 # - A check that fails leaves its reason in FAULT. `fault TEXT` sets that variable, and fails.
@@ -147,7 +147,7 @@ restart_node() {
 }
 
 # restart_and_smoke_test: restarts the services, and runs the smoke test. If the kubelet refuses its checkpoints, it deletes them and tries
-# again.
+# again. Before that, except in a rollback, a node that is not drained gets its previous files back, is drained, and gets the new ones.
 restart_and_smoke_test() {
   if [[ $IS_ROLLED_BACK == no ]] && changes_containerd; then use_containerd new || return 1; fi
   # An older kubelet cannot read the checkpoints of a later minor version.

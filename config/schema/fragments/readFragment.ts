@@ -52,7 +52,7 @@ export function readFragment(fragment: Fragment, input: Tree, context: FragmentC
 }
 
 /**
- * Reads one value; `undefined` after a reported problem.
+ * Reads one value. A wrong value is reported, and gives `undefined`. A list or a map is returned even if some of its entries are wrong.
  *
  * @param key the value's node in the key table. Its `key.path` has `*` for the items of lists and maps.
  * @param path the value's real path, with indexes and names, for messages.
@@ -160,7 +160,7 @@ function readMap(input: Tree, key: Key, path: string, context: FragmentContext):
       context.report(childPath, message, "unknown-key");
       return undefined;
     }
-    // As in `readObject`, a `null` is kept, so that it removes the generated entry.
+    // A `null` is kept only if the entries are objects or of any type, so that it removes the generated entry.
     if (value === null && ["object", "any"].includes(itemKey.type)) return value;
     if (itemKey.type !== "text") return readValue(value, itemKey, childPath, context);
     const text = valueOrReport(readText(value), childPath, context);

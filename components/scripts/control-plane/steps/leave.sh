@@ -6,10 +6,10 @@
 
 main() {
   local names
-  # PRESENT_PODS lists the user's static pods on this host. Only those with a line `address` have a virtual IP.
+  # The file PRESENT_PODS has a line for each part of the user's static pods on this host. A part of the kind `address` is a virtual IP.
   names=$(pods_in "$PRESENT_PODS" address)
   [[ -n $names ]] || return 0
-  # The pods' files are copied into FORMER_PODS, so that they can be put back below.
+  # The pods' files are copied into FORMER_PODS, so that they can be put back. After a success, end_work deletes these copies.
   keep_former_pods "$names"
   give_up_virtual_ips
   if ! endpoint_still_answers; then

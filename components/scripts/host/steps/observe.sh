@@ -236,8 +236,8 @@ member_status() {
     errors: (.errors // [])}}'
 }
 
-# etcd_disk: reports a slow disk, on which five small writes in a row, like those of etcd's log, each take more than 25 ms to flush. etcd
-# wants 10 ms, but a busy disk has single outliers, so one fast write ends the test. The test file is deleted as soon as it is open.
+# etcd_disk: flushes up to five small writes, like those of etcd's log, and reports a slow disk if each takes over 25 ms. etcd wants 10 ms,
+# but a busy disk has outliers. No further write begins once the step has run for READ_SECONDS. The test file is deleted once it is open.
 etcd_disk() {
   local file=$ETCD_DATA/.kubeadm-ha-probe-$BASHPID descriptor said took_ms fastest_ms=$((READ_SECONDS * 1000)) _
   [[ -d $ETCD_DATA/member ]] || return 0
