@@ -202,12 +202,12 @@ export interface KubernetesArgs {
   readonly files?: Readonly<Record<string, string>>;
   /**
    * Merged into the KubeletConfiguration of all nodes. A change restarts the kubelets, those of workers
-   * `rollout.workersAtOnce` at a time; containers keep running.
+   * `rollout.workersAtOnce` at a time. Containers keep running, unless the plan announces a drain.
    */
   readonly kubelet?: Readonly<Record<string, unknown>>;
   /**
    * Arguments of the kubelet on all nodes that the KubeletConfiguration does not have. A change restarts the kubelets,
-   * those of workers `rollout.workersAtOnce` at a time; containers keep running.
+   * those of workers `rollout.workersAtOnce` at a time. Containers keep running, unless the plan announces a drain.
    */
   readonly kubeletArguments?: Readonly<Record<string, string | number | boolean>>;
   /**
@@ -259,7 +259,7 @@ export interface KubernetesCertificatesArgs {
   readonly validityHours?: number;
   /**
    * How long before their expiry `pulumi up` renews the certificates, in hours; less than `validityHours`. Without a
-   * run, the control plane nodes renew them 30 days before. Default: `2880`.
+   * run, a weekly timer renews those that expire within 30 days. Default: `2880`.
    */
   readonly earlyRenewalHours?: number;
 }

@@ -97,13 +97,13 @@ export const kubernetes = z.strictObject({
   kubelet: fragment
     .default({})
     .describe(
-      "Merged into the KubeletConfiguration of all nodes. A change restarts the kubelets, those of workers `rollout.workersAtOnce` at a time; containers keep running.",
+      "Merged into the KubeletConfiguration of all nodes. A change restarts the kubelets, those of workers `rollout.workersAtOnce` at a time. Containers keep running, unless the plan announces a drain.",
     )
     .meta({ examples: [{ maxPods: 200 }] }),
   kubeletArguments: kubeletArguments
     .prefault({})
     .describe(
-      "Arguments of the kubelet on all nodes that the KubeletConfiguration does not have. A change restarts the kubelets, those of workers `rollout.workersAtOnce` at a time; containers keep running.",
+      "Arguments of the kubelet on all nodes that the KubeletConfiguration does not have. A change restarts the kubelets, those of workers `rollout.workersAtOnce` at a time. Containers keep running, unless the plan announces a drain.",
     )
     .meta({ examples: [{ "cloud-provider": "external" }] }),
   kubeletServingCertificates: z
@@ -149,7 +149,7 @@ export const kubernetes = z.strictObject({
         .max(87_600)
         .default(120 * 24)
         .describe(
-          "How long before their expiry `pulumi up` renews the certificates, in hours; less than `validityHours`. Without a run, the control plane nodes renew them 30 days before.",
+          "How long before their expiry `pulumi up` renews the certificates, in hours; less than `validityHours`. Without a run, a weekly timer renews those that expire within 30 days.",
         ),
     })
     .prefault({})

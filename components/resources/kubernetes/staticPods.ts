@@ -80,7 +80,7 @@ function releaseVirtualIps(
   return steps;
 }
 
-/** Returns the removed hosts whose pods had a virtual IP. Their step's last parameter `PODS` has a line of the kind `address` then. */
+/** Returns the removed hosts whose pods had a virtual IP. The `PODS` that their step last applied then have a line of the kind `address`. */
 function removedHostsWithVirtualIp({ state, config }: Cluster): StackHost[] {
   return removedHostsOf(state, config).filter(({ name }) =>
     readPodLines(state.applied(`${name}-static-pods`)?.PODS).some(({ kind }) => kind === "address"),
