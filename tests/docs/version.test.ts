@@ -23,7 +23,7 @@ it("the manual names the tarball that `npm pack` makes", () => {
 });
 
 it("only --version, a bundle and the support archive read the version, so a release changes no resource", () => {
-  const reads = String.raw`packageVersion|npm_package_version|(from |require\()"[./]*package\.json"`;
+  const reads = String.raw`packageVersion\b|npm_package_version|(from |require\()"[./]*package\.json"`;
   expect(gitGrep("-lE", reads, "--", "index.ts", "cli", "components", "config", "library")).toEqual(
     [
       "cli/commands/bundle/create.ts",

@@ -68,12 +68,12 @@ refuse_alarms() {
   # etcd is asked twice, because a leader that dies does not answer.
   listed=$(etcdctl_at "$HEALTHY_MEMBER" alarm list 2>>"$LOG") || listed=$(etcdctl_at "$HEALTHY_MEMBER" alarm list 2>>"$LOG") ||
     cannot_check "whether etcd has an alarm: $(tail -n 1 "$LOG" | cut -c 1-300)" "see that enough of its members are healthy for quorum"
+  # The sed below the loop turns each line `memberID:123 alarm:NOSPACE` into `123 NOSPACE`.
   while read -r id kind; do
     [[ -n $id ]] || continue
     # An alarm has the id in decimal digits, and the list of members has it in hexadecimal ones.
     name=$(etcd_members | pick etcd name id="$(printf '%x' "$id")")
     alarms+="${alarms:+, }$kind on ${name:-the member $id}"
-  # sed turns each line `memberID:123 alarm:NOSPACE` into `123 NOSPACE`.
   done <<<"$(sed -n 's/^memberID:\([0-9]*\) *alarm:\([A-Z]*\).*/\1 \2/p' <<<"$listed")"
   case $alarms in
     "") ;;
