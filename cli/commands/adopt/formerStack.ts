@@ -15,6 +15,7 @@ const revealingFiles = {
   balancers: ["/etc/haproxy/haproxy.cfg", "/etc/nginx/nginx.conf"],
   backup: "/var/lib/kubeadm-ha/backup.env",
   firstFormat: "/usr/local/lib/kubeadm-ha/run",
+  failover: "/var/lib/kubeadm-ha/failover-server",
   firewall: "/etc/kubeadm-ha-firewall.nft",
   monitoring: "/etc/kubeadm-ha-metrics.nft",
 } as const;
@@ -41,6 +42,7 @@ export async function describeFormerStack(
   const hasObjectsOf = (owner: string): boolean => (data[`objects.${owner}`] ?? "").trim() !== "";
   const hostFiles = await first.readFiles([
     revealingFiles.backup,
+    revealingFiles.failover,
     revealingFiles.firewall,
     revealingFiles.monitoring,
     revealingFiles.firstFormat,
@@ -88,6 +90,11 @@ export async function describeFormerStack(
       "backup.repository",
       /^(export )?RESTIC_REPOSITORY=/m.test(hostFiles.get(revealingFiles.backup) ?? ""),
       "backups are no longer copied to their repository",
+    ),
+    ...lossUnlessSet(
+      "failover",
+      hostFiles.has(revealingFiles.failover),
+      "the fast failover's short timers stay, but the rest of it is no longer managed, so healthy nodes can lose their pods when an API server dies",
     ),
     ...lossUnlessSet(
       "firewall",

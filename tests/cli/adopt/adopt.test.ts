@@ -570,6 +570,19 @@ describe("a cluster of kubeadm-ha", () => {
     ]);
   });
 
+  it("names the fast failover and the firewall as lost, unless they are given again", async () => {
+    mark(id);
+    record({});
+    Object.assign(cluster.host("cp2").files, {
+      "/var/lib/kubeadm-ha/failover-server": "192.168.1.100:6443\n",
+      "/etc/kubeadm-ha-firewall.nft": "table inet kubeadm-ha {}\n",
+    });
+    expect(await refusal()).toMatch(/the fast failover's short timers[^]*opens the inner ports/);
+    const given = await refusal("--set", "failover=fast", "--set", "firewall.enabled=true");
+    expect(given).toContain("its hosts do not tell all of its stack file");
+    expect(given).not.toMatch(/short timers|inner ports/);
+  });
+
   it("needs that file for what kubeadm-ha has installed", async () => {
     mark(id);
     cluster.host("w1").files[marker] = "cluster=ffffffffffffffff\n";
