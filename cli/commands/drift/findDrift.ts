@@ -73,7 +73,10 @@ export async function findDrift(source: DriftSource, names: readonly string[]): 
   ];
   const unknown = names.filter((name) => !allNames.includes(name));
   if (unknown.length > 0)
-    throw new Failure(`there is no host ${unknown.join(", ")}`, `choose of ${allNames.join(", ")}`);
+    throw new Failure(
+      `there is no host ${unknown.join(", ")}`,
+      `choose one of ${allNames.join(", ")}`,
+    );
   // These secrets are removed from the diffs of files.
   const secrets = knownSecretsIn(source.state, source.spec);
   const wanted = allNames.filter((name) => names.length === 0 || names.includes(name));

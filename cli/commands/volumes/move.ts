@@ -129,7 +129,7 @@ async function awaitPods(
     // This code means that no control plane node answers. The pods are not at fault then, so the advice to delete the source is wrong.
     if (code === "no-host-left") throw error;
     const emergencyAdvice = `with --emergency, the move deletes the data on ${move.from} without waiting for the pods, and you can move the data again`;
-    throw new Failure(problem, { host, fix: `${fix}; ${emergencyAdvice}` });
+    throw new Failure(problem, { host, fix: [fix, emergencyAdvice].filter(Boolean).join("; ") });
   }
 }
 

@@ -234,7 +234,9 @@ it("knows by a failure's code, and not by its words, that the scripts are gone",
 it("asks only the named hosts, and refuses an unknown name", async () => {
   await look({ names: ["w1", "lb2"] });
   expect(asked).toEqual(["lb2", "w1"]);
-  await expect(look({ names: ["w1", "w9"] })).rejects.toThrow(/^there is no host w9\n {2}fix: /);
+  await expect(look({ names: ["w1", "w9"] })).rejects.toThrow(
+    /^there is no host w9\n {2}fix: choose one of /,
+  );
   expect(asked).toEqual([]);
 });
 

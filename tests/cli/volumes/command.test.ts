@@ -88,6 +88,12 @@ describe("a move", () => {
     ]);
   });
 
+  it("advises only --emergency if the wait for the pods fails without a fix", async () => {
+    world.answers["cp1 await"] = new Failure("the API does not answer");
+    expect(await world.command(move)).toBe(1);
+    expect(world.printed).toMatch(/the API does not answer\n {2}fix: with --emergency/);
+  });
+
   it("keeps the source if no control plane node answers while the pods start", async () => {
     world.answers["cp1 await"] = new Failure("no connection", { host: "cp1", code: "unreachable" });
     for (const node of ["cp2", "cp3"]) world.unreachable.add(node);
