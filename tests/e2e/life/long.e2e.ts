@@ -128,9 +128,11 @@ const safeguards = { firewall: { enabled: true }, failover: "fast" };
 const safeguarded = "the firewall and the fast failover";
 const volumeMoved = "the volume's move";
 
-/** The ports of etcd, the kubelet and Cilium's health check that answer a machine outside the cluster. */
-const innerPortsOf = (host: string): Promise<number[]> =>
-  answeringPorts(cluster, stranger, cluster.addressOf(host), [2379, 4240, 10250]);
+/** The ports of etcd, the kubelet and Cilium's health check that answer a machine outside the cluster. A worker has no etcd. */
+function innerPortsOf(host: string): Promise<number[]> {
+  const ports = [...(machines.includes(host) ? [2379] : []), 4240, 10250];
+  return answeringPorts(cluster, stranger, cluster.addressOf(host), ports);
+}
 
 async function expectSafeguards(): Promise<void> {
   for (const host of hosts)
