@@ -29,7 +29,7 @@ export const subjects: readonly Subject[] = [
     subject: "The features together",
     groups: ["life"],
     tested:
-      "one hardened cluster with Cilium and a chart, through an update of kubeadm-ha, a new ingress, repairs, a lost node, key rotation, a new endpoint, a restore, an upgrade, a rollback, a maintenance, `release` and `adopt`",
+      "one hardened cluster with Cilium and a chart, through an update of kubeadm-ha, a new ingress, the firewall, the fast failover, a volume's move, repairs, a lost node, key rotation, a new endpoint, a restore, an upgrade, a rollback, a maintenance, `release` and `adopt`",
     untested: "the same with external etcd, dual stack or pools",
   },
   {
@@ -123,7 +123,7 @@ export const subjects: readonly Subject[] = [
     tested:
       "on three machines: switching it on and off, an upgrade and its rollback, a key rotation, a restore, a maintenance, the drills, a stopped etcd member or API server, and a dead machine",
     untested:
-      "an existing load balancer; one control plane node; a move of the endpoint; volumes that a CSI driver attaches",
+      "an existing load balancer; one control plane node; volumes that a CSI driver attaches",
   },
   {
     subject:
