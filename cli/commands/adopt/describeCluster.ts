@@ -79,7 +79,7 @@ export async function describeCluster(
     await withProgress("asking the nodes for their settings", pendingDigests),
   );
   const readNodes = async (): Promise<void> => {
-    // A "former stack" is a stack of kubeadm-ha that has built this cluster, and whose state and stack file are lost.
+    // A "former stack" is a stack of kubeadm-ha that has released this cluster, or has lost its state and its stack file.
     await add(describeFormerStack(cluster, overrides));
     await add(describePodSubnet(cluster, overrides));
     for (const describe of describers) await add(describe(clusterWithPodSubnet));

@@ -6,10 +6,13 @@ import { createCommand } from "../../../cli/commands/adopt/command";
 import { describeEtcd } from "../../../cli/commands/adopt/etcd/describe";
 import { describeNodes } from "../../../cli/commands/adopt/nodes/describe";
 import { adoptOwnCluster } from "../../../cli/commands/adopt/own/adoptOwnCluster";
+import { firewallRules } from "../../../components/render/hosts/firewallRules";
 import { Failure } from "../../../config/common/failure";
 import { unknownMinor } from "../../../config/constants/versions";
 import { etcdAccessFiles } from "../../../config/facts/topology";
 import { ecdsaKey, entriesOf, issue, openssl, rsaKey } from "../../support/companyPki";
+import { specOf } from "../../support/spec";
+import { stackFile as stackFileWith } from "../../support/stackFile";
 import { hostKey, World } from "../init/world";
 import { adminBinding, pki, publicHalf, RunningCluster } from "./runningCluster";
 
@@ -598,6 +601,20 @@ describe("a cluster of kubeadm-ha", () => {
     const { adopt } = await settings();
     expect(adopt.clusterId).not.toContain(id);
     expect(Object.keys(adopt.hosts)).toHaveLength(4);
+  });
+
+  it("names the ports that the takeover of a released cluster would open", async () => {
+    mark(`released-${id}`);
+    const spec = specOf(stackFileWith({}, { firewall: { enabled: true } }));
+    const rules = firewallRules("control-plane", spec, 22);
+    cluster.host("cp2").files["/etc/kubeadm-ha-firewall.nft"] = rules;
+    expect(await refusal()).toMatch(/opens the inner ports[^]*opens the pod network's tunnel/);
+    const withFirewall = ["--set", "firewall.enabled=true"];
+    const refused = await refusal(...withFirewall);
+    expect(refused).toMatch(/tunnel to everybody\s+fix: give `network.cni` as it was/);
+    expect(refused).not.toContain("inner ports");
+    const { network } = await settings(...withFirewall, "--set", "network.cni.plugin=flannel");
+    expect(network.cni).toEqual({ plugin: "flannel" });
   });
 
   it("returns to the stack that has released it, once that is empty and has no settings", async () => {
