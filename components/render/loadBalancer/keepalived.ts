@@ -46,8 +46,9 @@ global_defs {
 vrrp_script balancer {
   script "${loadBalancerCheckFile}"
   interval 1
+  # The script times the load balancer's answer itself. A script that is only slow, on an overloaded host, must not move the virtual IP.
+  timeout 30
   # The script retries, so a single failure is enough.
-  timeout 4
   fall 1
   rise 2
 }

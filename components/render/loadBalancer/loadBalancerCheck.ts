@@ -25,9 +25,11 @@ export interface BalancerNetwork {
  * Builds a script that succeeds if HAProxy or nginx answers on its host. It does not need the API servers behind the load balancer,
  * because there are none before the cluster is initialized.
  *
- * The script makes up to three attempts within half a second, so that a quick restart of the service does not fail the check. For each
- * attempt, the script calls itself with the argument `once` under `timeout`. An attempt that hangs for 2 s (exit code 124) fails the check
- * without a retry.
+ * The script makes up to three attempts within half a second, so that a quick restart of the service does not fail the check. If the
+ * service is silent for 2 s (`read` then returns 142), the check fails without a retry. Only that wait is timed: on an overloaded host,
+ * starting a program can take seconds, while the load balancer still serves its clients.
+ *
+ * With the argument `once`, the script makes a single attempt and nothing else, and the caller sets the time limit.
  *
  * @param network only given if another load balancer can take the virtual IP. The script then also checks the host's network.
  */
@@ -41,17 +43,23 @@ export function loadBalancerCheck(
   const request = isHaproxy ? "  printf 'GET /healthz HTTP/1.0\\r\\n\\r\\n' >&3\n" : "";
   return `#!/bin/bash
 # Written by kubeadm-ha. Succeeds if the load balancer on this host answers.
-if [[ \${1:-} == once ]]; then
+
+# answers [OPTION...]: succeeds if the load balancer sends "ok". The options are those of read.
+answers() (
   exec 3<>/dev/tcp/127.0.0.1/${port} || exit 1
-${request}  while read -r -u 3 line; do [[ $line != ok ]] || exit 0; done
-  exit 1
+${request}  until [[ \${line:-} == ok ]]; do read -r -u 3 "$@" line || exit; done
+)
+
+if [[ \${1:-} == once ]]; then
+  answers
+  exit
 fi
 ${network ? networkCheck(network) : ""}
 for pause in 0.25 0.25 0; do
-  timeout 2 "$0" once 2>/dev/null
+  answers -t 2 2>/dev/null
   case $? in
     0) ${network ? "check_network" : "exit 0"} ;;
-    124) exit 1 ;;
+    142) exit 1 ;;
   esac
   sleep "$pause"
 done

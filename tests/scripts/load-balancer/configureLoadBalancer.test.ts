@@ -85,7 +85,7 @@ it("starts the load balancer with its configuration, and keeps the package's", (
   expect(machine.mode("/.usr-local/lib/kubeadm-ha/check-load-balancer")).toBe("755");
   expect(services()).toEqual(["systemctl enable haproxy", "systemctl restart haproxy"]);
   expect(machine.read("/etc/systemd/system/haproxy.service.d/kubeadm-ha.conf")).toMatch(
-    /^Restart=always$/m,
+    /^Restart=always$[^]*^CPUWeight=500$/m,
   );
   expect(machine.calls().some((call) => call.includes("keepalived"))).toBe(false);
 });

@@ -179,14 +179,15 @@ describe.each([
   ["nginx", { kind: "nginx" }, "ok\\n"],
 ] as const)("the check of %s", (_, balancer, good) => {
   /** Its exit status if the load balancer sends this answer. Default: nothing listens. */
-  const check = (answer?: string): number => {
+  const check = (answer?: string, command = "/check"): number => {
     machine.write("/check", loadBalancerCheck(balancer), 0o755);
     const server = `use IO::Socket::INET; alarm 10;
       my $s = IO::Socket::INET->new(Listen => 5, LocalAddr => "127.0.0.1:8405", ReuseAddr => 1) or die;
       print "\\n"; close STDOUT;
       while (my $c = $s->accept) { syswrite $c, "${answer ?? ""}"; push @open, $c if "${answer ?? ""}" eq "" }`;
     const listen = `read -r < <(exec perl -e '${server}' </dev/null 2>/dev/null)`;
-    return machine.run(["bash", "-c", `${answer === undefined ? "" : listen}\n/check`], "").code;
+    return machine.run(["bash", "-c", `${answer === undefined ? "" : listen}\n${command}`], "")
+      .code;
   };
 
   it("succeeds with the right answer, and fails with another one, none, or no connection", () => {
@@ -194,5 +195,20 @@ describe.each([
     expect(check()).toBe(1);
     expect(check("")).toBe(1);
     expect(check("HTTP/1.0 503 Service Unavailable\\r\\n\\r\\n")).toBe(1);
+  });
+
+  it("succeeds on an overloaded host, where a script needs longer to start than the load balancer may be silent", () => {
+    machine.write("/slow-start", "/usr/bin/sleep 2.5");
+    expect(check(good, "PATH=/usr/bin BASH_ENV=/slow-start /check")).toBe(0);
+  });
+
+  it("does not try again after the load balancer was silent", () => {
+    expect(check("")).toBe(1);
+    expect(machine.calls("sleep")).toEqual([]);
+  });
+
+  it("leaves the time limit to the caller of a single attempt", () => {
+    expect(check(good, "/check once")).toBe(0);
+    expect(check("", "/usr/bin/timeout 3 /check once")).toBe(124);
   });
 });

@@ -86,7 +86,7 @@ configure_balancer() {
     nginx) run_logged nginx -t -q -c "$config.new" ;;
   esac
   activate "$config"
-  restart_always "$KIND"
+  write_drop_in "$KIND"
   enable "$KIND"
   stop_other_kind
   load "$KIND"
@@ -143,9 +143,10 @@ stop_other_kind() {
   done
 }
 
-# restart_always SERVICE [LINE...]: writes a drop-in, with these further lines, that makes systemd restart the service without a limit.
-restart_always() {
-  local lines=("[Unit]" "StartLimitIntervalSec=0" "[Service]" "Restart=always" "RestartSec=100ms" "${@:2}")
+# write_drop_in SERVICE [LINE...]: writes a drop-in with these further lines. It makes systemd restart the service without a limit, and
+# gives the service five times the CPU time of another one while the host is overloaded, because a late answer moves the virtual IP.
+write_drop_in() {
+  local lines=("[Unit]" "StartLimitIntervalSec=0" "[Service]" "Restart=always" "RestartSec=100ms" "CPUWeight=500" "${@:2}")
   write_unit "/etc/systemd/system/$1.service.d/kubeadm-ha.conf" < <(printf '%s\n' "${lines[@]}")
 }
 
@@ -205,7 +206,7 @@ configure_virtual_ip() {
   activate "$KEEPALIVED"
   # The `until` loop waits for the host's address, which may appear after network-online.target. Before 2.3.3, a keepalived that
   # starts without that address (its unicast_src_ip) stays in the state FAULT.
-  restart_always keepalived "ExecStartPre=/usr/sbin/nft -f $VRRP_RULES" \
+  write_drop_in keepalived "ExecStartPre=/usr/sbin/nft -f $VRRP_RULES" \
     "ExecStartPre=/bin/sh -c 'until ip -4 -oneline address show up to $ADDRESS | grep -q .; do sleep 0.5; done'" \
     "ExecStopPost=-/usr/sbin/nft delete table ip kubeadm-ha-vrrp"
   enable keepalived
