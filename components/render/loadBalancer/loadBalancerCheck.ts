@@ -72,9 +72,10 @@ exit 1
  * tests at the same time:
  *
  * 1. The test in the background fails if this host has the virtual IP and reaches no API server, while another load balancer reaches one.
- * 2. The test in the loop fails if this host has lost its own address. A standby without its address no longer hears the master, and would
+ * 2. The other test fails if this host has lost its own address. A standby without its address no longer hears the master, and would
  *    take the virtual IP after three missed VRRP advertisements. keepalived's `track_src_ip` does not prevent that (keepalived#1847).
- *    The loop tests four times a second. That is soon enough unless the setting `advertIntervalMs` is below 150.
+ *    For three quarters of each second, the loop repeats the test whenever `ip monitor` reports a change, which costs less CPU time than
+ *    polling. That is soon enough unless the setting `advertIntervalMs` is below 150.
  */
 function networkCheck({ virtualIp, port, own, peers, apiServers }: BalancerNetwork): string {
   // curl expands `{a,b}` in a URL into one request for each address.
@@ -101,10 +102,12 @@ is_cut_off() {
 
 # A standby without its own address would take the virtual IP sooner than the next run of this script, so this one keeps looking.
 check_network() {
+  exec 4< <(exec ip -4 -oneline monitor address)
+  trap "kill $!" EXIT
   { ! has_address ${virtualIp} || ! is_cut_off; } &
-  for pause in 0.25 0.25 0.25 0; do
-    has_address ${own} || exit 1
-    [[ $pause == 0 ]] || sleep "$pause"
+  has_address ${own} || exit 1
+  for _ in 1 2 3; do
+    if read -r -t 0.25 -u 4; then has_address ${own} || exit 1; fi
   done
   wait $!
   exit

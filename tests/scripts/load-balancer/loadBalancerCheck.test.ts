@@ -14,7 +14,11 @@ const surroundings = {
 };
 
 /** Runs the check in the sandbox's own network, in which nginx's health port and these addresses answer. */
-function check(listening: readonly string[], addresses = ["192.0.2.1", "192.0.2.9"]): number {
+function check(
+  listening: readonly string[],
+  addresses = ["192.0.2.1", "192.0.2.9"],
+  command = "/check",
+): number {
   machine.write("/check", loadBalancerCheck({ kind: "nginx" }, surroundings), 0o755);
   const all = [...addresses, ...surroundings.peers, ...surroundings.apiServers];
   const servers = listening.map(
@@ -31,7 +35,7 @@ function check(listening: readonly string[], addresses = ["192.0.2.1", "192.0.2.
     ${servers.join("\n")}
     read -r < <(exec perl -e '${nginx}' </dev/null 2>/dev/null)
     nginx=$!
-    /check`;
+    ${command}`;
   return machine.run(["env", "PATH=/usr/bin:/usr/sbin", "bash", "-c", script], "").code;
 }
 
@@ -55,4 +59,22 @@ it("passes on a standby without any API server, which has nothing to give up", (
 
 it("fails on a host that has lost its own address", () => {
   expect(check([peer, "192.0.2.12:6443"], [])).toBe(1);
+});
+
+it.each([
+  ["fails if the host loses its own address", "192.0.2.1", 1],
+  ["passes if the host loses another address", "192.0.2.11", 0],
+])("%s during the check", (_, lost, code) => {
+  // The address goes after the check has found its own address, and while `ip monitor` listens.
+  machine.write(
+    "/wrapper/ip",
+    `#!/bin/bash
+    [[ $* == *"show to 192.0.2.1" && ! -e /tmp/asked ]] || exec /usr/sbin/ip "$@"
+    touch /tmp/asked
+    /usr/sbin/ip "$@"
+    until grep -qE '^\\S+ +0 +\\S+ +00000010 ' /proc/net/netlink; do sleep 0.05; done
+    /usr/sbin/ip address delete ${lost}/32 dev lo`,
+    0o755,
+  );
+  expect(check([], ["192.0.2.1"], "PATH=/wrapper:$PATH /check")).toBe(code);
 });
