@@ -1,10 +1,11 @@
 // Command writer writes to a Kubernetes API at a steady rate and records what became of each write. The e2e stories run it on a
 // host of the cluster while something there fails.
 //
-//	writer KUBECONFIG NAMESPACE RECORDS   makes a ConfigMap of a new name in NAMESPACE ten times a second, until it is told to end
+//	writer KUBECONFIG NAMESPACE RECORDS   makes a ConfigMap of a new name in NAMESPACE at a steady rate, until it is told to end
 //
 // KUBECONFIG is in JSON, which every reader of kubeconfigs takes. Each write is a line of JSON in RECORDS, in the order of
 // their ends. With NEW_CONNECTIONS=true in the environment each write has a new connection, so the writes go to all API servers.
+// INTERVAL is the time from the start of one write to the start of the next, such as 100ms.
 package main
 
 import (
@@ -17,11 +18,8 @@ import (
 	"time"
 )
 
-// How often a write begins, and how long it may take.
-const (
-	every   = 100 * time.Millisecond
-	timeout = time.Second
-)
+// How long a write may take.
+const timeout = time.Second
 
 func main() {
 	if err := run(os.Args[1:]); err != nil {
@@ -33,6 +31,10 @@ func main() {
 func run(args []string) error {
 	if len(args) != 3 {
 		return errors.New("usage: writer KUBECONFIG NAMESPACE RECORDS")
+	}
+	every, err := time.ParseDuration(os.Getenv("INTERVAL"))
+	if err != nil {
+		return fmt.Errorf("INTERVAL: %w", err)
 	}
 	access, err := readKubeconfig(args[0])
 	if err != nil {

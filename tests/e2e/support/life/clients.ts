@@ -5,6 +5,12 @@ import { startWriter } from "../writes/writer";
 import { acknowledged, failuresAfter, gapIn, type WriteReport } from "../writes/writes";
 import { say } from "./stages";
 
+/**
+ * The milliseconds from one write to the next, as from one visit to the next. Each write leaves a ConfigMap, which the cluster deletes
+ * during the next change. At ten writes a second that overloads two cores: a slow change leaves more to delete, and slows the next change.
+ */
+const writeInterval = 300;
+
 /** The longest times without an answer, in seconds. */
 export interface Pauses {
   readonly api: number;
@@ -45,6 +51,7 @@ export async function withClients(
   const writer = await startWriter(suite, {
     on: "w1",
     kubeconfig,
+    interval: writeInterval,
     ...(namespace && { namespace }),
   });
   const inhabitants = await watchInhabitants(suite, localKubeconfig);

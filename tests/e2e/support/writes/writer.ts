@@ -11,7 +11,7 @@ import { reportOf, successesInARow, type Write, type WriteReport } from "./write
 /** The writer's folder on its host, which is in memory. */
 const folder = "/run/kha-writer";
 
-/** A program on a host that writes a new key ten times a second, through the cluster's endpoint. */
+/** A program on a host that writes new keys at a steady rate, through the cluster's endpoint. */
 export interface Writer {
   /** The namespace of its ConfigMaps. */
   readonly namespace: string;
@@ -21,7 +21,7 @@ export interface Writer {
    * Waits until a number of consecutive writes was acknowledged.
    *
    * @param since milliseconds since 1970: only writes that began then or later count.
-   * @param count default: 30, three seconds.
+   * @param count default: the writes of three seconds.
    */
   steady(since: number, count?: number): Promise<void>;
   /** The API server behind its current connection, from HAProxy's sessions on a load balancer. */
@@ -45,11 +45,13 @@ export interface WriterOptions {
   readonly namespace?: string;
   /** Whether each write has a new connection. Default: false, so the writes go to one API server until one fails. */
   readonly hasNewConnections?: boolean;
+  /** The milliseconds from one write to the next. Default: 100. */
+  readonly interval?: number;
 }
 
 /** Starts the writer. It writes ConfigMaps. */
 export async function startWriter(suite: Suite, options: WriterOptions): Promise<Writer> {
-  const { on, namespace = `writes-${Date.now().toString(36)}` } = options;
+  const { on, interval = 100, namespace = `writes-${Date.now().toString(36)}` } = options;
   const program = await ensureWriter(lines());
   const records = `${folder}/${namespace}`;
   // A failed scenario may have left one.
@@ -70,7 +72,7 @@ export async function startWriter(suite: Suite, options: WriterOptions): Promise
   );
   await suite.outputOf(
     on,
-    `systemd-run --quiet --unit kha-writer --setenv NEW_CONNECTIONS=${options.hasNewConnections === true} /usr/local/bin/kha-writer ${access} ${namespace} ${records}`,
+    `systemd-run --quiet --unit kha-writer --setenv INTERVAL=${interval}ms --setenv NEW_CONNECTIONS=${options.hasNewConnections === true} /usr/local/bin/kha-writer ${access} ${namespace} ${records}`,
   );
 
   const writes = async (): Promise<Write[]> =>
@@ -79,7 +81,7 @@ export async function startWriter(suite: Suite, options: WriterOptions): Promise
       .filter((line) => line.endsWith("}"))
       .map((line) => JSON.parse(line) as Write);
 
-  const steady: Writer["steady"] = async (since, count = 30) => {
+  const steady: Writer["steady"] = async (since, count = Math.ceil(3000 / interval)) => {
     await eventually(limit, async () => {
       const all = await writes();
       if (successesInARow(all, since) >= count) return;
