@@ -3,7 +3,7 @@
 # etcd member. A new etcd member begins as a learner, which does not vote, and is promoted when it has all data.
 # Uses backup/restore.sh (put_data_aside).
 # Uses cluster/cluster.sh (cluster_record, find_stacked_etcd, mark_node_dedicated, other_control_planes, require_api_server).
-# Uses control-plane/static-pods.sh (start_static_pods, stop_stacked_etcd).
+# Uses control-plane/static-pods.sh (end_containers, start_static_pods, stop_stacked_etcd, without_kubelet).
 # Uses etcd/etcdctl.sh (etcd_members, etcdctl_at, host_of, initial_cluster, learner_started, member_ids, own_membership, promote).
 # Uses etcd/etcdctl.sh (remove_members_at, serves), host/adoption.sh (was_adopted), lib/commands.sh (run_logged, run_or_die).
 # Uses lib/lib.sh (die, note), lib/ports.sh (tcp_open), lib/records.sh (pick), lib/wait.sh (wait_until).
@@ -73,18 +73,24 @@ learner_address() {
 # return_after_restore: brings a control plane node back into the restored cluster, with the settings that it had. It runs before the
 # nodes' updates, because an update needs other API servers, a Node with the kubelet's real version, and pods that start.
 return_after_restore() {
-  local node
   # A new machine has never joined, and is left to the step `join`.
   is_set_up && joined_before || return 0
   return_to_etcd
-  # The snapshot may be older than this node. A kubelet only registers its Node when it starts.
-  node=$(kube get node "$HOST_NAME" --ignore-not-found -o name)
-  [[ -n $node ]] || run_logged systemctl restart kubelet
+  # This also restarts the kubelet. The snapshot may be older than this node, and a kubelet only registers its Node when it starts.
+  without_kubelet end_controllers
   # If the Node does not appear, the later join resets this host.
   wait_until 90 "the kubelet to report" node_is_current || return 0
   mark_control_plane
   # The restored Node may have another pod range than flannel uses here. flannel and the pods are then restarted.
   follow_pod_range
+}
+
+# end_controllers: ends the controller manager and the scheduler, so that they forget the cluster from before the restore. Both outlive a
+# restore that takes less than ten seconds. The controller manager would then never update an EndpointSlice that is older than the
+# EndpointSlice that it remembers, and the Service would keep leading to pods that are gone.
+end_controllers() {
+  end_containers kube-controller-manager
+  end_containers kube-scheduler
 }
 
 # node_is_current: succeeds if the Node reports the version of the installed kubelet.

@@ -516,11 +516,32 @@ describe("a control plane that is no member of stacked etcd any more", () => {
   it("registers its Node again if the snapshot is older than that", () => {
     host.cluster.addNode("cp2");
     host.run(["mv", "/cluster/nodes/cp2", "/tmp/cp2"], "");
-    host.stub("systemctl", '[[ $* != "restart kubelet" ]] || mv /tmp/cp2 /cluster/nodes/');
+    host.stub("systemctl", '[[ $* != "start kubelet" ]] || mv /tmp/cp2 /cluster/nodes/');
     host.stub("kubelet", "echo Kubernetes v1.37.2");
     expect(host.join({ ...controlPlane, ONLY_RETURN: "yes" })).toEqual(succeeded);
     expect(host.cluster.node("cp2").labels).toContain("node-role.kubernetes.io/control-plane=");
   });
+
+  it.each(["stacked", "external"] as const)(
+    "restarts its controller manager and scheduler after a restore of %s etcd, although both still run",
+    (ETCD_TOPOLOGY) => {
+      for (const name of ["kube-apiserver", "kube-controller-manager", "kube-scheduler"])
+        host.write(`/running/${name}`, "");
+      host.stub(
+        "ctr",
+        `case $* in
+          *'containers ls -q'*) echo "\${6##*==}" ;;
+          *'tasks ls') ls /running | sed 's/$/ 1 RUNNING/' ;;
+          *'tasks kill'*) rm "/running/$7" ;;
+        esac`,
+      );
+      host.cluster.addNode("cp2");
+      host.stub("kubelet", "echo Kubernetes v1.37.2");
+      expect(host.join({ ...controlPlane, ETCD_TOPOLOGY, ONLY_RETURN: "yes" })).toEqual(succeeded);
+      expect(host.list("/running")).toEqual(["kube-apiserver"]);
+      expect(host.calls("systemctl")).toContain("systemctl start kubelet");
+    },
+  );
 
   it("is left to its join after a restore if it is a new machine", () => {
     host.delete("/etc/kubernetes/kubelet.conf");
