@@ -16,8 +16,10 @@ import (
 	"github.com/cert-manager/cert-manager/pkg/logs"
 	"github.com/cert-manager/cert-manager/pkg/webhook/options"
 	"github.com/spf13/pflag"
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/client-go/kubernetes/scheme"
 	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
 var programs = map[string]func(context.Context, *pflag.FlagSet) error{
@@ -58,7 +60,10 @@ func runInjector(ctx context.Context, _ *pflag.FlagSet) error {
 	// The injector takes the name of its field manager from the user agent.
 	config := ctrl.GetConfigOrDie()
 	config.UserAgent = "cert-manager-cainjector"
-	manager, err := ctrl.NewManager(config, ctrl.Options{Scheme: api.Scheme})
+	// Like the published injector, this one reads Secrets from the API server. It watches only their metadata, so a cache of whole Secrets
+	// could still lack the new Secret with the CA, and the injector would not try again.
+	uncached := client.Options{Cache: &client.CacheOptions{DisableFor: []client.Object{&corev1.Secret{}}}}
+	manager, err := ctrl.NewManager(config, ctrl.Options{Scheme: api.Scheme, Client: uncached})
 	if err != nil {
 		return err
 	}
