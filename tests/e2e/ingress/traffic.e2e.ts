@@ -10,6 +10,7 @@ import { parse } from "yaml";
 
 import { ensure } from "../../../lab/build/recipe";
 import { certManagerChart, certManagerVersion } from "../../../lab/build/recipes/certManager";
+import { recentTraefikImage } from "../../../lab/build/recipes/recentTraefik";
 import { lines } from "../../../lab/output";
 import { clusterStatus } from "../../../lab/pulumi";
 import { reserved } from "../../../lab/stack";
@@ -40,7 +41,12 @@ const classes = [hostsOfClass("traefik"), hostsOfClass("nginx")];
 const siteOf = (host: string): Site => ({ address: virtualIp, port: 443, host });
 /** The worker plays the trusted proxy, and a control plane node the client that is neither that proxy nor this machine. */
 const proxy = three.hostEntry("w1", 21);
-const ingress = { nginxClass: "instead", maxConnections: 1000, trustedProxies: [proxy.address] };
+const ingress = {
+  image: recentTraefikImage,
+  nginxClass: "instead",
+  maxConnections: 1000,
+  trustedProxies: [proxy.address],
+};
 
 const reader = new LocalReader(three);
 const passed = path.join(three.lab.directory, "passed-ingress.json");
@@ -239,10 +245,9 @@ stages.add(
     await three.outputOf("w1", "systemctl stop kha-pebble");
     await eventually(200, async () => {
       const { code, stdout } = await clusterStatus(three.lab);
-      expect({ code, stdout }).toEqual({
-        code: 0,
-        stdout: expect.stringContaining("the certificate in the Secret default/hello-tls expire"),
-      });
+      if (code !== 0) say(stdout);
+      expect(stdout).toContain("the certificate in the Secret default/hello-tls expire");
+      expect(code).toBe(0);
     });
     await three.kubectl("delete ingress,deployment hello");
   },
