@@ -73,8 +73,8 @@ async function missingPackages(packages: readonly string[]): Promise<string[]> {
   return packages.filter((name) => !installed.has(name));
 }
 
-/** The oldest Go that can build the lab's programs, as in their go.mod files. */
-const oldestGo = [1, 26] as const;
+/** The oldest Go that can build all of the lab's programs: the highest version in their go.mod files. */
+const oldestGo = [1, 27] as const;
 
 /**
  * Checks that Go is installed and new enough. The lab cannot install it, because Debian 12 only has an older version.

@@ -17,8 +17,6 @@ export interface KubernetesRelease {
   readonly version: string;
   /** Whether its programs are downloaded from conda-forge. Default: false, they are compiled. */
   readonly prebuilt?: boolean;
-  /** The release of Go that compiles it, which is downloaded. Default: that of this machine. */
-  readonly go?: string;
   /** Whether its kubeadm needs crictl. Default: false. */
   readonly crictl?: boolean;
   /** Tags of the images that `kubeadm config images list` names. */
@@ -44,7 +42,6 @@ export const otherReleases: readonly KubernetesRelease[] = [
   {
     // Built from 1.38.0-rc.0, the newest version that is published. The product accepts only the number of a release.
     version: "1.38.0",
-    go: "1.27.3",
     tags: { coredns: "v1.15.0", pause: "3.10.2" },
     etcd: { "3.7.3-0": versions.etcd },
   },

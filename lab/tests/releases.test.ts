@@ -8,12 +8,9 @@ import { supportedMinors } from "../../config/constants/versions";
 import { versionsOf } from "../../tests/runner/budget";
 import { groups, scenarios } from "../../tests/runner/scenarios";
 import { servedReleases } from "../build/artefacts";
-import { withGo } from "../build/goToolchain";
 import { keyOf } from "../build/key";
-import type { BuildContext } from "../build/recipe";
 import { images } from "../build/recipes/images";
 import { kubernetes } from "../build/recipes/kubernetes";
-import { releasePrograms } from "../build/recipes/releasePrograms";
 import { sites } from "../build/recipes/sites";
 import { requireMicromamba } from "../build/systemPackages";
 import {
@@ -78,24 +75,6 @@ describe("the releases of Kubernetes that the mirror has", () => {
   test("are built one after the other if they have the same sources", () => {
     expect(kubernetes("1.37.1").needs).toEqual([kubernetes("1.37.2")]);
     expect(kubernetes("1.36.7").needs).toBeUndefined();
-  });
-
-  test("get another release of Go only if their sources need it", async () => {
-    for (const release of otherReleases.filter(({ prebuilt }) => prebuilt !== true)) {
-      const text = readFileSync(
-        path.join(lab, "programs/kubernetes", release.version, "go.mod"),
-        "utf8",
-      );
-      const go = releasePrograms(release).parameters?.["go"] ?? "1.26.0";
-      expect(text).toContain(`\ngo 1.${minor(go)}.`);
-    }
-    const run = jest.fn<BuildContext["run"]>();
-    const build = (context: BuildContext): Promise<void> =>
-      context.run("go", [], { env: { A: "1" } });
-    await withGo("1.27.3", { name: "one", inputs: [], build }).build({
-      run,
-    } as unknown as BuildContext);
-    expect(run).toHaveBeenCalledWith("go", [], { env: { A: "1", GOTOOLCHAIN: "go1.27.3" } });
   });
 
   test("come with an etcd that is what its image's tag says", () => {

@@ -1,5 +1,5 @@
 module kubeadm-ha/lab/mirror
 
-go 1.26.0
+go 1.27.0
 
-require golang.org/x/net v0.61.0
+require golang.org/x/net v0.65.0

@@ -1,6 +1,6 @@
 module kubeadm-ha/lab/toolchain/bridged
 
-go 1.26.0
+go 1.27.0
 
 replace (
 	github.com/hashicorp/terraform-plugin-sdk/v2 => github.com/pulumi/terraform-plugin-sdk/v2 v2.0.0-20260318212141-5525259d096b

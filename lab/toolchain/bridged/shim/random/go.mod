@@ -1,6 +1,6 @@
 module github.com/terraform-providers/terraform-provider-random/shim
 
-go 1.26.0
+go 1.27.0
 
 require (
 	github.com/hashicorp/terraform-plugin-framework v1.19.0

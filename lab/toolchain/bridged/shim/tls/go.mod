@@ -1,6 +1,6 @@
 module github.com/hashicorp/terraform-provider-tls/shim
 
-go 1.26.0
+go 1.27.0
 
 require (
 	github.com/hashicorp/terraform-plugin-framework v1.17.0
