@@ -17,7 +17,7 @@ export interface Subject {
 /** The product as this checkout has it. */
 export const current: Subject = { earlier: undefined, suite: bench };
 
-/** The product of an earlier commit. It uses this checkout's packages, and the same hosts and Pulumi. */
+/** The product of an earlier commit. It has its own npm packages, but the same hosts and Pulumi. */
 export async function subjectAt(commit: string): Promise<Subject> {
   const folder = path.join(checkout, ".lab", "bench-beside");
   rmSync(folder, { recursive: true, force: true });

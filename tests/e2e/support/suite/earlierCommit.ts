@@ -3,6 +3,7 @@ import path from "node:path";
 
 import { checkout } from "../../../../lab/lab";
 import { attempt, run } from "../../../../lab/process";
+import { outsideOfCheckout } from "../../../support/package";
 
 /** Writes the files of a commit into a folder. @throws if the checkout does not have it. */
 export async function unpackCommit(commit: string, folder: string): Promise<void> {
@@ -18,10 +19,11 @@ export async function unpackCommit(commit: string, folder: string): Promise<void
   await run("tar", ["-xf", archive, "-C", folder]);
 }
 
-/** The same for a commit that is to run in the lab. */
+/** The same for a commit that is to run in the lab. It gets the packages of its own lock file, as its users have them. */
 export async function unpackForLab(commit: string, folder: string): Promise<void> {
   await unpackCommit(commit, folder);
-  linkToLab(folder);
+  await run("npm", ["install", "--no-save"], { cwd: folder, env: outsideOfCheckout() });
+  symlinkSync(path.join(checkout, ".lab"), path.join(folder, ".lab"));
 }
 
 /** Gives a copy of the sources this checkout's packages, and the lab's state and keys, through links. */
