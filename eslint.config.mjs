@@ -120,6 +120,14 @@ export default tseslint.config(
       "jest/no-disabled-tests": "error",
       "jest/no-focused-tests": "error",
       "jest/valid-expect": "error",
+      "no-restricted-syntax": [
+        "error",
+        {
+          selector:
+            "ExpressionStatement > CallExpression[callee.object.name='fc'][callee.property.name='assert']",
+          message: "Await fc.assert, or the test passes before its property has been checked.",
+        },
+      ],
     },
   },
   {

@@ -1,3 +1,6 @@
+/** The packages that exist only as ES modules. Node.js can `require` them, but Jest only with an experimental option, so it compiles them. */
+const esModules = "(commander|fast-check)";
+
 /**
  * The tests that need no hosts. The scenarios on the lab's hosts are configured in jest.e2e.config.mjs.
  *
@@ -13,11 +16,12 @@ export const common = {
   roots: ["<rootDir>/tests", "<rootDir>/lab/tests"],
   testEnvironment: "node",
   transform: {
-    "\\.ts$": [
+    [String.raw`\.ts$|/node_modules/${esModules}/.*\.js$`]: [
       "@swc/jest",
-      { jsc: { parser: { syntax: "typescript" }, target: "es2022" }, module: { type: "commonjs" } },
+      { jsc: { parser: { syntax: "typescript" }, target: "esnext" }, module: { type: "commonjs" } },
     ],
   },
+  transformIgnorePatterns: [`/node_modules/(?!${esModules}/)`],
 };
 
 /** For the projects whose last tests CI leaves out on a slow machine. */
@@ -29,7 +33,6 @@ const sourceDirectories = ["cli", "components", "config", "library"];
 function unitTests(ending) {
   return {
     ...common,
-    testEnvironment: "<rootDir>/tests/support/unitEnvironment.mjs",
     setupFiles: [
       "<rootDir>/tests/support/leanPulumi.ts",
       "<rootDir>/tests/support/asWithEngine.ts",

@@ -3,6 +3,7 @@
 import { CommanderError } from "commander";
 
 import { Failure } from "../config/common/failure";
+import { requireNodeVersion } from "../config/common/nodeVersion";
 import { refuseWithHint } from "./hints";
 import { insertOptions, splitLeadingOptions } from "./leadingOptions";
 import { commandNames, createProgram, loadCommand } from "./program";
@@ -31,6 +32,7 @@ const isCommand = commandNames.includes(firstWord);
 const commandsToLoad = isCommand ? [firstWord] : firstWord === "--version" ? [] : commandNames;
 
 async function main(): Promise<void> {
+  requireNodeVersion();
   refuseWithHint(rest);
   const program = createProgram(commandsToLoad);
   await program.parseAsync(insertOptions(program, rest, options), { from: "user" });

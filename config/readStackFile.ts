@@ -4,6 +4,7 @@ import { join, resolve } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
 
 import { stackTagsIn } from "./checks/tagProblems";
+import { requireNodeVersion } from "./common/nodeVersion";
 import type { Tree } from "./common/tree";
 import { readLocalFile } from "./sources/readLocalFile";
 import { secretKeys, stackFileOf, type StackFile } from "./sources/stackFile";
@@ -15,6 +16,7 @@ import type { StackTag } from "./sources/yamlTags";
  * program, with keys such as `PROJECT:workers`. The file itself is only read for better messages. No other code calls Pulumi for them.
  */
 export function readStackFile(): StackFile {
+  requireNodeVersion();
   const prefix = `${pulumi.getProject()}:`;
   const isOfProject = (key: string): boolean => key.startsWith(prefix);
   const texts = Object.entries(pulumi.runtime.allConfig()).filter(([key]) => isOfProject(key));

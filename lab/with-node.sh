@@ -6,7 +6,7 @@
 set -euo pipefail
 
 # The major version of "engines" in package.json.
-readonly required=22
+readonly required=26
 # The same folder as in build/cache.ts.
 readonly cache=${KUBEADM_HA_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/kubeadm-ha}
 

@@ -15,6 +15,7 @@ import {
 import type { CreatedCluster } from "../components/resources/run/endRun";
 import type { ClientAccess, Health, Inventory, NodeAddress } from "../components/state/outputs";
 import { clusterType } from "../components/state/urns";
+import { requireNodeVersion } from "../config/common/nodeVersion";
 import type { HighlyAvailableClusterArgs } from "./args";
 import { configOfArgs } from "./configOfArgs";
 import { refuseLossOfEtcd } from "./quorum";
@@ -89,6 +90,7 @@ async function register(
   args: HighlyAvailableClusterArgs,
   parent: pulumi.Resource,
 ): Promise<CreatedCluster & ClusterAddresses & { readonly inventory: Inventory }> {
+  requireNodeVersion();
   const [config, state] = await Promise.all([configOfArgs(name, args), readState(name, parent)]);
   // This refuses a run in which the program replaces so many machines that etcd would be lost.
   refuseLossOfEtcd(name, state, config);

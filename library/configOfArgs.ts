@@ -169,7 +169,7 @@ function resourcesByHost(
   for (const [path, output] of outputs) {
     const host = hostNameAt(path, values);
     if (host === undefined) ofAllHosts.push(output);
-    else byHost.set(host, [...(byHost.get(host) ?? []), output]);
+    else byHost.getOrInsert(host, []).push(output);
   }
   // The Output's value is an empty list on purpose. In `dependsOn`, an Output also makes Pulumi wait for the resources that it was computed
   // from, even if its value is unknown. `pulumi.all` passes those resources on.

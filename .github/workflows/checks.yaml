@@ -20,7 +20,7 @@ jobs:
       - uses: actions/checkout@v7
         with: { persist-credentials: false }
       - uses: actions/setup-node@v7
-        with: { node-version: 22 }
+        with: { node-version: 26 }
       - run: npm ci
       - run: npm run format:check
       - run: npm run lint
@@ -39,7 +39,7 @@ jobs:
       - uses: actions/checkout@v7
         with: { persist-credentials: false }
       - uses: actions/setup-node@v7
-        with: { node-version: 22 }
+        with: { node-version: 26 }
       # The layer `tools` downloads Helm and actionlint from conda-forge.
       - uses: mamba-org/setup-micromamba@v3
         with: { init-shell: none }

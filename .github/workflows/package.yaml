@@ -20,7 +20,7 @@ jobs:
       - uses: actions/checkout@v7
         with: { persist-credentials: false }
       - uses: actions/setup-node@v7
-        with: { node-version: 22, package-manager-cache: false }
+        with: { node-version: 26, package-manager-cache: false }
       - run: npm ci
       - run: npm pack
       - name: Check that the package has the tag's version

@@ -19,7 +19,7 @@ jobs:
       - uses: actions/checkout@v7
         with: { persist-credentials: false }
       - uses: actions/setup-node@v7
-        with: { node-version: 22 }
+        with: { node-version: 26 }
       # Without a command, this action only installs Pulumi.
       - uses: pulumi/actions@v7
         with: { pulumi-version: latest }

@@ -9,7 +9,7 @@ export function groupByNonEmptyKey<T>(
   const groups = new Map<string, T[]>();
   for (const item of items) {
     const key = keyOf(item);
-    if (key) groups.set(key, [...(groups.get(key) ?? []), item]);
+    if (key) groups.getOrInsert(key, []).push(item);
   }
   return [...groups];
 }

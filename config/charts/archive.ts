@@ -3,7 +3,7 @@
 import { dirname, join } from "node:path";
 
 import { FAILSAFE_SCHEMA } from "js-yaml";
-import { list } from "tar";
+import { entriesSync } from "tar";
 
 import { ociDigestOf } from "../common/sha256";
 import { valueAt } from "../common/tree";
@@ -36,7 +36,7 @@ export function archiveOf(helm: Helm, chart: ChartSpec, logins: RegistryLogins):
   if (bytes === undefined)
     throw new ChartFault(whyUnreadable(chartLabel) ?? "cannot be read", "file");
   const path = helm.write("chart.tgz", bytes);
-  const files = unpack(helm, path);
+  const files = unpack(bytes);
   const archiveVersion = versionIn(files);
   if (archiveVersion === undefined) {
     const fix = "`helm pull` and `helm package` write one";
@@ -84,33 +84,22 @@ function cachedOrDownloaded(helm: Helm, chart: ChartSpec, logins: RegistryLogins
 }
 
 /** Reads an archive's files into memory, with those of its packed subcharts. A damaged archive has no files. */
-function unpack(helm: Helm, file: string): ReadonlyMap<string, string> {
-  const chunks = new Map<string, Buffer[]>();
+function unpack(archive: Uint8Array): ReadonlyMap<string, string> {
+  const files = new Map<string, string>();
   try {
-    // tar's `list` visits each entry without extracting it to the disk.
-    list({
-      file,
-      sync: true as const,
-      strict: true,
-      onReadEntry: (entry) => {
-        if (entry.type === "Directory") return;
-        const fileChunks: Buffer[] = [];
-        // Every path begins with a directory that has the chart's name, which is dropped.
-        chunks.set(entry.path.replace(/^[^/]*\//, ""), fileChunks);
-        entry.on("data", (chunk: Buffer) => fileChunks.push(chunk));
-      },
-    });
+    for (const entry of entriesSync(archive, { strict: true })) {
+      if (entry.type === "Directory") continue;
+      // Every path begins with a directory that has the chart's name, which is dropped.
+      const path = entry.path.replace(/^[^/]*\//, "");
+      // Only a .tgz directly in a `charts/` directory is a subchart.
+      if (/^(charts\/[^/]+\/)*charts\/[^/]+\.tgz$/.test(path)) {
+        for (const [name, text] of unpack(entry.bytes())) files.set(`${path}/${name}`, text);
+      } else files.set(path, Buffer.from(entry.bytes()).toString());
+    }
   } catch {
     return new Map();
   }
-  const entries = [...chunks].flatMap(([path, fileChunks]): [string, string][] => {
-    const bytes = Buffer.concat(fileChunks);
-    // Only a .tgz directly in a `charts/` directory is a subchart. It is written to a file, because `list` reads from a file here.
-    if (!/^(charts\/[^/]+\/)*charts\/[^/]+\.tgz$/.test(path)) return [[path, bytes.toString()]];
-    const inner = unpack(helm, helm.write("subchart.tgz", bytes));
-    return [...inner].map(([name, text]) => [`${path}/${name}`, text]);
-  });
-  return new Map(entries);
+  return files;
 }
 
 /** Returns the version in Chart.yaml; `undefined` if that file is missing, is invalid, or has no version. */

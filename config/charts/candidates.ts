@@ -145,7 +145,7 @@ function guessesFor(
   }
   if (typeof currentValue !== "string" || !usualNames.choice.test(path)) return [];
   // The other choices are the texts with which the templates compare the value, as in `eq .Values.tls.method "cronJob"`.
-  const compared = new RegExp(`\\.Values\\.${path.replace(/\W/g, "\\$&")} +"([\\w-]+)"`, "g");
+  const compared = new RegExp(`\\.Values\\.${RegExp.escape(path)} +"([\\w-]+)"`, "g");
   return actionTexts
     .flatMap((action) => [...action.matchAll(compared)].map(([, value = ""]) => value))
     .filter((value) => value !== currentValue && value !== "none")

@@ -61,7 +61,7 @@ export function isSourceOf(
   const written = new Map<string, unknown[]>();
   for (const [key, value] of Object.entries(config)) {
     const name = settingOf(key, project);
-    if (name !== undefined) written.set(name, [...(written.get(name) ?? []), value]);
+    if (name !== undefined) written.getOrInsert(name, []).push(value);
   }
   // The key `environment` imports settings from Pulumi ESC, Pulumi's service for shared configuration. Those are not in the file.
   const mayHaveMoreSettings = "environment" in top;

@@ -27,7 +27,7 @@ function stub(name: string, text: string): void {
 const micromamba = `echo "$@" >>"$HOME/calls"
 while [ "$1" != --prefix ]; do shift; done
 mkdir -p "$2/bin"
-printf '#!/bin/sh\\necho v22.1.0\\n' >"$2/bin/node"
+printf '#!/bin/sh\\necho v26.1.0\\n' >"$2/bin/node"
 printf '#!/bin/sh\\n' >"$2/bin/openssl"
 chmod +x "$2/bin/node" "$2/bin/openssl"`;
 
@@ -46,19 +46,19 @@ test("downloads nothing if the machine has the version that package.json asks fo
 });
 
 test("replaces an older Node.js for the command's children, with one download, and no other program", () => {
-  stub("node", "echo v20.20.2");
+  stub("node", "echo v24.11.0");
   stub("micromamba", micromamba);
-  expect(run("node --version").stdout).toBe("v22.1.0\n");
+  expect(run("node --version").stdout).toBe("v26.1.0\n");
   expect(run("command -v node openssl")).toMatchObject({
-    stdout: `${home}/.cache/kubeadm-ha/nodejs-22/bin/node\n`,
+    stdout: `${home}/.cache/kubeadm-ha/nodejs-26/bin/node\n`,
     stderr: "",
   });
-  expect(downloads()).toEqual([expect.stringContaining("--channel conda-forge nodejs=22")]);
+  expect(downloads()).toEqual([expect.stringContaining("--channel conda-forge nodejs=26")]);
 });
 
 test.each([
-  ["KUBEADM_HA_CACHE", "own/nodejs-22"],
-  ["XDG_CACHE_HOME", "own/kubeadm-ha/nodejs-22"],
+  ["KUBEADM_HA_CACHE", "own/nodejs-26"],
+  ["XDG_CACHE_HOME", "own/kubeadm-ha/nodejs-26"],
 ])("uses the cache that %s names", (variable, folder) => {
   stub("micromamba", micromamba);
   const { stdout } = run("command -v node", { [variable]: path.join(home, "own") });
@@ -66,10 +66,10 @@ test.each([
 });
 
 test("says what to install if it cannot download, and does not run the command", () => {
-  stub("node", "echo v20.20.2");
+  stub("node", "echo v24.11.0");
   const { status, stdout, stderr } = run("echo ran");
   expect({ status, stdout }).toEqual({ status: 1, stdout: "" });
-  expect(stderr).toMatch(/needs Node.js 22 or later.*v20.20.2.*install micromamba/);
+  expect(stderr).toMatch(/needs Node.js 26 or later.*v24.11.0.*install micromamba/);
 });
 
 test("does not use what a failed download has left", () => {
@@ -78,7 +78,7 @@ test("does not use what a failed download has left", () => {
   expect({ status, stdout }).toEqual({ status: 1, stdout: "" });
   expect(stderr).toContain("could not download");
   stub("micromamba", micromamba);
-  expect(run("node --version").stdout).toBe("v22.1.0\n");
+  expect(run("node --version").stdout).toBe("v26.1.0\n");
   expect(downloads()).toHaveLength(2);
 });
 

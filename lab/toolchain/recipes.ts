@@ -86,6 +86,8 @@ export const toolchain: Recipe = {
 
     const plugins = [
       ["random", versions.random, path.join(context.of(bridged), "bridged")],
+      // Scenarios also run kubeadm-ha 1.1.0 and earlier, which ask for this version. Pulumi accepts a plugin that reports a later version.
+      ["random", "4.21.2", path.join(context.of(bridged), "bridged")],
       ["tls", versions.tls, path.join(context.of(bridged), "bridged")],
       ["command", versions.command, path.join(context.of(command), "command")],
     ] as const;

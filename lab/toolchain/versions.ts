@@ -5,7 +5,7 @@
 export const toolchainVersions = {
   /** The CLI, and the release whose language host is reproduced. */
   pulumi: "3.280.0",
-  random: "4.21.2",
+  random: "4.21.6",
   tls: "5.6.1",
   command: "1.2.1",
 } as const;

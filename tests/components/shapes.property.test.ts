@@ -1,24 +1,23 @@
-import fc from "fast-check";
+import { randomInt } from "node:crypto";
 
 import type { SpecInput } from "../../config/schema/spec";
 import { plan, stepOf, type Plan } from "../support/product";
 import type { Registration } from "../support/registrations";
 import { agent, hosts, stackFile, type Shape } from "../support/stackFile";
 
-const common = {
-  workers: fc.integer({ min: 0, max: 4 }),
-  balancers: fc.integer({ min: 1, max: 3 }),
-  kind: fc.constantFrom("haproxy" as const, "nginx" as const),
-  virtualIp: fc.boolean(),
-};
-const anyShape: fc.Arbitrary<Shape> = fc.oneof(
-  fc.record({ ...common, controlPlanes: fc.constantFrom(1, 3, 5, 7), etcd: fc.constant(0) }),
-  fc.record({
-    ...common,
-    controlPlanes: fc.integer({ min: 1, max: 7 }),
-    etcd: fc.constantFrom(3, 5, 7),
-  }),
-);
+const oneOf = <T>(...values: T[]): T => values[randomInt(values.length)]!;
+
+function randomShape(): Shape {
+  const etcd = oneOf(0, oneOf(3, 5, 7));
+  return {
+    workers: randomInt(5),
+    balancers: randomInt(1, 4),
+    kind: oneOf("haproxy", "nginx"),
+    virtualIp: oneOf(true, false),
+    controlPlanes: etcd === 0 ? oneOf(1, 3, 5, 7) : randomInt(1, 8),
+    etcd,
+  };
+}
 
 /**
  * All combinations of etcd's topology and the load balancers: one, two with a virtual IP, two behind a DNS name. Their kind does not
@@ -38,7 +37,7 @@ const matrix: readonly Shape[] = ([0, 3] as const).flatMap((etcd) => {
 const shapes: readonly Shape[] = [
   ...matrix,
   { controlPlanes: 7, workers: 10, balancers: 3, kind: "haproxy", virtualIp: true, etcd: 7 },
-  ...fc.sample(anyShape, 1),
+  randomShape(),
 ];
 
 const stepsOfWorkers = [

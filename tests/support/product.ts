@@ -218,7 +218,7 @@ function pem(kind: string, name: string, length: number): string {
 
 // Evaluated again for each stack, without loading its imports again.
 const { code } = transformSync(readFileSync(join(root, "index.ts"), "utf8"), {
-  jsc: { parser: { syntax: "typescript" }, target: "es2022" },
+  jsc: { parser: { syntax: "typescript" }, target: "esnext" },
   module: { type: "commonjs" },
 });
 

@@ -3,7 +3,7 @@ import { createHash } from "node:crypto";
 import { mkdirSync, mkdtempSync, copyFileSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 
-import { create } from "tar";
+import { createSync } from "tar";
 
 import { Helm } from "../../config/charts/helm";
 import { renderCharts } from "../../config/charts/renderCharts";
@@ -115,7 +115,7 @@ describe("lookup", () => {
     };
     copyFileSync(charts.packFiles(db).file, path.join(cwd, "test/charts/db-1.0.0.tgz"));
     const file = path.join(cwd, "test.tgz");
-    create({ cwd, file, gzip: true, sync: true }, ["test"]);
+    createSync({ cwd, file, gzip: true }, ["test"]);
     const digest = `sha256:${createHash("sha256").update(readFileSync(file)).digest("hex")}`;
     expect(cautionsOf({ file, digest })).toContain(
       "charts/cache/templates/a.yaml looks for the Secret shop/login, so Helm could change the ConfigMap a.\n",

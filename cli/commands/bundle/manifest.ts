@@ -103,7 +103,7 @@ const schema = z.object({
     installation: sha256,
     packages: z.array(z.object({ name: line, version: line })),
     plugins: z.array(z.object({ name: word, version: word, file: pathInBundle })),
-    /** What the machine that runs Pulumi needs besides the bundle, in words for the user, such as "Node.js 22 or later". */
+    /** What the machine that runs Pulumi needs besides the bundle, in words for the user, such as "Node.js 26 or later". */
     needs: z.array(line),
   }),
   /** Every file but the manifest, CONTENTS.md and SHA256SUMS. */

@@ -103,7 +103,7 @@ export async function gatherForPulumi(
     packages: packages.map(({ name, version }) => ({ name, version })),
     plugins: [...plugins.values()],
     needs: [
-      "Node.js 22 or later",
+      "Node.js 26 or later",
       "Pulumi 3.259 or later",
       "OpenSSH's client",
       "kubectl",

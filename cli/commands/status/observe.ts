@@ -141,7 +141,7 @@ function valuesByHost(
   const balancer = managedLoadBalancerOf(spec);
   const parts = new Map<HostSpec, string[]>();
   const add = (part: string, hosts: readonly HostSpec[]): void =>
-    hosts.forEach((host) => parts.set(host, [...(parts.get(host) ?? []), part]));
+    hosts.forEach((host) => parts.getOrInsert(host, []).push(part));
   add("load-balancer", loadBalancerHostsOf(spec));
   if (portEntriesOf(spec).length > 0) add("forwarded-ports", loadBalancerHostsOf(spec));
   add("control-plane", spec.controlPlanes);

@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "nod
 import { tmpdir } from "node:os";
 import path from "node:path";
 
-import { create } from "tar";
+import { createSync } from "tar";
 
 import { formatList } from "../../../components/plan/words";
 import type { Values } from "../../../components/steps/steps";
@@ -189,9 +189,7 @@ class Archive {
   /** Writes the archive, which only its owner can read. */
   save(file: string): void {
     const packed = path.join(this.directory, "archive");
-    create({ file: packed, cwd: this.directory, gzip: true, sync: true, portable: true }, [
-      this.name,
-    ]);
+    createSync({ file: packed, cwd: this.directory, gzip: true, portable: true }, [this.name]);
     writePrivateFile(file, readFileSync(packed));
   }
 }

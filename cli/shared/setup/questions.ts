@@ -92,21 +92,10 @@ export class Questions {
       this.unanswered.push(`  ${message}\n    fix: ${flag}${accept}`);
       return proposal;
     }
-    const answer = await prompt(await loadPrompts());
+    // The library is loaded only when a question is asked, so that other commands start sooner.
+    const answer = await prompt(await import("@clack/prompts"));
     // The library answers with a symbol if the user cancels, as with Ctrl-C.
     if (typeof answer === "symbol") throw new Failure("canceled; nothing was written");
     return answer;
-  }
-}
-
-/** Loads the library only when a question is asked. It is an ES module, which Node.js before 22.12 cannot load from our CommonJS code. */
-async function loadPrompts(): Promise<typeof clack> {
-  try {
-    return await import("@clack/prompts");
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== "ERR_REQUIRE_ESM") throw error;
-    throw new Failure("questions need Node.js 22.12 or later", {
-      fix: "update Node.js, or answer with options and --yes",
-    });
   }
 }

@@ -19,8 +19,7 @@ export function missingPoolProblems({ pools = [], hosts }: Settings<"pools" | "h
   const missing = new Map<string, string[]>();
   for (const { path, host } of hosts) {
     const pool = poolNameOf(host);
-    if (pool !== undefined && !known.includes(pool))
-      missing.set(pool, [...(missing.get(pool) ?? []), path]);
+    if (pool !== undefined && !known.includes(pool)) missing.getOrInsert(pool, []).push(path);
   }
   return [...missing].map(([name, [first = "", ...others]]) => {
     const nearest = nearestKey(name, known);

@@ -3,7 +3,7 @@ import * as fs from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
 
-import { list } from "tar";
+import { listSync } from "tar";
 
 import { checkBundle } from "../../../cli/commands/bundle/check";
 import { createBundle } from "../../../cli/commands/bundle/create";
@@ -344,7 +344,7 @@ describe("for Pulumi's machine", () => {
     const { project: file, packages } = pulumi;
     expect(packages.map(({ name }) => name)).toEqual(["c", "kubeadm-ha"]);
     const members: string[] = [];
-    list({ file: `bundle/${file}`, sync: true, onReadEntry: (one) => members.push(one.path) });
+    listSync({ file: `bundle/${file}`, onEntry: (one) => members.push(one.path) });
     expect(members.filter((one) => !one.startsWith("node_modules/"))).toEqual(["package.json"]);
 
     const packedAgain = async () => {

@@ -42,6 +42,7 @@ it.each([
   ["2027-03-01 10:00:00", "2027-03-01 10:00:00 +0000 UTC"],
   ["2027-03-01T10:00:00+02:00", "2027-03-01 10:00:00 +0200 +0200"],
   ["2027-13-45", "2027-13-45"],
+  ["[\n      1,\n    ]", [1]],
 ])("reads %s as Pulumi does", (written, value) => {
   expect(read(`config:\n  one:\n    two: ${written}\n`).values).toEqual({ one: { two: value } });
 });

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 import { keysInUse, type KeyState } from "../../../components/state/keyState";
 import { entriesOf, issue } from "../../support/companyPki";
@@ -52,9 +52,9 @@ describe("a replacement", () => {
     expect(refusal(after(["trust"]), inPhase("switch", ["sa"]))).toContain("list cannot change");
   });
 
-  it("never lets a host meet a signer that it does not trust, whichever runs fail", () => {
+  it("never lets a host meet a signer that it does not trust, whichever runs fail", async () => {
     const run = fc.tuple(fc.constantFrom("none", "trust", "switch", "drop"), fc.boolean());
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(run, { maxLength: 20, size: "max" }), (runs) => {
         // After a failure, a host may be in any state since the last run that has ended.
         let onHosts = [firstKeys];

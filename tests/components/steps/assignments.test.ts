@@ -1,6 +1,6 @@
 import { execFileSync } from "node:child_process";
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 import { assignments, shellQuote } from "../../../components/text/assignments";
 import { testGoldens } from "../../support/golden";
@@ -27,9 +27,9 @@ function bash(program: string): Buffer {
 }
 
 describe("quoting", () => {
-  it("passes every text to bash unchanged", () => {
+  it("passes every text to bash unchanged", async () => {
     // Many words for each process, because starting one is slow.
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(word, { minLength: 40, maxLength: 40 }), (words) => {
         const output = bash(`printf '%s\\0' ${words.map(shellQuote).join(" ")}`);
         expect(output.toString("utf8").split("\0").slice(0, -1)).toEqual(words.map(asUtf8));
@@ -38,9 +38,9 @@ describe("quoting", () => {
     );
   });
 
-  it("passes all parameters to bash unchanged, as variables", () => {
+  it("passes all parameters to bash unchanged, as variables", async () => {
     const names = ["HOST_NAME", "KUBEADM_CONFIG", "EMPTY", "LAST"];
-    fc.assert(
+    await fc.assert(
       fc.property(fc.tuple(word, word, word, word), (values) => {
         const parameters = Object.fromEntries(names.map((name, i) => [name, values[i] ?? ""]));
         const print = names.map((name) => `printf '%s\\0' "$${name}"`).join("\n");

@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { loadAll } from "js-yaml";
 import { parse } from "smol-toml";
 
@@ -85,9 +85,9 @@ describe.each([...typed])("the parameters of %s", (step, names) => {
     { minLength: names.length, maxLength: names.length },
   );
 
-  it("reach a real shell unchanged, in an installed step and in a program on standard input", () => {
+  it("reach a real shell unchanged, in an installed step and in a program on standard input", async () => {
     const program = `set -euo pipefail\n${contractLines(step)}${print(names)}exit\n`;
-    fc.assert(
+    await fc.assert(
       fc.property(values, (all) => {
         const input = assignments(Object.fromEntries(names.map((name, i) => [name, all[i] ?? ""])));
         expect(printed(`${join(scripts, "run")} ${step}`, input)).toEqual(all);
@@ -118,7 +118,7 @@ it("the user's own kubeadm and containerd settings reach the host as YAML and TO
     maxLength: 4,
   });
   await fc.assert(
-    fc.asyncProperty(fragments, async (maps) => {
+    fc.property(fragments, async (maps) => {
       // Below an unknown key that is allowed, every key and every text is passed on.
       const [cluster = {}, kubelet = {}, kubeProxy = {}, cri = {}] = maps.map((own) => ({ own }));
       const allowUnknownKeys = ["cluster", "kubelet", "kubeProxy"].map(

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 import { merge } from "../../../components/text/merge";
 
@@ -34,12 +34,12 @@ it("keeps the order of the generated keys, and does not change its arguments", (
   ]);
 });
 
-it("changes only the keys of the user's configuration", () => {
+it("changes only the keys of the user's configuration", async () => {
   const tree = fc.dictionary(
     fc.constantFrom("a", "b", "c"),
     fc.oneof(fc.integer(), fc.dictionary(fc.constantFrom("d", "e"), fc.integer())),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(tree, tree, (generated, fragment) => {
       const merged = merge(generated, fragment);
       expect(merge(merged, fragment)).toEqual(merged);

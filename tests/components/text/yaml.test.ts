@@ -1,5 +1,5 @@
 import { loadAll } from "js-yaml";
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 import { yamlDocument, yamlDocuments } from "../../../components/text/yaml";
 
@@ -17,8 +17,12 @@ it("quotes texts that YAML 1.1, which Kubernetes uses, reads as numbers, boolean
   ).toBe("a: 'yes'\nb: 'true'\nc: '1.30'\nd: '0x1f'\ne: 'null'\nf: '~'\ng: '1e3'\n");
 });
 
-it("can be read back unchanged", () => {
-  fc.assert(
+it("quotes texts as earlier releases did, so that files on hosts do not change", () => {
+  expect(yamlDocument(["--v=2", "::1", "80:80"])).toBe("- '--v=2'\n- '::1'\n- '80:80'\n");
+});
+
+it("can be read back unchanged", async () => {
+  await fc.assert(
     fc.property(
       fc.array(fc.dictionary(fc.string(), fc.jsonValue()), { minLength: 1 }),
       (documents) => {

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 import { childSchemasOf, schemaKeysOf, schemaVariantsOf } from "../../../config/checks/schemaTree";
 import { isTree } from "../../../config/common/tree";
@@ -236,7 +236,7 @@ describe.each(Object.entries({ stacked, external }))("a stack file with %s etcd"
 
   it("is valid", () => expect(cluster).toHaveProperty("spec"));
 
-  it.each(Object.entries(mistakesOf(file)))("is not misread with %s", (_, mistakes) => {
+  it.each(Object.entries(mistakesOf(file)))("is not misread with %s", async (_, mistakes) => {
     const isHarmless = ({ make, words }: Mistake): boolean => {
       const copy = JSON.parse(JSON.stringify(file)) as Parent;
       make(copy);
@@ -245,6 +245,9 @@ describe.each(Object.entries({ stacked, external }))("a stack file with %s etcd"
       const problems = result.slice(result.indexOf("\n"));
       return words.some((word) => problems.includes(word));
     };
-    fc.assert(fc.property(fc.constantFrom(...mistakes), isHarmless), { seed: 1, numRuns: 80 });
+    await fc.assert(fc.property(fc.constantFrom(...mistakes), isHarmless), {
+      seed: 1,
+      numRuns: 80,
+    });
   });
 });

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { z } from "zod";
 
 import { etcdUnit } from "../../../components/render/etcd/member";
@@ -371,9 +371,9 @@ it("finds an unsafe text", () => {
   ]);
 });
 
-it("accepts no unsafe character in any value", () => {
+it("accepts no unsafe character in any value", async () => {
   const change = fc.tuple(fc.constantFrom(...places), piece, piece, fc.nat());
-  fc.assert(
+  await fc.assert(
     fc.property(change, ([[file, path], left, right, cut]) => {
       const text = String(at(file, path));
       const middle = cut % (text.length + 1);
@@ -389,8 +389,8 @@ it("accepts no unsafe character in any value", () => {
   );
 });
 
-it("accepts no unsafe character in the key of a label", () => {
-  fc.assert(
+it("accepts no unsafe character in the key of a label", async () => {
+  await fc.assert(
     fc.property(piece, piece, (left, right) => {
       const labels = { [`${left}disk${right}`]: "ssd" };
       const worker = { name: "w1", address: "192.168.1.101", labels };
@@ -400,8 +400,8 @@ it("accepts no unsafe character in the key of a label", () => {
   );
 });
 
-it("keeps a directive of etcd's unit on a single line", () => {
-  fc.assert(
+it("keeps a directive of etcd's unit on a single line", async () => {
+  await fc.assert(
     fc.property(piece, piece, fc.boolean(), (left, right, isKey) => {
       const service = isKey
         ? { [`${left}LimitNOFILE${right}`]: "20000" }
@@ -418,11 +418,11 @@ it("keeps a directive of etcd's unit on a single line", () => {
   );
 });
 
-it("never throws an error, whatever the stack file contains", () => {
-  fc.assert(
+it("never throws an error, whatever the stack file contains", async () => {
+  await fc.assert(
     fc.property(fc.constantFrom(...places), fc.anything(), ([file, path], value) => {
       validate(withValue(file, path, value));
     }),
   );
-  fc.assert(fc.property(fc.anything(), (value) => void validate(value)));
+  await fc.assert(fc.property(fc.anything(), (value) => void validate(value)));
 });

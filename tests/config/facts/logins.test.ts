@@ -1,7 +1,7 @@
 import { execFileSync } from "node:child_process";
 import { homedir } from "node:os";
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 import { validate } from "../../../config/checks/validate";
 import { hostEntriesOf } from "../../../config/facts/topology";
@@ -64,10 +64,10 @@ describe("a path in a shell command", () => {
     expect(shellPath(path)).toBe(word);
   });
 
-  it("is one word that a shell expands to the path of the same file", () => {
+  it("is one word that a shell expands to the path of the same file", async () => {
     const character = fc.constantFrom(..."ab/~ '\"\\$`*?;&|<>()!#=-".split(""));
     const path = fc.string({ unit: character, minLength: 1, maxLength: 12 });
-    fc.assert(
+    await fc.assert(
       fc.property(path, (text) => {
         const script = `printf '%s\\n' ${shellPath(text)}`;
         const printed = execFileSync("sh", ["-c", script], { encoding: "utf8" });

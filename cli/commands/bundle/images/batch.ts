@@ -22,7 +22,7 @@ export async function forEachImage<Image extends { readonly source: string }, Re
       results[i] = await work(image);
     } catch (error) {
       const cause = (error as Error).message;
-      sourcesByCause.set(cause, [...(sourcesByCause.get(cause) ?? []), image.source]);
+      sourcesByCause.getOrInsert(cause, []).push(image.source);
     }
   };
   await inPool([...images.entries()], attempt, new Pool(parallelImages));
