@@ -35,7 +35,7 @@ export const subjects: readonly Subject[] = [
   {
     subject: "Pulumi",
     tested:
-      "the CLI 3.259 and 3.280, and the SDK 3.270 and 3.280, with Node.js 22 on Linux and the lab's own `command` plugin and language host; the README's commands also with Node.js 26 and npm 12",
+      "the CLI 3.259 and 3.280, and the SDK 3.270 and 3.280, on Linux with the lab's own `command` plugin and language host; Node.js 26, but 22 for scenarios recorded before 2027-01-08; the README's commands also with npm 12",
     untested:
       "**the official `command` plugin**; the official language host; other versions; macOS and Windows",
   },
@@ -79,7 +79,7 @@ export const subjects: readonly Subject[] = [
     tested:
       "hardened, with Cilium, the firewall, and both load balancers on the nodes: streams of five minutes, stalled clients, a trusted proxy, a bad argument and reboots; cert-manager's chart, controllers and webhook behind the lab's own entry point, with Pebble; popular annotations with Traefik 3.7.1 and an API server",
     untested:
-      "Let's Encrypt, and cert-manager's published programs; a real ingress-nginx beside Traefik; reboots in which no request at all fails, because Cilium's start overloads the lab's two cores, and keepalived then moves the virtual IP; two corrections that the lab's 3.7.1 lacks for the class `nginx`: it serves an Ingress whose login has no Secret, and answers 418 if a trusted proxy has ended TLS for an Ingress that redirects",
+      "Let's Encrypt, and cert-manager's published programs; a real ingress-nginx beside Traefik; three corrections that the lab's 3.7.1 lacks for the class `nginx`: it sends requests to terminating pods, serves an Ingress whose login has no Secret, and answers 418 if a trusted proxy has ended TLS for an Ingress that redirects",
   },
   {
     subject: "[The rights of the add-ons](../../SECURITY.md#tokens-on-a-worker)",
