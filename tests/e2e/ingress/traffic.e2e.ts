@@ -177,8 +177,14 @@ stages.add("the cluster serves both classes", async () => {
   await reader.logIn();
   await three.kubectl("apply -f -", { input: streamsManifest });
   await three.kubectl("rollout status deployment/streams --timeout=100s");
-  for (const { web } of classes)
-    await eventually(30, async () => expect((await ask(siteOf(web))).status).toBe(200));
+  // Each node's Traefik learns of each Service by itself. Simultaneous connections reach all of them.
+  for (const { web, grpc } of classes) {
+    const visit = async (): Promise<void> => {
+      expect((await ask(siteOf(web))).status).toBe(200);
+      await grpcStream(siteOf(grpc), 2);
+    };
+    await eventually(30, () => Promise.all([...nodes, ...nodes].map(visit)));
+  }
   const metrics = await (await fetch(`http://${proxy.address}:10081/metrics`)).text();
   expect(metrics).toContain("traefik_entrypoint_requests_total{");
 });
