@@ -77,9 +77,9 @@ export const subjects: readonly Subject[] = [
       "[Real traffic](../configure/ingress.md), certificates and [the class `nginx`](../start/ingress-nginx.md)",
     groups: ["ingress"],
     tested:
-      "hardened, with Cilium, the firewall, and both load balancers on the nodes: streams of five minutes, stalled clients, a trusted proxy, a bad argument and reboots; cert-manager's chart, controllers and webhook behind the lab's own entry point, with Pebble; popular annotations with Traefik 3.7.1 and an API server",
+      "hardened, with Traefik 3.7.21, Cilium, the firewall, and both load balancers on the nodes: streams of five minutes, stalled clients, a trusted proxy, a bad argument and reboots; cert-manager's chart, controllers and webhook behind the lab's own entry point, with Pebble; popular annotations with Traefik 3.7.1 and an API server",
     untested:
-      "Let's Encrypt, and cert-manager's published programs; a real ingress-nginx beside Traefik; three corrections that the lab's 3.7.1 lacks for the class `nginx`: it sends requests to terminating pods, serves an Ingress whose login has no Secret, and answers 418 if a trusted proxy has ended TLS for an Ingress that redirects",
+      "Let's Encrypt, and cert-manager's published programs; a real ingress-nginx beside Traefik; two corrections for the class `nginx` that 3.7.1 lacks: it serves an Ingress whose login has no Secret, and answers 418 if a trusted proxy has ended TLS for an Ingress that redirects",
   },
   {
     subject: "[The rights of the add-ons](../../SECURITY.md#tokens-on-a-worker)",
