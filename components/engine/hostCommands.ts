@@ -2,7 +2,7 @@
 // (command.ts), which calls a script that is installed on the host. It cannot serve two kinds of steps:
 // - steps that run before the scripts are installed: the host key and the preflight;
 // - steps that run something when Pulumi deletes them: the teardown, the claim and the monitoring.
-// A `target` is the host with its connection. A `site` has the target, and what is needed to name the host's Commands.
+// A `target` is the host with its connection. A `site` is a target plus what is needed to name the host's Commands.
 import type { remote } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 
@@ -37,10 +37,10 @@ export function runPreflight(
   { resource, parameters, runsAgainFor, ...options }: StepArgs<"preflight">,
 ): remote.Command {
   const { target } = site;
-  // `bash -s` reads three things from standard input: a line that switches to root (`before`), the parameters, and the compressed script of
-  // the checks (`after`). No script reads the values in `runsAgainFor`. They only make the step run again when they change.
-  const before = withSudo(target.host.name, target.host.login.user);
-  const texts = { before, after: packed(preflightProgram(parameters)) };
+  // `bash -s` reads three things from standard input: a line that switches to root, the parameters, and the compressed script of the
+  // checks. No script reads the values in `runsAgainFor`. They only make the step run again when they change.
+  const switchToRoot = withSudo(target.host.name, target.host.login.user);
+  const texts = { before: switchToRoot, after: packed(preflightProgram(parameters)) };
   return command(commandNameOf(site, "preflight", resource), "preflight", target, options, {
     create: "bash -s",
     stdin: standardInput("preflight", target, { ...parameters, ...runsAgainFor }, texts),

@@ -48,7 +48,7 @@ type Plugin = CniSpec["plugin"];
 type SettingsByPlugin = { readonly [Cni in CniSpec as Cni["plugin"]]: Cni };
 
 /** Builds the description of one plugin's network from `network.cni` and the other settings. */
-interface PluginRecord<P extends Plugin> {
+interface NetworkBuilder<P extends Plugin> {
   readonly network: (cni: SettingsByPlugin[P], spec: Spec) => PodNetwork;
 }
 
@@ -77,7 +77,7 @@ const userProvided = {
   help: `check that the hosts reach each other as your pod network needs it (flannel: ${flannelNeeds})`,
 } as const;
 
-const plugins: { readonly [P in Plugin]: PluginRecord<P> } = {
+const plugins: { readonly [P in Plugin]: NetworkBuilder<P> } = {
   flannel: {
     network: (cni, spec) => ({
       manifest: () =>
@@ -139,7 +139,7 @@ const plugins: { readonly [P in Plugin]: PluginRecord<P> } = {
 
 /** Returns the pod network of a stack file. */
 export function podNetworkOf(spec: Spec): PodNetwork {
-  // The generic function lets TypeScript see that the plugin's record and its settings belong together.
+  // The generic function lets TypeScript see that the plugin's builder and its settings belong together.
   const networkOf = <P extends Plugin>(plugin: P, cni: SettingsByPlugin[P]): PodNetwork =>
     plugins[plugin].network(cni, spec);
   return networkOf(spec.network.cni.plugin, spec.network.cni);

@@ -47,7 +47,7 @@ async function findingsOf(cluster: FoundCluster, daemonSet: unknown): Promise<Fi
   if (loopbackSource === undefined) return [];
   const place = loopbackSource.map === "" ? "the DaemonSet" : `the ConfigMap ${loopbackSource.map}`;
   const manualFix = `give ${apiVariable} and KUBERNETES_SERVICE_PORT in ${place} the cluster's endpoint, and restart the pods that use them`;
-  // `kubeadm-ha convert` can correct Calico's ConfigMap. `converting` words that advice, and takes a heading of the manual and an option.
+  // `kubeadm-ha convert` can correct Calico's ConfigMap. `converting` advises reading a section of the manual, and running that command.
   const isCalicoConfigMap = configMapPath(namespace, loopbackSource.map) === calicoEndpoint;
   return [
     {

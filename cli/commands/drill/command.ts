@@ -82,9 +82,9 @@ async function run(fault: Fault, node: string | undefined, options: Options): Pr
     const isolates = planned.parameters.PEERS !== "";
     if (isolates) await guardExistingEtcd(spec, hosts, planned.host, "fault");
     await nodeDrill?.begin(planned);
-    // The clients write to the API to measure the downtime. The last argument says whether a client keeps its connection between writes.
-    // There are as many such clients as API servers, and they only borrow the nodes' names. The load balancer spreads their connections,
-    // so one of them is probably connected to the API server that fails.
+    // The clients write to the API to measure the downtime. The first one opens a connection for each write, and the others keep theirs
+    // (`true`). There are as many of those as API servers, so that the load balancer probably connects one to the API server that fails.
+    // A node's name is only a label here, and does not tie the client to that node.
     clients.push(
       new Client(credentials, "new-connections", false),
       ...spec.controlPlanes.map(({ name }) => new Client(credentials, name, true)),

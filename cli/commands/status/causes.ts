@@ -84,7 +84,7 @@ function withAdvice(seen: Observations, host: string, finding: Finding, stack: S
 
 /**
  * Returns the hosts to ask, in the order for repairing them. Unreachable hosts are left out, because `status` already reports them as the
- * problem HostUnreachable. A `MaintainedHost` is any host of the stack file without `maintenance: true`.
+ * problem HostUnreachable. `maintainedHostsOf` returns all hosts except those with `maintenance: true`.
  */
 function suspectsIn(
   seen: Observations,

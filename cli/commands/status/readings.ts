@@ -1,5 +1,6 @@
 // For `kubeadm-ha status`, each control plane node reads Nodes, pods, leases and more from its own API server. This file combines these
-// readings into one, and lists what nobody could read. ./facts.ts describes each reading. A host's `slow` lists those that timed out.
+// readings into one, and lists what nobody could read. ./facts.ts describes each reading.
+// A host's fact `slow` names the readings that have timed out on that host.
 import type { Spec } from "../../../config/schema/spec";
 import { factsOf, isUp, type Cluster } from "./cluster";
 import { usesLease, type Leader } from "./expected";
@@ -82,7 +83,7 @@ export function readingsOf(spec: Spec, answers: Answers, cluster: Cluster): Read
   const wasKubeletAsked = ({ name }: { readonly name: string }): boolean =>
     [...kubelets.values()].some((statuses) => Object.hasOwn(statuses, name));
   // Some readings may be missing in a healthy cluster. Such a reading only counts as unchecked if it has timed out.
-  const isReadOrAbsent = (key: keyof typeof readings): boolean =>
+  const isReadOrNotTimedOut = (key: keyof typeof readings): boolean =>
     readings[key] !== undefined || !sources.some(({ slow }) => slow?.includes(key));
   // Each key is a name for the user, and its value says whether that thing was read, or did not need to be.
   const checked = {
@@ -92,10 +93,10 @@ export function readingsOf(spec: Spec, answers: Answers, cluster: Cluster): Read
     "system pods": readings.pods !== undefined,
     "waiting pods": readings.waitingPods !== undefined && readings.unplacedPods !== undefined,
     "the pod network": podsReached.size > 0,
-    "the kubelets' requests for certificates": isReadOrAbsent("unapprovedKubelets"),
-    APIServices: isReadOrAbsent("unavailableApis"),
-    "the moves of volumes": isReadOrAbsent("volumeMoves"),
-    Ingresses: isReadOrAbsent("unsafeIngresses"),
+    "the kubelets' requests for certificates": isReadOrNotTimedOut("unapprovedKubelets"),
+    APIServices: isReadOrNotTimedOut("unavailableApis"),
+    "the moves of volumes": isReadOrNotTimedOut("volumeMoves"),
+    Ingresses: isReadOrNotTimedOut("unsafeIngresses"),
     "the replacement of keys":
       spec.keys?.replace === undefined || readings.keyReplacement !== undefined,
     // `down` is null if HAProxy has not said which servers it sees down.

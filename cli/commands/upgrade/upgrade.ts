@@ -67,12 +67,12 @@ export async function upgrade(wanted: string, options: UpgradeOptions): Promise<
       "raise kubernetes.version in the program by one minor version, run `pulumi up`, and repeat that",
     );
   }
-  // This object rewrites `kubernetes.version` in the stack file's text, before each run.
-  const file = new VersionInFile(stackFile.fileName, stackFile.text?.project ?? "");
+  // `versionInFile` rewrites `kubernetes.version` in the stack file before each run.
+  const versionInFile = new VersionInFile(stackFile.fileName, stackFile.text?.project ?? "");
   // `cluster` has the cluster's resources in Pulumi's state, and `state` tells from them which parameters each step has last applied.
   const cluster = await stack.state();
   const state = appliedIn(cluster);
-  // The position has the version that a run has last `verified`, and the version of an unfinished upgrade, if one has `begun`.
+  // `position.verified` is the version that has last passed the smoke test. `position.begun` is the version of an unfinished upgrade.
   const position = positionOf(state, spec);
   const hosts = new StackHosts(stack);
   // The survey asks the hosts which releases they are offered, and what they cannot download.
@@ -92,7 +92,7 @@ export async function upgrade(wanted: string, options: UpgradeOptions): Promise<
   try {
     // A route is clear if no download is missing, and no client uses an API that the route removes.
     if (isClear(routeReport)) {
-      const firstStackText = file.textWith(versions[0] ?? target);
+      const firstStackText = versionInFile.textWith(versions[0] ?? target);
       const preview = await withProgress(
         "running the preview",
         previewFirstRun(firstStackText, stackFile, options),
@@ -121,7 +121,7 @@ export async function upgrade(wanted: string, options: UpgradeOptions): Promise<
   const { configFile } = options;
   const flags = [...stackFlags, ...(configFile === undefined ? [] : ["--config-file", configFile])];
   const up = (): Promise<boolean> => lock.confirm().then(() => pulumiUp(flags, lock.holder));
-  await runInTurn({ versions, file, print, up });
+  await runInTurn({ versions, file: versionInFile, print, up });
   print(`\n${doneText}`);
 }
 
@@ -136,9 +136,9 @@ function needsNoRun(
   const isAtTarget =
     verified === target && begun === undefined && spec.kubernetes.version === target;
   // A worker pool can hold its kubelets at an older version. If the stack file has raised or removed that version, a run is needed.
-  const verifiedHolds = appliedIn(cluster).applied("verify")?.["HELD_KUBELETS"];
-  const havePoolsFollowed = verifiedHolds === heldKubeletsParameter(spec).HELD_KUBELETS;
-  return isAtTarget && havePoolsFollowed && hasLastRunEnded(cluster);
+  const lastHeldKubelets = appliedIn(cluster).applied("verify")?.["HELD_KUBELETS"];
+  const arePoolsUpToDate = lastHeldKubelets === heldKubeletsParameter(spec).HELD_KUBELETS;
+  return isAtTarget && arePoolsUpToDate && hasLastRunEnded(cluster);
 }
 
 async function chooseRelease(
@@ -200,7 +200,7 @@ function emptyReportAt(from: string): UpgradeReport {
   return { version: 1, from, runs: [], missing, removedApis: [], warnings: [] };
 }
 
-/** A run that changes hosts stores a record in one resource when it begins, and the same record in another resource when it ends. */
+/** A run that changes hosts stores the same record in the resources `run-begun` and `run-ended`. They differ if it has not ended. */
 function hasLastRunEnded({ component, resources }: ClusterState): boolean {
   const recordOf = (point: string): unknown =>
     resources.find(({ name }) => name === `${component}-run-${point}`)?.outputs["record"];

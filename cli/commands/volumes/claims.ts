@@ -134,7 +134,7 @@ export class ClusterClaims {
     await this.run("restart", { node: move[side], claims: claimsOf(move.volumes) });
   }
 
-  /** Waits until the given number of the volumes' pods is `running` on the target, and the given number is `ready`. */
+  /** Waits until at least `running` pods of the volumes run on the target, and at least `ready` of them are Ready. */
   async awaitPods({ to, volumes }: Move, running: number, ready: number): Promise<void> {
     await this.run("await", { node: to, claims: claimsOf(volumes), running, ready });
   }

@@ -51,8 +51,8 @@ function sshOptionsOf(args: readonly string[]): {
   for (let word = rest.shift(); word !== undefined; word = rest.shift()) {
     // These letters are ssh's options that take a value. Flags may stand before the letter, and the value may be attached, as in `-qp22`.
     const [, letter, attached] = /^-\w*?([BbcDEeFIiJLlmOopRSWw])(.*)$/.exec(word) ?? [];
-    // An operand, such as the host, has no letter, and neither has a flag without a value. Both are done after the next two lines.
     if (!word.startsWith("-")) operands.push(word);
+    // Operands and flags without a value, such as `-q`, have no such letter.
     if (letter === undefined) continue;
     const value = attached || (rest.shift() ?? "");
     if (letter === "o") {

@@ -103,15 +103,15 @@ export function controlPlaneUpdate<T>(
 
 /** Builds the update of a worker. */
 export function workerUpdate(
-  { effective: spec, kubeadm }: ClusterSettings,
+  { effective, kubeadm }: ClusterSettings,
   node: NodeSpec,
   keys: KeyState,
 ): WorkerUpdate {
-  const { kubernetes, containerd } = specWithOverrides(spec, node);
+  const { kubernetes, containerd } = specWithOverrides(effective, node);
   return {
     parameters: {
-      ...versionParameters(spec, node),
-      ...nodeUpdateParameters(spec, node),
+      ...versionParameters(effective, node),
+      ...nodeUpdateParameters(effective, node),
       ...patchesParameter(kubeletPatch(node)),
       ...keysParameters(keys),
       ...tokenParameters(keys),
@@ -123,20 +123,20 @@ export function workerUpdate(
         kubeletConfiguration(kubeadm.fragments.kubelet, kubeadm.verifiesKubelets),
       ),
       CONTAINERD_CONFIG: containerdConfig(containerd.settings),
-      IMAGES: imagesConfiguration(spec.kubernetes.version, kubernetes.cluster),
+      IMAGES: imagesConfiguration(effective.kubernetes.version, kubernetes.cluster),
     },
   };
 }
 
-/** Builds the parameters that both kinds of update share. `spec` must be the `effective` settings. */
-function nodeUpdateParameters(spec: Spec, node: NodeSpec): ValuesOf<typeof nodeUpdate> {
-  const { kubernetes } = specWithOverrides(spec, node);
+/** Builds the parameters that both kinds of update share. */
+function nodeUpdateParameters(effective: Spec, node: NodeSpec): ValuesOf<typeof nodeUpdate> {
+  const { kubernetes } = specWithOverrides(effective, node);
   return {
     KUBELET_ARGUMENTS: kubeletArguments(kubernetes.kubeletArguments),
     DRAIN_SECONDS: String(kubernetes.rollout.drainSeconds),
-    ...nodeServiceParameters(spec),
-    PROFILE: spec.profile === "hardened" ? spec.profile : undefined,
-    ...servedPortsParameter(spec, node.name),
+    ...nodeServiceParameters(effective),
+    PROFILE: effective.profile === "hardened" ? effective.profile : undefined,
+    ...servedPortsParameter(effective, node.name),
   };
 }
 

@@ -79,7 +79,8 @@ function oldKeyThatPodsMayUse(keys: KeyState): "ca" | "sa" | undefined {
   if (!isRotationUnderWay(rotation)) return undefined;
   // The new `sa` key has signed tokens in the phase `switch`, and also if the user has gone back from there to `trust`.
   const hasNewTokens = tokenParameters(keys).NEW_TOKENS !== undefined;
-  // At first the CA matters, because pods only read it when they start. Later `sa` matters, because some pods never reread their token.
+  // Before a new key signs, the risk is a pod that trusts only the old CA, because pods read the CAs when they start. After that, the risk
+  // is a pod that keeps a token of the old `sa` key, because some pods never reread their token.
   const key = rotation.phase === "trust" && !hasNewTokens ? "ca" : "sa";
   return rotation.keys.includes(key) ? key : undefined;
 }

@@ -4,8 +4,9 @@
 #   an argument.
 # - WHAT names the add-on in messages. OWNER says whose objects they are, such as `addons` or `pod-network` (manifests.sh).
 #
-# The record is a Secret in the release's namespace, and is written when the last hook has succeeded. So it is missing after a first
-# installation that has failed. It is deleted with its namespace, and a restore of etcd rolls it back together with the objects.
+# The record tells the next run which rendering of the chart is installed, and so whether hooks must run. It is a Secret in the release's
+# namespace, and is written when the last hook has succeeded. So it is missing after a first installation that has failed. It is deleted
+# with its namespace, and a restore of etcd rolls it back together with the objects.
 #
 # In this file, a takeover means that Helm has installed the release, and that kubeadm-ha now makes it its own (helm-release.sh).
 # Uses addons/helm-release.sh (helm_objects, helm_revisions, take_fields), addons/manifests.sh (apply_manifest, objects_in).

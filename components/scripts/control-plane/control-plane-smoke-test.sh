@@ -13,7 +13,7 @@ PLACED_PODS_BEFORE=yes
 # Whether the API's admission control accepted the test pods before the change. If it did, a refusal afterwards comes from the new settings.
 ADMITTED_BEFORE=no
 
-# remember_control_plane: sets the two variables above. Call it before the change.
+# remember_control_plane: tests the control plane before the change, and sets PLACED_PODS_BEFORE and ADMITTED_BEFORE from the result.
 remember_control_plane() {
   # `works` runs a static pod's health check. CHECK_SECONDS limits each wait. A check sets REFUSAL if admission has refused the test pods.
   if ! { works kube-apiserver && CHECK_SECONDS=30 control_plane_places_pods; }; then PLACED_PODS_BEFORE=no; fi
@@ -32,7 +32,7 @@ smoke_test_control_plane() {
     fi
     begin=$SECONDS containers_before=$(static_containers)
     if [[ $PLACED_PODS_BEFORE == yes ]]; then check_control_plane_serves || return 1; fi
-    # This waits until ten seconds have passed since `begin`. FAILED then becomes the first pod whose container has changed or is missing.
+    # No container may change within ten seconds of `begin`. FAILED becomes the first pod whose container has changed or is missing.
     # `NF > 1` drops the pods without a container from the new list, so that they never count as unchanged.
     await_hold_seconds "$begin"
     FAILED=$(grep -vxF "$(static_containers | awk 'NF > 1')" <<<"$containers_before" | awk '{ print $1; exit }') || true

@@ -75,7 +75,7 @@ reach_new_checkpoints() {
       continue
     fi
     before[$address]=$count
-    # The first two checkpoints prove nothing: a member may have saved them while it replayed its old log, before entries of 3.5.
+    # A member may have saved its first two checkpoints while it replayed its old log. Entries of 3.5 may then still follow them in the log.
     ((count >= 3)) || may_have_old_entries=yes
   done
   [[ $may_have_old_entries == yes ]] || return 0

@@ -61,7 +61,7 @@ MakeDirectory=yes
 [Install]
 WantedBy=paths.target
 UNIT
-  # This reloads systemd before it starts the unit.
+  # No `daemon-reload` is needed, because `systemctl enable` does one itself.
   run_logged systemctl enable --now "$CNI_MODES.path"
   run_logged systemctl start "$CNI_MODES.service"
 }

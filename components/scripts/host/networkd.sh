@@ -11,7 +11,8 @@ NETWORKD_CONF=/etc/systemd/networkd.conf.d/kubeadm-ha.conf
 NETWORKD_OUTDATED=/run/kubeadm-ha/networkd-outdated
 
 # fit_networkd: writes our settings for networkd. It only restarts networkd on a host that serves no cluster yet. On other hosts the
-# restart is left to `kubeadm-ha maintenance`. An earlier restart is harmless too, because networkd reads the files before it deletes.
+# restart is left to `kubeadm-ha maintenance`. If something else restarts networkd first, no harm is done: a starting networkd reads our
+# settings before it deletes anything.
 fit_networkd() {
   local file
   if [[ $ROLE != load-balancer ]]; then keep_networkd_from_pods; fi

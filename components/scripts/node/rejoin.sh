@@ -16,7 +16,7 @@ rejoin_worker() {
     die "kubeadm does not set the kubelet up again: $(error_lines <"$LOG" | tail -n 3)" "see $LOG on the host, then $RUN_AGAIN"
 }
 
-# rejoin_control_plane INIT-CONFIGURATION: does the same without the API.
+# rejoin_control_plane INIT-CONFIGURATION: lets kubeadm write a control plane node's kubelet files and start the kubelet, without the API.
 rejoin_control_plane() {
   run_logged kubeadm init phase kubelet-start --config /dev/stdin <<<"$1"
 }
@@ -28,7 +28,7 @@ replace_kubelet_in_place() {
   if has_downloads "$KUBELET_PACKAGES"; then install_downloads "$KUBELET_PACKAGES"; fi
   hold_packages kubelet kubectl
   write_kubelet_arguments
-  # A failed upgrade may have left systemd with a kept copy of the previous kubelet. That copy and the kept settings are given up here.
+  # After a failed upgrade, systemd may still start a saved copy of the previous kubelet. This makes it start the package's kubelet again.
   run_installed_kubelet
   "$1" "$2"
   # The baseline gets the new files, or the next update would take them for manual changes.

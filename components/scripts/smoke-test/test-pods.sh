@@ -16,8 +16,8 @@
 FULL=''
 
 # check_pods_are_placed ADDRESS [NODE]: creates the test pods, on all nodes or only on NODE, and waits until the scheduler has placed them.
-# If ADDRESS is not empty, the pods try to reach the DNS there. If admission refuses such pods, pods without that test take their place.
-# PROBE_TARGET is then empty instead of ADDRESS, and TARGET_REFUSAL has the reason.
+# If ADDRESS is not empty, the pods also test the DNS at that address. If admission refuses such pods, they are created without the DNS
+# test, and TARGET_REFUSAL has the reason. PROBE_TARGET is set to the address that the pods test in the end, or is empty if they test none.
 check_pods_are_placed() {
   local size
   TARGET_REFUSAL=''

@@ -88,9 +88,9 @@ function amountOf(quantity: unknown): number {
 export function patchOf(component: string, edits: readonly Edit[]): Tree {
   // The containers that a patch names come first in the patched Pod. But kubeadm and kubectl expect the component to be the first one.
   // So if any edit is below `spec.containers`, the patch begins with an edit that changes nothing, and only names the component.
-  const hasContainers = edits.some(({ path }) => path[1] === "containers");
-  const first = { path: ["spec", "containers", component, "name"], value: component };
-  return unkeyed(treeOf(hasContainers ? [first, ...edits] : edits)) as Tree;
+  const editsContainers = edits.some(({ path }) => path[1] === "containers");
+  const noOpEdit = { path: ["spec", "containers", component, "name"], value: component };
+  return unkeyed(treeOf(editsContainers ? [noOpEdit, ...edits] : edits)) as Tree;
 }
 
 /** Nests the edits into one object: the path ["a", "b"] with the value 1 gives `{ a: { b: 1 } }`. A removal becomes `null`. */

@@ -156,12 +156,12 @@ export function patchesOf(edits: readonly PodEdit[]): Tree {
  * safe to allow, because the component already runs with them. Each extra is validated alone, as if it were a stack file's only setting.
  */
 export function unknownKeysOf(extras: readonly Extra[], version: string): readonly string[] {
-  const paths = extras.flatMap((extra) =>
+  const problems = extras.flatMap((extra) =>
     argumentNameProblems({
       kubernetes: kubernetes.parse({ version, cluster: clusterConfigurationWithExtras([extra]) }),
     }),
   );
-  return [...new Set(paths.map(({ path }) => path))];
+  return [...new Set(problems.map(({ path }) => path))];
 }
 
 /** Returns a section without the keys whose values are empty objects or lists. */

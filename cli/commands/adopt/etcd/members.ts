@@ -25,7 +25,7 @@ export interface RunningEtcd {
 interface ListedMember {
   readonly name: string;
   readonly peerUrls: string;
-  /** The address of the member's only peer URL, if that has the usual form; else empty. */
+  /** The address of the member's only peer URL, if that URL is https://ADDRESS:2380; else empty. */
   readonly address: string;
   readonly isVoter: boolean;
 }
@@ -126,19 +126,20 @@ async function askEtcdctl({ host, service }: Member): Promise<ReadonlyMap<string
       KEY_FILE: pathIn(service, "peer-key-file"),
     }),
   );
-  // `status` is the output of `etcdctl auth status`, or its error. The only good answer is "Authentication Status: false".
-  const status = answers.get("authentication");
-  if (status === undefined) throw new Unmanageable([`${host.name} has no etcdctl`]);
+  // This is the output of `etcdctl auth status`, or its error. The only good answer is "Authentication Status: false".
+  const authStatus = answers.get("authentication");
+  if (authStatus === undefined) throw new Unmanageable([`${host.name} has no etcdctl`]);
   throwIfUnmanageable([
-    /Status: true|permission denied|user name (is empty|not found)/.test(status) &&
+    /Status: true|permission denied|user name (is empty|not found)/.test(authStatus) &&
       "its authentication with users and roles is enabled",
-    /unknown (command|flag|method)|Unimplemented|Incorrect Usage/.test(status) &&
+    /unknown (command|flag|method)|Unimplemented|Incorrect Usage/.test(authStatus) &&
       `etcd or etcdctl on ${host.name} is older than 3.5`,
-    /x509|tls: /.test(status) &&
+    /x509|tls: /.test(authStatus) &&
       `${host.name} does not use one CA for its clients, its peers and itself`,
   ]);
-  if (!status.includes("Status: false")) {
-    throw new Failure(`${host.name}: etcd does not answer: ${status.trim().split("\n").at(-1)}`, {
+  if (!authStatus.includes("Status: false")) {
+    const lastLine = authStatus.trim().split("\n").at(-1);
+    throw new Failure(`${host.name}: etcd does not answer: ${lastLine}`, {
       fix: "make all its members healthy",
     });
   }
@@ -147,12 +148,12 @@ async function askEtcdctl({ host, service }: Member): Promise<ReadonlyMap<string
 
 /** Parses `etcdctl member list`, whose lines are "ID, STATUS, NAME, PEER URLS, CLIENT URLS, IS LEARNER". */
 function parseMemberList(list: string): ListedMember[] {
-  const usual = new RegExp(`^https://([\\d.]+):${etcdPorts.peers}$`);
+  const usualPeerUrl = new RegExp(`^https://([\\d.]+):${etcdPorts.peers}$`);
   return [...list.matchAll(/^[0-9a-f]+, (\w+), (.*), (\S*), \S*, (true|false)$/gm)].map(
     ([, status, name = "", peerUrls = "", learner]) => ({
       name,
       peerUrls,
-      address: usual.exec(peerUrls)?.[1] ?? "",
+      address: usualPeerUrl.exec(peerUrls)?.[1] ?? "",
       isVoter: status === "started" && learner === "false",
     }),
   );

@@ -60,7 +60,7 @@ function onlySourceOf(node: Inventory): { readonly key: string } | undefined {
     keyFile: mirrorKeyFile,
   };
   const key = keyOf(node, signedBy);
-  // This section of the inventory has the URLs from which apt can install kubeadm.
+  // The section `apt-origins` has the URLs from which apt can install kubeadm.
   const hasKubernetes = node.part("apt-origins").includes(apt.url);
   return key && hasKubernetes && mirror.safeParse({ apt }).success ? { ...apt, key } : undefined;
 }
@@ -70,7 +70,7 @@ function keyOf(node: Inventory, signedBy: string): string | undefined {
   const begin = "-----BEGIN PGP PUBLIC KEY BLOCK-----";
   // A *.sources file can have the key itself in `Signed-By`. The key's lines are then indented, and a dot stands for an empty line.
   if (signedBy.startsWith(begin)) return `${signedBy.replace(/^[ \t]+\.?/gm, "")}\n`;
-  // Otherwise `signedBy` is a path, and this section has a line `PATH BASE64` for each key file.
+  // Otherwise `signedBy` is a path, and the section `apt-keys` has a line `PATH BASE64` for each key file.
   const line = linesOf(node.part("apt-keys")).find((candidate) =>
     candidate.startsWith(`${signedBy} `),
   );

@@ -17,7 +17,7 @@ export function mirrorsInFile(registry: string, text: string): readonly string[]
   // `server` is where containerd goes after the mirrors, and must be the registry's own URL (`originOf`). `host` has a table per mirror.
   const fallsBackToRegistry = server === undefined || server === originOf(registry);
   if (!fallsBackToRegistry || !isTree(host) || Object.keys(rest).length > 0) return undefined;
-  const apis = Object.entries(host).map(([url, table]) => {
+  const apiRoots = Object.entries(host).map(([url, table]) => {
     const { capabilities = ["pull", "resolve"], override_path, ...others } = asTree(table);
     const canPullAndResolve = ["pull", "resolve"].every(
       (capability) => Array.isArray(capabilities) && capabilities.includes(capability),
@@ -28,14 +28,14 @@ export function mirrorsInFile(registry: string, text: string): readonly string[]
     // As in containerd, /v2 is added to the URL, unless it is there already or `override_path` is set.
     return override_path === true || root.endsWith("/v2") ? root : `${root}/v2`;
   });
-  return mirrorsAt(apis);
+  return mirrorsAt(apiRoots);
 }
 
 /**
  * Turns the roots of registry APIs into mirrors: https://mirror.example/v2 becomes https://mirror.example. The result is `undefined` if
  * the list is empty, or if a stack file cannot express one of the mirrors.
  *
- * @param apis has `undefined` for a mirror that is already known to be inexpressible.
+ * @param apis each mirror's API root, or `undefined` for a mirror with options that a stack file cannot express.
  */
 export function mirrorsAt(apis: readonly (string | undefined)[]): readonly string[] | undefined {
   const mirrors = apis.flatMap((api = "") => {

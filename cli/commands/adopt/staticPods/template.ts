@@ -148,8 +148,8 @@ function withListsCollapsed(
   thisHost: HostAddress,
   hosts: readonly HostAddress[],
 ): string[] {
-  // Looks at as many lines as there are `members`, from line `n` on. A member's "form" is the line that names it, with placeholders for its
-  // name and address. If all members have the same form, the lines are a list, and that form is returned; otherwise `undefined`.
+  // Tests whether a list begins at line `n`: one line for each of the `members`, all equal once the member's name and address are replaced
+  // with placeholders. The result is that common line, called the "form", or `undefined` if no list begins there.
   const listLineAt = (
     n: number,
     kind: string,

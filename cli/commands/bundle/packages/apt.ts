@@ -16,8 +16,8 @@ export interface AptRepository {
   /** The URL, suite and components, as in sources.list. */
   readonly entry: string;
   /**
-   * The file or the URL of the repository's signing key. For a repository of Kubernetes, `ofKubernetes` is the URL of the repository
-   * from which `downloadKeyring` gets the keys.
+   * The repository's signing key, as a file or a URL. `{ ofKubernetes: URL }` stands for the keys that `downloadKeyring` fetches for the
+   * Kubernetes repository at that URL.
    */
   readonly key: string | { readonly ofKubernetes: string };
 }

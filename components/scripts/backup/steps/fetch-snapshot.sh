@@ -14,8 +14,8 @@
 # Uses lib/records.sh (pick).
 : "${HOST_NAME:?}" "${MEMBERS:?}" "${FROM:?}" "${RESTORE:?}" "${EVEN_IF_HEALTHY:?}" "${INSPECTED:=}"
 
-# The copies of etcd's data on all hosts, as lines `NAME FROM STATE REVISION` (the layout `etcd-data`). NAME is the host. FROM is the value
-# of restore.from that chooses the copy. STATE is intact, damaged, empty or unchecked. An unknown REVISION is 0.
+# The copies of etcd's data on all hosts, as lines `name from state revision` (the layout `etcd-data`). `name` is the host. `from` is the
+# value of restore.from that chooses the copy. `state` is intact, damaged, empty or unchecked. An unknown revision is 0.
 FOUND=''
 # The restore reads the file FETCHED_SNAPSHOT. A new snapshot only replaces it after all checks, because after a refusal the user may return
 # to an unfinished restore, which needs the old file.
@@ -50,7 +50,7 @@ main() {
   fi
   require_space_for_old_data
   install -d -m 0700 "$ETCD_DATA"
-  # require_space_for_old_data has set COPIED to the size of the old data if they move to another file system. That much becomes free here.
+  # The restore first moves the old data aside. If they go to another file system, that frees COPIED bytes on etcd's disk.
   require_space "$ETCD_DATA" $(($(stat -c %s "$source") - $(as_number "${COPIED:-0}")))
   # The restored etcd must begin above every revision that any host has seen, so the highest one is saved in the file HIGHEST_REVISION.
   # shellcheck disable=SC2046 # numbers
@@ -59,8 +59,8 @@ main() {
   if [[ $source == "$NEW_SNAPSHOT" && ! $source -ef $FETCHED_SNAPSHOT ]]; then mv -f "$source" "$FETCHED_SNAPSHOT"; fi
 }
 
-# is_from_member DATABASE: succeeds if FROM chooses the member's data. FROM is then the word `member`, or the path of the live database
-# (MEMBER_DATABASE), provided that DATABASE is that file and not one that was put aside.
+# is_from_member DATABASE: succeeds if FROM chooses the member's own data. The user writes either `member`, or the path of the live
+# database (MEMBER_DATABASE). The path only counts if DATABASE is that live database, and not one that a restore has put aside.
 is_from_member() {
   [[ $FROM == member || ($FROM == "$MEMBER_DATABASE" && $FROM == "$1") ]]
 }

@@ -17,8 +17,8 @@ main() {
   follow_profile
   start_node
   require_own_node
-  # KEYS_STAGE counts the changes of the cluster's keys, and is empty before the first. With NEW_TOKENS, the kubelet restarts once for this
-  # stage, so that its pods get tokens of the new key.
+  # After a change of the cluster's keys, the kubelet gets the present CAs and a certificate from them. KEYS_STAGE counts these changes, and
+  # is empty before the first. With NEW_TOKENS, the kubelet restarts once for this change, so that its pods get tokens of the new key.
   [[ -z $KEYS_STAGE ]] || follow_kubelet_keys "${NEW_TOKENS:+$KEYS_STAGE}"
   write_patches "$PATCHES"
   update_node
