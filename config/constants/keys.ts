@@ -6,7 +6,10 @@ export const replaceableKeys = ["ca", "front-proxy-ca", "etcd/ca", "sa", "encryp
 /** One of {@link replaceableKeys}. */
 export type ReplaceableKey = (typeof replaceableKeys)[number];
 
-/** The phases of a rotation, in their order. Each phase takes one `pulumi up`. */
+/**
+ * The phases of a rotation, in their order. Each takes one `pulumi up`. In `trust`, all hosts come to accept the new keys beside the old
+ * ones. In `switch`, the new keys come into use. In `drop`, the old keys become invalid.
+ */
 export const replacementPhases = ["trust", "switch", "drop"] as const;
 
 /** One of {@link replacementPhases}. */

@@ -47,7 +47,7 @@ export interface StackFile {
   readonly text?: StackText | undefined;
   /** The YAML tags in the file that Pulumi has silently dropped. A tag is the first word of an unquoted value that begins with `!`. */
   readonly tags?: readonly StackTag[] | undefined;
-  /** The size of the settings and secrets in JSON, without the project's name before each key. sizeProblems.ts has its limit. */
+  /** The size of the settings and secrets in JSON, without the project's name before each key. sizeProblems.ts checks it. */
   readonly bytes?: number;
 }
 

@@ -1,5 +1,5 @@
-// Reads the IPv4 and IPv6 networks of a cluster for `kubeadm-ha adopt`. "The record" and the parameter `configuration` are kubeadm's
-// ClusterConfiguration in the ConfigMap kubeadm-config. It lists both networks in one value, such as "10.244.0.0/16,fd00:10:244::/56".
+// Reads the IPv4 and IPv6 networks of a cluster for `kubeadm-ha adopt`. The parameter `configuration` is kubeadm's ClusterConfiguration,
+// from the ConfigMap kubeadm-config. It lists both networks in one value, such as "10.244.0.0/16,fd00:10:244::/56".
 // A stack file has the IPv6 networks in a section of their own.
 import { isIPv6 } from "node:net";
 
@@ -16,8 +16,8 @@ import { endpointIn, textAt } from "./record";
 const subnetKeys = ["podSubnet", "serviceSubnet"] as const;
 
 /**
- * Returns the record with its IPv6 networks in the canonical spelling, which the stack file will have. Another spelling of the same network
- * then does not count as a difference from what `pulumi up` renders.
+ * Returns the configuration with its IPv6 networks in the canonical spelling, which the stack file will have. Another spelling of the same
+ * network then does not count as a difference from what `pulumi up` renders.
  */
 export function withCanonicalSubnets(configuration: Tree): Tree {
   const lists = subnetKeys
@@ -28,17 +28,17 @@ export function withCanonicalSubnets(configuration: Tree): Tree {
   return merge(configuration, { networking: Object.fromEntries(lists) });
 }
 
-/** The IPv4 network in the record; empty if it has none. */
+/** The IPv4 network in the configuration; empty if it has none. */
 export function ipv4SubnetIn(configuration: Tree, key: keyof Subnets): string {
   return subnetsIn(configuration, key)[0] ?? "";
 }
 
-/** The IPv6 network in the record; empty if it has none. */
+/** The IPv6 network in the configuration; empty if it has none. */
 export function ipv6SubnetIn(configuration: Tree, key: keyof Subnets): string {
   return subnetsIn(configuration, key)[1] ?? "";
 }
 
-/** Whether the cluster has IPv6 beside IPv4. The service subnet decides, because a record may lack the pod subnet. */
+/** Whether the cluster has IPv6 beside IPv4. The service subnet decides, because a configuration may lack the pod subnet. */
 export function isDualStack(configuration: Tree): boolean {
   return ipv6SubnetIn(configuration, "serviceSubnet") !== "";
 }
@@ -63,11 +63,13 @@ export function familyRefusals(
   const podSubnets = subnetsIn(configuration, "podSubnet");
   const podsHaveIpv6 = podSubnets.length > 1;
   const servicesHaveIpv6 = isDualStack(configuration);
-  // A record without any pod subnet passes here, and podSubnet.ts asks the user for one.
+  // A configuration without any pod subnet passes here, and podSubnet.ts asks the user for one.
   const familiesDiffer = podSubnets.length > 0 && podsHaveIpv6 !== servicesHaveIpv6;
-  if (!familiesDiffer) return servicesHaveIpv6 ? nodes.flatMap(addressRefusals) : [];
-  const what = `only the cluster's ${podsHaveIpv6 ? "podSubnet" : "serviceSubnet"} has an IPv6 network, and kubeadm-ha needs one for both pods and Services, or for neither`;
-  return [obstacle(what, moveWorkloads)];
+  if (familiesDiffer) {
+    const what = `only the cluster's ${podsHaveIpv6 ? "podSubnet" : "serviceSubnet"} has an IPv6 network, and kubeadm-ha needs one for both pods and Services, or for neither`;
+    return [obstacle(what, moveWorkloads)];
+  }
+  return servicesHaveIpv6 ? nodes.flatMap(addressRefusals) : [];
 }
 
 function addressRefusals(node: Pick<FoundNode, "name" | "node">): Finding[] {
@@ -111,7 +113,7 @@ export function describeDualStack({
   };
 }
 
-/** The networks in one of the record's values. IPv4 is the first, because `familyRefusals` refuses any other order. */
+/** The networks in `podSubnet` or `serviceSubnet`. IPv4 is the first, because `familyRefusals` refuses any other order. */
 function subnetsIn(configuration: Tree, key: keyof Subnets): string[] {
   return textAt(configuration, `networking.${key}`).split(",").filter(Boolean);
 }

@@ -35,16 +35,16 @@ export class HostReader {
     shell: HostShell,
     patterns: readonly string[],
   ): Promise<Map<string, string>> {
-    // Anything but an absolute path is skipped, so a caller may pass "". So is a pattern with a line break, which would count as two.
+    // Only absolute paths without a line break are read, because the step gets one pattern a line. Other texts, such as "", are skipped.
     const wanted = [...new Set(patterns)].filter((pattern) => /^\/[^\n\0]*$/.test(pattern));
-    const missing = wanted.filter((pattern) => !this.files.has(pattern));
-    if (missing.length > 0) {
-      const reading = runAsRoot(shell, "read-files", { PATTERNS: missing.join("\n") });
+    const uncached = wanted.filter((pattern) => !this.files.has(pattern));
+    if (uncached.length > 0) {
+      const reading = runAsRoot(shell, "read-files", { PATTERNS: uncached.join("\n") });
       // Each printed line has the pattern's index, the path and the text, the last two in base64.
       const lines = reading.then((printed) => printed.split("\n").map((line) => line.split(" ")));
-      for (const [i, pattern] of missing.entries()) {
+      for (const [i, pattern] of uncached.entries()) {
         const matches = lines.then((all) =>
-          all.filter(([number]) => number === String(i)).map(fileIn),
+          all.filter(([index]) => index === String(i)).map(fileIn),
         );
         this.files.set(pattern, matches);
       }

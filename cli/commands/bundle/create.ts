@@ -88,9 +88,10 @@ async function fillBundle(
   // `passwords` are for the registries. `planned` is only present for a future cluster, which has no stack file yet.
   const { spec, passwords, planned } = source;
   const previous = openBundle(directory);
-  // An option that is not given keeps its value from the previous bundle in this directory. A manifest stores `extras` as `further`.
-  const wanted = options.architecture ?? previous?.architectures ?? ["amd64" as const];
-  const architectures = [...new Set(wanted)].sort();
+  // An option that is not given keeps its value from the previous bundle in this directory.
+  const listedArchitectures = options.architecture ?? previous?.architectures ?? ["amd64" as const];
+  const architectures = [...new Set(listedArchitectures)].sort();
+  // These are the images and packages that the user wants besides those that the settings require. The manifest calls them `further`.
   const extras = {
     images: [...(options.image ?? previous?.further.images ?? [])],
     packages: [...(options.package ?? previous?.further.packages ?? [])],
@@ -158,7 +159,7 @@ async function fillBundle(
     ...(planned && { [layout.settings]: dump(planned.settings) }),
   };
   const manifest = finishBundle(directory, { ...contents, files }, generatedFiles);
-  // `needs` warns if its list of images may be incomplete. That no longer applies to an unknown release, whose kubeadm was asked above.
+  // Each warning says why the list of images may be incomplete. An unknown release is no reason here: its kubeadm was asked above.
   const obsoleteWarnings = kubernetesVersions.map(unknownReleaseWarning);
   for (const warning of needs.warnings) {
     if (!obsoleteWarnings.includes(warning)) warn(`${warning}, with --image`);

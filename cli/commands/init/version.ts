@@ -23,7 +23,7 @@ export function knownProposal(podNetwork: string, now: Date): string {
   return preferred(candidatesFor(podNetwork, now));
 }
 
-/** Asks the Kubernetes project ("upstream") for its newest patch releases, and proposes one. A built-in release fills in for no answer. */
+/** Asks the Kubernetes project ("upstream") for its newest patch releases, and proposes one. Without an answer, built-in releases count. */
 export async function upstreamProposal(podNetwork: string, now: Date): Promise<string> {
   const candidates = candidatesFor(podNetwork, now);
   const answers = await Promise.all(

@@ -68,12 +68,11 @@ export function findingsOf(
     why,
   });
   const served = ingresses.filter((ingress) => classOf(ingress) === nginxClass);
-  // An Ingress without a class is only fine if Traefik serves such Ingresses, and if it has no annotation of ingress-nginx.
-  const withoutClass = ingresses.filter((ingress) => {
+  // An Ingress without a class needs one if Traefik would ignore the whole Ingress, or its annotations of ingress-nginx.
+  const needingClass = ingresses.filter((ingress) => {
     const keys = Object.keys(ingress.metadata.annotations ?? {});
-    const needsNginx =
-      !question.isDefault || keys.some((key) => key.startsWith(nginxAnnotationPrefix));
-    return classOf(ingress) === undefined && needsNginx;
+    const hasNginxAnnotation = keys.some((key) => key.startsWith(nginxAnnotationPrefix));
+    return classOf(ingress) === undefined && (!question.isDefault || hasNginxAnnotation);
   });
   return [
     ...served.flatMap((ingress) => findingsOfIngress(ingress, question, externalServices)),
@@ -84,7 +83,7 @@ export function findingsOf(
         `the requests for ${path} may go to the path ${by.path} of ${nameOf(by.ingress.metadata)}, without a login or an allow list of their own path`,
       ),
     ),
-    ...withoutClass.map((ingress) =>
+    ...needingClass.map((ingress) =>
       differenceFinding(
         ingress,
         `it has no class, so Traefik ignores its annotations or the whole Ingress; set spec.ingressClassName: ${nginxClass}`,

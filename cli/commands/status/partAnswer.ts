@@ -1,5 +1,5 @@
-// Validates what a host answers when `kubeadm-ha status` asks it about a single part. The host may be a worker, which is trusted less: its
-// wrong answer must not break the status of the other hosts.
+// The step `observe` can report on a single topic (a "part"), such as a host's waiting updates. This file validates such an answer for
+// `kubeadm-ha status`. The host may be a worker, which is trusted less: its wrong answer must not break the status of the other hosts.
 import { z } from "zod";
 
 import { jsonIn } from "../../../config/common/json";
@@ -7,22 +7,22 @@ import type { HostFacts } from "./facts";
 
 const number = z.number();
 const word = z.string().regex(/^[!-~]+$/);
-const line = z.string().regex(/^[ -~]*$/);
+const printable = z.string().regex(/^[ -~]*$/);
 
-/** One line of the answer. A host prints no control characters in these texts. */
+/** One line of the answer: a JSON object with some of these facts. Its texts may only have printable ASCII characters. */
 const lineSchema = z
   .object({
     time: number,
     disks: z.array(
       z.object({
-        mount: line,
+        mount: printable,
         usedKib: number,
         freeKib: number,
         inodes: number,
         freeInodes: number,
       }),
     ),
-    volumeMount: line,
+    volumeMount: printable,
     volumeDiskMissing: z.literal(true),
     largestVolumes: z.array(z.object({ claim: word, kib: number })).max(5),
     certificatesBegin: number,
@@ -30,13 +30,13 @@ const lineSchema = z
     kubeletCertificate: z.object({ begins: number, expires: number }),
     kubeletCrashes: number,
     waiting: z.object({ updates: z.array(word), restarts: z.array(word), reboot: z.boolean() }),
-    dropInProblem: line,
+    dropInProblem: printable,
     firewallMissing: z.literal(true),
   })
   .partial();
 
 /** Reads what `observe` has printed for the part `waiting`, `kubelet` or `volumes`. Other facts and invalid lines are left out. */
 export function partFactsIn(printed: string): HostFacts {
-  const parts = printed.split("\n").map((text) => lineSchema.safeParse(jsonIn(text)).data);
-  return Object.assign({}, ...parts) as HostFacts;
+  const factsByLine = printed.split("\n").map((line) => lineSchema.safeParse(jsonIn(line)).data);
+  return Object.assign({}, ...factsByLine) as HostFacts;
 }

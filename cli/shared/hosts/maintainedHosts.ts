@@ -49,7 +49,7 @@ export function chosenHosts(
 }
 
 /**
- * Returns the parameters that all steps of a host's maintenance get. The step `verify-host` takes exactly these, and so lends its type.
+ * Returns the parameters that all steps of a host's maintenance get. They are exactly the parameters of the step `verify-host`.
  * `MEMBERS` lists all of etcd's members, but only if this host is one of them.
  * `VIRTUAL_IP` is only set if this host is a load balancer, and another load balancer can take the virtual IP over.
  */

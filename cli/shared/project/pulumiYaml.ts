@@ -154,13 +154,13 @@ function goSyntaxFault(text: string): SyntaxFault | undefined {
       const what = "a value inside [ ] or { } that has a `?`, or begins with `:`";
       return { offset, what, fix: "put it in quotes" };
     }
+    // Go refuses a tab at the start of a line, except inside brackets, or after a line that is only a comment.
     const beginsWithTab = type === "space" && text[offset - 1] === "\n" && token.startsWith("\t");
     if (beginsWithTab && bracketDepth === 0 && !followsCommentLine) {
       return { offset, what: "a line that begins with a tab", fix: "remove the tab" };
     }
     if (type === "flow-map-start" || type === "flow-seq-start") bracketDepth += 1;
     if (type === "flow-map-end" || type === "flow-seq-end") bracketDepth -= 1;
-    // Go skips tabs between lines that are only comments.
     if (type !== "space" && type !== "newline")
       followsCommentLine = type === "comment" && isFirstInLine(text, offset);
     // The lexer inserts these tokens as signals. They are not in the text, so they do not move the offset.

@@ -28,7 +28,7 @@ export function firewallActions(situation: Situation): Action[] {
 
 /** Says how a host's firewall changes. The text is empty if nothing changes. */
 function firewallChangeOf(entry: HostEntry, { state, wanted }: Situation): string {
-  // These are the parameters of the step's last success: the nftables `RULES`, and the addresses of the admitted `HOSTS`.
+  // The host's firewall step last succeeded with these parameters: `RULES` for nftables, and `HOSTS` with the addresses that it admits.
   const before = state.applied(`${entry.host.name}-firewall`);
   if (!hasFirewall(wanted.spec))
     return before === undefined ? "" : "remove it, which opens the inner ports to everybody";

@@ -89,11 +89,10 @@ function reasonToApplyAll(state: StackState, spec: Spec): DueAddons["allBecause"
   if (wantedRestore !== "" && wantedRestore !== lastParameters.RESTORED) return "restore";
   // An upgrade replaces kubeadm's own objects, which an add-on may have patched.
   if (lastParameters.KUBERNETES_VERSION !== spec.kubernetes.version) return "upgrade";
-  // `inState` is only filled if an older kubeadm-ha has written the state. Such a version did not record how far a failed run got. So
-  // after its failed change of the add-ons, all add-ons are applied.
+  // An older kubeadm-ha did not record how far a failed run got, so all add-ons are applied after its failed change of the add-ons. Only
+  // such a version has kept the add-ons' full texts in the state (`inState`).
   const hasOldFormat = appliedAddons(state).inState.length > 0;
-  // The state records what the last run that began has asked for, and what the last run that ended has asked for. If their add-ons differ,
-  // a run has begun to change the add-ons, and has failed.
+  // Each run stores a digest of its add-ons when it begins, and again when it ends. If the two differ, a change of the add-ons has failed.
   const { begun, ended } = state.runs;
   const hasFailed = begun?.asked[addonsPart] !== ended?.asked[addonsPart];
   return hasOldFormat && hasFailed ? "failure" : undefined;

@@ -64,8 +64,8 @@ export async function announcePlan(
     isUnknown: hasPlaceholder,
     now: new Date(),
   });
-  // `asked` has digests of this run's settings, and `runs` has those of the last run begun and the last run ended. From the three,
-  // `unfinishedOf` finds what a failed run has left half done.
+  // Each run stores digests of its settings when it begins, and again when it ends (`runs`). Where they differ, a failed run has left work
+  // half done. `unfinishedOf` finds that work, and compares it with the digests of this run (`asked`) to decide which steps run again.
   const { runs } = state;
   const asked = askedOf(wanted);
   const unfinished = unfinishedOf(runs, asked);
@@ -96,8 +96,8 @@ export async function announcePlan(
   // may have several clusters, so the last argument makes the plan name its cluster.
   if (!isMocked()) await pulumi.log.info(planText(plan, config.args !== undefined));
   for (const warning of plan.warnings) void pulumi.log.warn(objectionText(warning));
-  // Steps that must be repeated after a failed run are postponed if their host does not answer. The records are computed again with that.
-  const postponed = await unreachableRepetitions(config, unfinished);
+  // Steps that must be repeated after a failed run are postponed if their host does not answer. This run's records keep them unfinished.
+  const postponed = await partsToPostpone(config, unfinished);
   const { next } = unfinishedOf(runs, asked, postponed);
   return { ...next, rollout, hasWork: plan.actions.length > 0 };
 }
@@ -124,13 +124,13 @@ function withHostAccess(
 }
 
 /**
- * Returns the parts whose repetition must wait, because their host does not answer. A "part" is one host, the cluster or the add-ons. After
- * a run that did not finish, the steps of the parts in `repeated` run once more.
+ * After a run that did not finish, the steps of the parts in `repeated` run once more. A "part" is one host, the cluster or the add-ons.
+ * This function returns those parts that must wait for a later run, because their host does not answer.
  *
  * A silent host may be the reason why the last run failed. A user who then reverts the stack file must not meet the same failure again.
  * Nothing is postponed in a preview, which contacts no host, or with a jump host, behind which the hosts cannot be tested directly.
  */
-async function unreachableRepetitions(
+async function partsToPostpone(
   config: ClusterConfig,
   { repeated }: Unfinished,
 ): Promise<string[]> {

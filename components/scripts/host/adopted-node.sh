@@ -6,8 +6,8 @@
 fit_adopted_node() {
   # ADOPT is only set for a host that the stack file lists under `adopt`. Below, DRAFT='' keeps a file out of this step's baseline.
   if [[ -z ${ADOPT:-} ]] || ! was_adopted || ! joined_before; then return 0; fi
-  # The file OUR_KEYS lists the settings of containerd that a run may drop (containerd.sh). The present settings go there, because the
-  # stack file replaces them. An empty config.toml means the same as none.
+  # A run only drops a setting from containerd's config.toml if the file OUR_KEYS lists it (containerd.sh). The stack file is to replace all
+  # settings of the other installer, so they all go into that list. A missing config.toml is created empty, which means the same.
   if [[ ! -f $OUR_KEYS ]]; then
     [[ -f $CONTAINERD_TOML ]] || install -D -m 0644 /dev/null "$CONTAINERD_TOML"
     DRAFT='' write_if_changed "$OUR_KEYS" 0600 "$(toml_keys <"$CONTAINERD_TOML")"
@@ -15,8 +15,8 @@ fit_adopted_node() {
   # The user may have had these two flags in /etc/default/kubelet, which kubernetes.kubeletArguments replaces.
   add_kubeadm_flag node-ip "$ADDRESS${IPV6_ADDRESS:+,$IPV6_ADDRESS}"
   add_kubeadm_flag hostname-override "$HOST_NAME"
-  # The first format of kubeadm-ha (first-format.sh) commented swap out of /etc/fstab, which today's teardown would not undo. So
-  # turn_swap_off masks swap.target instead, and the lines of /etc/fstab are uncommented.
+  # A host from kubeadm-ha 0.1.0 has its swap commented out in /etc/fstab, which the teardown would not undo. So those lines are
+  # uncommented, and turn_swap_off keeps swap off by masking swap.target.
   if grep -qs '^#kubeadm-ha# ' /etc/fstab; then
     DRAFT='' turn_swap_off
     DRAFT='' write_if_changed /etc/fstab 0644 "$(sed 's/^#kubeadm-ha# //' /etc/fstab)"

@@ -1,5 +1,5 @@
-# Names the files of the setting `firewall`, which the step configure-firewall writes. The preparation and the teardown remove the firewall
-# with this file, and `kubeadm-ha status` checks that it is loaded.
+# Names the files that the step configure-firewall writes for the setting `firewall`. The functions here remove the firewall, for the
+# preparation and the teardown, and check that its rules are loaded, for `kubeadm-ha status` and the host's metrics.
 # Uses host/nftables.sh (drops_packets, unload_table), lib/commands.sh (attempt), lib/lib.sh (note).
 
 FIREWALL_TABLE='inet kubeadm-ha-firewall'

@@ -18,6 +18,7 @@ reload_if_needed() {
 
 # write_unit PATH [SERVICE] < TEXT: writes a unit or a drop-in, and reloads systemd. If the text changes, the service gets a reminder.
 write_unit() {
+  # write_file calls need_reload only if the text is new, just before it replaces the file. It returns 1 for an unchanged text.
   write_file "$1" 0644 need_reload systemd "${@:2}" || true
   reload_if_needed systemd systemctl daemon-reload
 }

@@ -1,6 +1,6 @@
 # Functions with which update-node.sh rolls back a failed update of a node. Before the update, they copy the working settings of the kubelet
 # and containerd, and in an upgrade also the kubelet's binary. If the node then fails its smoke test, they put the copies back.
-# "Former", "previous" and "kept" all mean these copies.
+# The word "former" in a name refers to these copies.
 # Uses host/containerd-service.sh (allows_open_files), lib/commands.sh (run_logged), lib/files.sh (write_if_changed).
 # Uses lib/flush.sh (end_work).
 
@@ -8,7 +8,7 @@
 FORMER_NODE_FILES=$STATE/former-kubelet
 # The binary is copied because apt cannot install the old package again: each minor version has its own repository.
 FORMER_KUBELET=$LIBRARY/former-kubelet/kubelet
-# After a failed upgrade, this drop-in makes systemd run the previous kubelet instead of the installed one.
+# After a failed upgrade, this drop-in makes systemd run the former kubelet instead of the installed one.
 FORMER_KUBELET_UNIT=/etc/systemd/system/kubelet.service.d/kubeadm-ha-former.conf
 
 # node_files: prints the paths of the kubelet's and containerd's settings, which an update may change.
@@ -39,7 +39,7 @@ keep_former_kubelet() {
   run_logged mv "$FORMER_KUBELET.new" "$FORMER_KUBELET"
 }
 
-# differs_from_former FILE...: succeeds if one of the files differs from its kept copy.
+# differs_from_former FILE...: succeeds if one of the files differs from its copy.
 differs_from_former() {
   local file former
   for file; do
@@ -49,7 +49,7 @@ differs_from_former() {
   return 1
 }
 
-# restore_previous_node_files: puts the kept files back, and makes systemd use the kept kubelet. The caller restarts the services.
+# restore_previous_node_files: puts the copies back, and makes systemd use the former kubelet. The caller restarts the services.
 restore_previous_node_files() {
   local file
   for file in $(node_files); do

@@ -17,7 +17,7 @@ nodes_have_ipv6() {
   STILL_FAILING=$1
   found=$(kube get nodes -o json |
     jq -r '.items[] | select(any(.status.addresses[]?; .type == "InternalIP" and (.address | contains(":")))).metadata.name') || return 1
-  # `except` selects the NAMES that are not in `found`. Its argument `host` says that the list has the columns `name address`.
+  # `except` selects the NAMES that are not in `found`. Here and below, `host name` means the first column of a list (lib/records.sh).
   STILL_FAILING=$(except host name "$found" <<<"$1")
   [[ -z $STILL_FAILING ]]
 }
@@ -43,7 +43,7 @@ check_ipv6_pods() {
   pods=$(kube_at_tested_server -n kube-system get pods -l "run=$PROBE_RUN" -o json |
     jq -r '.items[] | "\(.spec.nodeName) \([.status.podIPs[]?.ip | select(contains(":"))][0] // "-")"') ||
     fail_check "not checked: the test pods' IPv6 addresses, because the API does not answer" "$RUN_AGAIN" || return 1
-  # Only the lines of those nodes stay that are in NAMES, and whose test pod runs.
+  # `among` keeps a line only if its node is in NAMES and has a running test pod. `pick` then finds the nodes whose address is `-`.
   pods=$(among host name "$(running_probes "$1" | pick test-pod node)" <<<"$pods")
   without=$(pick host name address=- <<<"$pods" | paste -sd ' ')
   [[ -z $without ]] || fail_check "a new pod gets no IPv6 address on $without" \

@@ -36,8 +36,9 @@ export function timerProblems(
 }
 
 /**
- * The shortest safe grace period, which must cover a whole Lease. It must also outlast a leading controller manager that has lost the API.
- * That leader sees no Lease renewed until it exits after `renewDeadline`, and a kubelet's last renewal may be a quarter of a Lease older.
+ * The shortest safe grace period. A controller manager takes a node for dead when it has seen no renewal of the node's Lease for that long.
+ * The period must cover the Lease's duration, `lease`. It must also outlast a controller manager that has lost the API, and so sees no
+ * renewals until it exits after `renewDeadline`. The last renewal that it saw may be `lease / 4` older, which is the kubelet's interval.
  */
 function minGraceSeconds({ renewDeadline }: Timers, lease: number): number {
   return Math.max(lease, Math.floor(renewDeadline + lease / 4) + 1);

@@ -36,13 +36,13 @@ export function baseKubeadmCluster(
   { version, configuration, controlPlanes }: FoundCluster,
   etcdEndpoints: readonly string[] | undefined,
 ): KubeadmCluster {
-  const recorded = (path: string, otherwise: string): string =>
+  const configured = (path: string, otherwise: string): string =>
     textAt(configuration, path) || otherwise;
   const { host, port } = endpointIn(configuration);
   const defaults = network.parse({});
   return {
     api: kubeadmApi(version),
-    clusterName: recorded("clusterName", "kubernetes"),
+    clusterName: configured("clusterName", "kubernetes"),
     kubernetesVersion: version,
     endpoint: `${host}:${port}`,
     podSubnet: ipv4SubnetIn(configuration, "podSubnet") || defaults.podSubnet,
@@ -56,7 +56,7 @@ export function baseKubeadmCluster(
         addresses: new Map(controlPlanes.map((node) => [node.name, ipv6AddressIn(node)])),
       },
     }),
-    dnsDomain: recorded("networking.dnsDomain", defaults.dnsDomain),
+    dnsDomain: configured("networking.dnsDomain", defaults.dnsDomain),
     certificateNames: [],
     certificateValidityHours: kubeadmValidityHours,
     ...(etcdEndpoints && { etcdEndpoints: etcdEndpoints.toSorted() }),
@@ -85,18 +85,19 @@ export class Renderer {
   async render(shared: Tree, own: OwnSettings = {}): Promise<Rendering> {
     const { host, baseSettings } = this;
     const sharedSettings = kubernetes.parse({ ...shared, version: baseSettings.kubernetesVersion });
-    // `cluster` is a setting with additions to kubeadm's ClusterConfiguration. The shared value and the node's own are parsed alike.
-    const parsedWith = (cluster: Tree = {}): typeof sharedSettings =>
+    // The setting `cluster` has additions to kubeadm's ClusterConfiguration. As in a run, the shared value and the node's own value are
+    // each parsed, and the node's is then merged over the shared one.
+    const parsedWithCluster = (cluster: Tree = {}): typeof sharedSettings =>
       readKubernetes({ ...sharedSettings, cluster }).settings;
-    // `specWithOverrides` merges the node's own `cluster` over the shared one, as in a run. The section `containerd` only satisfies its type.
     const spec = {
-      kubernetes: parsedWith(sharedSettings.cluster),
+      kubernetes: parsedWithCluster(sharedSettings.cluster),
+      // `specWithOverrides` requires this section, which has no effect on the manifests.
       containerd: containerd.parse({}),
     };
     const entry = {
       name: host.name,
       address: host.address,
-      cluster: parsedWith(own.cluster).cluster,
+      cluster: parsedWithCluster(own.cluster).cluster,
     };
     const { cluster } = specWithOverrides(spec, entry).kubernetes;
     const parameters = {

@@ -193,6 +193,7 @@ function lossesOf(
       members.some((other) => numberOf(other, numeric) > numberOf(member, numeric)),
     )
     .map(({ option }) => option);
+  const notShared = [...keepable.keys()].filter((name) => !sharedLines.has(name));
   return [
     ...lossIfAny(
       [...lostOptions(member, version, keepable), ...lostDirectives(member, version, keepable)],
@@ -200,7 +201,7 @@ function lossesOf(
       "do without them; or add directives, or variables as Environment, to etcd.service, where ours have precedence",
     ),
     ...lossIfAny(
-      [...keepable.keys(), ...belowHighest].filter((name) => !sharedLines.has(name)),
+      [...notShared, ...belowHighest],
       "all members of etcd get the same settings, and these differ between them",
       "make them equal; otherwise the highest quota and timeouts count, and the others are dropped",
     ),

@@ -11,7 +11,7 @@ import { describeAbsent } from "./absentAddon";
  * Finds the settings with which an adopted cluster keeps its CoreDNS. `pulumi up` leaves the Deployment and its Corefile alone if the
  * Deployment has the image that kubeadm would install. So the settings must make kubeadm choose the running image.
  *
- * The findings tell the user what the takeover would end (`loss`) or restart (`restart`), or what else to know (`note`).
+ * The findings tell the user whether the takeover would replace the Deployment or restart pods, and whether the image is pinned.
  */
 export async function describeCoreDns(cluster: FoundCluster): Promise<Description> {
   const deployment = await cluster.get("/apis/apps/v1/namespaces/kube-system/deployments/coredns");
@@ -22,13 +22,13 @@ export async function describeCoreDns(cluster: FoundCluster): Promise<Descriptio
     (await cluster.get("/api/v1/namespaces/kube-system/services/kube-dns")) !== undefined;
   const dns = settingsFor(image, isFromKubeadm, cluster);
   if (dns === undefined) {
-    const replaced = loss(
+    const deploymentLoss = loss(
       `no setting names CoreDNS's image ${image}, so kubeadm replaces its Deployment, with your edits of that; an edited Corefile stays`,
       "give it an image of the form REPOSITORY/coredns:TAG",
     );
-    return { settings: {}, findings: [replaced, restart("CoreDNS, one pod at a time")] };
+    return { settings: {}, findings: [deploymentLoss, restart("CoreDNS, one pod at a time")] };
   }
-  const pinned = note(
+  const pinnedTagNote = note(
     `CoreDNS keeps ${image}, also through upgrades`,
     isFromKubeadm
       ? "remove kubernetes.cluster.dns.imageTag to let it follow kubeadm"
@@ -36,7 +36,7 @@ export async function describeCoreDns(cluster: FoundCluster): Promise<Descriptio
   );
   return {
     settings: Object.keys(dns).length > 0 ? { kubernetes: { cluster: { dns } } } : {},
-    findings: [...("imageTag" in dns ? [pinned] : []), ...(await spreadRestarts(cluster))],
+    findings: [...("imageTag" in dns ? [pinnedTagNote] : []), ...(await spreadRestarts(cluster))],
   };
 }
 

@@ -7,12 +7,12 @@ const parallelImages = 4;
 /**
  * Downloads or pushes the images of a bundle, a few at a time, and goes on after a failure.
  *
- * @param done the participle for the error message, such as "downloaded" in "2 of 9 images cannot be downloaded".
+ * @param participle the verb for the error message, such as "downloaded" in "2 of 9 images cannot be downloaded".
  * @throws Failure that gives each cause once, with the images that it has stopped.
  */
 export async function forEachImage<Image extends { readonly source: string }, Result>(
   images: readonly Image[],
-  done: string,
+  participle: string,
   work: (image: Image) => Promise<Result>,
 ): Promise<Result[]> {
   const results: Result[] = [];
@@ -32,6 +32,6 @@ export async function forEachImage<Image extends { readonly source: string }, Re
     ([cause, sources]) => `${sources.sort().join(", ")}: ${cause}`,
   );
   throw new Failure(
-    [`${count} of ${images.length} images cannot be ${done}:`, ...causes.sort()].join("\n"),
+    [`${count} of ${images.length} images cannot be ${participle}:`, ...causes.sort()].join("\n"),
   );
 }

@@ -43,7 +43,7 @@ export async function gatherPackages(
 ): Promise<{ repository: BundledRepository; files: string[] }> {
   const { system, architectures } = wanted;
   const groups = groupsOf(wanted);
-  // InRelease is the signed index, which is written after all packages have been checked. A file that is older needs no second check.
+  // The previous bundle's signed index, InRelease, was written after all its packages had been checked. So its time is that of the check.
   const checkedAt =
     previous && modifiedAt(path.join(directory, layout.apt, previous.suite, "InRelease"));
   const packageByPath = new Map<string, ResolvedPackage>();
@@ -64,7 +64,7 @@ export async function gatherPackages(
   }
 
   const sorted = [...packageByPath].sort(([a], [b]) => (a < b ? -1 : 1));
-  const indexText = sorted.map(([poolPath, { record }]) => recordFor(poolPath, record)).join("");
+  const indexText = sorted.map(([poolPath, { record }]) => paragraphFor(poolPath, record)).join("");
   // Each new index is signed with a new key, which users must put into their stack files. So an unchanged index is kept.
   // `suite` is the index's directory in the repository, and `fingerprint` identifies the key.
   const { suite, fingerprint } =
@@ -121,8 +121,8 @@ function fileNameOf({ name, version, architecture, sha256 }: ResolvedPackage): s
  * Rewrites a package's paragraph from the upstream index for our index, with our path. Ubuntu's phasing, which holds an update back on
  * some machines, is dropped: a host that installs from the bundle has no other version to take.
  */
-function recordFor(poolPath: string, record: string): string {
-  const kept = record
+function paragraphFor(poolPath: string, upstreamParagraph: string): string {
+  const kept = upstreamParagraph
     .split("\n")
     .filter((line) => !/^(Filename|Phased-Update-Percentage):/.test(line));
   return `${kept.join("\n")}\nFilename: ${poolPath}\n\n`;

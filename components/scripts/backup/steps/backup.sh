@@ -22,7 +22,8 @@ main() {
     open_repository create
     send_to_repository etcd "$SNAPSHOTS" "$SNAPSHOT"
   fi
-  # check-backups reads this record. A full etcd does not accept it, and the backup is good all the same.
+  # The backup's time and name are noted in etcd, for check-backups and `kubeadm-ha status`. If a full etcd refuses that, the backup is
+  # still good.
   etcdctl_at "$ADDRESS" put "kubeadm-ha/backup/$HOST_NAME" "$(date +%s) $SNAPSHOT" >>"$LOG" 2>&1 || true
   if has_repository; then forget_old_copies etcd --prune; fi
   printf '%s\n' "$SNAPSHOT"

@@ -1,5 +1,6 @@
 # Follows begin-maintenance, and waits until this host's part of the cluster works again. Prints `rebooting` if the host has yet to go down.
-# MEMBERS and VIRTUAL_IP mean the same as in begin-maintenance. Load balancers are checked by verify-load-balancer.
+# MEMBERS lists etcd's members, and is empty unless this host is one. VIRTUAL_IP is empty unless this host is a load balancer that could
+# hand that address over to another one. The step verify-load-balancer checks the load balancers.
 # Uses control-plane/static-pods.sh (works), etcd/etcdctl.sh (serves), host/maintenance.sh (going_down), lib/commands.sh (run_logged).
 # Uses lib/lib.sh (die), lib/wait.sh (wait_until), node/leases.sh (lease_of, node_ready, renews_lease).
 # Uses node/node-smoke-test.sh (check_restarted_kubelet, smoke_test_node).

@@ -9,6 +9,7 @@ main() {
   # The smoke tests try several ways of giving a pod resources (PROBE_SIZES), because a policy may refuse some. One that passes is enough.
   for size in $PROBE_SIZES; do
     pod=$(probe_pod "$IMAGE" "$size")
+    # Both a single test pod and the DaemonSet of test pods are tried. The argument 0 stands in for the id of a real smoke test.
     said=$(create_in_dry_run /api/v1 pods \
       '{"apiVersion": "v1", "kind": "Pod", "metadata": {"generateName": "'"$PROBE"'-", "labels": '"$(probe_labels 0)"'}, "spec": '"$pod"'}' &&
       create_in_dry_run /apis/apps/v1 daemonsets "$(probe_daemon 0 "$pod")") && return
