@@ -33,16 +33,16 @@ interface FailedServer {
 }
 
 /**
- * The known failures of connections. `sign` matches the error text of the command plugin's SSH client or of Node.js, and the first match
+ * The known failures of connections. `errorPattern` matches the error of the command plugin's SSH client or of Node.js. The first match
  * counts. `what` describes the problem. `remedy` is the fix, and ends in mid-sentence because "run `pulumi up` again" is appended.
  */
 const knownFailures: readonly {
-  readonly sign: RegExp;
+  readonly errorPattern: RegExp;
   readonly what: (server: FailedServer) => string;
   readonly remedy: (server: FailedServer) => string;
 }[] = [
   {
-    sign: /host key mismatch|key mismatch/,
+    errorPattern: /host key mismatch|key mismatch/,
     what: ({ called }) => `${called} has another SSH host key than the known one`,
     remedy: ({ login, bastion }) =>
       `check that it is the right machine: compare \`${keyScan(login, bastion)}\` with its console ` +
@@ -50,54 +50,56 @@ const knownFailures: readonly {
       "(a reinstalled machine with ssh.trustOnFirstUse needs a higher generation instead), and",
   },
   {
-    sign: /unable to authenticate/,
+    errorPattern: /unable to authenticate/,
     what: ({ called }) => `${called} rejects the stack's SSH key for the login user`,
     remedy: ({ login: { user }, userKey }) =>
       `add the public key to ~${user}/.ssh/authorized_keys there, or correct ${userKey} or the key, and`,
   },
   {
-    sign: /too many authentication failures/i,
+    errorPattern: /too many authentication failures/i,
     what: ({ called }) => `${called} refuses the login after too many keys of the SSH agent`,
     remedy: () =>
       "load only the right key into the agent (`ssh-add -l`), or set ssh.privateKeyFile; then",
   },
   {
-    sign: /connection refused|ECONNREFUSED/,
+    errorPattern: /connection refused|ECONNREFUSED/,
     what: ({ called }) => `nothing accepts SSH connections: ${called}`,
     remedy: ({ place }) =>
       `check that it is up and its SSH server runs, and that the address and port of ${place} are correct; then`,
   },
   {
-    sign: /no such host|server misbehaving|ENOTFOUND|EAI_AGAIN/,
+    errorPattern: /no such host|server misbehaving|ENOTFOUND|EAI_AGAIN/,
     what: ({ login: { host, port } }) => `the name in ${host}:${port} cannot be resolved`,
     remedy: ({ place }) => `correct the address (or ssh.host) of ${place}, and`,
   },
   {
-    sign: /no greeting/,
+    errorPattern: /no greeting/,
     what: ({ called }) => `${called} accepts connections, and its SSH server does not answer`,
     remedy: () =>
       "check on its console whether it is out of memory or its disk hangs, restart it, and",
   },
   {
-    sign: /subsystem request failed|version packet|failed to (stat|create) remote|failed to copy(?!.*connection lost)/,
+    errorPattern:
+      /subsystem request failed|version packet|failed to (stat|create) remote|failed to copy(?!.*connection lost)/,
     what: ({ called }) => `${called} does not take the scripts by SFTP`,
     remedy: () => "make room in the login user's home, or set `ssh.sftp: false`; then",
   },
   {
-    sign: /handshake failed|ECONNRESET/,
+    errorPattern: /handshake failed|ECONNRESET/,
     what: ({ called }) => `the SSH server of ${called} closes connections before the login`,
     remedy: () =>
       "check its journal (`journalctl -u ssh`) for too many logins at once (MaxStartups) or a rule against this machine; then",
   },
   {
     // This covers all other cases in which no connection was opened.
-    sign: /dial tcp|after \d+ failed attempts/,
+    errorPattern: /dial tcp|after \d+ failed attempts/,
     what: ({ called }) => `${called} does not answer`,
     remedy: ({ ifDown }) =>
       `check that it is up and can be reached from here${ifDown === undefined ? "; then" : `. ${ifDown}`}`,
   },
   {
-    sign: /EOF|connection (reset|lost)|broken pipe|timed out|without exit status|use of closed network connection/,
+    errorPattern:
+      /EOF|connection (reset|lost)|broken pipe|timed out|without exit status|use of closed network connection/,
     what: ({ called }) => `the connection to ${called} was lost; the step may still run there`,
     remedy: () =>
       "check that it is up; the next run waits for a step that still runs, and continues:",
@@ -164,7 +166,7 @@ function serverFailure(host: SshHost, error: string): { what: string; remedy: st
   if (host.bastion !== undefined && refusal !== undefined) {
     return forwardingFailure(host, host.bastion, refusal);
   }
-  const kind = knownFailures.find(({ sign }) => sign.test(error));
+  const kind = knownFailures.find(({ errorPattern }) => errorPattern.test(error));
   if (kind === undefined) return undefined;
   const server = failedServerOf(host, error);
   return { what: kind.what(server), remedy: kind.remedy(server) };
@@ -196,8 +198,8 @@ function failedServerOf(host: SshHost, error: string): FailedServer {
       ifDown: undefined,
     };
   }
-  // The plugin logs in to both servers, and its message does not say which login has failed.
-  // `place` continues a remedy's words "the address and port of".
+  // The plugin logs in to both servers, and its error does not say which login has failed. So the message names both, as in
+  // "check ... that the address and port of w1 and of ssh.bastion are correct".
   const place = `${name} and of ssh.bastion`;
   return { ...hostDetails, called: `${hostText}, or ${jumpHostText},`, place, ifDown: undefined };
 }

@@ -13,7 +13,10 @@ export interface KubernetesProvider {
 /** The rest of a stack. */
 export interface Surroundings {
   readonly kubernetesProviders: readonly KubernetesProvider[];
-  /** The cluster's URN in the state. It is only set if the component now has another parent and no alias. */
+  /**
+   * The cluster's previous URN. It is only set if the user has moved the cluster's component to another parent without a Pulumi alias.
+   * Pulumi would then erase the cluster and create a new one, so the plan refuses the run.
+   */
   readonly unaliasedUrn?: string | undefined;
 }
 

@@ -5,6 +5,7 @@
 // - `resources` are the endings of the step's names in Pulumi, such as `prepare` in `cluster-w1-prepare`.
 // - `roles` are the hosts on which the script is installed. A step with `program` is sent with each call instead, together with the shared
 //   scripts in `needs`.
+// - `isStartedOnHost` means that another program on the host starts the installed script, so the SSH user's sudo rule need not allow it.
 // - `...adoptee` adds the parameter `ADOPT`, the digest by which a step recognizes a host that is to be taken over.
 import type { Role } from "../../config/facts/topology";
 import {
@@ -83,16 +84,16 @@ export const hostSteps = defineSteps({
       IPV6_SERVICE_SUBNET: optional(),
       /** Where the kubelet reads the name servers for pods. */
       POD_RESOLV_CONF: required(),
-      /** The pod network's name, if it cannot send from the loopback interface. */
+      /** The pod network's name if it needs the node's address on a network card, and not on the loopback interface; otherwise empty. */
       NETWORK_CARD_FOR: required(),
-      /** The oldest kernel version, `btf` and the modules that the pod network needs, separated by spaces. */
+      /** What the pod network needs of the kernel: a lowest version, `btf` for the kernel's type information, and modules, a word each. */
       KERNEL_NEEDS: required(),
-      /** The API's endpoint as `address port`, to which a node tries to connect; empty unless it is a load balancer host's address. */
+      /** The API's endpoint as `address port`, which a node must reach. It is empty unless that address is a load balancer host's own. */
       REACH: required(),
       /**
-       * Suspected conflicts with other hosts, one `KIND VALUE HOST` per line. With the kind `peer`, this host needs a route to the address
-       * VALUE. With another kind, VALUE is an identity that must differ from HOST's. The first preflight only gets a virtual IP here. The
-       * second one, `recheck`, gets what the comparison of all preflights has found.
+       * Possible conflicts with other hosts, which this host is to confirm, one `KIND VALUE HOST` per line. They come from comparing the
+       * results of all preflights, and go to a second preflight, `recheck`. `hostname node w1` says that w1 has the hostname `node`, too.
+       * `peer 10.0.1.21 w1` asks for a route to w1's address. The first preflight gets at most a `peer` line for the virtual IP.
        */
       SUSPECTED: required(),
       /** Empty unless the host is a load balancer with a virtual IP. */
@@ -242,7 +243,7 @@ export const hostSteps = defineSteps({
       RULES: required(),
       /** The addresses to admit, separated by spaces. It is empty if all hosts are in trusted networks. */
       HOSTS: required(),
-      /** Given at the end of a run, when the hosts that were admitted before have left the cluster. */
+      /** Given at the end of a run, to lock out the hosts that are no longer in `HOSTS`. Until then they stay admitted, to be drained. */
       DISMISS: optional<"yes">(),
     },
     /** `CLUSTER_REPEATED` changes after a failed run, which may have admitted a host that has since left the stack file. */

@@ -142,8 +142,9 @@ function faultsIn(
     const fault = nameFault ?? valueFault(field, format, server);
     if (fault !== undefined) faults.push(fault);
   }
-  if (format.list !== undefined && listAt(content, format.list).length === 0) {
-    faults.push(`it needs a list \`${format.list}\` with at least one entry`);
+  const requiredList = format.list;
+  if (requiredList !== undefined && listAt(content, requiredList).length === 0) {
+    faults.push(`it needs a list \`${requiredList}\` with at least one entry`);
   }
   return faults;
 }
@@ -178,8 +179,8 @@ function fieldsIn(value: unknown, format: ApiServerFile, parent: string): Field[
   if (!isTree(value)) return [];
   return Object.entries(value).flatMap(([name, inner]) => {
     const field = { parent, name, value: inner };
-    const isDescribed = Object.hasOwn(format.fields ?? {}, name) && name !== format.opaque;
-    return [field, ...(isDescribed ? fieldsIn(inner, format, fieldPathOf(field)) : [])];
+    const descends = Object.hasOwn(format.fields ?? {}, name) && name !== format.opaque;
+    return [field, ...(descends ? fieldsIn(inner, format, fieldPathOf(field)) : [])];
   });
 }
 
@@ -224,9 +225,9 @@ function passesAsAlpha({ name, value }: Field, firstMinor: number, server: ApiSe
 function valueFault(field: Field, format: ApiServerFile, { args }: ApiServer): string | undefined {
   const { value } = field;
   const path = fieldPathOf(field);
-  const isUrl = format.httpsUrls?.includes(path.replace(/\[\d+\]/g, "")) === true;
+  const needsHttps = format.httpsUrls?.includes(path.replace(/\[\d+\]/g, "")) === true;
   const isHttpsOrEmpty = (url: string): boolean => /^(https:|$)/i.test(url);
-  if (isUrl && typeof value === "string" && !isHttpsOrEmpty(value)) {
+  if (needsHttps && typeof value === "string" && !isHttpsOrEmpty(value)) {
     return `${path} must begin with https://`;
   }
   // `excludesWith` maps the path of a field to the argument that must not be set beside it.

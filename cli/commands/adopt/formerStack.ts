@@ -16,17 +16,17 @@ const firewallLoss =
 
 const givePodNetworkFix = "give `network.cni` as it was, such as --set network.cni.plugin=flannel";
 
-/** Files on a control plane node that reveal a feature of the lost stack. Only kubeadm-ha's first version wrote `firstFormat`. */
+/** Files on a control plane node that reveal a feature of the lost stack, or that kubeadm-ha's first version has created the cluster. */
 const revealingFiles = {
   balancers: ["/etc/haproxy/haproxy.cfg", "/etc/nginx/nginx.conf"],
   backup: "/var/lib/kubeadm-ha/backup.env",
-  firstFormat: "/usr/local/lib/kubeadm-ha/run",
+  firstVersion: "/usr/local/lib/kubeadm-ha/run",
   failover: "/var/lib/kubeadm-ha/failover-server",
   firewall: "/etc/kubeadm-ha-firewall.nft",
   monitoring: "/etc/kubeadm-ha-metrics.nft",
 } as const;
 
-/** The program of each built-in add-on, by its setting. Its ClusterRole `kubeadm-ha:PROGRAM` shows in the cluster's record. */
+/** The program of each built-in add-on, by setting. If it is installed, the cluster's record lists the ClusterRole `kubeadm-ha:PROGRAM`. */
 const builtInPrograms = { ingress: "traefik", localStorage: "local-path-provisioner" };
 
 /**
@@ -48,15 +48,15 @@ export async function describeFormerStack(
   const record = await cluster.get("/api/v1/namespaces/kube-system/configmaps/kubeadm-ha");
   // The cluster's record lists what the stack has applied, under keys such as `objects.pod-network` and `objects.addons`.
   const data = (record?.["data"] ?? {}) as Readonly<Record<string, string | undefined>>;
-  const hasObjectsOf = (owner: string): boolean => (data[`objects.${owner}`] ?? "").trim() !== "";
+  const hasObjectsOf = (part: string): boolean => (data[`objects.${part}`] ?? "").trim() !== "";
   const hostFiles = await first.readFiles([
     revealingFiles.backup,
     revealingFiles.failover,
     revealingFiles.firewall,
     revealingFiles.monitoring,
-    revealingFiles.firstFormat,
+    revealingFiles.firstVersion,
   ]);
-  if (hostFiles.has(revealingFiles.firstFormat)) {
+  if (hostFiles.has(revealingFiles.firstVersion)) {
     const what =
       "the first version of kubeadm-ha has created this cluster, which is only converted with its stack file";
     return {

@@ -92,7 +92,7 @@ export async function openCluster(
   const stepRunnerFor =
     (name: string, login: SshLogin): RunStep =>
     async (step, parameters) => {
-      // `begin-conversion-turn` comes before a node's drain. `confirm(true)` throws if another operation has taken the lock meanwhile.
+      // No node may be drained without the lock. `confirm(true)` throws if another operation has taken the lock meanwhile.
       if (step === "begin-conversion-turn") await lock?.confirm(true);
       // A node that is already drained is converted even if the lock is lost. `confirm(false)` only records that a step is about to run.
       if (step === "convert-node") await lock?.confirm(false);
@@ -129,11 +129,11 @@ export async function openCluster(
     async reach(nodes, configuration, others) {
       const controlPlanes = nodes.filter(({ role }) => role === "control-plane");
       const first = controlPlanes.find((node) => logins.firstAddresses.includes(node.address));
-      // `identifyFirst` says which Node the first login has reached, so that the login can be used again. A login through the load
-      // balancer may reach another node next time, so `identifyFirst` gets that endpoint, and does not reuse a login to it.
-      const isDirect = isWithoutLoadBalancer(configuration, controlPlanes);
-      const balancedEndpoint = isDirect ? "" : endpointIn(configuration).host;
-      if (first) logins.identifyFirst(first, balancedEndpoint);
+      // The address that the user has given is used again for the Node that it has led to. The exception is the load balancer's address,
+      // which may lead to another node next time.
+      const hasLoadBalancer = !isWithoutLoadBalancer(configuration, controlPlanes);
+      const loadBalancerHost = hasLoadBalancer ? endpointIn(configuration).host : "";
+      if (first) logins.identifyFirst(first, loadBalancerHost);
       // `hosts` has the order of `nodes`.
       const hosts = await logins.reach(nodes);
       const otherNodesNames = others.flatMap(({ name, address }) => [name, address]);

@@ -27,9 +27,12 @@ export interface HealthChecks {
   readonly lastRun?: boolean;
   /** The smoke test must pass. */
   readonly probe?: boolean;
-  /** In the end, the hosts are asked for pending updates, and whether containerd's drop-ins are right. `allWorkers` skips no worker. */
+  /**
+   * In the last round, the hosts are asked which updates and reboots wait for `kubeadm-ha maintenance`, and whether containerd's drop-ins
+   * are right. Without `allWorkers`, only as many workers are asked as can be asked at once.
+   */
   readonly waiting?: { readonly allWorkers: boolean };
-  /** In the end, the hosts with parts that are down are asked why. */
+  /** In the last round, each host on which something is down is asked for the cause. */
   readonly causes?: CauseOptions;
 }
 
@@ -50,20 +53,20 @@ export async function waitForHealth(
   const daemons = await customNetworkDaemonsOf(spec, stack);
   let printedProblems = "";
   for (;;) {
-    // `observe` asks the hosts. With its last argument, they also report the pending updates that they know at once.
+    // A host that already knows its pending updates reports them with this first answer, which spares a second login.
+    const includesUpdates = checks.waiting !== undefined;
     const [answers, newerPatch, lastRun] = await Promise.all([
-      observe(spec, hosts, daemons, checks.waiting !== undefined),
+      observe(spec, hosts, daemons, includesUpdates),
       newerPatchLookup,
       checks.lastRun ? lastRunOf(stack) : undefined,
     ]);
     const kubeletCrashes = await kubeletCrashesOf(spec, hosts, answers);
-    const ownNetwork = daemons.map(({ name }) => name);
     let input: StatusInput = {
       spec,
       answers,
       kubeletCrashes,
       newerPatch,
-      ownNetwork,
+      ownNetwork: daemons.map(({ name }) => name),
       lastRun,
       now: new Date(),
     };
@@ -144,7 +147,7 @@ function smokeTestHostsOf({ apiServers, changing }: Status): readonly string[] {
   return [...new Set([...best, ...others])].map(({ name }) => name);
 }
 
-/** How long a host may take, in milliseconds. */
+/** How long a node may take to report its kubelet's crashes, in milliseconds. */
 const crashQueryTimeout = 6000;
 
 /**

@@ -56,20 +56,21 @@ export async function planMove(
   if (recorded !== undefined && to !== recorded.to) throw unfinishedMoveFailure(site, recorded);
 
   const sourceStates = await directoryStatesOnSource(site, inventory, volumes, recorded);
-  // Each volume is either still `toCopy`, or `sent`: the source has no unsent data of it, perhaps because it has no directory at all.
-  // `handedOver` are the volumes for which the source says explicitly that it has sent them to this target.
+  // If the source has nothing to send of a volume, the target must have its data. The source has then either marked its directory as sent,
+  // or has no directory of the volume any more.
   const toCopy = volumes.filter((_, i) => sourceStates[i]?.some(isUnsent));
-  const sent = volumes.filter((volume) => !toCopy.includes(volume));
-  const handedOver = volumes.filter((_, i) => sourceStates[i]?.includes(`sent-to-${to}`));
+  const expectedOnTarget = volumes.filter((volume) => !toCopy.includes(volume));
+  const markedAsSent = volumes.filter((_, i) => sourceStates[i]?.includes(`sent-to-${to}`));
   const targetDirectories =
-    to === undefined || sent.length === 0
+    to === undefined || expectedOnTarget.length === 0
       ? []
       : await site.directories.look(
           to,
-          sent.map(({ targetPath }) => targetPath),
+          expectedOnTarget.map(({ targetPath }) => targetPath),
         );
   const targetStates = targetDirectories.map(({ copies }) => copies);
-  await requireSentOnTarget(site, { from, to, sent, handedOver, targetStates, recorded });
+  const progress = { from, to, expectedOnTarget, markedAsSent, targetStates, recorded };
+  await requireDataOnTarget(site, progress);
   const isLiveOnTarget = targetStates.flat().includes("live");
   // If the user has deleted a claim meanwhile, the move must be called off, unless pods can already mount the data on the target.
   if (recorded !== undefined && !isLiveOnTarget) refuseDeletedClaims(site, inventory, recorded);
@@ -154,30 +155,30 @@ async function directoryStatesOnSource(
   return directories.map(({ copies }) => copies);
 }
 
-interface SentVolumes {
+interface MoveProgress {
   readonly from: string;
   readonly to: string | undefined;
   /** The volumes that the source no longer has to send. */
-  readonly sent: readonly MovingVolume[];
+  readonly expectedOnTarget: readonly MovingVolume[];
   /** The volumes that the source has marked as `sent-to-TARGET`. */
-  readonly handedOver: readonly MovingVolume[];
-  /** The states of each of `sent` on the target. */
+  readonly markedAsSent: readonly MovingVolume[];
+  /** For each of `expectedOnTarget`, the states of its directories on the target. */
   readonly targetStates: readonly (readonly string[])[];
   readonly recorded: Move | undefined;
 }
 
 /** Checks that the target has the data that have left the source. @throws Failure */
-async function requireSentOnTarget(
+async function requireDataOnTarget(
   site: VolumeSite,
-  { from, to, sent, handedOver, targetStates, recorded }: SentVolumes,
+  { from, to, expectedOnTarget, markedAsSent, targetStates, recorded }: MoveProgress,
 ): Promise<void> {
-  for (const [i, volume] of sent.entries()) {
+  for (const [i, volume] of expectedOnTarget.entries()) {
     const states = targetStates[i] ?? [];
     if (states.includes("live")) continue;
     // A verified copy may be a stale leftover of a move that was called off. It only counts if the source has marked the volume as sent,
     // or if the move is recorded and no node has the data otherwise (`holdersOf` searches all nodes).
     if (states.includes("verified")) {
-      if (handedOver.includes(volume)) continue;
+      if (markedAsSent.includes(volume)) continue;
       const isLastCopy = recorded && (await holdersOf(site, [volume])).flat().length === 0;
       if (isLastCopy) continue;
     }

@@ -36,7 +36,8 @@ export class Host {
   readonly prepared: remote.Command;
 
   /**
-   * The second argument has two earlier Commands. Deleting `teardown` erases the host. `claim` prevents that while the host is in use.
+   * The caller has already registered the host's `teardown`, whose deletion erases the host, and its `claim`, which prevents the erasing
+   * while the stack uses the host.
    *
    * @param protection in a takeover, the resource that carries the setting `protect`. It must exist before anything is changed on the host.
    * @param dependsOn what else must have succeeded before the preparation.
@@ -56,8 +57,10 @@ export class Host {
 
     const parent = machine;
     const registries = configureRegistries(machine, { parent, dependsOn: [claim, ...protection] });
+    // The step for registries is optional. Waiting for it includes waiting for the protection.
+    const beforePreparation = registries === undefined ? protection : [registries];
     const { step, inputs: parameters } = machine.preparation;
-    // The preparation's `program` is uploaded by SFTP if the host accepts that. `wasUploaded` says whether the state has such an upload.
+    // `program` has the scripts of the host's role. They are uploaded by SFTP if the host accepts that, and else sent on standard input.
     const { program, acceptsUpload, wasUploaded } = machine;
     const prepared = runPreparation<PrepareStep>(
       name,
@@ -65,8 +68,7 @@ export class Host {
       { step, parameters, program, acceptsUpload, wasUploaded, claim },
       {
         parent,
-        // The step for registries already waits for the protection.
-        dependsOn: [...dependsOn, ...(registries === undefined ? protection : [registries])],
+        dependsOn: [...dependsOn, ...beforePreparation],
       },
     );
     // The firewall and the monitoring are optional. `this.prepared` is the last of the three steps that the host has.
@@ -88,8 +90,8 @@ export class Host {
   }
 
   /**
-   * `runStep`'s first argument for a step of the whole cluster. The step runs on this host, but its Command is named after the cluster,
-   * as in `cluster-init`. So another host can take the step over.
+   * This host as the site of a step for the whole cluster, to be passed to `runStep`. The Command is then named after the cluster, as in
+   * `cluster-init`, and so stays the same resource if another host runs the step later.
    */
   get forCluster(): StepSite {
     return { resourceName: this.machine.args.state.cluster, target: this.target };

@@ -99,8 +99,8 @@ export class Turns {
 
     // The end of a leftover turn needs the kind with which that turn began.
     const isLeftOver = !isPlanned && !hasEnded;
-    // With TURN_BEGUN=no, `end-turn` only closes a turn that is still open, and waits for no application. A node in `repaired` or in
-    // maintenance always gets that. For any other node, `hasBegun` reads the value from the output of `begin-turn`.
+    // The leftover turn of a node that is being repaired or is in maintenance is only closed, without waiting for the node's applications.
+    // TURN_BEGUN=no asks `end-turn` for that. In all other cases, the output of `begin-turn` says whether the turn has begun.
     const skipsWait = !isPlanned && (this.repaired.has(node.name) || node.mode === "maintenance");
     return runStep(site, "end-turn", {
       resource: `end-${key}`,

@@ -85,9 +85,11 @@ export async function beginRun(
 
   const runConfig = {
     ...configWithHostKeys,
-    // After a run that did not finish, the hosts that it has touched get a new number here, which makes their steps run once more.
+    // A failed run may have left hosts half changed, but Pulumi only repeats a step whose input changes. So the steps of such a host get a
+    // counter as an input, such as `{ cp1: 2 }`, which the plan raises when they must run again.
     repeats: plan.begun.repeats,
-    // Steps get the SSH key in a short format. An older state with OpenSSH's long format keeps that, or else all steps would run again.
+    // Each step stores the SSH key in the state, so the key is rewritten in a compact format. If the state has it in OpenSSH's longer
+    // format, it stays so, because a changed key would make all steps run again.
     shortensKey: !state.hasOpenSshKey,
   };
   // These two components only store records in the state: the state's format, and the list of machines.
@@ -95,7 +97,8 @@ export async function beginRun(
   new StoredSettings(name, "settings", runConfig, { parent });
   const config = await trustNewHostKeys(state, runConfig, parent);
   const lock = await lockForRun(parent, state, config, plan.hasWork);
-  // A change of keys is recorded for good. So the run fails here if Pulumi would skip the cluster's steps, as with `--target`.
+  // Once the state records new keys, that cannot be undone. So a run that changes keys fails here if Pulumi would skip the steps that
+  // bring the keys to the hosts, as with `--target`.
   await passKeyGate(state, keys, parent);
   return {
     name,
@@ -168,7 +171,7 @@ export function clusterContextOf(
     settings,
     spec,
     kubeadm,
-    // The step `check-members` has recorded the id of the last restore, in case the stack file no longer has that section.
+    // The user may have removed the section `restore`. The id of the last restore then comes from the state of the step `check-members`.
     restoreId: lastRestoreId(state, "check-members", spec.restore),
     // These two components only group the steps in Pulumi's display.
     beforeJoins: new Part("ClusterInitialization", name, {}, { parent }),
@@ -193,11 +196,11 @@ export function refuseRenamedCluster(state: StackState, settings: StackSettings)
     if (otherRecord === undefined || otherRecord.bastion?.host !== newRecord.bastion?.host)
       continue;
     // The other cluster's record lists every machine of its settings. Only those in `hosts` are really its own, and would be erased.
-    const claimed = otherRecord.machines.filter(({ name }) =>
+    const owned = otherRecord.machines.filter(({ name }) =>
       hosts.some((host) => host.name === name),
     );
     const sharedMachine = newRecord.machines.find((machine) =>
-      claimed.some((claimedMachine) => isSameMachine(claimedMachine, machine)),
+      owned.some((ownedMachine) => isSameMachine(ownedMachine, machine)),
     );
     if (sharedMachine === undefined) continue;
     throw runError(

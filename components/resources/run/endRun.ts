@@ -23,18 +23,18 @@ export interface CreatedCluster {
 /**
  * Records that the run has ended, and releases the lock that keeps other operations away from the cluster.
  *
- * @param verified the Command of the step `verify`, which runs the smoke test.
+ * @param verifyCommand the Command of the step `verify`, which runs the smoke test.
  * @param lastSteps the steps that the record of the end waits for.
  */
 export function endRun(
   { parent, config, state, plan, lock }: Run,
   pki: ClusterPki,
-  verified: remote.Command,
+  verifyCommand: remote.Command,
   lastSteps: Dependencies,
 ): CreatedCluster {
-  // `close` waits for all steps in the ledger, and resolves to false if Pulumi has left some out. It rejects if a step has failed, or if
-  // Pulumi would delete a resource although steps were left out. That fails the program, and Pulumi deletes nothing after a failed program.
-  // `throwPlainly` rethrows the error in a form to which Pulumi adds no text.
+  // The ledger lists the steps of this run. `close` waits for them, and resolves to false if Pulumi has skipped some, as with `--target`.
+  // It rejects if a step has failed, or if Pulumi would delete a resource although it has skipped steps. The rejection fails the program,
+  // which keeps Pulumi from deleting anything. `throwPlainly` rethrows the error in a form to which Pulumi adds no text.
   const allStepsDone = ledgerOf(parent).close().catch(throwPlainly);
   // The record and the lock only need to know whether all steps are done. The error itself reaches Pulumi through the output `health`.
   const hasEnded = allStepsDone.catch(() => false);
@@ -51,9 +51,9 @@ export function endRun(
   });
   return {
     // The kubeconfig waits for the smoke test, because whatever uses the kubeconfig needs a cluster that works.
-    kubeconfig: pulumi.all([pki.kubeconfig, verified.id]).apply(([text]) => text),
+    kubeconfig: pulumi.all([pki.kubeconfig, verifyCommand.id]).apply(([text]) => text),
     // `outputOf` gives what a Command has printed.
-    health: pulumi.output(allStepsDone).apply(() => outputOf(verified).apply(parseHealth)),
+    health: pulumi.output(allStepsDone).apply(() => outputOf(verifyCommand).apply(parseHealth)),
     monitoring: pki.monitoringAccess,
   };
 }

@@ -1,14 +1,15 @@
-# Keeps the snapshot from before a minor upgrade until an upgrade to a later version. The snapshot gets a hard link in the directory
-# SNAPSHOTS/before-1.MINOR, where the rotation does not look. The file `taken` there says that the present attempt has its snapshot.
+# Keeps etcd's snapshot from before an upgrade to 1.MINOR, until the cluster runs a still later minor version. Old snapshots are normally
+# deleted as new ones are taken, so this one gets a hard link in the directory SNAPSHOTS/before-1.MINOR, which that rotation ignores.
+# The file `taken` there keeps a run that continues the upgrade from adding a snapshot of the half-upgraded cluster.
 # Uses backup/snapshots.sh (snapshot_before), etcd/etcdctl.sh (etcd_record), lib/commands.sh (run_logged).
 # Uses lib/flush.sh (end_work, mark_done), lib/lib.sh (owner), lib/versions.sh (later_minor).
 
-# snapshot_before_version RUNNING: takes the snapshot before the cluster goes from this version to KUBERNETES_VERSION.
+# snapshot_before_version RUNNING: takes a snapshot before the cluster goes from the version RUNNING to KUBERNETES_VERSION.
 snapshot_before_version() {
   # shellcheck disable=SC2153 # SNAPSHOTS is the directory, and SNAPSHOT the newest file
   local folder=$SNAPSHOTS/before-${KUBERNETES_VERSION%.*}
   snapshot_before "the change to Kubernetes $KUBERNETES_VERSION"
-  # RUNNING is empty if it is not known, and SNAPSHOT if backups are disabled.
+  # RUNNING is empty if the version is not known. snapshot_before sets SNAPSHOT to the new file's name, unless backups are disabled.
   if [[ -z $1 || -z ${SNAPSHOT:-} || -e $folder/taken ]]; then return 0; fi
   later_minor "$KUBERNETES_VERSION" "$1" || return 0
   install -d -m 0700 "$folder"
@@ -16,8 +17,8 @@ snapshot_before_version() {
   mark_done "$folder/taken" "$SNAPSHOT"
 }
 
-# settle_upgrade_snapshots: runs when the cluster has passed its smoke test. It deletes the snapshots of earlier upgrades. If an upgrade was
-# given up, its next attempt adds a snapshot of its own, because the first one may be months old by then.
+# settle_upgrade_snapshots: deletes the snapshots of earlier upgrades, once the cluster has passed its smoke test. For an upgrade that was
+# given up, it only deletes `taken`, so that the next attempt adds a fresh snapshot. The first one may be months old by then.
 settle_upgrade_snapshots() {
   local version folder
   compgen -G "$SNAPSHOTS/before-1.*" >/dev/null || return 0

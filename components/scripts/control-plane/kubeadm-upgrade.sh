@@ -3,8 +3,8 @@
 # Uses cluster/cluster.sh (cluster_record, write_cluster_record), lib/commands.sh (run_logged).
 
 # update_kubeadm_rbac: creates the roles and bindings that the installed kubeadm expects, such as the binding that lets API servers reach
-# kubelets. It does so only once for each release, because a user may have removed some on purpose. kubeadm's phase always creates a token,
-# so the token gets one second to live.
+# kubelets. It does so only once for each release, because a user may have removed some on purpose. kubeadm creates them in its phase
+# `bootstrap-token`, which also creates a token. That token is not needed, so it expires after one second.
 update_kubeadm_rbac() {
   local version
   version=$(kubeadm version -o short)

@@ -5,7 +5,7 @@
 # Uses lib/files.sh (write_if_changed).
 
 IPV6_SYSCTLS=/etc/sysctl.d/99-zz-kubeadm-ha-ipv6.conf
-# This file has the previous values of those sysctls, as `key=value` lines, in the order in which the teardown restores them.
+# This file has the values that the sysctls had before forward_ipv6, as `key=value` lines, in the order in which they are restored.
 IPV6_ORIGINALS=$STATE/ipv6-originals
 
 # forward_ipv6: turns forwarding on, now and at each boot. Once a host forwards, the kernel drops the default routes that routers have

@@ -4,7 +4,7 @@
 # provide_resolv_conf: makes sure that RESOLV_CONF exists. All kubelets read this file of systemd-resolved, because it lists the real name
 # servers and no loopback address. Where systemd-resolved does not run, the path becomes a link to /etc/resolv.conf.
 provide_resolv_conf() {
-  # A file that is there stays, and systemd-resolved replaces the link.
+  # This rule for systemd-tmpfiles creates the link at each boot, unless the file exists. If systemd-resolved starts, it replaces the link.
   write_if_changed "$TMPFILES" 0644 "L $RESOLV_CONF - - - - /etc/resolv.conf"
   run_logged systemd-tmpfiles --create "$TMPFILES"
 }

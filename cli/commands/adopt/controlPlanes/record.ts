@@ -6,7 +6,7 @@ import { kubeadmApi, kubeadmValidityHours } from "../../../../config/constants/v
 import { staticPods } from "../../../../config/facts/ownSettings";
 import { readKubernetes } from "../../../../config/schema/fragments/fragments";
 import { secondsOf } from "../../../../config/schema/fragments/scalars";
-import { kubernetes } from "../../../../config/schema/kubernetes";
+import { kubernetes as kubernetesSchema } from "../../../../config/schema/kubernetes";
 import type { Spec } from "../../../../config/schema/spec";
 import type { Report } from "../findings";
 import { editRecord } from "../fixes";
@@ -35,9 +35,9 @@ export function recordedSettings({ version, configuration }: FoundCluster, repor
     // Only kubeadm's API v1beta4 has this key.
     ...(kubeadmApi(version) === "v1beta4" && !isEcdsa && { encryptionAlgorithm: algorithm }),
   };
-  // The record may still have a feature gate that this kubeadm no longer knows. So the settings are validated like those of a stack file
-  // (`kubernetes` is that section's schema), and each refused key is dropped.
-  const { problems } = readKubernetes(kubernetes.parse({ version, cluster: settings }));
+  // The record may still have a feature gate that this kubeadm no longer knows. So the settings are validated like those of a stack file,
+  // and each refused key is dropped.
+  const { problems } = readKubernetes(kubernetesSchema.parse({ version, cluster: settings }));
   let knownSettings = settings;
   for (const { path } of problems) {
     const key = path.replace("kubernetes.cluster.", "");
@@ -59,11 +59,11 @@ export function certificateSettings(
   { version, configuration }: FoundCluster,
   report: Report,
 ): { readonly all: Certificates; readonly nonDefault: Tree } {
-  const defaults = kubernetes.parse({ version }).certificates;
+  const defaults = kubernetesSchema.parse({ version }).certificates;
   const recordedSeconds = secondsOf(configuration["certificateValidityPeriod"]);
   const hours = recordedSeconds ? recordedSeconds / 3600 : kubeadmValidityHours;
   // The recorded validity must fit the limits that the stack file's schema has for `validityHours`.
-  const { minValue, maxValue } = kubernetes.shape.certificates
+  const { minValue, maxValue } = kubernetesSchema.shape.certificates
     .unwrap()
     .shape.validityHours.unwrap();
   const validityHours = Math.min(Math.max(Math.ceil(hours), minValue ?? 0), maxValue ?? Infinity);

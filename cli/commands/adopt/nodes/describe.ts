@@ -26,14 +26,14 @@ import { describeReservedPorts } from "./reservedPorts";
 import { withoutRuntimeSpec } from "./runtimeSpec";
 import { preparationRemarks, systemRemarks } from "./system";
 
-/** Maps each key of a node's entry to the path of the setting that does the same for all nodes. */
-const sharedKeys = {
+/** Maps each key of a node's entry to the path of the common section that does the same for all nodes. */
+const commonPaths = {
   kubelet: ["kubernetes", "kubelet"],
   kubeletArguments: ["kubernetes", "kubeletArguments"],
   containerdSettings: ["containerd", "settings"],
 } as const;
-type Key = keyof typeof sharedKeys;
-const entryKeys = Object.keys(sharedKeys) as readonly Key[];
+type EntryKey = keyof typeof commonPaths;
+const entryKeys = Object.keys(commonPaths) as readonly EntryKey[];
 
 /**
  * Whether a setting belongs in a node's entry even if all nodes have it. A specific listening address, a provider id and a pod range only
@@ -45,10 +45,12 @@ function isMachineSpecific(leaf: Leaf): boolean {
   return /^(providerID|provider-id|podCIDR|pod-cidr|.*\.base_runtime_spec)$/.test(leafPathOf(leaf));
 }
 
-/** One node's settings under each of `entryKeys`. `inventory` is what the node has printed, and `metadata` has its labels and taints. */
-interface ReadNode extends Readonly<Record<Key, Accepted>> {
+/** What `readNode` finds on one node. Under each of `entryKeys`, such as `kubelet`, it has the leaves that a stack file accepts. */
+interface NodeReading extends Readonly<Record<EntryKey, Accepted>> {
+  /** What the step `read-node` has printed. */
   readonly inventory: Inventory;
   readonly containerd: Containerd & { readonly openFiles?: number };
+  /** The Node's labels and taints, as they go into its entry. */
   readonly metadata: Tree;
   readonly remarks: readonly Finding[];
 }
@@ -107,7 +109,7 @@ async function readNode(
   inventory: Inventory,
   cluster: FoundCluster,
   keepsCgroupV1: boolean,
-): Promise<ReadNode> {
+): Promise<NodeReading> {
   const { version } = cluster;
   const found = readKubelet(inventory, cluster);
   const leaves = leavesOf({
@@ -165,7 +167,7 @@ function machineRemarks(leaves: readonly Leaf[]): Finding[] {
 }
 
 /** Puts what all nodes have into the shared settings, and the rest into the nodes' entries. */
-function describeSettings(nodes: readonly ReadNode[]): Description {
+function describeSettings(nodes: readonly NodeReading[]): Description {
   const shared = new Map(
     entryKeys.map((key) => [key, shareable(commonLeaves(nodes.map((node) => node[key].leaves)))]),
   );
@@ -184,8 +186,8 @@ function describeSettings(nodes: readonly ReadNode[]): Description {
     const value = [...new Set(unknown.filter((path) => path.startsWith(`${section}.`)))];
     return value.length > 0 ? [{ keys: [section, "allowUnknownKeys"], value }] : [];
   });
-  const common = [...shared].flatMap(([key, all]) =>
-    all.map((leaf) => nestedUnder(sharedKeys[key], leaf)),
+  const commonSettings = [...shared].flatMap(([key, leaves]) =>
+    leaves.map((leaf) => nestedUnder(commonPaths[key], leaf)),
   );
   // `containerd.openFiles` holds for all nodes, so it gets the highest limit. It is left out if any node has no limit.
   const highestLimit = Math.max(...nodes.map(({ containerd }) => containerd.openFiles ?? Infinity));
@@ -193,7 +195,7 @@ function describeSettings(nodes: readonly ReadNode[]): Description {
     ? [{ keys: ["containerd", "openFiles"], value: highestLimit }]
     : [];
   return {
-    settings: treeOf([...common, ...allowUnknownKeys, ...openFiles]),
+    settings: treeOf([...commonSettings, ...allowUnknownKeys, ...openFiles]),
     entries: Object.fromEntries(entries),
     findings: nodes.flatMap(({ inventory, remarks }) => about([inventory.host.name], remarks)),
   };

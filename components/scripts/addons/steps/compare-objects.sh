@@ -12,8 +12,9 @@
 # The step changes nothing, so it does not take the host's lock. kube does not retry the errors that match FINAL_ERRORS.
 export WITHOUT_LOCK=yes FINAL_ERRORS='is invalid|denied'
 
-# OBJECT_FUNCTIONS (manifests.sh) defines `entry` and `installed_entry`, an object's key in an index, and `owner`, its OWNER_ANNOTATION.
-# `found_in` looks an object up with its namespace, and then as a cluster-scoped object. `answer` gives the object's line of output.
+# These jq functions take an object of a manifest. `answer` gives its line of output. `found_in` finds its counterpart in an index of the
+# cluster's objects: first with its namespace, and then as a cluster-scoped object. The keys of such an index are
+# `KIND GROUP NAMESPACE NAME`, from `entry` and `installed_entry` in manifests.sh. `owner`, also from there, reads OWNER_ANNOTATION.
 # shellcheck disable=SC2016 # These variables are jq's.
 ANSWER_FUNCTIONS=$OBJECT_FUNCTIONS'
   def found_in($index): $index[entry] // $index[entry("-")];

@@ -26,6 +26,7 @@ main() {
   if awaits_takeover; then return; fi
   # Members with expired certificates do not reach each other. There is no quorum to protect then, so all get the new certificates at once.
   if [[ -f $ETCD_PKI/peer.crt ]] && ! openssl x509 -in "$ETCD_PKI/peer.crt" -noout -checkend 0 >>"$LOG"; then install_certificates; fi
-  # A member that somebody has stopped is started now, and not in its own join, because the members before it may need it for their quorum.
+  # A member that somebody has stopped is started now. Its own join-etcd may come too late: the members that run that step earlier may need
+  # this one for their quorum.
   if [[ -f $ETCD_MEMBER && -f $ETCD_SERVICE ]] && has_data && ! systemctl is-active -q etcd; then start_etcd; fi
 }
