@@ -25,19 +25,25 @@ function fail(error: Error, exitCode = 1): void {
 // After `| head`, for example, standard output is closed early. The command must still finish its work.
 process.stdout.on("error", () => undefined);
 
-const { options, rest } = splitLeadingOptions(process.argv.slice(2));
+// In `kubeadm-ha --stack prod status`, the leading options are `--stack prod`. `insertOptions` moves them behind the command's name.
+const { options: leadingOptions, rest } = splitLeadingOptions(process.argv.slice(2));
 const [firstWord = ""] = rest;
 const isCommand = commandNames.includes(firstWord);
-// Loading only one command makes the start faster. The help, and the suggestion for a mistyped name, need all commands.
-const commandsToLoad = isCommand ? [firstWord] : firstWord === "--version" ? [] : commandNames;
+
+/** Loading only one command makes the start faster. The help, and the suggestion for a mistyped name, need all commands. */
+function commandsToLoad(): readonly string[] {
+  if (isCommand) return [firstWord];
+  return firstWord === "--version" ? [] : commandNames;
+}
 
 async function main(): Promise<void> {
   requireNodeVersion();
   refuseWithHint(rest);
-  const program = createProgram(commandsToLoad);
-  await program.parseAsync(insertOptions(program, rest, options), { from: "user" });
+  const program = createProgram(commandsToLoad());
+  await program.parseAsync(insertOptions(program, rest, leadingOptions), { from: "user" });
 }
 
+// A command whose exit code 1 has another meaning, such as `drift`, exports its exit code for errors as `failed`.
 main().catch((error: unknown) =>
   fail(error as Error, isCommand ? loadCommand(firstWord).failed : 1),
 );

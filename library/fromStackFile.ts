@@ -3,7 +3,7 @@ import { StackFileCluster } from "../components/stackFileCluster";
 import { resolveConfig } from "../config/clusterConfig";
 import { readStackFile } from "../config/readStackFile";
 import { stackOutputsOf } from "./stackOutputs";
-// The package's declarations repeat this import, and Pulumi's own TypeScript 3.8 cannot read `type` inside the braces.
+// This import is separate because the published .d.ts file repeats it, and Pulumi's own TypeScript 3.8 cannot read `import { type X }`.
 import type { StackOutputs } from "./stackOutputs";
 
 /**

@@ -34,7 +34,7 @@ const deadPodTimeouts = { dialTimeout: "500ms", idleConnTimeout: "2s" } as const
 /**
  * The time within which a client must send a whole request. Traefik has only this one limit for headers and body, and it also cuts off
  * the client's side of a gRPC stream. So the limit is long. Slow clients cannot pile up connections, because the load balancers limit the
- * connections of each client. Traefik itself has no such limit behind the PROXY protocol.
+ * connections of each client. Traefik itself cannot limit a client's connections when they arrive with the PROXY protocol.
  */
 const requestReadTimeout = "1h";
 
@@ -121,7 +121,8 @@ export function traefikArguments(spec: Spec, settings: IngressSpec): string[] {
 function balancerSources(spec: Spec): string[] {
   const { cni, podSubnet } = spec.network;
   // While the cluster moves to other load balancers, the former ones still forward connections.
-  const specs = [spec, specOfSeparateFormer(spec) ?? spec];
+  const formerSpec = specOfSeparateFormer(spec);
+  const specs = formerSpec ? [spec, formerSpec] : [spec];
   const hosts = specs.flatMap((settings) => loadBalancerHostsOf(settings));
   const sources = new Set(hosts.map(({ address }) => address));
   // A load balancer on a control plane node also connects to Traefik on that same node. If Cilium replaces kube-proxy, it connects the

@@ -2,7 +2,10 @@
 import type { Problem } from "../common/problem";
 import { invisibleIn, madeVisible, retype, withoutInvisible } from "../sources/invisibleCharacters";
 
-/** Where a setting with a problem has an invisible character, names that character instead: to the user, the setting looks right. */
+/**
+ * Replaces each problem of a setting that has an invisible character with a problem that names the character. The original message would
+ * puzzle the user, to whom the setting looks right.
+ */
 export function withInvisibleNamed(problems: readonly Problem[], values: unknown): Problem[] {
   const causes = invisibleCharactersIn(values, "");
   const isAt = (path: string, cause: Problem): boolean =>

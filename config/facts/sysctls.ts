@@ -59,7 +59,7 @@ export function requiredSysctlsOf({ kubernetes, network }: Cluster): Map<string,
   return required;
 }
 
-const conntrackKeys = {
+const kubeProxyKeyBySysctl = {
   "net.nf_conntrack_max": "conntrack.maxPerCore",
   "net.netfilter.nf_conntrack_max": "conntrack.maxPerCore",
   "net.netfilter.nf_conntrack_tcp_timeout_established": "conntrack.tcpEstablishedTimeout",
@@ -77,5 +77,5 @@ export function conntrackSysctlsOf({
   const isReplacedByCilium = cni.plugin === "cilium" && cni.replaceKubeProxy;
   if (isReplacedByCilium || valueAt(kubernetes.cluster, "proxy.disabled") === true) return {};
   const isZero = (key: string): boolean => /^0s?$/.test(String(valueAt(kubernetes.kubeProxy, key)));
-  return Object.fromEntries(Object.entries(conntrackKeys).filter(([, key]) => !isZero(key)));
+  return Object.fromEntries(Object.entries(kubeProxyKeyBySysctl).filter(([, key]) => !isZero(key)));
 }

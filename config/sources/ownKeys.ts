@@ -71,13 +71,12 @@ export function parseEncryptionKey(text: string | undefined): string | undefined
  * @param topology `undefined` if the setting `etcd` is invalid.
  */
 export function ownKeysProblems(file: StackFile, topology?: EtcdTopology): Problem[] {
-  // An unread secret is in the stack file, but has not been decrypted.
-  const isUnread = file.unreadSecrets?.includes("pki") === true;
+  const isStillEncrypted = file.unreadSecrets?.includes("pki") === true;
   const files = pkiFilesIn(file.pki);
   if (files === undefined) {
-    // An unread secret that is encrypted as a whole, and not entry by entry, is no JSON object. Then there is nothing to check.
-    const showsNames = file.pki?.startsWith("{") === true;
-    if (isUnread && !showsNames) return [];
+    // A secret that is encrypted as a whole, and not entry by entry, is no JSON object and hides its file names. So nothing is checked.
+    const showsFileNames = file.pki?.startsWith("{") === true;
+    if (isStillEncrypted && !showsFileNames) return [];
     const message = `must have a text for each file name; remove it, and add each file with ${setPkiFileCommand("ca.crt")}`;
     return [{ path: "pki", message }];
   }
@@ -90,7 +89,7 @@ export function ownKeysProblems(file: StackFile, topology?: EtcdTopology): Probl
     ...fileNameProblems(fileNames.filter((name) => !etcdFileNames.includes(name))),
     ...plainKeyProblems(file),
   ];
-  return isUnread ? entryProblems : [...entryProblems, ...contentProblems(files)];
+  return isStillEncrypted ? entryProblems : [...entryProblems, ...contentProblems(files)];
 }
 
 /** Checks the texts of the keys and certificates, which needs the decrypted secret. */

@@ -31,8 +31,11 @@ export function parseDrainSeconds(text: string): number {
 /** Reads `--endpoint`. @returns `host:port`. @throws Failure */
 export function parseEndpoint(text: string): string {
   const given = endpointIn({ controlPlaneEndpoint: text });
-  const optionAndExample = [`--endpoint ${text}`, "api.example.com:6443"] as const;
-  return `${checked(hostOrAddress, given.host, ...optionAndExample)}:${checked(port, given.port, ...optionAndExample)}`;
+  const option = `--endpoint ${text}`;
+  const example = "api.example.com:6443";
+  const validHost = checked(hostOrAddress, given.host, option, example);
+  const validPort = checked(port, given.port, option, example);
+  return `${validHost}:${validPort}`;
 }
 
 function checked<T>(schema: z.ZodType<T>, value: unknown, option: string, example: string): T {

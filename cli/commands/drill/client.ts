@@ -61,7 +61,7 @@ export function apiCredentialsOf(kubeconfig: string): ApiCredentials {
  * Otherwise the requests would pile up during an outage, and slow down an API server that has just started again.
  */
 export class Client {
-  private readonly name: string;
+  private readonly configMapName: string;
   private readonly path: string;
   private readonly agent: Agent;
   private readonly attempts: Attempt[] = [];
@@ -79,8 +79,8 @@ export class Client {
     name: string,
     keepAlive: boolean,
   ) {
-    this.name = `kubeadm-ha-drill-${name}`;
-    this.path = `/api/v1/namespaces/kube-system/configmaps/${this.name}`;
+    this.configMapName = `kubeadm-ha-drill-${name}`;
+    this.path = `/api/v1/namespaces/kube-system/configmaps/${this.configMapName}`;
     this.agent = new Agent({ keepAlive });
     this.writes = this.writeUntilStopped();
   }
@@ -117,7 +117,7 @@ export class Client {
     const data = { written: new Date(start).toISOString() };
     // A server-side apply creates the ConfigMap if it is missing.
     const applyPath = `${this.path}?fieldManager=kubeadm-ha&force=true`;
-    const metadata = { name: this.name, labels };
+    const metadata = { name: this.configMapName, labels };
     const body = JSON.stringify({ apiVersion: "v1", kind: "ConfigMap", metadata, data });
     const status = await this.send("PATCH", applyPath, times.timeout, body);
     this.attempts.push({ start, end: Date.now(), status });

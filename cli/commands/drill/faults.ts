@@ -28,8 +28,8 @@ export const faults = {
 /** The usual seconds of a fault: long enough for elections and health checks, and too short for Kubernetes to evict a pod. */
 export const shortFault = 30;
 
-/** In seconds. A step on a host is ended after an hour, so a fault must be shorter. */
-const longestFault = 1800;
+/** A step on a host is ended after an hour, so a fault must be shorter. */
+const longestFaultSeconds = 1800;
 
 /** The name of a fault. */
 export type Fault = keyof typeof faults;
@@ -56,6 +56,7 @@ export interface PlannedFault {
  */
 export function planFault(fault: Fault, spec: Spec, status: Status, node = ""): PlannedFault {
   requireHealth(status);
+  // Each of these lists has a `Part` for each server of its kind. A part has the name of its host.
   const { loadBalancers, apiServers, etcd } = status;
   const quorum = quorumOf(etcd.length);
   const balancer = managedLoadBalancerOf(spec);
@@ -65,7 +66,6 @@ export function planFault(fault: Fault, spec: Spec, status: Status, node = ""): 
     seconds: faultSecondsOf(fault, spec),
   });
   const disconnect = (host: string, action: Action): PlannedFault => {
-    // A `Part` is one load balancer, API server or etcd member in the status. It has the name of its host.
     const runsOneOf = (parts: readonly Part[]): boolean => parts.some(({ name }) => name === host);
     if (runsOneOf(apiServers)) requireSurvivors(apiServers, 1, "API server");
     if (runsOneOf(etcd)) requireSurvivors(etcd, quorum, "etcd member");
@@ -113,7 +113,7 @@ export function faultSecondsOf(fault: Fault, spec: Spec): number {
   if (fault === "node") {
     const untilEviction = Math.ceil(leaderLease + grace + toleration);
     const forReplacementsToStart = shortFault;
-    return Math.min(untilEviction + forReplacementsToStart, longestFault);
+    return Math.min(untilEviction + forReplacementsToStart, longestFaultSeconds);
   }
   // A node that returns needs up to 25 seconds to be Ready, and must keep its pods. With very short timers, a fault still lasts 10 seconds.
   const longestWithoutEviction = Math.floor(grace + toleration) - 25;

@@ -1,7 +1,7 @@
 // Carries out the actions of `kubeadm-ha repair` on the damaged host (the "patient"). Most actions are of one of two kinds:
 // - `step:NAME` repeats one of the host's steps as `pulumi up` called it.
 // - A remedy, such as `restart:kubelet`, is a routine of the step `repair`, which gets the remedy's name in the parameter REMEDIES.
-// `patient.values` has the parameters that the step `repair` always needs. `patient.applied` is Pulumi's state.
+// `patient.values` has the parameters that the step `repair` always needs.
 import { warningsIn } from "../../../components/programs/warnings";
 import type { Values } from "../../../components/steps/steps";
 import { assignments } from "../../../components/text/assignments";
@@ -67,10 +67,11 @@ async function applyRemedies(
   if (result instanceof Failure) throw result;
 }
 
-/** Returns the further parameters that a remedy needs. `applied.applied(STEP)` gives the parameters with which STEP last succeeded. */
-function valuesFor({ name, values, applied }: Patient, action: Action): Partial<Values<"repair">> {
+/** Returns the further parameters that a remedy needs. `state.applied(STEP)` gives the parameters with which STEP last succeeded. */
+function valuesFor(patient: Patient, action: Action): Partial<Values<"repair">> {
+  const { name, values, applied: state } = patient;
   if (action === "binaries") {
-    const prepare = applied.applied(`${name}-prepare`);
+    const prepare = state.applied(`${name}-prepare`);
     return {
       APT_SOURCE: prepare?.APT_SOURCE ?? "",
       KUBERNETES_REPOSITORY: prepare?.KUBERNETES_REPOSITORY ?? "",
@@ -79,14 +80,14 @@ function valuesFor({ name, values, applied }: Patient, action: Action): Partial<
     };
   }
   if (action !== "certificates" && action !== "credential") return {};
-  const join = applied.applied(`${name}-join`);
-  const update = applied.applied(`${name}-update`);
+  const join = state.applied(`${name}-join`);
+  const update = state.applied(`${name}-update`);
   // These two remedies replace a node's certificates or its kubelet's credential. A control plane node issues them itself, with kubeadm's
   // current configuration. A worker must join again.
   if (values.ROLE === "control-plane")
     return { KUBEADM_CONFIG: update?.KUBEADM_CONFIG ?? "", PATCHES: update?.PATCHES ?? "" };
   return {
-    JOIN_KUBECONFIG: applied.applied(`${name}-certificates`)?.JOIN_KUBECONFIG ?? "",
+    JOIN_KUBECONFIG: state.applied(`${name}-certificates`)?.JOIN_KUBECONFIG ?? "",
     JOIN_CONFIG: join?.KUBEADM_CONFIG ?? "",
     PATCHES: join?.PATCHES ?? "",
   };
@@ -95,9 +96,10 @@ function valuesFor({ name, values, applied }: Patient, action: Action): Partial<
 /** Makes sure that the Node exists, and gives it the labels and taints that the last run's step `reconcile-members` gave it. */
 async function applyMetadata(context: RepairContext): Promise<void> {
   const { hosts, patient } = context;
-  // The remedy "registration" is the part that makes sure that the Node exists.
+  const { applied: state } = patient;
+  // The remedy "registration" makes sure that the Node exists.
   await applyRemedies(context, "registration");
-  const lastReconciliation = patient.applied.applied("reconcile-members") ?? {};
+  const lastReconciliation = state.applied("reconcile-members") ?? {};
   // NODES has a line for each node, which begins with its name. Only this host's line is passed on, so no other Node changes.
   const nodeLine = lastReconciliation.NODES?.split("\n").find((line) =>
     line.startsWith(`${patient.name} `),

@@ -67,12 +67,13 @@ async function run(
 /** Refuses an entry that is missing, malformed or not expected. No message quotes it, because the user may have typed the secret there. */
 function checkEntry(secret: SecretKey, entry: string | undefined): void {
   const example = entryExamples[secret];
-  if (example === undefined && entry !== undefined) {
+  const isMap = example !== undefined;
+  if (!isMap && entry !== undefined) {
     throw new Failure(`${secret} has no entries, and its value is never an argument`, {
       fix: `run \`kubeadm-ha set-secret ${secret} < FILE\``,
     });
   }
-  if (example !== undefined && !/^[^\s"\\]+$/.test(entry ?? "")) {
+  if (isMap && !/^[^\s"\\]+$/.test(entry ?? "")) {
     throw new Failure(`${secret} needs the name of an entry, without spaces or quotes`, {
       fix: `name it as in \`kubeadm-ha set-secret ${secret} ${example}\``,
     });

@@ -1,8 +1,7 @@
 // Asks the hosts for their pending maintenance, which `kubeadm-ha status` shows: updates of packages, restarts of services, and reboots.
 // The code calls this work "waiting", because it waits for `kubeadm-ha maintenance`.
-// Logins are slow, so the health check (observe.ts) has already collected most answers. Two kinds of hosts are left for this file: the
-// workers, and hosts on which apt had not listed the updates in time. A node with a nearly full disk is also asked for its
-// largest volumes.
+// Logins are slow, so the health check (observe.ts) has already collected most answers. This file asks the workers, and the hosts on
+// which apt had not listed the updates in time. It also asks a node with a nearly full disk for its largest volumes.
 import { volumesDirectoryOf } from "../../../config/facts/topology";
 import type { Spec } from "../../../config/schema/spec";
 import { maintainedHostsOf } from "../../shared/hosts/maintainedHosts";
@@ -46,7 +45,7 @@ const measuringTimeout = 25_000;
  * Asks the hosts what waits there. This runs after the cluster's health has been checked, so that it neither slows that check nor waits for
  * hosts that are known to be down.
  *
- * @param allWorkers whether to ask all workers. Otherwise only one parallel batch is asked, so the time does not grow with the cluster.
+ * @param allWorkers whether to ask all workers. Otherwise only the first `loginsAtOnce` are asked, so a larger cluster takes no longer.
  * @param earlierAnswers the answers of the health check. Hosts that have already said what waits are not asked again.
  */
 export async function waitingIn(
@@ -91,9 +90,11 @@ export async function waitingIn(
     const largest = await observePart(hosts, host, "volumes", measuringTimeout, volumesDirectory);
     facts.set(host.name, { ...facts.get(host.name), ...largest });
   });
-  const answered = [...facts].flatMap(([name, { waiting, dropInProblem }]) =>
-    waiting ? [{ name, ...waiting, ...(dropInProblem !== undefined && { dropInProblem }) }] : [],
-  );
+  const answered = [...facts].flatMap(([name, { waiting, dropInProblem }]): HostWaiting[] => {
+    if (!waiting) return [];
+    const answer = { name, ...waiting };
+    return [dropInProblem === undefined ? answer : { ...answer, dropInProblem }];
+  });
   return {
     facts,
     hosts: answered,

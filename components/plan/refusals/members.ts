@@ -10,12 +10,10 @@ const restoreInstead =
 
 /** Compares the old and the new lists of hosts. A restore needs no running member, so it may replace them all. */
 export function memberRefusals(situation: Situation): Objection[] {
-  // With stacked etcd, both checks can find the same mistake, so only the first finding is reported.
-  const quorumRefusals = [...noControlPlaneStays(situation), ...etcdLosesQuorum(situation)].slice(
-    0,
-    1,
-  );
-  return [...(situation.isRestoring ? [] : quorumRefusals), ...missingWorkers(situation)];
+  if (situation.isRestoring) return missingWorkers(situation);
+  const outageRefusals = [...noControlPlaneStays(situation), ...etcdLosesQuorum(situation)];
+  // With stacked etcd, both checks can find the same mistake, so only the first refusal is reported.
+  return [...outageRefusals.slice(0, 1), ...missingWorkers(situation)];
 }
 
 /**
@@ -28,7 +26,7 @@ function stayingAndLeaving(
   { state, wanted }: Situation,
   hasRole: (host: StackHost) => boolean,
 ): { staying: string[]; leaving: string[] } {
-  // These parameters of the steps' last successes have a line for each host, which begins with the host's name.
+  // `state.applied(STEP)` has the parameters of the step's last success. In NODES and MEMBERS, each line begins with a host's name.
   const namesIn = (lines: string | undefined): string[] => lines?.match(/^\S+/gm) ?? [];
   const verifiedNodes = namesIn(state.applied("verify")?.NODES);
   // A node is verified if the smoke test (`verify`) and `reconcile-members` have both listed it. For an etcd host, one step is enough.
@@ -67,11 +65,11 @@ function noControlPlaneStays(situation: Situation): Objection[] {
       ? safeReplacementAdvice(leaving.length)
       : `take two runs: first keep ${leaving[0]} beside the new control planes, and then remove it`;
   // The advice to restore is left out for an etcd that the user manages.
-  const isExisting = situation.wanted.spec.etcd.topology === "existing";
+  const advisesRestore = situation.wanted.spec.etcd.topology !== "existing";
   return [
     {
       problem: `the stack file keeps none of the control planes that the cluster has (${formatList(leaving)}), so the API would be away, and the new ones would have nothing to join`,
-      fix: `put their entries back, and ${advice}${isExisting ? "" : `. ${restoreInstead}`}`,
+      fix: `put their entries back, and ${advice}${advisesRestore ? `. ${restoreInstead}` : ""}`,
     },
   ];
 }

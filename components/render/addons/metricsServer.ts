@@ -67,11 +67,11 @@ function rbacObjects(): object[] {
   const apiGroup = "rbac.authorization.k8s.io";
   const apiVersion = `${apiGroup}/v1`;
   const read = ["get", "list", "watch"];
-  const binding = (kind: string, role: string, identity: object): object => ({
+  const binding = (roleKind: string, role: string, bindingMetadata: object): object => ({
     apiVersion,
-    kind: `${kind}Binding`,
-    metadata: { ...identity, labels },
-    roleRef: { apiGroup, kind, name: role },
+    kind: `${roleKind}Binding`,
+    metadata: { ...bindingMetadata, labels },
+    roleRef: { apiGroup, kind: roleKind, name: role },
     subjects: [{ kind: "ServiceAccount", name, namespace }],
   });
   // These labels add the right to read metrics to Kubernetes' built-in roles.

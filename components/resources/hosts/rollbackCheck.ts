@@ -20,7 +20,8 @@ export function checkRollback(machine: Machine): remote.Command | undefined {
   if (!spec.kubernetes.rollback || !isFirstControlPlane) return undefined;
   // `in-turns` is the rollback of a working cluster, node by node. A rollback as a part of a restore is not checked.
   const isDue = rollbackMode(state, spec) === "in-turns";
-  // A higher ATTEMPT makes Pulumi run the step again. After the rollback, `onlyIfDue` makes Pulumi ignore the higher number.
+  // Pulumi only repeats a step whose inputs have changed, so each run passes the previous run's ATTEMPT plus one. After the rollback,
+  // `onlyIfDue` makes Pulumi ignore that change.
   const lastAttempt = state.registered(`${machine.name}-rollback-check`)?.ATTEMPT;
   if (!isDue && lastAttempt === undefined) return undefined;
   return runStep(machine, "check-rollback", {

@@ -53,10 +53,11 @@ export function restoreCluster(
       MEMBERS: wantedMembers(cluster),
       FROM: spec.restore.from,
       RESTORE: cluster.restoreId,
-      // The snapshot may be older than today's credentials, today's CAs, or the takeover. The next three lines cover these three cases, in
-      // this order. They let the step bring the restored objects up to date.
+      // The snapshot may be older than today's credentials, so the step grants them their rights again.
       ...accessParameters(cluster.pki.keys),
+      // It may also be older than a change of the CAs, or than a revocation.
       ...(stackedRestore && cluster.pki.restoredKeys()),
+      // A snapshot from before the takeover lacks the cluster's record.
       ...(cluster.pki.isAdopted && recordParameters(cluster)),
     },
     parent,

@@ -11,7 +11,7 @@ import { updateInputsOf } from "./controlPlaneUpdates";
 
 /**
  * The end of a Command's name in each mode, as in `cp1-kubelet-rollback`. `in-turns` goes node by node while the API works. `in-place`
- * changes all nodes at once, as a part of a restore of etcd.
+ * changes all nodes at once, as a part of a restore of etcd. Existing stacks have these suffixes in their states, so they cannot change.
  */
 const resourceSuffixes = {
   "in-turns": "kubelet-rollback",
@@ -53,10 +53,7 @@ function nodesWithRollback(
   return controlPlanes.filter(({ host }) => state.has(`${host.name}-${resourceSuffixes[mode]}`));
 }
 
-/**
- * Registers one node's rollback. It is the step `update-control-plane` with the extra parameter ROLLBACK. Existing stacks have both names
- * in their states, so neither can be renamed.
- */
+/** Registers one node's rollback. It is the step `update-control-plane` with the extra parameter ROLLBACK. */
 function rollBack(
   cluster: Cluster,
   node: ControlPlaneWithSecrets,
@@ -68,7 +65,7 @@ function rollBack(
     resource: resourceSuffixes[mode],
     parameters: { ...updateInputsOf(cluster, node).parameters, ROLLBACK: mode },
     parent: beforeJoins,
-    // No script reads this value. A new restore changes it, which makes the step run again.
+    // No script reads RESTORED. A new restore changes it, which makes the step run again.
     runsAgainFor: { RESTORED: restoreId },
     dependsOn,
     // Once the rollback has ended, `onlyIfDue(false)` makes Pulumi ignore new parameters, so that the step does not run again.

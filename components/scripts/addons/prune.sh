@@ -26,12 +26,12 @@ PRUNE_SECONDS=120
 OWNER_LEVELS=5
 
 # prune_objects OWNER OBJECTS [PATTERN]: prunes the entries of the record that are not among OBJECTS, the objects of the present manifests.
-# PATTERN limits that to the matching entries. The record is pruned from its end, so that a custom resource is deleted while its controller
-# still runs. The order is:
+# With PATTERN, only the matching entries are pruned. The last entry goes first, so that a custom resource is deleted while its controller
+# still runs. A chart keeps its uninstall hooks in a Secret for its release; `records` has the entries of those Secrets. The order is:
 # 1. the pre-delete hooks of all charts that leave, whatever the pattern is, because the hooks may need any of their chart's objects;
 # 2. the ordinary objects;
-# 3. the post-delete hooks, which are stored in the Secret that records a chart's release, and need that Secret and its Namespace;
-# 4. those Secrets (`records`), and the objects with data.
+# 3. the post-delete hooks, which still need their release's Secret and its Namespace;
+# 4. the releases' Secrets, and the objects with data.
 prune_objects() {
   local recorded leaving records entry rest
   # The functions below share the variables in capitals. These four lists have entries:
@@ -40,9 +40,10 @@ prune_objects() {
   # - RETAINED: the objects that stay for their resource policy.
   # - STAYING: the objects that stay because MAY_DELETE does not permit the loss of their data.
   local OWNER=$1 WANTED DONE='' RETAINED='' STAYING=''
-  # DEPENDENTS has the output of data_with_owners, and GOING that of going_with_contents.
+  # DEPENDENTS lists the cluster's objects with data, each with the UIDs of the objects whose deletion would also delete it.
+  # GOING lists the Namespaces and CRDs that will be deleted, and whose contents therefore need no permission of their own.
   local DEPENDENTS GOING
-  # The warnings at the end name the objects in STAYING, the titles that MAY_DELETE lacks, and the objects without an owner.
+  # These titles are for the warnings at the end: the objects in STAYING, what MAY_DELETE lacks, and the objects without an OWNER.
   local KEPT_TITLES='' UNPERMITTED_TITLES='' UNOWNED_TITLES=''
   WANTED=$(object_lines "$2")
   recorded=$(recorded_objects "$OWNER")

@@ -13,8 +13,8 @@
 check_upgrade() {
   local recorded kubelets lowest minor problems
   recorded=$(kubeadm_configmap_version)
-  # A newer version in kubeadm's ConfigMap means a rollback. The preflights may miss that: they only see the kubelets, which an upgrade
-  # changes last.
+  # If kubeadm's ConfigMap has a later minor version than the stack file, this run is a rollback. The preflights may miss that: they only
+  # see the kubelets, which an upgrade changes last.
   if later_minor "$recorded" "$KUBERNETES_VERSION"; then
     begin_rollback "$recorded"
     return
@@ -84,7 +84,7 @@ etcd_release_changes() {
   local wanted
   wanted=$(etcd_release) || cannot_check "whether etcd's release changes: $(tail -n 1 "$LOG" | cut -c 1-300)" \
     "see why \`kubeadm config images list\` fails on this host"
-  # With the ConfigMap's text as KUBEADM_CONFIG, etcd_release prints the release that the ConfigMap leads to.
+  # Here etcd_release gets the ConfigMap's configuration in place of the wanted one, and prints the release that kubeadm chooses for it.
   [[ $(KUBEADM_CONFIG=$(read_kubeadm_configmap) etcd_release) != "$wanted" ]]
 }
 

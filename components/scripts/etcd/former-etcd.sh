@@ -7,8 +7,8 @@
 
 # This directory exists until the member runs as our service. It contains:
 # - service: one line with the user's unit, the owner of the data, and the data directory.
-# - files: copies of the user's original files. It exists while any of the originals may be replaced.
-# - new: the same copies while they do not count, because they are incomplete or outdated.
+# - files: a complete backup of the user's original files. It exists for as long as any of the originals may be replaced.
+# - new: the name of that backup while it is being written, and again after the originals are back. Nothing is restored from it.
 # - modes: the permissions that the files in /etc/etcd had.
 FORMER_ETCD=$STATE/former-etcd
 

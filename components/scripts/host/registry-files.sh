@@ -21,8 +21,8 @@ remove_registry_files() {
   done
 }
 
-# undo_early_registries: removes the files from a host whose preparation never began. They are written before the preparation, so such a
-# host has no installed teardown that would remove them.
+# undo_early_registries: removes our files from a host without a marker, whose preparation never began. configure-registries runs before
+# the preparation, which installs the teardown. So such a host may have the files, but has no teardown that would remove them.
 undo_early_registries() {
   [[ ! -f /var/lib/kubeadm-ha/marker ]] || return 0
   remove_registry_files

@@ -3,8 +3,9 @@
 # PROGRAM_UPLOAD is the name of the upload's resource.
 : "${HOST_NAME:?}" "${PROGRAM_FILE:?}" "${PROGRAM_DIGEST:?}" "${PROGRAM_UPLOAD:?}"
 set -euo pipefail
-# A host that `kubeadm-ha release` has given up has `cluster=released-ID` in its marker file. Its installed `run` then prints a refusal
-# (hand-over.sh). An adoption (ADOPT is set) is only refused if the released id is this stack's own.
+# A host that `kubeadm-ha release` has given up must not be prepared. Its marker file has `cluster=released-ID`, and its installed `run`
+# only prints a refusal (hand-over.sh). An adoption may take such a host, unless this very cluster has released it. So with ADOPT, the
+# pattern only matches this cluster's id.
 ! grep -qs "^cluster=released-${ADOPT:+$CLUSTER_ID\$}" /var/lib/kubeadm-ha/marker || exec /usr/local/lib/kubeadm-ha/scripts/run prepare
 export LC_ALL=C
 UPLOADED_PROGRAM=$PWD/$PROGRAM_FILE

@@ -18,10 +18,10 @@ waited() {
   ((seconds < 2)) || note "waited $seconds s for $2"
 }
 
-# awaiting TEXT: tells the user what the step waits for, if SHOWS_PROGRESS is set: on standard error, and at most every ten seconds. The
-# subshell survives a connection that has broken.
+# awaiting TEXT: tells the user what the step waits for, if SHOWS_PROGRESS is set: on standard error, and at most every ten seconds. It
+# prints in a subshell, so that writing to a broken SSH connection only ends that subshell, and not the step.
 awaiting() {
-  # The same text is not repeated. The default of -7 lets the first message appear three seconds after the step's start.
+  # AWAITED is the last text, which is not repeated, and AWAITED_AT its time. The default of -7 allows the first text after three seconds.
   [[ -n ${SHOWS_PROGRESS:-} && $1 != "${AWAITED:-}" ]] && ((SECONDS >= ${AWAITED_AT:--7} + 10)) || return 0
   AWAITED=$1 AWAITED_AT=$SECONDS
   (print_text "waiting for ${1:0:600}" >&2) || true

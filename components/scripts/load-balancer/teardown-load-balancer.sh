@@ -9,7 +9,7 @@
 OWN_LOAD_BALANCER=$STATE/load-balancer
 
 # give_up_load_balancer: removes our load balancer from a control plane node, except for the packages, which stay until the teardown.
-# Earlier versions of kubeadm-ha did not write OWN_LOAD_BALANCER. The baseline of the load balancer's step, `configure`, shows the same.
+# Older releases did not write OWN_LOAD_BALANCER, so the load balancer also counts as ours if its step, `configure`, has left a baseline.
 give_up_load_balancer() {
   [[ -f $OWN_LOAD_BALANCER || -d $BASELINES/configure ]] || return 0
   note "removing the load balancer"

@@ -80,8 +80,8 @@ is_drained() {
   [[ $(read_turn "$HOST_NAME" 2>>"$LOG") == *'"drained":true'* ]]
 }
 
-# drain_this_node: lets a node drain itself, unless a control plane node has already drained it in its turn (turn.sh). There are two cases:
-# a rollback or a restore gives the node no turn, or only the node itself finds out that a change needs a drain.
+# drain_this_node: lets a node drain itself. Usually a control plane node has already drained it in its turn (turn.sh), and nothing is to
+# do. That is not so if a rollback or a restore gives the node no turn, or if only the node itself finds out that a change needs a drain.
 drain_this_node() {
   local interrupted UIDS=null
   if is_drained; then return; fi

@@ -23,7 +23,7 @@ export function withNewId(host: HostIdentity): HostIdentity {
   return { ...host, marker: { ...marker, cluster: idAfterFirstFormat(marker.cluster) } };
 }
 
-/** Returns the setting `adopt.hosts`: by name, each host of format 1 with the digest of its settings. A later change refuses the host. */
+/** Returns the setting `adopt.hosts`: the digest of each format 1 host's settings. A run refuses a host that no longer matches it. */
 export function digestsOf(hosts: readonly HostIdentity[]): ReadonlyMap<string, string> {
   return new Map(
     hosts.flatMap(({ host, sections }) => {
@@ -59,10 +59,11 @@ function formerStateIn(exported: string): FormerState {
     return revealSecrets(found?.outputs?.[key]) as string | undefined;
   };
   const certificate = output("SelfSignedCert", "etcd-ca", "certPem");
-  const key = output("PrivateKey", "etcd-ca", "privateKeyPem");
+  const privateKey = output("PrivateKey", "etcd-ca", "privateKeyPem");
   return {
     clusterId: output("RandomId", "id", "hex"),
-    etcdCa: certificate && key ? { "etcd/ca.crt": certificate, "etcd/ca.key": key } : {},
+    etcdCa:
+      certificate && privateKey ? { "etcd/ca.crt": certificate, "etcd/ca.key": privateKey } : {},
   };
 }
 
@@ -91,15 +92,15 @@ export function firstFormatFindings(
     affected.length === 0 ? [] : [{ ...finding, hosts: affected.map(({ host }) => host.name) }];
   const withRole = (...roles: Role[]): HostIdentity[] =>
     firstFormatHosts.filter(({ role }) => roles.includes(role));
-  const restart = (affected: readonly HostIdentity[], what: string): Finding[] =>
+  const restartFinding = (affected: readonly HostIdentity[], what: string): Finding[] =>
     findingIfHosts(affected, { kind: "restart", what });
   // With fewer hosts than `hostsForAvailability`, restarting one of them makes the API unavailable.
-  const rollingRestart = (
+  const rollingRestartFinding = (
     affected: readonly HostIdentity[],
     hostsForAvailability: number,
     what: string,
   ): Finding[] =>
-    restart(
+    restartFinding(
       affected,
       `${what}${affected.length < hostsForAvailability ? "; the API is unavailable meanwhile" : ", one host at a time"}`,
     );
@@ -133,14 +134,14 @@ export function firstFormatFindings(
         fix: "move your edits into the stack file first (kubeadm-ha/docs/operate/changing-settings.md)",
       });
     }),
-    ...rollingRestart(withRole("etcd"), 3, "etcd"),
-    ...rollingRestart(
+    ...rollingRestartFinding(withRole("etcd"), 3, "etcd"),
+    ...rollingRestartFinding(
       withRole("control-plane"),
       2,
       `${spec.etcd.topology === "stacked" ? "etcd, " : ""}the API server, the controller manager and the scheduler`,
     ),
-    ...restart(nodes, "containerd and the kubelet, but not your pods"),
-    ...restart(
+    ...restartFinding(nodes, "containerd and the kubelet, but not your pods"),
+    ...restartFinding(
       spec.network.cni.plugin === "flannel" ? nodes : [],
       "flannel, one node at a time; it then uses the interface with the node's address",
     ),

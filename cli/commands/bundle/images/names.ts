@@ -7,5 +7,7 @@ import type { BundledImage } from "../manifest";
  */
 export function nameInMirror(image: Pick<BundledImage, "source" | "digest">): string {
   const { path, tag = "latest", digest } = parseReference(image.source);
-  return `${path}:${digest === undefined ? tag : image.digest.replace("sha256:", "digest-")}`;
+  if (digest === undefined) return `${path}:${tag}`;
+  // `image.digest` is the digest of the bundled copy. It differs from the reference's digest if only one platform was copied.
+  return `${path}:${image.digest.replace("sha256:", "digest-")}`;
 }

@@ -1,6 +1,6 @@
-# Lets this node's API server encrypt the Secrets that it writes. The step runs on one control plane node after the other, once all API
-# servers can read with the generated key. Until now, the encryption configuration has had the provider `identity` in front of that key, so
-# the server has written plain text. The step deletes that line, which it finds by the comment in ONLY_READING (encryption.sh).
+# Lets this node's API server encrypt the Secrets that it writes. An API server reads with all providers of its encryption configuration,
+# but writes with the first. The provider `identity`, which is plain text, stays first until all API servers have the generated key. This
+# step then deletes its line, on one control plane node after the other. ONLY_READING (encryption.sh) is the comment that marks the line.
 # The configuration, ENCRYPTION_FILE, exists twice: the wanted text is in WANTED_FILES, and the API server reads the copy in USED_FILES.
 # Uses cluster/cluster.sh (other_control_planes, require_api_server).
 # Uses control-plane/static-pod-rollback.sh (failing_static_pod, wait_for_static_pods).

@@ -4,8 +4,8 @@
 # PARTS says what to read, separated by spaces:
 # - `load-balancer`, `forwarded-ports`, `control-plane`, `etcd` and `key-replacement` read what their names say.
 # - `existing-etcd` reads, on a control plane node, an etcd that is not stacked. ETCD_ENDPOINTS are only given if the user runs that etcd.
-# - `waiting` says what waits for `kubeadm-ha maintenance`, and what is wrong with containerd's drop-ins. Beside other parts, it uses apt's
-#   last answer. As the only part, which also suits a worker, it gives apt three seconds, and adds the host's time, disks and certificates.
+# - `waiting` reports the pending updates, restarts and reboot, and what is wrong with containerd's drop-ins. Beside other parts, it reuses
+#   apt's last list of updates. As the only part, as on a worker, it gives apt three seconds, and adds the time, disks and certificates.
 # - `kubelet`, as the only part, says how often the kubelet has crashed. `volumes`, as the only part, lists the largest local volumes.
 # BACKEND names the API servers' backend in HAProxy's statistics, and is empty without HAProxy. NODE_NAMES are the nodes whose kubelets are
 # asked. NETWORK_PODS selects the pods of the user's own pod network, with one query for read_system_pods on each line.
@@ -103,7 +103,7 @@ changes() {
 }
 
 # waiting APT-SECONDS: reports the updates, restarts and reboot that wait for a maintenance. It prints nothing unless all three are known.
-# exempted_updates lists the updates of the packages that automatic updates must leave alone. With 0 seconds, it uses apt's last answer.
+# exempted_updates lists the updates of the packages that automatic updates must leave alone. With 0 seconds, it reuses apt's last list.
 waiting() {
   local updates restarts reboot=false
   updates=$(exempted_updates "$1") && restarts=$(outdated_services) || return 0
@@ -118,8 +118,8 @@ kubelet_crashes() {
   [[ $count != +([0-9]) ]] || printf '{"kubeletCrashes":%s}\n' "$count"
 }
 
-# wrong_drop_ins: reports a problem with containerd's drop-ins, on nodes only: `owner` ends with the host's role. jq keeps the first 1000
-# characters, and only printable ASCII.
+# wrong_drop_ins: reports a problem with containerd's drop-ins, if this host is a node. `owner` prints `CLUSTER-ID NAME ROLE`. jq keeps the
+# first 1000 characters of the problem, and only printable ASCII.
 wrong_drop_ins() {
   local problem
   [[ $(owner) == *" "@(control-plane|worker) && -f $CONTAINERD_TOML ]] || return 0
