@@ -42,7 +42,10 @@ export interface StepTarget {
   readonly machineId?: string | undefined;
   /** The resources that the machine consists of, if the program creates it. Pulumi deletes them after the host's steps. */
   readonly createdBy?: pulumi.Input<pulumi.Resource[]> | undefined;
-  /** After a run that did not finish, the steps of some hosts must run again. Each such host gets a new number here, under its name. */
+  /**
+   * Makes steps run again to undo what an unfinished run has left. Each affected host has a number here, such as `{ cp1: 2 }`. The number
+   * is a parameter of the host's steps, so Pulumi repeats them when it changes (steps/repeats.ts).
+   */
   readonly repeats?: Readonly<Record<string, number>> | undefined;
   /**
    * True for a host that is in maintenance or gone, and must not be contacted. Its existing Commands stay as the state has them. New
@@ -130,16 +133,16 @@ export function command(
   step: Step | "host-key",
   target: StepTarget,
   { secret, publicOutput, showsProgress, options, ...placement }: StepOptions,
-  { create, ...args }: { create?: string; delete?: string; stdin: pulumi.Output<string> },
+  { create, ...inputs }: { create?: string; delete?: string; stdin: pulumi.Output<string> },
 ): remote.Command {
   // A Command without `create` is registered, but runs nothing now. Examples are the teardown, and the steps of a host in maintenance.
   const connects = create !== undefined && !target.isOutOfReach;
-  const hasDelete = args.delete !== undefined;
-  // Any step may get two more parameters: the name of its baseline, and its number in `repeats`.
+  const hasDelete = inputs.delete !== undefined;
+  // `runParameters` adds BASELINE, which makes a step record what it has set up, and REPEATED, which is the number from `repeats`.
   // The Command `host-key` is not a step. It only reads the host's SSH key from a file, and gets neither parameter.
   const runValues =
     step === "host-key" ? {} : runParameters(step, target.host.name, target.repeats);
-  const stdin = pulumi.concat(assignments(runValues), args.stdin);
+  const stdin = pulumi.concat(assignments(runValues), inputs.stdin);
   const showsWarnings = connects && publicOutput === true;
   const outputOptions: pulumi.CustomResourceOptions = {
     ...(showsWarnings && hooksOption(placement.parent, (hooks) => hooks.warn())),
@@ -160,7 +163,7 @@ export function command(
   const registered = new remote.Command(
     name,
     {
-      ...args,
+      ...inputs,
       ...(connects && { create }),
       connection: target.connection,
       stdin: secret === true ? pulumi.secret(stdin) : stdin,
@@ -171,8 +174,8 @@ export function command(
     },
     merged,
   );
-  // A Command's outputs repeat the inputs that it has last run with. So the ledger can tell from `create` and `stdin` whether Pulumi has
-  // left the step out. That comparison is skipped for a Command that ignores new inputs.
+  // Pulumi may leave a step out, as with `--target`. The ledger notices that by comparing `create` and `stdin` with the Command's outputs,
+  // which repeat the inputs that it has last run with. That comparison is skipped for a Command that ignores new inputs.
   const ignoresChanges = merged.ignoreChanges?.some((input) => ["*", "stdin"].includes(input));
   ledgerOf(placement.parent).watch(
     name,

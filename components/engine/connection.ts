@@ -20,7 +20,7 @@ export function connectionOf(
 ): types.input.remote.ConnectionArgs {
   const { bastion, sshPrivateKey, shortensKey } = config;
   const login = loginOf(config, hostName);
-  // `shortestKey` rewrites the key in its most compact format. Every Command stores a copy in the state.
+  // Every Command stores a copy of the key in the state, so `shortestKey` saves space by rewriting it in its most compact format.
   const privateKey = shortensKey === true ? sshPrivateKey?.apply(shortestKey) : sshPrivateKey;
   const connection = ({
     host,

@@ -1,9 +1,9 @@
 // A plan says in words what `pulumi up` will do to a cluster, and what will restart. This file has its types, and builds its lines.
 // `kubeadm-ha plan --json` prints these types, so their fields must keep their meaning.
 //
-// Each action also says whether it needs a person's approval, for which a CI pipeline can wait. The approval names a digest of the commit
-// and the plan. A CI system's own approval would not do, because it confirms whatever a job finds to do hours later. Also, GitHub only
-// offers it for private repositories with Enterprise.
+// Each action also says whether a person should approve it. A CI pipeline (examples/pipelines/cluster.sh) then waits until somebody has
+// approved this very plan of this commit. A CI system's own approval would not do, because it confirms whatever a job finds to do hours
+// later. Also, GitHub only offers it for private repositories with Enterprise.
 import type { Objection } from "../../config/common/failure";
 import type { HeldPool } from "../../config/facts/pools";
 import type { Service } from "../steps/definition";

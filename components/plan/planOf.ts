@@ -120,8 +120,8 @@ export function planOf(
 }
 
 /**
- * Collects all lines of the plan in `actions`. `disturbing` repeats the lines that can restart a kubelet, by the name of the step that
- * does so. `rolloutOf` needs them to decide which nodes get a turn.
+ * Collects all lines of the plan in `actions`. The lines that can restart a kubelet are also in `disturbing`, under the name of the step
+ * that does so. `rolloutOf` needs them to decide which nodes get a turn.
  */
 function actionsOf(
   situation: Situation,

@@ -64,8 +64,8 @@ export function wantedUpdate(state: StackState, wanted: Wanted, node: NodeSpec):
       keys,
       runTimeValuesOf(state, wanted, node.name),
     );
-    // The state has the script's `parameters`, and also `runsAgainFor`: values whose change only makes the step run again.
-    // `writtenValues` gives both the form that they have in the state, for example without empty optional values.
+    // The state has the script's `parameters` together with `runsAgainFor`, the values whose change only makes the step run again.
+    // `writtenValues` puts them into the form that they have in the state, for example by leaving out empty optional values.
     return writtenValues("update-control-plane", { ...update.parameters, ...update.runsAgainFor });
   }
   const update = workerUpdate(wanted, node, keys);

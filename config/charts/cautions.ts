@@ -72,7 +72,7 @@ function revisionCautions(chart: ChartWithValues, shown: Rendering, isUpgrade: b
 
 /** Replaces `.Release.Revision` with 2 in the text of one `{{ }}` action, but not inside quotes. */
 function withSecondRevision(action: string): string {
-  // The first test passes names and variables. A quoted text begins with its quotation mark, and fails it.
+  // Only a name or a variable is replaced. A quoted text is one token that begins with its quotation mark, so it stays.
   return tokensOf(action)
     .map((token) => (/^[\w$.]/.test(token) && revisionWord.test(token) ? "2" : token))
     .join("");

@@ -56,10 +56,8 @@ function isKindOf(schema: unknown, input: unknown): boolean {
   return Object.entries(schemaKeysOf(schema) ?? {}).every(([key, value]) => {
     // zod keeps the allowed values of a literal in the Set `values`. A key with any other schema does not tell variants apart.
     const literals = (value as { values?: unknown }).values;
-    return (
-      !(literals instanceof Set) ||
-      literals.has((input as Record<string, unknown> | undefined)?.[key])
-    );
+    if (!(literals instanceof Set)) return true;
+    return literals.has((input as Record<string, unknown> | undefined)?.[key]);
   });
 }
 

@@ -3,6 +3,7 @@ export function shellPath(path: string): string {
   const home = path.startsWith("~/") ? "~/" : "";
   const rest = path.slice(home.length);
   // A path such as `~name` needs quotes, or the shell would take it for another user's home directory.
-  if (/^[A-Za-z0-9_./~-]*$/.test(rest) && (home !== "" || !rest.startsWith("~"))) return path;
+  const looksLikeOtherHome = home === "" && rest.startsWith("~");
+  if (/^[A-Za-z0-9_./~-]*$/.test(rest) && !looksLikeOtherHome) return path;
   return `${home}'${rest.replaceAll("'", `'\\''`)}'`;
 }

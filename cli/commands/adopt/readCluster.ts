@@ -71,24 +71,25 @@ export async function readCluster(
   // A node is unfit if it is not Ready, for example, or has no containerd. It gets an obstacle, and we do not log in to it.
   const fitNodes = nodes.filter((node) => unfitNodeRefusals(node).length === 0);
   const recordObstacles = recordRefusals(configuration, nodes);
-  const nodeObstacles = [
+  // No stack file can describe an endpoint or a node with one of these obstacles.
+  const stackFileObstacles = [
     ...endpointRefusals(configuration, nodes),
     ...nodeRefusals(configuration, nodes),
   ];
   const findings = [
     ...recordObstacles,
     ...nodes.flatMap(unfitNodeRefusals),
-    ...nodeObstacles,
+    ...stackFileObstacles,
     ...versionDifferences(version, fitNodes),
     ...fitNodes.flatMap(pressureRefusals),
   ];
   // The reading ends here if the later checks would report untrue things, as with an unfit control plane node, or two nodes at one address.
-  const lacksControlPlane = nodes.some(
+  const hasUnfitControlPlane = nodes.some(
     (node) => node.role === "control-plane" && !fitNodes.includes(node),
   );
-  const isAmbiguous = new Set(fitNodes.map(({ address }) => address)).size < fitNodes.length;
+  const sharesAddress = new Set(fitNodes.map(({ address }) => address)).size < fitNodes.length;
   const lacksEndpoint = endpointIn(configuration).host === "";
-  if (recordObstacles.length > 0 || lacksEndpoint || lacksControlPlane || isAmbiguous)
+  if (recordObstacles.length > 0 || lacksEndpoint || hasUnfitControlPlane || sharesAddress)
     return refused(...findings);
 
   const firstNode = fitNodes.find(
@@ -132,7 +133,7 @@ export async function readCluster(
     workers: found.filter(({ role }) => role === "worker"),
     reach: (others) => logins.reach(others),
   };
-  return { cluster, isDescribable: nodeObstacles.length === 0, findings };
+  return { cluster, isDescribable: stackFileObstacles.length === 0, findings };
 }
 
 /** Refuses a host that kubespray has set up, or that is no control plane node of kubeadm. */

@@ -66,10 +66,10 @@ const secondsPerHost = 180;
  * @throws Failure for a name that no host has.
  */
 export async function findDrift(source: DriftSource, names: readonly string[]): Promise<Drift> {
-  const applied = appliedHosts(source.state);
+  const hostsInState = appliedHosts(source.state);
   // A host may be only in the stack file (not added yet), or only in the state (not removed yet). Both kinds are reported.
   const allNames = [
-    ...new Set([...hostsOf(source.spec).map(({ name }) => name), ...applied.keys()]),
+    ...new Set([...hostsOf(source.spec).map(({ name }) => name), ...hostsInState.keys()]),
   ];
   const unknown = names.filter((name) => !allNames.includes(name));
   if (unknown.length > 0)
@@ -79,15 +79,15 @@ export async function findDrift(source: DriftSource, names: readonly string[]): 
     );
   // These secrets are removed from the diffs of files.
   const secrets = knownSecretsIn(source.state, source.spec);
-  const wanted = allNames.filter((name) => names.length === 0 || names.includes(name));
-  const checked = await inPool(wanted, (name) =>
-    checkHost(source, name, applied.get(name), secrets),
+  const chosenNames = allNames.filter((name) => names.length === 0 || names.includes(name));
+  const checked = await inPool(chosenNames, (name) =>
+    checkHost(source, name, hostsInState.get(name), secrets),
   );
-  const inCluster = names.length === 0 ? await checkObjects(source, checked) : undefined;
-  const repairs = [...checked, inCluster].flatMap((result) => result?.repairs ?? []);
+  const objectCheck = names.length === 0 ? await checkObjects(source, checked) : undefined;
+  const repairs = [...checked, objectCheck].flatMap((result) => result?.repairs ?? []);
   // The advised commands must select this stack, and this cluster (`component`), because a stack may have several clusters.
   const target = { ...source, component: source.state.component };
-  const states = [...checked, inCluster?.objects].map((result) => result?.state);
+  const states = [...checked, objectCheck?.objects].map((result) => result?.state);
   const worst = (["incomplete", "drifted"] as const).find((state) => states.includes(state));
   return {
     state: worst ?? "clean",
@@ -97,9 +97,9 @@ export async function findDrift(source: DriftSource, names: readonly string[]): 
       ...(reason !== undefined && { reason }),
       differences,
     })),
-    objects: inCluster?.objects ?? null,
+    objects: objectCheck?.objects ?? null,
     repair: repairs.length === 0 ? null : repairCommand(target, repairs),
-    ...(repairs.length > 0 && { commands: commandsFor(target, checked, inCluster) }),
+    ...(repairs.length > 0 && { commands: commandsFor(target, checked, objectCheck) }),
   };
 }
 
@@ -110,13 +110,13 @@ export async function findDrift(source: DriftSource, names: readonly string[]): 
 function commandsFor(
   target: RepairTarget,
   checked: readonly CheckedHost[],
-  inCluster: CheckedObjects | undefined,
+  objectCheck: CheckedObjects | undefined,
 ): readonly string[] {
   const forRepairCommand = checked.filter(
     ({ state, differences, repairs }) =>
       state === "drifted" && repairs.length > 0 && !differences.some(isManualUpgrade),
   );
-  const forPulumi = [...checked.filter((host) => !forRepairCommand.includes(host)), inCluster];
+  const forPulumi = [...checked.filter((host) => !forRepairCommand.includes(host)), objectCheck];
   const leftToPulumi = forPulumi.flatMap((part) => part?.repairs ?? []);
   const commands = forRepairCommand.map(({ name }) => commandFor(target, "repair", name));
   return leftToPulumi.length === 0 ? commands : [...commands, repairCommand(target, leftToPulumi)];
@@ -188,14 +188,14 @@ async function checkHost(
     differences: [],
     repairs: [],
   });
-  const pending = (why: string): CheckedHost =>
+  const needsRun = (why: string): CheckedHost =>
     unchecked("incomplete", failureText(why, "run `pulumi up`"));
   const entry = hostsOf(spec).find((host) => host.name === name);
-  if (entry === undefined) return pending("it has left the settings, but no run has removed it");
+  if (entry === undefined) return needsRun("it has left the settings, but no run has removed it");
   if (entry.maintenance) return unchecked("skipped", "it has `maintenance: true`");
-  if (applied === undefined) return pending("no run has prepared it");
+  if (applied === undefined) return needsRun("no run has prepared it");
   if (applied.isOfOlderVersion)
-    return pending(
+    return needsRun(
       "an older version of kubeadm-ha prepared it, and did not note what it put there",
     );
   try {

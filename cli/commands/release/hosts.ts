@@ -33,15 +33,15 @@ export function hostsToRelease(
   const teardowns = state.resources
     .filter(({ type, name }) => type === "command:remote:Command" && name.endsWith("-teardown"))
     .map(({ inputs }) => String(inputs["stdin"]));
-  // `lostHosts` are the entries with `gone: true`, and `appliedHosts` the hosts whose preparation is in the state. A lost host keeps its
-  // teardown. Once a run has dropped the host's other steps, the host is "retired": its teardown does nothing, and is not compared.
-  const activeHosts = appliedHosts(state);
-  const retiredNames = lostHosts
+  // A host with `gone: true` (`lostHosts`) keeps its teardown in the state. Once a run has removed the host's other steps, that teardown
+  // can no longer erase anything, so the comparison leaves it out.
+  const preparedHosts = appliedHosts(state);
+  const givenUpNames = lostHosts
     .map(({ host }) => host.name)
-    .filter((name) => !activeHosts.has(name));
+    .filter((name) => !preparedHosts.has(name));
   const inState = teardowns
     .map((stdin) => stepParameter(stdin, "HOST_NAME"))
-    .filter((name) => !retiredNames.includes(name));
+    .filter((name) => !givenUpNames.includes(name));
   const inSettings = entries.map(({ host }) => host.name);
   const differing = [
     ...inState.filter((name) => !inSettings.includes(name)),

@@ -41,11 +41,10 @@ export async function unfixableFailure(
   const { patient, options, report } = context;
   const host = patient.name;
   if (code === "no-quorum") {
-    // If other hosts see a quorum, this host is only cut off. Otherwise the user needs to know which data a restore could use.
+    // If other hosts see a quorum, this host is only cut off. Otherwise the report says which etcd member's data a restore could use.
     if (await othersSeeQuorum(context))
       return new Failure(cutOffFromEtcd.text, { host, fix: cutOffFromEtcd.fix });
     const inspecting = inspectMembers(context, new Date());
-    // The command's report keeps what data the members have, and which member's data a restore could use.
     report.withoutQuorum = await withProgress("checking the members' data", inspecting);
     return quorumFailure(report.withoutQuorum, patient.members.length);
   }
@@ -62,8 +61,8 @@ export async function unfixableFailure(
   let fix = `read the error above, and \`${commandFor(options, "logs", host)}\``;
   // With --put-aside, the repair moves the data of etcd, containerd or the kubelet away, so that the part starts without them.
   if (code === "down" && partsWithData.some((name) => name === part)) {
-    const forced = commandFor(options, "repair", host, "--put-aside", part);
-    fix += `; if the data of ${part} may be the cause, run \`${forced}\``;
+    const command = commandFor(options, "repair", host, "--put-aside", part);
+    fix += `; if the data of ${part} may be the cause, run \`${command}\``;
   }
   return new Failure(`${part} still does not work`, { host, fix });
 }

@@ -13,15 +13,15 @@ export const volumeRules = {
         `unless it is under way, finish it with \`kubeadm-ha volumes move ${claim} --to ${to}\`, or call it off with \`kubeadm-ha volumes cancel ${claim}\``,
       ),
     ),
-  VolumeDiskMissing: (seen) =>
-    hostFactsOf(seen)
+  VolumeDiskMissing: (observations) =>
+    hostFactsOf(observations)
       .filter(([, { volumeDiskMissing }]) => volumeDiskMissing)
       .map(([name]) => {
-        const directory = seen.spec.localStorage?.directory;
+        const directory = observations.spec.localStorage?.directory;
         return failureText(
           `the disk for ${directory} is not mounted, so the volumes there do not work, and no volume is created`,
           `mount it; ${directory}/.not-mounted on that node says how to go on without the disk`,
           name,
         );
       }),
-} satisfies Partial<Record<ClusterProblem, (seen: Observations) => readonly string[]>>;
+} satisfies Partial<Record<ClusterProblem, (observations: Observations) => readonly string[]>>;

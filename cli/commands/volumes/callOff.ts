@@ -57,9 +57,9 @@ export async function planCallOff(
   const hasSource = allSourcesAreIn("live", "outgoing", `sent-to-${to}`);
   const targetPaths = volumes.map(({ targetPath }) => targetPath);
   const targetStates = await directoryStatesOn(site, to, targetPaths);
-  const isVerified = targetPaths.every((_, i) => targetStates[i]?.includes("verified"));
+  const allCopiesVerified = targetPaths.every((_, i) => targetStates[i]?.includes("verified"));
   // A move can only be finished if all copies are verified, and the user has deleted none of its claims.
-  const canFinish = isVerified && deletedClaims.length === 0;
+  const canFinish = allCopiesVerified && deletedClaims.length === 0;
   const isBoundToTarget = claims.some((claim) => isBoundTo(inventory, to, claim));
   const refusal = (reason: string): Failure =>
     new Failure(
@@ -68,8 +68,8 @@ export async function planCallOff(
     );
 
   const mayHaveNewWrites = targetStates.flat().includes("live");
-  const isHandedOver = isBoundToTarget && canFinish;
-  if (mayHaveNewWrites || isHandedOver) throw refusal(`${to} has taken the data over`);
+  const isTargetInCharge = isBoundToTarget && canFinish;
+  if (mayHaveNewWrites || isTargetInCharge) throw refusal(`${to} has taken the data over`);
   if (!hasSource && canFinish) {
     // The target's verified copy may be the only one left, and then the move must be finished. But if a third node has the data, as after a
     // restore of etcd, that copy is stale, and the move can be called off.
@@ -77,7 +77,7 @@ export async function planCallOff(
     if (otherHolders.length === 0) throw refusal(`${from} no longer has the data`);
   }
   // The claims point to the target, but its copy is gone. So pods may have run there, and the source only has the data from before.
-  const losesWrites = isBoundToTarget && hasSource && !isVerified;
+  const losesWrites = isBoundToTarget && hasSource && !allCopiesVerified;
   return { move, rebinds: true, hasSource, losesWrites };
 }
 

@@ -130,26 +130,26 @@ async function settingsOf(
   const isValid = !(fromFile instanceof InvalidStackFile);
   // Reading the state is slow, so it is only done in three cases:
   // - The file is invalid. The settings may then be a program's arguments, which the state records.
-  // - The hosts' SSH keys are trusted on first use. The state has those keys (`pins`).
+  // - The hosts' SSH keys are trusted on first use. The state has those keys.
   // - `--cluster` is given. Only the state knows which cluster has that name.
   const needsState = !isValid || fromFile.spec.ssh.trustOnFirstUse || cluster !== undefined;
   const storedOutputsOf = settingsOutputsIn(needsState ? await state() : undefined);
-  const record = recordIn(storedOutputsOf);
-  const pins = pinsIn(storedOutputsOf);
+  const lastRun = recordIn(storedOutputsOf);
+  const pinnedHostKeys = pinsIn(storedOutputsOf);
 
-  // `args` is only recorded if a program has passed the settings as arguments.
-  if (record?.args !== undefined) {
-    const settings = settingsIn(record);
+  // `args` has the settings that the user's own program has passed as arguments. It is missing if the last run used the stack file.
+  if (lastRun?.args !== undefined) {
+    const settings = settingsIn(lastRun);
     if (settings === undefined) {
       throw new Failure("this release refuses the settings of the last run", {
         fix: "`pulumi preview` says why; then run `pulumi up`",
       });
     }
     const { sshPrivateKey } = storedOutputsOf("settings");
-    return { settings: withPinnedKeys(settings, pins), sshPrivateKey };
+    return { settings: withPinnedKeys(settings, pinnedHostKeys), sshPrivateKey };
   }
   if (!isValid) throw stackFileFailure(file, fromFile);
-  return { settings: withPinnedKeys(fromFile, pins), sshPrivateKey: file.sshPrivateKey };
+  return { settings: withPinnedKeys(fromFile, pinnedHostKeys), sshPrivateKey: file.sshPrivateKey };
 }
 
 function stackFileFailure(file: StackFile, invalid: InvalidStackFile): Failure {

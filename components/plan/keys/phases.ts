@@ -103,8 +103,8 @@ function beginRotation(
     }));
   }
   const stage = state.stage + 1;
-  // A new key needs an unused generation, which goes into its resources' names. The first keys have generation 1 in stage 0, so
-  // `stage + 1` continues that series. No stage comes twice, so no generation does.
+  // A key's generation is a number in the names of its Pulumi resources, so a new key needs one that no key has had. The stage only grows,
+  // and the first keys have generation 1 in stage 0, so `stage + 1` is such a number.
   const newVersionOf = (key: GivenKey | undefined): KeyVersion => ({
     generation: stage + 1,
     ...(key && { given: key }),
@@ -117,7 +117,7 @@ function beginRotation(
     ...state,
     stage,
     replacement: { keys, phase: "trust", from: "none", next },
-    // The keys that encrypt Secrets are only numbered: `added` is the newest, and `writer` encrypts. `writer` only follows in `switch`.
+    // The keys that encrypt Secrets have numbers: `added` is the newest, and `writer` encrypts. The new key becomes the writer in `switch`.
     secretKeys: { added: keys.includes("encryption") ? added + 1 : added, writer },
   };
 }

@@ -31,22 +31,22 @@ export function withStoredHostKeys(state: StackState, config: ClusterConfig): Cl
 /**
  * With `ssh.trustOnFirstUse`, reads the host keys that are not known yet, and pins all keys in the state.
  *
- * @param pinned the configuration with the keys of earlier runs, from {@link withStoredHostKeys}.
+ * @param storedConfig the configuration with the keys of earlier runs, from {@link withStoredHostKeys}.
  * @returns the configuration with the new keys too.
  */
 export async function trustNewHostKeys(
   state: StackState,
-  pinned: ClusterConfig,
+  storedConfig: ClusterConfig,
   parent: pulumi.Resource,
 ): Promise<ClusterConfig> {
-  const { spec } = pinned;
-  if (!spec.ssh.trustOnFirstUse) return pinned;
+  const { spec, bastion: jumpLogin } = storedConfig;
+  if (!spec.ssh.trustOnFirstUse) return storedConfig;
   // The jump host (`bastion`) comes first, because the connections to the hosts go through it and need its key.
   // Its Command is named `jump_host`, which cannot collide with a host's name: those have no underscores.
   const bastion =
-    pinned.bastion &&
-    (await loginWithHostKey(state, "jump_host", jumpHostTarget(pinned, pinned.bastion), parent));
-  const config = { ...pinned, bastion };
+    jumpLogin &&
+    (await loginWithHostKey(state, "jump_host", jumpHostTarget(storedConfig, jumpLogin), parent));
+  const config = { ...storedConfig, bastion };
   const logins = hostEntriesOf(spec).map(async (entry) => {
     const { name } = entry.host;
     const target = targetOf({ ...entry, config }, retriesOfFirstLogin);

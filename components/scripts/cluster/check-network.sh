@@ -22,7 +22,7 @@ refuse_other_networks() {
     [[ -n $found ]] || continue
     # With the plugin `none`, the user installs the network. Only a network with our annotation, which we have installed, is then refused.
     if [[ $NETWORK_PLUGIN == none && $found != *kubeadm-ha/configuration* ]]; then continue; fi
-    # Some networks are never refused here if the user has installed them. NETWORK_DAEMONS_LEFT_TO_USER lists their DaemonSets.
+    # A Cilium that the user has installed is not refused here (`leftToUser` in components/network/daemons.ts).
     if is_left_to_user "$namespace/$daemon"; then continue; fi
     if [[ $NETWORK_PLUGIN == none ]] && network_came_with_cluster; then continue; fi
     refuse_network "$name is the cluster's pod network, and the stack file has another one, or none" "$name" "$removal"
@@ -58,7 +58,7 @@ refuse_network() {
 }
 
 # check_cilium: refuses changes that a running Cilium cannot take. CILIUM_SETTINGS has the wanted version, routing, replaceKubeProxy and
-# encryption.
+# encryption, such as `1.20.5 tunnel false wireguard`.
 check_cilium() {
   local version routing replaces encryption installed proxy
   read -r version routing replaces encryption <<<"$CILIUM_SETTINGS"

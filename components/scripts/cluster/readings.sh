@@ -8,8 +8,8 @@
 # Uses node/node.sh (embedded).
 
 # read_lists READING FILTER PATH...: fetches these lists of the API, and prints what jq's FILTER makes of all their items. READING is the
-# reading's name, such as `nodes`. The function itself only starts the requests, and appends to the jq program in READINGS and to jq's
-# options in READ_INPUTS. read_together then runs that program.
+# reading's name, such as `nodes`. Several calls share one jq, so the printing is deferred: each call only starts its requests, and adds
+# its filter to the jq program in READINGS and its input to READ_INPUTS. read_together runs that program at its end.
 read_lists() {
   local input
   # Outside of read_together, READINGS is not set, and the function calls itself through read_together.
@@ -54,8 +54,8 @@ fetch_lists() {
 }
 
 # read_nodes: prints the nodes. Only this request goes through the load balancer, so an answer shows that clients can reach the API.
-# With flannel, reach_pods then tests the pod network, and prints a further reading. It gets the address of each node's end of the tunnel,
-# which is the first address of the node's pod subnet, once for IPv4 and with dual stack once for IPv6.
+# With flannel, a second reading says whose pods this host can reach. For that, reach_pods gets each node's end of flannel's tunnel, which
+# is the first address of the node's pod subnet. With dual stack, a node has one such address for IPv4 and one for IPv6.
 read_nodes() {
   local server found nodes
   server=$(sed -n 's/^ *server: //p' "$ADMIN_CONF" 2>>"$LOG") || true
@@ -196,9 +196,9 @@ read_kubelets() {
     awk -F / 'NF == 10 { all = all comma "\"" $7 "\":" $10 + 0; comma = "," } END { if (all) print "{\"kubelets\":{" all "}}" }'
 }
 
-# read_key_replacement: prints the phase of a key rotation, as the step end-key-change has recorded it, and the pods that may depend on an
-# old key. Such a pod has a token for the API, and a container that started (`token_since` of survey.jq) before the recorded `podsBefore`.
-# The filter gets the cluster's record and the pods as one list, in which only the record has `data`.
+# read_key_replacement: prints the phase of a key rotation, as the step end-key-change has recorded it, and the pods that may still use an
+# old key. Such a pod has a token for the API, and a container that started before the time `podsBefore` in the cluster's record.
+# `token_since` (survey.jq) gives that start. The filter gets the record and the pods as one list, in which only the record has `data`.
 read_key_replacement() {
   # shellcheck disable=SC2016 # This variable is jq's.
   read_lists keyReplacement "$JQ_SURVEY"'(first(.[].data.keys | values) // "{}" | fromjson) as $record | {keyReplacement: {

@@ -6,9 +6,9 @@ CONTAINERD_UNIT=/etc/systemd/system/containerd.service.d
 # The limit of open files has its own drop-in, because a node that has joined only gets a new limit in its update (update-node.sh).
 CONTAINERD_LIMITS=$CONTAINERD_UNIT/kubeadm-ha-limits.conf
 
-# configure_containerd_start: writes the drop-in that prepares each start of containerd, and so needs no restart now. containerd waits for
-# its disk. follow_containerd_version then puts config.toml into the format that the installed containerd needs, which a system update may
-# have changed. The hyphen in `ExecStartPre=-` lets containerd start even if that command fails.
+# configure_containerd_start: writes a drop-in that takes effect at containerd's next start, and needs no restart now. It makes containerd
+# wait for its disk, and first runs follow_containerd_version. That converts config.toml if a system update has installed a containerd that
+# needs another format. The hyphen in `ExecStartPre=-` lets containerd start even if that command fails.
 configure_containerd_start() {
   # DROP_INS is containerd's own directory, /etc/containerd/conf.d.
   mkdir -p "$DROP_INS"

@@ -3,7 +3,8 @@
 # Uses host/steps/preflight.sh (finding).
 
 # check_former_network: reports a few examples of what is left: up to three interfaces (FORMER_LINKS), a file for each pattern of
-# FORMER_PATHS, and one iptables chain (FORMER_CHAINS). A reboot removes those. The files in /etc/cni/net.d have to be deleted.
+# FORMER_PATHS, and one iptables chain (FORMER_CHAINS). These are in `found`, and a reboot removes them. `configured` has the network's
+# files in /etc/cni/net.d, which the user must delete.
 check_former_network() {
   local found configured pattern
   found=$(

@@ -7,7 +7,7 @@ main() {
   local library=/usr/local/lib/kubeadm-ha state=/var/lib/kubeadm-ha
   # A claim means that the stack still has this host: Pulumi has replaced the teardown's resource, not removed it (claim.sh).
   [[ ! -f $state/claim ]] || return 0
-  # An upload stays in the login user's home until a preparation has succeeded (run-upload.sh).
+  # This deletes uploaded preparation programs, which stay in the login user's home until a preparation succeeds (run-upload.sh).
   rm -f .kubeadm-ha-????????.sh
   if [[ -x $library/scripts/run ]]; then
     export HOST_NAME ROLE CLUSTER_ID LOGIN_USER
@@ -20,8 +20,8 @@ main() {
       "  fix: copy it from another $ROLE, or run \`pulumi up\` with this host in the stack file; then remove the host again" >&2
     exit 1
   fi
-  # Without the marker file, which names the host's cluster, the host was never prepared. Our directories may exist all the same. They stay
-  # if they contain other files.
+  # Without the marker file, the host was never prepared, but an interrupted step may have left our directories. They are deleted, unless
+  # the state directory has any file besides a half-written marker (`marker.*`).
   [[ -z $(find "$state" -type f ! -name 'marker.*' 2>/dev/null) ]] || return 0
   rm -rf "$state" "$library" /run/kubeadm-ha /var/log/kubeadm-ha
 }

@@ -2,8 +2,8 @@
 # each as `script NAME <<…`, and are unpacked below /run. The step installs them later, once it knows that the host is ours
 # (install_scripts).
 set -euo pipefail
-# A host that `kubeadm-ha release` has given up has `cluster=released-ID` in its marker file. Its installed `run` then prints a refusal
-# (hand-over.sh). An adoption (ADOPT is set) is only refused if the released id is this stack's own.
+# The next line refuses a host that `kubeadm-ha release` has given up, whose marker file has `cluster=released-ID`. The host's installed
+# `run` prints the refusal (hand-over.sh). Another stack may adopt the host, so with ADOPT only this stack's own id is refused.
 ! grep -qs "^cluster=released-${ADOPT:+$CLUSTER_ID\$}" /var/lib/kubeadm-ha/marker || exec /usr/local/lib/kubeadm-ha/scripts/run prepare
 # The login user's umask may be stricter.
 umask 022

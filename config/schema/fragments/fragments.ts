@@ -108,15 +108,15 @@ function withReadOverrides<N extends OwnSettings>({ kubernetes, containerd }: Sp
   const { cluster, kubelet, containerdSettings } = node;
   const version = node.kubeletVersion ?? kubernetes.version;
   // `readKubernetes` and `readContainerd` take a whole section. So each gets the cluster's section, with the node's fragment put into it.
-  const readCluster = cluster && readKubernetes({ ...kubernetes, cluster }).settings;
-  const readKubelet = kubelet && readKubernetes({ ...kubernetes, version, kubelet }).settings;
-  const readRuntime =
+  const withCluster = cluster && readKubernetes({ ...kubernetes, cluster }).settings;
+  const withKubelet = kubelet && readKubernetes({ ...kubernetes, version, kubelet }).settings;
+  const withContainerd =
     containerdSettings && readContainerd({ ...containerd, settings: containerdSettings }).settings;
   return {
     ...node,
-    ...(readCluster && { cluster: readCluster.cluster }),
-    ...(readKubelet && { kubelet: readKubelet.kubelet }),
-    ...(readRuntime && { containerdSettings: readRuntime.settings }),
+    ...(withCluster && { cluster: withCluster.cluster }),
+    ...(withKubelet && { kubelet: withKubelet.kubelet }),
+    ...(withContainerd && { containerdSettings: withContainerd.settings }),
   };
 }
 

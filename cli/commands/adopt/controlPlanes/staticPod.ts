@@ -88,17 +88,17 @@ export function staticPodIn(component: Component, text: string): StaticPod | und
 function flagsIn(words: readonly string[], component: Component): Flags | undefined {
   const flags = new Map<string, readonly string[]>();
   for (let i = 0; i < words.length; i++) {
-    const [, written, inline] = /^--?([A-Za-z][\w.-]*)(?:=(.*))?$/s.exec(words[i] ?? "") ?? [];
-    if (written === undefined) return undefined;
+    const [, rawName, inlineValue] = /^--?([A-Za-z][\w.-]*)(?:=(.*))?$/s.exec(words[i] ?? "") ?? [];
+    if (rawName === undefined) return undefined;
     // Without `=`, a flag takes the next word as its value. If the next word is a flag or is missing, this is a switch, and means "true".
     const isSwitch = words[i + 1]?.startsWith("-") ?? true;
-    let value = inline;
+    let value = inlineValue;
     if (value === undefined && !isSwitch) {
       i += 1;
       value = words[i];
     }
     value ??= "true";
-    const name = written.replaceAll("_", "-");
+    const name = rawName.replaceAll("_", "-");
     const values = [...(flags.get(name) ?? []), value];
     const isList = component !== "etcd" && listFlags.includes(name);
     // A list becomes one value with commas. Any other repeated flag keeps all its values, unless they are equal.

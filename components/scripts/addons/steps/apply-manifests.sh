@@ -7,7 +7,8 @@
 # The words of this file:
 # - A mark is what the cluster remembers of an add-on (applied-addons.sh): the digest that was applied last, or `stale` while a run may be
 #   changing the add-on's objects.
-# - An add-on is due if this step has to apply it. Either the run asks for that, or the add-on's mark differs from its digest.
+# - An add-on is due if this step has to apply it. Either the Pulumi program asks for that, as after a change of the add-on or a restore,
+#   or the add-on's mark differs from its digest.
 # - The record lists the objects that were applied, so that they can be pruned later. It has a list for each owner: `addons` and
 #   `metrics-server`. The owner is the first argument of functions such as record_objects and prune_objects.
 # - A bootstrap is an add-on that is installed once, and then belongs to another tool. Its missing objects are not created again, because
@@ -34,7 +35,7 @@ main() {
   # - `metrics`: the objects of metrics-server. It is empty if metrics-server is turned off, or is not due.
   # - `due_objects`: the objects of the due add-ons. `objects` has the same by the add-on's name.
   # - `wanted`: the objects of all add-ons, with only their names. `of_ordinary` and `of_bootstraps` are its two parts.
-  # `ordinary` and `due` have names of add-ons. The functions below explain the other variables where they fill them.
+  # `ordinary` and `due` have names of add-ons. The comments of read_delivery and read_marks explain the other maps.
   local metrics='' metrics_mark name due_objects wanted='' of_ordinary='' of_bootstraps='' UNINSTALLS former_metrics
   local -a names=() ordinary=() due=() takeovers=()
   local -A addons=() digests=() packed=() stubs=() asked=() objects=() marks=()
@@ -58,8 +59,8 @@ main() {
   # With HAS_SECRETS=yes, the API's answers are kept out of logs and messages, because they may quote a chart's secret values.
   HAS_SECRETS=$(has_secrets "$ADDONS") create_namespaces "$due_objects"
   for name in "${due[@]}"; do
-    # The mark `installing` makes the next run finish an interrupted bootstrap. Any other mark, such as `stale`, says that the installation
-    # has ended. A failed write of a mark is ignored, for the reason given at mark_as_stale.
+    # A bootstrap has the mark `installing` during its installation, so that the next run finishes an interrupted one. Afterwards any other
+    # mark will do, and it gets `stale`. A failed write of a mark is ignored, for the reason given at mark_as_stale.
     if is_bootstrap "$name"; then mark "$name" installing || true; fi
     # install_with runs `apply_addon NAME` between a chart's hooks. After a takeover, it calls the function named in AFTER_TAKEOVER.
     AFTER_TAKEOVER=postpone_takeover install_with addons "the add-on $name" "${addons[$name]}" "${objects[$name]}" apply_addon "$name"
@@ -83,9 +84,10 @@ is_in_this_run() {
   [[ " $METRICS_MARK ${names[*]} " == *" $1 "* ]]
 }
 
-# read_delivery: reads DELIVERY_FILE into main's variables. `names` lists the add-ons. These maps have a value for each name: `addons` (the
-# JSON), `digests`, `packed` (the compressed manifest), `stubs` (the objects with only their names) and `asked` (whether the run asks for
-# the add-on). `former_metrics` gets the digest of the last run's metrics-server, and UNINSTALLS the releases whose uninstall hooks run.
+# read_delivery: reads DELIVERY_FILE (components/render/addons/delivery.ts) into main's variables:
+# - `names` lists the add-ons. These maps have a value for each name: `addons` (its settings in JSON), `digests`, `packed` (the compressed
+#   manifest), `stubs` (the objects with only their names) and `asked` (`true` if the Pulumi program wants the add-on applied).
+# - `former_metrics` is the digest of the last run's metrics-server. UNINSTALLS lists the removed charts whose uninstall hooks are to run.
 read_delivery() {
   local lines=() line fields name
   [[ ! -f $DELIVERY_FILE ]] || mapfile -t lines <"$DELIVERY_FILE"

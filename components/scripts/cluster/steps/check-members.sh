@@ -1,7 +1,7 @@
 # Compares the stack file with the running cluster before any node joins or is updated. The step refuses what would break the cluster, and
 # removes what replaced machines have left in it. It runs on one control plane node, which need not have joined yet, and prints the time.
-# The parameter MEMBERS lists the wanted nodes, and an argument RECORD the nodes in the cluster's record. Both have a line
-# `name address identity role ipv6` for each node. The identity changes when the machine is replaced.
+# The parameter MEMBERS lists the nodes of the stack file. The functions' argument RECORD lists the nodes in the cluster's record. Both have
+# a line `name address identity role ipv6` for each node. The identity changes when the machine is replaced.
 # `pick member name role=worker` prints the column `name` of the workers' lines. `among member name WORDS` keeps the lines with these names,
 # and `except` drops them. The first argument, such as `member`, only says which columns the list has (lib/records.sh).
 # Uses backup/snapshots.sh (snapshot_before), cluster/check-network.sh (check_network).
@@ -29,7 +29,8 @@ main() {
     "bring back the load balancer and enough control plane nodes for etcd's quorum, then $RUN_AGAIN; if they are lost: kubeadm-ha/docs/repair/disaster-recovery.md"
   [[ $id == "$CLUSTER_ID" ]] || die "another cluster answers at the endpoint (id $id)" \
     "see that the endpoint leads to this stack's load balancer; no node was changed"
-  # A higher number in CREDENTIALS revokes the earlier credentials. This comes first, so that no failed check can hold up a revocation.
+  # CREDENTIALS is the setting `keys.credentials`, which the user raises to revoke the stack's kubeconfig and the join credential. The new
+  # role bindings (ACCESS_RBAC) come first, so that no failed check can hold up a revocation.
   grant_access "$CREDENTIALS" "$ACCESS_RBAC"
   refuse_changed_settings
   check_network
@@ -166,8 +167,8 @@ remove_old_machine() {
   grep -qxF "$name" <<<"$unconfirmed" || refuse_running_machine "$name" "$2"
   note "$name was replaced: removing what the old machine left in the cluster"
   if [[ $role == control-plane && $ETCD_TOPOLOGY == stacked ]]; then
-    # The first call takes any healthy member, because after a restore the only member may be the new machine's, at this same address.
-    # If there is an old member to remove, the second call finds a healthy member at another address to remove it through.
+    # find_stacked_etcd chooses the member that gets the requests. To look for an old member, any will do: after a restore, the only member
+    # may be the new machine's, at this same address. The removal then needs a member at another address, which the second call finds.
     find_stacked_etcd
     if [[ -n $(leaving_ids "$STAYING" "$address") ]]; then
       find_stacked_etcd "$address"

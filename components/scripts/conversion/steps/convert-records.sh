@@ -14,7 +14,7 @@ main() {
   if [[ -n $KEYS_FOLDER ]]; then
     # The filter with_usual_keys replaces KEYS_FOLDER with /etc/kubernetes/pki in all paths.
     edit_config_map kubelet-config kubelet with_usual_keys
-    # kubeadm-config comes last, because a repeated `convert` finds KEYS_FOLDER there. So an interrupted command makes both edits again.
+    # A repeated `convert` learns KEYS_FOLDER from kubeadm-config. That edit therefore comes last, so that an interruption skips neither.
     edit_config_map kubeadm-config ClusterConfiguration with_usual_keys
   fi
   [[ -n $ENDPOINT ]] || return 0

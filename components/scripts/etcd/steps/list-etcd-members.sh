@@ -26,7 +26,7 @@ report_member() {
   status=$(etcdctl_at "$1" endpoint status -w fields 2>>"$LOG") || return 0
   if serves "$1"; then health=healthy; fi
   quota=$(quota_of "$1")
-  # etcdctl 3.5 does not print this field.
+  # The bytes in use come from the member's metrics, because the status of etcdctl 3.5 does not have them.
   used=$(etcd_metric "$1" etcd_mvcc_db_total_size_in_use_in_bytes)
   printf 'status %s %s %s %s %s\n' "$1" "$health" "${quota:--}" "${used:--}" "${status//$'\n'/$'\t'}"
 }

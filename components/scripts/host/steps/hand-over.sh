@@ -2,7 +2,7 @@
 # and so cannot rely on them: the command sends the step together with all the functions that it uses.
 # The command runs each ACTION on all its hosts before the next begins (docs/develop/design.md#releasing-a-cluster):
 # - `check` and `check-cluster` change nothing;
-# - `hold` makes `pulumi destroy` fail;
+# - `hold` makes `pulumi destroy` fail, so that it erases no host while only some are marked;
 # - `mark` gives the host another owner, so that a teardown leaves it alone, and every other step refuses it;
 # - `clean-cluster`, `clean-etcd` and `clean-host` remove kubeadm-ha's objects from the cluster, its keys from etcd, and its files.
 # ADDRESS is for remove_etcd_records. With APT_SOURCE and KUBERNETES_REPOSITORY, leave_host gives the host its own source of Kubernetes'
@@ -67,8 +67,8 @@ refuse_work_under_way() {
   done <<<"$(unfinished_work)"
 }
 
-# has_former_settings MARKER: succeeds if a failed takeover has left this marker, but the node still runs with the settings from before the
-# takeover. Such a marker must not block the release: perhaps no run can succeed on that node, and then nothing would remove the marker.
+# has_former_settings FILE: succeeds if this marker of unfinished work is from a failed takeover, and the node still runs with its settings
+# from before. Such a marker must not block the release: perhaps no run can succeed on that node, and then nothing would remove the marker.
 has_former_settings() {
   local files
   was_adopted || return 1
@@ -91,8 +91,8 @@ hold_claim() {
   mkdir -p "$STATE/claim"
 }
 
-# mark_released: makes the host refuse our steps, puts `released-` before the cluster's id in the marker, and stops our timers. The marker
-# is changed and not deleted. On a host without a marker, a teardown would remove the files of `registries`, and `prepare` would take over.
+# mark_released: makes the host refuse our steps, puts `released-` before the cluster's id in the file MARKER, and stops our timers. That
+# file must not be deleted: without it, a teardown would remove the files of the setting `registries`, and `prepare` would accept the host.
 mark_released() {
   local step
   # The steps that are installed on the host start through $SCRIPTS/run, a copy of launch/run.sh.

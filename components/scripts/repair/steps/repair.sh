@@ -5,8 +5,8 @@
 # - Each other remedy NAME has a function repair_NAME in the directory above. The remedies `containerd` and `etcd` also have a safety check,
 #   guard_NAME. With ONLY_CHECK, only those checks run.
 # Each remedy checks its conditions again, because the user may have taken long to confirm the repair.
-# MEMBERS lists the hosts with an etcd member, and is empty if this host has none. JOIN_KUBECONFIG and the parameters on its line are for a
-# node that joins again (repair-kubelet.sh). APT_SOURCE and those on its line are for downloading a damaged binary's package (binaries.sh).
+# MEMBERS lists the hosts with an etcd member, and is empty if this host has none. JOIN_KUBECONFIG, JOIN_CONFIG, PATCHES and KUBEADM_CONFIG
+# are for repair-kubelet.sh. APT_SOURCE, the two repositories and PROXY_EXCEPTIONS serve to download a damaged binary again (binaries.sh).
 # Uses control-plane/static-pods.sh (end_containers, without_kubelet, works), etcd/etcdctl.sh (serves).
 # Uses host/host-readings.sh (keepalived_in_fault), lib/commands.sh (attempt, unmask), lib/files.sh (write_file, write_if_changed).
 # Uses lib/flush.sh (end_work, mark_done), lib/lib.sh (note), node/node-baseline.sh (undo_kubelet_edits), repair/aside.sh (report_aside).
@@ -15,8 +15,8 @@
 : "${JOIN_KUBECONFIG:=}" "${JOIN_CONFIG:=}" "${PATCHES:=}" "${KUBEADM_CONFIG:=}"
 : "${APT_SOURCE:=}" "${KUBERNETES_REPOSITORY:=}" "${KUBELET_REPOSITORY:=}" "${PROXY_EXCEPTIONS:=}"
 
-# These variables are for the shared scripts. With ONLY_CHECK, the step does not take the host's lock. MEMBERS decides ETCD_TOPOLOGY:
-# a control plane node with a member has a stacked etcd. RUN_AGAIN is the end of the advice in errors.
+# The shared scripts read these variables. With ONLY_CHECK, the step does not take the host's lock. ETCD_TOPOLOGY is `stacked` if this host
+# has an etcd member, and otherwise empty. RUN_AGAIN is the end of the advice in errors.
 export WITHOUT_LOCK=$ONLY_CHECK ETCD_TOPOLOGY=${MEMBERS:+stacked} RUN_AGAIN="run \`kubeadm-ha repair $HOST_NAME\` again"
 
 main() {
