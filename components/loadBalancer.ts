@@ -81,12 +81,12 @@ export class LoadBalancer extends pulumi.ComponentResource {
 
   private configure(balancer: ManagedLoadBalancerSpec): remote.Command[] {
     const { spec, state, pki } = this.args;
-    // New hosts come last. When a new host starts, the existing hosts, including the host with the virtual IP, then know it already.
+    // New hosts come last, so that the running hosts, including the host with the virtual IP, already know a new host when it starts.
     // In the state, the step `configure-load-balancer` has the name `<host>-configure`.
-    const existingHosts = this.hosts.filter((host) => state.has(`${host.name}-configure`));
-    const newHosts = this.hosts.filter((host) => !existingHosts.includes(host));
+    const runningHosts = this.hosts.filter((host) => state.has(`${host.name}-configure`));
+    const newHosts = this.hosts.filter((host) => !runningHosts.includes(host));
     const configured: remote.Command[] = [];
-    for (const host of [...existingHosts, ...newHosts]) {
+    for (const host of [...runningHosts, ...newHosts]) {
       const parameters = balancerParameters(balancer, spec, host, pki);
       // Each step waits for the step of the previous host.
       const options = { parent: this, dependsOn: [host.prepared, configured.at(-1)] };

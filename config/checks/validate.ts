@@ -16,17 +16,18 @@ export type Validation =
 /**
  * Validates the settings of a stack file against the schema and the rules, and reports all problems at once.
  *
- * @param settings the valid sections of the input, which the rules check even if the schema refuses other sections.
+ * @param validSections the sections of the input that pass the schema. The rules check them even if the schema refuses other sections.
  */
-export function validate(input: unknown, settings = validPartOf(input)): Validation {
+export function validate(input: unknown, validSections = validPartOf(input)): Validation {
   // `reportInput` adds the value to each issue, so a missing value can be told from one of the wrong type.
   const parsed = specSchema.safeParse(input, { reportInput: true, error: schemaMessage });
   const problems = [
     ...(parsed.error?.issues ?? []).flatMap(schemaProblems),
-    ...ruleProblems(settings),
+    ...ruleProblems(validSections),
   ];
   if (!parsed.success || problems.length > 0) return { ok: false, problems };
-  // Valid settings are completed, from the inside out: workers get their pools' settings, the settings for other programs are converted to
-  // the forms that those programs read, and in a rollback a stacked etcd is pinned to its present release.
-  return { ok: true, spec: withEtcdPinned(withReadFragments(withPoolsApplied(parsed.data))) };
+  // Workers get their pools' settings. The settings for other programs ("fragments") are converted to the forms that those programs read.
+  const completed = withReadFragments(withPoolsApplied(parsed.data));
+  // In a rollback, a stacked etcd is pinned to its present release.
+  return { ok: true, spec: withEtcdPinned(completed) };
 }

@@ -85,11 +85,11 @@ function weakeningsOf(spec: Spec, secretFiles: ControlPlaneFiles): Weakening[] {
       valueAt(spec, control.name) ?? undefined,
     ]),
   ];
-  const missed = controlledValues.filter(
+  const unmet = controlledValues.filter(
     ([{ demand }, , value]) => value !== undefined && !demand.isMetBy(itemsOf(value), files),
   );
   return [
-    ...missed.map(([{ id, demand }, path]) => weakeningAt(path, id, `it must ${demand.text}`)),
+    ...unmet.map(([{ id, demand }, path]) => weakeningAt(path, id, `it must ${demand.text}`)),
     ...anonymousAccessWeakenings(spec),
     ...servingCertificateWeakenings(spec),
     ...monitoringWeakenings(spec),
@@ -123,8 +123,8 @@ function valuesInArguments(spec: Spec): ControlledValue[] {
         .map(([, value]) => value);
       if (values.length > 0)
         return [control, `kubernetes.cluster.${component}.extraArgs.${control.name}`, values];
-      // The user has not set this argument, so the profile's value applies. That value can only miss the control if it names a file that
-      // the user has replaced, so the cause names the file.
+      // The user has not set this argument, so the profile's value applies. That value can only fail the control if it names a file that
+      // the user has replaced. So the warning names that file instead of a setting.
       const file = String(control.value).replace(`${controlPlaneFilesPath}/`, "");
       return [control, `${control.name} with your file ${file}`, control.value];
     });

@@ -59,7 +59,7 @@ export function newerObjectsIn(printed: string): NewerObjects {
 }
 
 /** Maps a resource's name in etcd's keys to its name in the API, where the two differ. */
-const storedNames = new Map([
+const apiNameByStoredName = new Map([
   ["minions", "nodes"],
   ["controllers", "replicationcontrollers"],
   ["ingress", "ingresses"],
@@ -78,7 +78,7 @@ function objectAt(path: string): { resource: string; name: string } {
   if (group !== undefined) return { resource: `${plural}.${group}`, name: customName };
   // `services/specs` and `services/endpoints` are the only stored names with two parts.
   const [, stored = path, name = ""] = /^(services\/[^/]+|[^/]+)\/(.*)$/.exec(path) ?? [];
-  return { resource: storedNames.get(stored) ?? stored, name };
+  return { resource: apiNameByStoredName.get(stored) ?? stored, name };
 }
 
 /** Formats the preview as lines of text. The names come from the cluster, so `printableLine` makes them safe for a terminal. */

@@ -108,11 +108,16 @@ function diagnosisIn(printed: string): Diagnosis {
   const emptyDirs = new Map<string, string>();
   let unfinished: string[] | undefined;
   for (const line of printed.split("\n").filter(Boolean)) {
-    const [first = "", second = "", text = "", error = ""] = line.split("\t");
-    if (first === "unfinished") unfinished = second.split(" ").filter(Boolean);
-    else if (first === "empty-dir") emptyDirs.set(second, printableLine(text));
-    else {
-      const code = second as Finding["code"];
+    const [first = "", ...fields] = line.split("\t");
+    if (first === "unfinished") {
+      const [actions = ""] = fields;
+      unfinished = actions.split(" ").filter(Boolean);
+    } else if (first === "empty-dir") {
+      const [uid = "", pod = ""] = fields;
+      emptyDirs.set(uid, printableLine(pod));
+    } else {
+      const [printedCode = "", text = "", error = ""] = fields;
+      const code = printedCode as Finding["code"];
       findings.push({ part: first, code, text: sanitized(text), error: sanitized(error) || null });
     }
   }

@@ -6,7 +6,7 @@ import { Failure } from "../../../config/common/failure";
 import type { Spec } from "../../../config/schema/spec";
 import type { StackHosts } from "../hosts/stackHosts";
 
-type Parameters = Values<"read-route">;
+type ScriptParameters = Values<"read-route">;
 
 /** What a server has answered. */
 export interface HttpAnswer {
@@ -57,9 +57,9 @@ export class HostProbe {
    * @param more further parameters of the script.
    */
   async ask(
-    QUESTION: Parameters["QUESTION"],
+    QUESTION: ScriptParameters["QUESTION"],
     items: readonly string[],
-    more: Partial<Parameters> = {},
+    more: Partial<ScriptParameters> = {},
   ): Promise<string[]> {
     const printed = await this.hosts.run(this.name, "read-route", {
       QUESTION,

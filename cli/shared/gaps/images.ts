@@ -4,9 +4,7 @@
 // node (`HostProbe`).
 //
 // A "server" is a registry or a mirror. Its "API" is its URL with `/v2`, perhaps followed by a project: https://mirror/v2/k8s.
-// `splitUrl(url)[0]` is a URL's server, and `originOf` gives a registry's own URL. A check returns `undefined` if all is well, and
-// `unchecked(...)` if it has no result. An answer has the status 0 if no server has answered. It `isDoubtful` if the run may get another
-// answer, as from a busy server.
+// A check returns `undefined` if all is well, a finding if it is not, and `unchecked(...)` if the check cannot tell.
 import { jsonIn } from "../../../config/common/json";
 import {
   registryApiOf,
@@ -82,7 +80,7 @@ export class ImageCheck {
    */
   async checkServers(containerdGetsTokens: boolean): Promise<DownloadFinding[]> {
     const { mirror, registries } = this.sources;
-    // A path in `mirror.images` allows two APIs, `/PATH/v2` and `/v2/PATH`. Only the last is checked here.
+    // If the URL `mirror.images` has a path, the mirror's API may be at `/PATH/v2` or at `/v2/PATH`. Only the latter is checked here.
     const mirrors = [
       ...defaultMirrorApis(mirror.images).slice(-1),
       ...registries.flatMap((entry) => entry.mirrors?.map(registryApiOf) ?? []),
@@ -97,7 +95,7 @@ export class ImageCheck {
     );
     // Before 2.1, containerd cannot get a token with the login of a mirror, or of a registry that has mirrors. It then pulls anonymously.
     const tokenServers = [...mirrors, ...mirroredRegistries.map(({ host }) => originOf(host))]
-      .map((api) => splitUrl(api)[0])
+      .map(serverOf)
       .filter((server) => this.serversWithTokens.has(server));
     const pulledWithoutLogin = containerdGetsTokens ? [] : tokenServers;
     return [
@@ -159,13 +157,13 @@ export class ImageCheck {
   /** Checks that one server has the image for the node's architecture. */
   private async checkImageAt(api: string, image: string): Promise<ImageFinding | undefined> {
     const { path, reference } = imagePartsOf(image);
-    const [server] = splitUrl(api);
+    const server = serverOf(api);
     // A mirror's project is a part of the repository's name: https://mirror/v2/k8s and "pause" give "k8s/pause".
     const repository = `${api}/${path}`.replace(/^.+?\/v2\//, "");
     const get = (what: string): Promise<HttpAnswer> =>
       this.getWithLogin(`${api}/${path}/${what}`, `repository:${repository}:pull`);
     const answer = await get(`manifests/${reference}`);
-    if (answer.status === 0 || answer.isDoubtful) return unusableServerFinding(server, answer);
+    if (isUnusable(answer)) return unusableServerFinding(server, answer);
     if (answer.status === 200) return this.checkArchitecture(image, server, answer, get);
     const problem = `the image ${image} is missing at ${server} (${answer.reason})`;
     const needsLogin = isRefusal(answer) && !this.userAt(answer.url);
@@ -226,13 +224,13 @@ export class ImageCheck {
     const answer = await this.getWithLogin(`${root}/`);
     // Only an untrusted certificate or a refused password stops a run, and only if it is not behind a redirect.
     const isDirect = answer.url === `${root}/`;
-    if (answer.status === 0 || answer.isDoubtful)
+    if (isUnusable(answer))
       return {
-        ...unusableServerFinding(splitUrl(root)[0], answer),
+        ...unusableServerFinding(serverOf(root), answer),
         stopsRun: isDirect && answer.isUntrusted,
       };
     if (!isRefusal(answer)) return undefined;
-    const [server] = splitUrl(answer.url);
+    const server = serverOf(answer.url);
     const user = this.userAt(answer.url);
     if (user === undefined) {
       // The stack file has no login for this server. A demand for Basic authentication proves that one is needed. A demand for a token
@@ -275,11 +273,9 @@ export class ImageCheck {
     const { access_token: accessToken, token = accessToken } = documentIn(tokenAnswer);
     if (token === undefined) {
       // A token service that is down is the fault to report. If it has only refused us, the registry's own refusal is returned.
-      const hasServiceFailed = tokenAnswer.status === 0 || tokenAnswer.isDoubtful;
-      return hasServiceFailed ? tokenAnswer : answer;
+      return isUnusable(tokenAnswer) ? tokenAnswer : answer;
     }
-    if (credentials.authorization !== undefined)
-      this.serversWithTokens.add(splitUrl(answer.url)[0]);
+    if (credentials.authorization !== undefined) this.serversWithTokens.add(serverOf(answer.url));
     return this.host.get(answer.url, { ...credentials, authorization: `Bearer ${token}` });
   }
 
@@ -287,9 +283,7 @@ export class ImageCheck {
   private uncheckedWithoutPassword(url: string): DownloadFinding | undefined {
     const lacksPassword = this.userAt(url) !== undefined && this.loginAt(url) === undefined;
     if (!lacksPassword) return undefined;
-    return unchecked(
-      `${splitUrl(url)[0]} and its images, because only the run can send its password`,
-    );
+    return unchecked(`${serverOf(url)} and its images, because only the run can send its password`);
   }
 
   private userAt(url: string): string | undefined {
@@ -324,6 +318,15 @@ function tokenServiceIn(answer: HttpAnswer, defaultScope: string | undefined): U
 
 function isValidImage(image: string): boolean {
   return isReference(image) && URL.canParse(originOf(imagePartsOf(image).registry));
+}
+
+function serverOf(url: string): string {
+  return splitUrl(url)[0];
+}
+
+/** Whether no server has answered, or the run may get another answer, as from a busy server. */
+function isUnusable({ status, isDoubtful }: HttpAnswer): boolean {
+  return status === 0 || isDoubtful;
 }
 
 function unusableServerFinding(

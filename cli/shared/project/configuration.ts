@@ -24,12 +24,12 @@ interface ConfigValue {
  * Side effect: from this call on, relative paths in the settings start at the program's directory (`resolvePathsFrom`).
  *
  * @param stack the stack's name.
- * @param selected the command-line options that make Pulumi choose this stack, such as `--stack prod`; none for the selected stack.
+ * @param stackFlags the command-line options that make Pulumi choose this stack, such as `--stack prod`; none for the selected stack.
  * @param configFile the stack file. Default: the file that Pulumi would take.
  */
 export async function readConfiguration(
   stack: string,
-  selected: readonly string[],
+  stackFlags: readonly string[],
   configFile: string | undefined,
 ): Promise<{ readonly stackFile: StackFile; readonly text: string }> {
   const project = projectAt(process.cwd());
@@ -39,10 +39,10 @@ export async function readConfiguration(
   if (!exists && configFile !== undefined)
     throw new Failure(`there is no ${fileName} here`, "correct the path after --config-file");
   resolvePathsFrom(project.programDirectory);
-  const listed = exists ? await listConfiguration(selected, fileName) : "{}";
+  const json = exists ? await listConfiguration(stackFlags, fileName) : "{}";
   // Pulumi lists each key as PROJECT:NAME. Keys with another prefix configure providers, and are no settings of ours.
   const prefix = `${project.name}:`;
-  const projectValues = Object.entries(JSON.parse(listed) as Record<string, ConfigValue>)
+  const projectValues = Object.entries(JSON.parse(json) as Record<string, ConfigValue>)
     .filter(([key]) => key.startsWith(prefix))
     .map(([key, value]) => [key.slice(prefix.length), value] as const);
   const decryptedValues = projectValues.flatMap(([key, { value }]) =>
@@ -64,13 +64,13 @@ export async function readConfiguration(
 }
 
 /** Returns the JSON that `pulumi config` prints, with the secrets decrypted. */
-async function listConfiguration(selected: readonly string[], fileName: string): Promise<string> {
+async function listConfiguration(stackFlags: readonly string[], fileName: string): Promise<string> {
   try {
     return await runPulumi([
       "config",
       "--json",
       "--show-secrets",
-      ...selected,
+      ...stackFlags,
       "--config-file",
       fileName,
     ]);

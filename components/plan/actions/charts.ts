@@ -19,10 +19,10 @@ export function hookActions(situation: Situation): Action[] {
   const changeActions = changedCharts(situation).flatMap((changed) =>
     changeHookActions(changed, situation.clusterExists),
   );
-  const removalActions = removedCharts(situation).flatMap(({ name, titles, runs }) => {
-    const text = `RUN THE UNINSTALL HOOKS of the chart ${name}, which may delete data: ${titles}`;
+  const removalActions = removedCharts(situation).flatMap(({ name, hookTitles, runsHooks }) => {
+    const text = `RUN THE UNINSTALL HOOKS of the chart ${name}, which may delete data: ${hookTitles}`;
     // The empty list says that the action concerns no particular host.
-    return runs ? action("delete", text, [], { erases: true }) : [];
+    return runsHooks ? action("delete", text, [], { erases: true }) : [];
   });
   return [...changeActions, ...removalActions];
 }
@@ -49,13 +49,13 @@ function changeHookActions({ name, chart, change }: ChangedChart, hasCluster: bo
 
 /** Warns of the uninstall hooks that a removal skips, and of what Helm could render differently in a new or changed chart. */
 export function chartWarnings(situation: Situation): Objection[] {
-  // A caution is a text about such a difference from Helm. `splitFix` separates its problem from its advice.
+  // A caution is a text that says what Helm could render differently. `splitFix` separates its problem from its advice.
   const cautions = changedCharts(situation).flatMap(({ chart }) => chart.cautions);
-  const skipped = removedCharts(situation).filter(({ runs }) => !runs);
+  const skipped = removedCharts(situation).filter(({ runsHooks }) => !runsHooks);
   return [
     ...cautions.map(splitFix).map(({ problem, fix = "" }) => ({ problem, fix })),
-    ...skipped.map(({ name, titles }) => ({
-      problem: `the removal of the chart ${name} skips its uninstall hooks, which Helm would run: ${titles}`,
+    ...skipped.map(({ name, hookTitles }) => ({
+      problem: `the removal of the chart ${name} skips its uninstall hooks, which Helm would run: ${hookTitles}`,
       fix: "to run them, keep the add-on for one more run, with `uninstallHooks: true` below `chart`, and then remove it",
     })),
   ];
@@ -93,17 +93,16 @@ function removedCharts({ state, wanted }: Situation): RemovedChart[] {
   const removed = removedReleases(appliedAddons(state).summaries, summariesOf(wanted));
   return removed.flatMap(({ name, release }) => {
     const hooks = uninstallEvents.flatMap((event) => release?.hooks[event] ?? []);
-    const runs = release?.uninstallHooks === true;
-    return hooks.length === 0 ? [] : { name, titles: hookTitlesOf(hooks), runs };
+    const runsHooks = release?.uninstallHooks === true;
+    return hooks.length === 0 ? [] : { name, hookTitles: hookTitlesOf(hooks), runsHooks };
   });
 }
 
 interface RemovedChart {
   readonly name: string;
-  /** The uninstall hooks, as a list in words. */
-  readonly titles: string;
-  /** Whether the removal runs these hooks. */
-  readonly runs: boolean;
+  /** The uninstall hooks as one text, in which each has a title such as `Job/cleanup`. */
+  readonly hookTitles: string;
+  readonly runsHooks: boolean;
 }
 
 /** Names the hooks. If there are Jobs or Pods, the other hooks are mostly their accounts and roles, and are left out. */

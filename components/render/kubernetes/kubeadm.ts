@@ -46,9 +46,9 @@ export function kubeProxyConfiguration({ isMonitored, fragments }: KubeadmCluste
  * Builds the configuration that all kubelets share. A node's own settings are a patch of it.
  *
  * @param fragment the user's part of the KubeletConfiguration.
- * @param isVerified whether API servers verify the kubelets, which then need serving certificates. Default: false.
+ * @param verifiesKubelets whether API servers verify the kubelets, which then need serving certificates. Default: false.
  */
-export function kubeletConfiguration(fragment: Tree, isVerified = false): Tree {
+export function kubeletConfiguration(fragment: Tree, verifiesKubelets = false): Tree {
   const generated = {
     apiVersion: "kubelet.config.k8s.io/v1beta1",
     kind: "KubeletConfiguration",
@@ -56,7 +56,7 @@ export function kubeletConfiguration(fragment: Tree, isVerified = false): Tree {
     // All nodes have this file: without systemd-resolved, the step `prepare-node` makes it a link to /etc/resolv.conf. Without the setting,
     // kubeadm would detect a path on the first node, and give it to all nodes.
     resolvConf: "/run/systemd/resolve/resolv.conf",
-    ...(isVerified && { serverTLSBootstrap: true }),
+    ...(verifiesKubelets && { serverTLSBootstrap: true }),
   };
   return merge(generated, fragment);
 }
@@ -75,7 +75,7 @@ export function imagesConfiguration(kubernetesVersion: string, fragment: Tree): 
   return yamlDocument(merge(generated, imageSettings(fragment)));
 }
 
-/** Picks the settings that affect images. The result goes to the step that prepares each node, which other settings must not run again. */
+/** Picks the settings that affect images. Any change of the result makes each node's preparation run again, so the others are left out. */
 function imageSettings({ imageRepository, dns, proxy, etcd }: Tree): Tree {
   const { imageRepository: etcdRepository, imageTag: etcdTag } = asTree(asTree(etcd)["local"]);
   const setsEtcdImage = (etcdRepository ?? etcdTag) !== undefined;
@@ -152,7 +152,8 @@ function nodeRegistration(cluster: KubeadmCluster, node: HostAddress): Record<st
  * Returns the preflight checks that kubeadm is to ignore: those that the user lists, and one check that kubeadm-ha replaces with its own.
  * Which check that is depends on etcd:
  *
- * - With stacked etcd, kubeadm wants /var/lib/etcd empty. But our step `init` has created the data, and a new file system has lost+found.
+ * - With stacked etcd, kubeadm demands an empty /var/lib/etcd. But our step `init` creates etcd's data there before kubeadm runs, and a
+ *   new file system has lost+found.
  * - With external etcd, kubeadm reads each member's version. If one member were down, no control plane node could join.
  */
 function ignoredPreflightErrors(cluster: KubeadmCluster): readonly string[] {

@@ -1,12 +1,13 @@
 import { forwardedPortsOf } from "../../../config/facts/forwardedPorts";
 import type { Spec } from "../../../config/schema/spec";
 
-/** The parameter names only a few other nodes. If it named all, each new node would run the updates of all others again. */
+/** SERVED_PORTS lists only a few other nodes. If it listed all, adding a node would change it everywhere, and rerun each node's update. */
 const mostPeers = 3;
 
 /**
- * Builds the parameter with which a node stops serving the load balancers' forwarded ports before it is disturbed. It has a line for each
- * port that the node serves: the node's address, its port, and the addresses of some other nodes that serve the same port.
+ * Builds SERVED_PORTS for the node `name`. Before its turn, a node closes the ports that the load balancers forward to it, so that new
+ * connections go to other nodes. The parameter has a line for each port, such as `10.0.0.21 30080 10.0.0.22 10.0.0.23`: the node's address,
+ * the port, and the addresses of some other nodes that serve the same port.
  */
 export function servedPortsParameter(spec: Spec, name: string): { readonly SERVED_PORTS?: string } {
   const lines = forwardedPortsOf(spec).flatMap(({ nodes, nodePort }) => {

@@ -1,4 +1,5 @@
-// Lets a step run on a host that has left the stack file, and that this run has yet to remove. The next run drops that step's resource.
+// A host whose entry has left the stack file keeps working until the run removes it. This file finds such hosts in Pulumi's state, and lets
+// a step run on them meanwhile, for example to update their firewall. The next run no longer registers such a step.
 import type { ClusterConfig } from "../../../config/clusterConfig";
 import { hostEntriesOf } from "../../../config/facts/topology";
 import type { StepSite } from "../../engine/command";
@@ -7,8 +8,8 @@ import type { StackHost, StackState } from "../../state/state";
 import { supersededHosts } from "../../state/supersededHosts";
 
 /**
- * Returns the hosts that have left the stack file, sorted by name. A host whose address another entry has got is superseded: it counts as
- * lost, like a host with `gone: true`, and is left out.
+ * Returns the hosts that have left the stack file, sorted by name. A host is "superseded" if its address now belongs to another entry. It
+ * then counts as lost, like a host with `gone: true`, and is left out.
  */
 export function removedHostsOf(state: StackState, config: ClusterConfig): StackHost[] {
   const entries = [...hostEntriesOf(config.spec), ...config.lostHosts];

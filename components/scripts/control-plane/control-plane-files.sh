@@ -1,5 +1,5 @@
-# Installs the files that arguments of the API server, the controller manager and the scheduler name, such as an audit policy. These
-# components only read the files when they start, so a changed file calls for a restart.
+# Some arguments of the API server, the controller manager and the scheduler point to a file, such as an audit policy. This script installs
+# those files. The components only read them when they start, so a changed file calls for a restart.
 # Uses lib/commands.sh (run_logged).
 
 # This directory has the files as the stack file wants them.

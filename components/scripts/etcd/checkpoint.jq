@@ -1,8 +1,9 @@
-# Reads a checkpoint of etcd, a file member/snap/*.snap, from an array of its bytes. The file is a protocol buffer with two lists of voters:
-# raft's own, and the list in etcd's store of members. No program of etcd's releases prints them, so voters.sh compares them with this file.
+# A checkpoint of etcd, a file member/snap/*.snap, lists the voting members twice: for raft, and in etcd's store of members. A bug of etcd
+# 3.6 can make the lists differ, and no program of etcd's releases prints them. So this file decodes the checkpoint, a protocol buffer, by
+# itself. voters.sh calls `differences`, below, with an array of the checkpoint's bytes.
 
-# Takes bytes, and gives the bytes of the number at their beginning. Each has seven bits, the lowest first, and the last one is below 128.
-# A number has at most ten bytes. For example, [172, 2, 9] gives [172, 2], which is 44 + 2 * 128 = 300.
+# Takes bytes, and gives those of the varint at their beginning. A varint is a number in up to ten bytes, with seven bits in each, the
+# lowest first. Only its last byte is below 128. For example, [172, 2, 9] gives [172, 2], which is 44 + 2 * 128 = 300.
 def varint: .[:(.[:10] | map(. < 128) | index(true)) + 1];
 
 # Takes digits in this base, the lowest first, and gives their number. The modulo drops the bit with which a varint's byte says "more".

@@ -1,6 +1,7 @@
 # Chooses the "server", the address at which the kubelet and the controller manager of a control plane node reach the API, for the setting
-# `failover: fast`. Normally that is the load balancer, so both keep working when their node's API server fails. But neither may reach an
-# older API server. So during an upgrade or a rollback, they use their node's own API server (docs/develop/design.md#failover).
+# `failover: fast`. Normally that is the load balancer, so both keep working when their node's API server fails. But Kubernetes does not
+# allow them to use an API server of an older minor version, to which the load balancer may lead during an upgrade or a rollback. They then
+# use their node's own API server instead (docs/develop/design.md#failover).
 # Uses control-plane/static-pods.sh (end_containers, replace_static_pods, running_containers).
 # Uses endpoint/servers.sh (server_in, set_server, trusted_api_answers), lib/files.sh (contains, write_if_changed).
 # Uses lib/versions.sh (minor_of), lib/wait.sh (wait_until), node/leases.sh (renew_own_lease), node/node.sh (kube).
@@ -8,7 +9,7 @@
 # This file exists while the node has `failover: fast`. It has the `host:port` that was last chosen.
 CHOSEN_SERVER_FILE=$STATE/failover-server
 
-# allowed_server SERVER [NAMES]: prints SERVER, or this node's own API server if another control plane node is older than
+# allowed_server SERVER [NAMES]: prints SERVER, or this node's own API server if another control plane node has an older minor version than
 # KUBERNETES_VERSION. With NAMES, only those nodes count. The versions come from the Node objects, which also exist for nodes that are down.
 # A Node has its kubelet's version, and that is enough, because a kubelet is never newer than its node's API server.
 allowed_server() {
@@ -41,9 +42,9 @@ record_server() {
   DRAFT='' write_if_changed "$CHOSEN_SERVER_FILE" 0600 "$1"
 }
 
-# replace_pods_and_set_server SERVER NAME...: replaces these static pods with their manifests in RENDERED, while the caller keeps the
-# kubelet stopped. Unless SERVER is empty, it first points the controller manager and the kubelet at SERVER. If SERVER is this node's own
-# API server, the kubelet is not moved yet: the update does that once that API server works again.
+# replace_pods_and_set_server SERVER NAME...: gives these static pods their new manifests from the directory RENDERED, while the caller
+# keeps the kubelet stopped. Unless SERVER is empty, it first points the controller manager and the kubelet at SERVER. If SERVER is this
+# node's own API server, the kubelet is not moved yet: the update moves it once that API server works again.
 replace_pods_and_set_server() {
   if [[ -n $1 ]]; then
     record_server "$1"

@@ -27,7 +27,7 @@ remove_unwanted_failover() {
   [[ -z $NODE_DNS ]] || return 0
   read_failover_objects
   # The nodes get no DNS of their own, so the Service loses our fields. kube-proxy only loses them if `failover: fast` is off altogether.
-  # `unwanted` has these objects with nothing but their names. Our own DaemonSet is deleted instead.
+  # `unwanted` has these objects with nothing but their names, so applying it removes our fields. Our own DaemonSet is deleted below.
   unwanted=$(jq -c --arg manager "$FAILOVER_MANAGER" --arg environment "$CLIENT_ENVIRONMENT" --arg daemon "$NODE_DNS_NAME" '.items[]?
     | select(any(.metadata.managedFields[]?; .manager == $manager) and .metadata.name != $daemon and (.kind == "Service" or $environment == ""))
     | {apiVersion, kind, metadata: (.metadata | {name, namespace})}' <<<"$FAILOVER_OBJECTS")
@@ -73,7 +73,8 @@ apply_node_dns() {
     spec: {trafficDistribution: "PreferSameNode"}}')"
 }
 
-# node_dns_obstacle DEPLOYMENT: prints why no more pods may have CoreDNS's labels, or nothing. DEPLOYMENT is CoreDNS's, in JSON.
+# node_dns_obstacle DEPLOYMENT: the DaemonSet's pods get CoreDNS's labels, so rules that select those labels apply to them too. This prints
+# which rule would then do harm, or nothing. DEPLOYMENT is the Deployment coredns in JSON.
 # JQ_SELECTORS defines `selects`, which tests whether a label selector matches these labels.
 node_dns_obstacle() {
   jq -r --argjson pod "$(jq -c .spec.template <<<"$1")" "$JQ_SELECTORS"'first(

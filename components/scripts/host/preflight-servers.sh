@@ -9,7 +9,8 @@ check_virtual_ip() {
 }
 
 # check_control_plane: reports if the stack file changes the API endpoint or the address of a control plane node that is set up.
-# - The endpoint may only change by a move (`formerLoadBalancer`). A move that failed early has only changed the stack's own kubeconfig.
+# - The endpoint may only change by a move (`formerLoadBalancer`), for which ENDPOINT_MOVES is set. If a move fails early and is reverted,
+#   the stack's kubeconfig, $STATE/admin.conf, may have the abandoned endpoint. So a match in kubeadm's admin.conf is enough.
 # - The address may only change if kubelet.conf is gone, because the host is then set up again.
 check_control_plane() {
   local endpoint address
@@ -25,7 +26,7 @@ check_control_plane() {
 }
 
 # warn_of_dhcp: warns of an address from DHCP, because certificates and etcd's members contain the address. This is no refusal, because the
-# DHCP server may have reserved the address, as every cloud does.
+# DHCP server may have reserved the address, as every cloud does. Only a new host, which has no MARKER yet, gets the warning.
 warn_of_dhcp() {
   [[ -f $MARKER || $(ip -4 -oneline address show to "$ADDRESS") != *" dynamic "* ]] ||
     warn "the address $ADDRESS is from DHCP, and this host fails if it gets another" \

@@ -17,7 +17,8 @@ survey() {
   done
 }
 
-# Each function below names a filter of survey.jq, such as `node_entry`. `turn` gives the record of a Node's turn (turn-record.sh).
+# Each function survey_LIST prints one list. A filter of survey.jq, such as `node_entry`, reduces each object to the needed fields.
+# The jq function `turn` gives the record of a Node's turn (turn-record.sh).
 survey_nodes() {
   survey_list /api/v1/nodes? 'node_entry(turn)'
 }
@@ -26,6 +27,7 @@ survey_nodes() {
 survey_pods() {
   local namespaces prefix prefixes=('') query='pods?fieldSelector=status.phase%21%3DSucceeded%2Cstatus.phase%21%3DFailed&'
   read -ra namespaces <<<"${NAMESPACES:-}"
+  # With one to three namespaces, each gets a request of its own, with a prefix such as /namespaces/shop.
   if ((${#namespaces[@]} >= 1 && ${#namespaces[@]} <= 3)); then prefixes=("${namespaces[@]/#//namespaces/}"); fi
   for prefix in "${prefixes[@]}"; do survey_list "/api/v1$prefix/$query" 'pod_entry($probe)' || return 1; done
 }

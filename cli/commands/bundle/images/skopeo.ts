@@ -24,8 +24,8 @@ export interface Remote {
 /** Calls skopeo. The CAs and logins of the setting `registries` reach it as files in a private temporary directory. */
 export class Skopeo {
   private readonly directory = mkdtempSync(path.join(tmpdir(), "kubeadm-ha-skopeo-"));
-  /** The registries that were unreachable. Further images from them fail at once, without waiting again. */
-  private readonly down = new Map<string, RegistryFault>();
+  /** Further images from these registries fail at once, without waiting again. */
+  private readonly faultByUnreachableHost = new Map<string, RegistryFault>();
   /** The output of `skopeo copy --help`, which is only requested once. */
   private help: Promise<string> | undefined;
 
@@ -90,12 +90,12 @@ export class Skopeo {
    */
   private async run(image: Remote, prefix: string, args: readonly string[]): Promise<string> {
     const { host } = image;
-    const earlierFault = this.down.get(host);
+    const earlierFault = this.faultByUnreachableHost.get(host);
     if (earlierFault !== undefined) throw earlierFault;
     const { flags, secrets } = this.accessTo(image);
-    const accessFlags = flags.map((flag) => prefix + flag);
+    const registryFlags = ["--retry-times=2", ...flags.map((flag) => prefix + flag)];
     try {
-      return await run("skopeo", [...this.settings(), ...args, "--retry-times=2", ...accessFlags]);
+      return await run("skopeo", [...this.globalFlags(), ...args, ...registryFlags]);
     } catch (error) {
       // A server's answer may repeat the login that it was sent, so secrets are hidden. Control characters become spaces.
       const message = secrets.reduce(
@@ -103,7 +103,7 @@ export class Skopeo {
         errorIn((error as Error).message),
       );
       const fault = faultOf(message.replace(/\p{Cc}+/gu, " "), host, this.side === "mirror");
-      if (fault.kind === "unreachable") this.down.set(host, fault);
+      if (fault.kind === "unreachable") this.faultByUnreachableHost.set(host, fault);
       throw fault;
     }
   }
@@ -112,7 +112,7 @@ export class Skopeo {
    * Returns skopeo's global flags. A download obeys this machine's signature policy and registries.conf. A push ignores both, so that
    * nothing redirects it.
    */
-  private settings(): string[] {
+  private globalFlags(): string[] {
     if (this.side === "mirror") return ["--insecure-policy", `--registries-conf=${devNull}`];
     const directories = [path.join(homedir(), ".config"), "/etc"];
     const hasPolicy = directories.some((at) => existsSync(path.join(at, "containers/policy.json")));

@@ -26,9 +26,9 @@ export interface WantedPackages {
   readonly architectures: readonly Architecture[];
   /** Packages of the distribution, kubernetes-cni, and containerd.io, which comes from Docker's repository. */
   readonly names: readonly string[];
-  /** The versions of Kubernetes that need kubeadm, kubectl and the kubelet. */
+  /** The versions of Kubernetes, such as 1.34.2, for which the bundle gets kubeadm, kubectl and the kubelet. */
   readonly kubernetes: readonly string[];
-  /** The versions at which worker pools hold their kubelets. Those workers still have the cluster's kubeadm and kubectl. */
+  /** The versions for which only the kubelet is needed, because a pool of workers keeps an older kubelet than the cluster's. */
   readonly kubelets: readonly string[];
   /** The file with the keys that sign the distribution's archive (its apt repository). By default, the keyring package has the file. */
   readonly keyring?: string;

@@ -26,7 +26,8 @@ export function serveFiles(manifest: Omit<Manifest, "files">): Record<string, st
       image.folder,
       nameInMirror(image),
       image.digest,
-      // A later bundle must keep these architectures, but not others that the image's index happens to have.
+      // serve.sh refuses a later bundle that would replace the image by one without these architectures, which nodes may need. So only
+      // the bundle's own architectures are listed, even if the image has more.
       ...architectures.filter((architecture) => image.architectures.includes(architecture)),
     ]),
   ];

@@ -1,6 +1,6 @@
 # Makes this host a member of the external etcd, or updates its member to the stack file's release, settings and certificates. It prints the
-# member's id. The hosts run this step one after the other. Some minor upgrades need a certain patch release first: if INTERMEDIATE_ETCD
-# names such a release, the step only installs that.
+# member's id. The hosts run this step one after the other. Some upgrades of etcd to the next minor version need a certain patch release of
+# the present minor version first. If INTERMEDIATE_ETCD names such a release, the step only installs that.
 # ETCD_ENVIRONMENT and ETCD_UNIT are the wanted texts of the files ETCD_SETTINGS and ETCD_SERVICE, and configure_member writes them.
 # `serves ADDRESS` succeeds if that member answers a read. require_majority ends the step unless a member of this cluster is healthy.
 # `release_member can_restart` waits until the other members can do without this one, and hands the leadership over.
@@ -156,8 +156,8 @@ start_if_down() {
   fi
 }
 
-# wait_for_etcd WHAT COMMAND...: waits for up to five minutes, because gigabytes of data take that long to load or to arrive. It gives up
-# early on an etcd that ends at each start.
+# wait_for_etcd WHAT COMMAND...: waits until the command succeeds, for up to five minutes, because gigabytes of data take that long to load
+# or to arrive. It gives up early if etcd keeps crashing.
 wait_for_etcd() {
   local restarts
   restarts=$(count_restarts)
@@ -165,7 +165,7 @@ wait_for_etcd() {
   wait_until 300 "$1" has_outcome "$restarts" "${@:2}" && "${@:2}" >>"$LOG" 2>&1
 }
 
-# has_outcome RESTARTS COMMAND...: succeeds if the command does, or if etcd has crashed three times since it had that many restarts.
+# has_outcome RESTARTS COMMAND...: succeeds if the command does, or after three crashes of etcd. RESTARTS is the count before the wait.
 has_outcome() {
   "${@:2}" || (($(count_restarts) >= $(as_number "$1") + 3))
 }

@@ -7,6 +7,7 @@
 # - `list` prints `NODE APPLICATION REPLICAS` for each application whose Ready pods are all on one node.
 # - `begin` creates test pods on NODE and on this node, and starts clients that use them for at most LIMIT_SECONDS.
 # - `report` waits until the single replica is back, and prints each attempt of the clients: `KIND BEGIN END ok|failed`, in milliseconds.
+#   KIND is `dns`, `service` (for `pair`), `replica` (for `single`) or `ingress`.
 # - `end` ends the clients, and deletes the test pods.
 # INGRESS is the `host:port` of the ingress, and INGRESS_CONNECTIONS says how many clients keep a connection to it open.
 # The clients are programs of the host. All but those of the ingress run in a test pod's network namespace, so they need no image.
@@ -65,7 +66,7 @@ begin_watch() {
     # The pause keeps the connections in order. The load balancer gives each to the next node, so they spread over the nodes.
     sleep 0.05
   done
-  # A client connects after a second, and must have done that before the fault.
+  # A client of the ingress only opens its connection after a second. The connections must be open before the fault begins.
   sleep 3
 }
 

@@ -25,7 +25,7 @@ export WITHOUT_LOCK=yes
 FINDINGS=()
 # check_kubelet may leave a warning here, because nothing may be printed before announce_sftp.
 LATE_WARNING=''
-# The exit code 1 would mean that sudo has refused, so a preflight that fails exits with 3.
+# The caller takes the exit code 1 for a refusal of sudo (components/programs/stepCommand.ts), so a preflight that fails exits with 3.
 trap 'code=$?; ((code != 1)) || exit 3' EXIT
 
 # components/programs/preflightText.ts removes the checks that a host's parameters rule out, before it sends this script. It recognizes
@@ -145,8 +145,8 @@ check_address() {
 check_owner() {
   local cluster name role path others=()
   if is_adoptee; then
-    # `kubeadm-ha release` replaces the claim file with a directory, and only removes that directory when it has finished. Until then, the
-    # cluster may still have the previous stack's record, which would stop the takeover halfway.
+    # If $STATE/claim is a directory instead of a file, a `kubeadm-ha release` of the previous stack has begun and not finished. The cluster
+    # may then still have that stack's record (the ConfigMap kubeadm-ha), which would stop the takeover halfway.
     [[ ! -d $STATE/claim ]] ||
       finding "is not completely released; run \`kubeadm-ha release\` in its previous stack again; if that is gone, remove the directory $STATE/claim and the ConfigMap kube-system/kubeadm-ha"
     return
@@ -258,7 +258,7 @@ check_kernel() {
   done
 }
 
-# Checks that a member's kubelet can change to the wanted version. A host that is not a member simply gets that version.
+# Checks that the kubelet of a node that has joined can change to the wanted version. A host that has not joined simply gets that version.
 check_kubelet() {
   local version program=kubelet setting=kubernetes.version former=$LIBRARY/former-kubelet/kubelet
   [[ -n $KUBERNETES_VERSION && -e /etc/kubernetes/kubelet.conf ]] && has_its_role || return 0

@@ -1,5 +1,6 @@
-# Installs the cluster's CA certificate and the join credential on a worker, which never gets a CA's key. The step prints the time, which is
-# an input of the join. So the join, which deletes the credential, runs again after each run of this step.
+# Installs the cluster's CA certificate and the join credential on a worker, which never gets a CA's key.
+# The step `join` deletes the credential, and so must run again whenever this step has run. To that end, this step prints the time. Its
+# output is an input of `join`, and Pulumi repeats a step whose inputs have changed.
 # Uses lib/certificates.sh (wait_for_clock), lib/files.sh (write_if_changed).
 : "${HOST_NAME:?}" "${CA_CERTIFICATE:?}" "${JOIN_KUBECONFIG:?}"
 
