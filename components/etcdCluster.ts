@@ -73,9 +73,9 @@ export class EtcdCluster extends pulumi.ComponentResource implements ExternalEtc
   /** etcd's exact version. */
   private readonly version: string;
   /** The members' hosts, in the order of the stack file. */
-  private readonly hosts: readonly Host[];
-  /** The certificates of etcd's members and clients. `args.pki`, in contrast, has the keys of the whole cluster. */
-  private readonly pki: EtcdPki;
+  private readonly memberHosts: readonly Host[];
+  /** The certificates of etcd's members and clients. */
+  private readonly etcdPki: EtcdPki;
   /** The patch release that members must run before they get the next minor version, if an upgrade needs one. */
   private readonly intermediate: IntermediateEtcd | undefined;
 
@@ -89,11 +89,11 @@ export class EtcdCluster extends pulumi.ComponentResource implements ExternalEtc
     this.version = etcdVersionOf(spec, etcd);
     this.intermediate = intermediateEtcd(state, spec);
     this.restoreId = lastRestoreId(state, "etcd-check-members", spec.restore);
-    this.hosts = hosts.of(etcd.hosts);
+    this.memberHosts = hosts.of(etcd.hosts);
 
-    this.pki = this.createCertificates();
+    this.etcdPki = this.createCertificates();
     this.caReplaced = this.replaceLostCa();
-    const members = this.hosts.map((host) => this.installSecrets(host));
+    const members = this.memberHosts.map((host) => this.installSecrets(host));
     const first = firstAvailable(members);
     const initialized = this.initializeOn(first);
     const restored = this.restore(members, initialized);
@@ -101,15 +101,15 @@ export class EtcdCluster extends pulumi.ComponentResource implements ExternalEtc
     const readyForJoins = this.installIntermediateOnAll(members);
     this.members = this.joinAll(members, readyForJoins);
 
-    this.apiServerClient = this.pki.apiServerClient;
+    this.apiServerClient = this.etcdPki.apiServerClient;
     this.takenOver = spec.adopt === undefined ? undefined : initialized;
     this.registerOutputs();
   }
 
-  /** The output of the member check if the stack file has dropped members, and else empty. It makes the API servers' updates run again. */
+  /** A text that changes when the stack file drops members, so that the API servers' updates run again and stop using them. */
   get membersRemoved(): pulumi.Output<string> {
     return outputOf(this.membersChecked).apply((printed) => {
-      // The check prints the time. If the stack file has dropped members, a space and their names follow.
+      // The step `check-etcd-members` prints the time. If the stack file has dropped members, a space and their names follow.
       const hasRemovedMembers = printed.includes(" ");
       return hasRemovedMembers ? printed : "";
     });
@@ -141,7 +141,7 @@ export class EtcdCluster extends pulumi.ComponentResource implements ExternalEtc
       publicOutput: true,
       runsAgainFor: {
         // A failed run may have added or removed members. If the user then reverts the stack file, the parameters above are as before.
-        // But the check has run again and printed a new time, so this step runs again too.
+        // But the step `check-etcd-members` has run again and printed a new time, so this step runs again too.
         CHECKED: this.membersChecked.stdout,
         RESTORED: this.restoreId,
       },
@@ -163,9 +163,9 @@ export class EtcdCluster extends pulumi.ComponentResource implements ExternalEtc
     return replaceEtcdCa({
       isAdopted: pki.isAdopted,
       authority: pki.etcdTrust.signer,
-      pki: this.pki,
+      pki: this.etcdPki,
       state,
-      hosts: [...this.hosts, ...hosts.of(spec.controlPlanes)],
+      hosts: [...this.memberHosts, ...hosts.of(spec.controlPlanes)],
       lostHosts,
       endpointReady,
       parent: this,
@@ -177,7 +177,7 @@ export class EtcdCluster extends pulumi.ComponentResource implements ExternalEtc
     const secretsInstalled = host.installSecrets(
       "certificates-etcd",
       {
-        ...this.pki.hostCertificates(host.name),
+        ...this.etcdPki.hostCertificates(host.name),
         // `droppedKeys` lists the keys that rotations have retired. With that list, a host refuses a run from an outdated state.
         ...this.args.pki.droppedKeys,
         BACKUP_SETTINGS: this.args.backupSettings,
@@ -291,7 +291,7 @@ export class EtcdCluster extends pulumi.ComponentResource implements ExternalEtc
       parent: this,
       runsAgainFor: {
         // The join runs again for renewed certificates, so that the members begin to use them one after the other.
-        CERTIFICATES: this.pki
+        CERTIFICATES: this.etcdPki
           .memberCertificates(host.name)
           .apply((certificates) => certificates.map((pem) => digestOf(pem)).join(" ")),
         RESTORED: this.restoreId,
@@ -307,7 +307,7 @@ export class EtcdCluster extends pulumi.ComponentResource implements ExternalEtc
   private wantedMembers(): pulumi.Output<string> {
     return this.args.hosts.results.apply((results) =>
       etcdMemberLines(
-        this.hosts.map((host) => ({
+        this.memberHosts.map((host) => ({
           name: host.name,
           address: host.address,
           identity: host.identity(results),

@@ -7,9 +7,9 @@ import type { OwnKeyName } from "../../config/sources/ownKeys";
 
 /** A CA with its certificate, or a key of the service accounts. */
 export interface KeyVersion {
-  /** Goes into the names of this key's Pulumi resources. The cluster's first key has 1, and a later key any higher number. */
+  /** Tells a key from its successors in the names of Pulumi's resources. The cluster's first key has 1, and later keys higher numbers. */
   readonly generation: number;
-  /** Goes into the names of the resources of a renewed certificate. The key's first certificate has none. */
+  /** Does the same for the certificates of one key: the {@link KeyState.stage} of the last renewal. The first certificate has none. */
   readonly renewal?: number;
   /** The key, if the user gave it in the secret `pki`. That secret only has the newest key, so this may be an old key's only copy. */
   readonly given?: GivenKey;

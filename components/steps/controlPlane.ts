@@ -112,7 +112,10 @@ export const controlPlaneSteps = defineSteps({
     roles: controlPlanes,
     isLong: true,
     parameters: {},
-    /** `WAITING` names the nodes in maintenance that have not run `encrypt`. `KEY` is the number of the key in use, after a rotation. */
+    /**
+     * The step runs again when a node stops writing plain text, or when another key encrypts. `WAITING` names the nodes in maintenance that
+     * have not run `encrypt` yet. `KEY` is the number of the key that encrypts, and is only given once a rotation has added a key.
+     */
     runsAgainFor: { ...afterRestore, WAITING: required(), KEY: optional() },
   },
   /** Renews the control plane node's certificates that are due. */

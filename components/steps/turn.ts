@@ -26,7 +26,7 @@ const turn = {
   KIND: required<TurnKind | "none">(),
 };
 
-/** What `begin-turn` and `end-turn` have in common: they run on a control plane node with its shared scripts, and may take an hour. */
+/** What `begin-turn` and `end-turn` have in common: they run on a control plane node, need no installed scripts, and may take an hour. */
 const turnStep = {
   roles: controlPlanes,
   program: "role",

@@ -18,18 +18,19 @@ import { validPartOf } from "./validPart";
 
 /** Collects all warnings about a valid stack file, each with its fix. */
 export function warningsOf(file: StackFile, spec: NamedSpec): string[] {
-  const ofLayout = file.text === undefined ? [] : layoutWarnings(file.text);
+  const layout = file.text === undefined ? [] : layoutWarnings(file.text);
   // These warnings are about settings that undo a part of the hardened profile. Files that are still encrypted count as absent.
   const isUnread = file.unreadSecrets?.includes("secretFiles") === true;
   const weakened = weakenedControls(spec, isUnread ? {} : parseSecretFiles(file.secretFiles));
   return [
-    ...ofLayout,
+    ...layout,
     ...tagWarnings(file.tags),
     ...invisibleWarnings(file.values),
     ...hookWarnings(spec),
     ...sizeWarnings(file),
     ...adviceOf(spec),
-    // The rules take the input with its list of hosts, which `spec` lacks, so the input is read again.
+    // `allowConflicts` turns the errors about conflicting networks into warnings. Their checks need the list of all hosts that
+    // `validPartOf` adds to the file's values, and that `spec` lacks.
     ...(spec.network.allowConflicts === true
       ? conflictWarnings(validPartOf(expandShortForms(file.values)))
       : []),

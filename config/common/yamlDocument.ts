@@ -15,7 +15,8 @@ export function documentValue(document: Document): unknown {
     throw isExcessive ? new ExcessiveAliases() : error;
   }
   const [start = 0, , end = 0] = document.range ?? [];
-  if (exceedsAliasLimit(expandedSize(value), end - start)) throw new ExcessiveAliases();
+  const textLength = end - start;
+  if (exceedsAliasLimit(expandedSize(value), textLength)) throw new ExcessiveAliases();
   return value;
 }
 

@@ -142,8 +142,8 @@ export function digestOf(value: unknown, ignoredKeys: readonly string[] = []): s
 /** Returns an object as a preview shows it: without the values of Secrets, and for a CRD with a digest in place of each long schema. */
 function previewOf(object: ManifestObject): unknown {
   const { value } = object;
-  // Only a CRD defines a kind, so any other object returns in the next line.
-  const versions = kindDefinedBy(object) && valueAt(value, "spec.versions");
+  const isCrd = kindDefinedBy(object) !== undefined;
+  const versions = isCrd ? valueAt(value, "spec.versions") : undefined;
   if (!Array.isArray(versions)) return withoutSecretData(value);
   const shortened = versions.map((version: unknown) => {
     if (

@@ -62,7 +62,7 @@ export async function examine(
     ...(isChecked
       ? await checkPlannedStackFile(file, cluster, description, [logins.access, connections])
       : []),
-    // A name in --ssh that has matched no host is a mistake. But an obstacle may have kept us from that host, so the name is spared then.
+    // A name in --ssh that has matched no host is reported only after a complete reading. Otherwise its host may just have been skipped.
     ...(obstacles.length === 0 && isChecked ? logins.unusedNames.map(unknownName) : []),
   ]);
   return { findings, isChecked, found: { cluster, description, text } };

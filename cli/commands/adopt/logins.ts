@@ -46,17 +46,18 @@ export class Logins {
 
   private constructor(
     /** The host that the user has named, with its login and its facts. */
-    private readonly entry: SurveyedHost,
+    private readonly firstSurveyed: SurveyedHost,
     /** The key and the jump host. */
     readonly access: SshRoute,
     /** The values of `--ssh`. */
     private readonly targets: ReadonlyMap<string, Target>,
     private readonly context: SetupContext,
   ) {
-    const { host, port } = entry.login;
+    const { host, port } = firstSurveyed.login;
     const name = targetText({ host, port });
+    const reader = this.newReader(firstSurveyed.login);
     // `as` gives the reader a name, an address and a role, and returns the host with which the checks work.
-    this.first = this.readerOf(entry.login).as({ name, address: host, role: "control-plane" });
+    this.first = reader.as({ name, address: host, role: "control-plane" });
   }
 
   /**
@@ -78,12 +79,12 @@ export class Logins {
 
   /** How the first host was reached. */
   get firstLogin(): SshLogin {
-    return this.entry.login;
+    return this.firstSurveyed.login;
   }
 
   /** The addresses that the first host has. */
   get firstAddresses(): readonly string[] {
-    return this.entry.facts.addresses.map(({ address }) => address);
+    return this.firstSurveyed.facts.addresses.map(({ address }) => address);
   }
 
   /** The names in `--ssh` that have matched no host so far. */
@@ -97,12 +98,13 @@ export class Logins {
    * @param endpoint the host of the API's load balancer, or "" if there is none. A login to it is not reused, as it may lead to any node.
    */
   identifyFirst(host: WantedHost, endpoint: string): void {
-    const { target, login } = this.entry;
+    const { target, login } = this.firstSurveyed;
     const hasSshOption = this.targetOf(host) !== undefined;
     const wentThroughEndpoint = [target.host, login.host].includes(endpoint);
     if (hasSshOption || wentThroughEndpoint) return;
-    // The host gets a new reader. The first reader's cached files may be older than the digest that `adopt` takes of the host's settings.
-    this.readers.set(host.address, this.readerOf(login));
+    // The host gets a new reader with an empty cache. `adopt` must read a host's files after it has taken their digest, with which the
+    // takeover notices later edits.
+    this.readers.set(host.address, this.newReader(login));
   }
 
   /** Logs in to the hosts that have not been reached yet, and returns all. @throws Failure with the problems of all hosts. */
@@ -111,7 +113,7 @@ export class Logins {
       // The lookup comes first, so that a name in `--ssh` counts as used even if its host has been reached already.
       const target: Target = this.targetOf(host) ?? { host: host.address };
       if (this.readers.has(host.address)) return [];
-      return [{ ...host, target: { ...target, user: target.user ?? this.entry.login.user } }];
+      return [{ ...host, target: { ...target, user: target.user ?? this.firstLogin.user } }];
     });
     const found =
       wanted.length === 0 ? [] : (await surveyMore(wanted, this.access, this.context)).hosts;
@@ -120,16 +122,16 @@ export class Logins {
       const { problem, fix } = joinFailures(failures);
       throw new Failure(problem, { fix, code: "wrong-machine" });
     }
-    for (const { address = "", login } of found) this.readers.set(address, this.readerOf(login));
-    return hosts.map((host) => this.known(host.address).as(host));
+    for (const { address = "", login } of found) this.readers.set(address, this.newReader(login));
+    return hosts.map((host) => this.readerAt(host.address).as(host));
   }
 
   /** How a host was reached. */
   loginOf({ address }: WantedHost): SshLogin {
-    return this.known(address).login;
+    return this.readerAt(address).login;
   }
 
-  private known(address: string): HostReader {
+  private readerAt(address: string): HostReader {
     const reader = this.readers.get(address);
     if (reader === undefined) throw new Error(`${address} was not reached`);
     return reader;
@@ -141,7 +143,7 @@ export class Logins {
     return this.targets.get(name) ?? this.targets.get(address);
   }
 
-  private readerOf(login: SshLogin): HostReader {
+  private newReader(login: SshLogin): HostReader {
     return new HostReader(login, async (script) => {
       const result = await this.pool.run(() =>
         this.context.connections.run(this.access, login, script),

@@ -34,9 +34,9 @@ export async function convert(
 ): Promise<void> {
   if (options.dryRun !== true) await cluster.lock();
   // `onFirst` runs steps on the host that the user has named. If that host's conversion was interrupted, the API may be down, so the
-  // conversion is finished before the planning. `layoutOf` asks the host what is left to convert. Its second argument is the directory of
-  // the keys, which stays empty, because only the API could tell it.
-  const { interruptedNode } = await layoutOf(cluster.onFirst(), "");
+  // conversion is finished before the planning. `layoutOf` asks the host what is left to convert, and needs no API.
+  const unknownKeysDirectory = "";
+  const { interruptedNode } = await layoutOf(cluster.onFirst(), unknownKeysDirectory);
   if (interruptedNode !== undefined) {
     say(`The conversion of ${interruptedNode} was interrupted, and must be finished first.`);
     if (options.dryRun === true) return;

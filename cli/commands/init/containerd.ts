@@ -51,7 +51,8 @@ export function proposesContainerdIo(
   version: string,
   overrides: Overrides,
 ): boolean {
-  const isExcluded = hosts.some(({ role, facts }) => isKubernetesNode(role) && facts.hasContainerd);
-  if (isExcluded || overrides.has("mirror.apt")) return false;
+  const nodes = hosts.filter(({ role }) => isKubernetesNode(role));
+  const hasContainerdAlready = nodes.some(({ facts }) => facts.hasContainerd);
+  if (hasContainerdAlready || overrides.has("mirror.apt")) return false;
   return containerdDeadEnd(hosts, version) !== undefined;
 }

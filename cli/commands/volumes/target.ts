@@ -65,13 +65,13 @@ async function checkNode(
   const hasJoined = Object.hasOwn(podCheck.obstacles, node);
   const obstacle = hasJoined ? podCheck.obstacles[node] : "it has not joined the cluster";
   if (obstacle !== null) return { reason: `${node} cannot run the pods: ${obstacle}` };
-  // There is one place for each path. `copies` has the states of the volume's directories on this node, and `disk` their file system.
+  // A place says what this node has of one volume: `copies` has the state of each directory with its data, and `disk` the file system.
   const places = await site.directories.look(node, paths).catch(asFailure);
   if (places instanceof Failure) return { reason: places.message };
   // A copy that an interrupted move has left will be deleted before the new copy is made, so its space and its inodes count as free.
   const hasOldCopy = places.some(({ copies }) => copies.some(isUnusedCopy));
-  const room =
-    Math.min(...places.map(roomIn)) - (promised.get(node) ?? 0) + (hasOldCopy ? bytes : 0);
+  const oldCopyBytes = hasOldCopy ? bytes : 0;
+  const room = Math.min(...places.map(roomIn)) - (promised.get(node) ?? 0) + oldCopyBytes;
   for (const { copies, disk } of places) {
     if (disk.isMissing) return { reason: `${node} has not mounted the disk for its volumes` };
     // A `live` directory is one that pods can mount.

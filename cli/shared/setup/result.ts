@@ -5,6 +5,7 @@ import { installedPackage, type SetupProject } from "./project";
 
 /** Says what was written, and what to do next. @param purpose what `pulumi up` will do. */
 export function showResult(project: SetupProject, stack: NewStack, purpose: string): void {
+  // The files that the project was missing have just been written too.
   const files = [...project.missing.keys(), stack.fileName].join(", ");
   const lines = [`Wrote ${files}. The stack ${stack.reference} is selected.`];
   if (stack.needsLogin) lines.push("Pulumi's state is in ~/.pulumi. Back it up after each change.");
@@ -23,7 +24,7 @@ export function showResult(project: SetupProject, stack: NewStack, purpose: stri
 
 /** Returns the words "install …, and ", which go before "run `pulumi up`"; empty if no package is missing. */
 function installationAdvice(): string {
-  if (installedPackage() === undefined) {
+  if (installedPackage("kubeadm-ha") === undefined) {
     return "install kubeadm-ha in this directory (`npm install PATH-OR-URL`), and ";
   }
   // Pulumi looks for its SDK in the program's directory. Only npm puts a peer dependency there.

@@ -1,5 +1,6 @@
-// A host that is removed needs its connections until it is drained. The firewalls of the other hosts only keep admitting it if they have
-// listed its address before. So new rules must not come in the same run as the removal of a host that is not listed.
+// Refuses to turn on or change the firewall in a run that removes a host, if the new rules would cut that host off before it is drained.
+// A firewall admits the hosts of the stack file, and those that it has admitted before. So it would block a removed host that it has never
+// admitted.
 import type { Objection } from "../../../config/common/failure";
 import { configOfHost } from "../../../config/facts/formerLoadBalancer";
 import { firewallParameters, hasFirewall, isTrusted } from "../../render/hosts/firewall";
@@ -19,7 +20,7 @@ export function firewallRefusals({
     // `state.applied` returns the parameters of a step's last success.
     return state.applied(`${entry.host.name}-firewall`)?.RULES !== RULES;
   });
-  // A host admits the addresses of its last step `firewall`, and those of its last step `dismiss-hosts`, which ends a run.
+  // These are the addresses that each host has admitted so far: the parameter HOSTS of its last steps `firewall` and `dismiss-hosts`.
   const admittedLists = hostsWithNewRules.map(({ host }) => {
     const lastFirewall = state.applied(`${host.name}-firewall`);
     const lastDismissal = state.applied(`${host.name}-dismiss-hosts`);

@@ -23,11 +23,11 @@ export function restoreRefusals(situation: Situation): Objection[] {
 function abandonedRestore(situation: Situation): Objection[] {
   const { state, stayingHosts } = situation;
   // A restore has begun when the step `fetch-snapshot` has accepted its snapshot. `state.applied` returns the parameters with which a step
-  // has last succeeded. Those of the later steps have the restore's id in `RESTORED`.
+  // has last succeeded. A join or a smoke test (`verify`) that has run after the restore has the restore's id in `RESTORED`.
   const { RESTORE: id } = lastSnapshotParameters(state);
   const hasRejoined = (name: string): boolean => state.applied(`${name}-join`)?.RESTORED === id;
-  const isVerified = state.applied("verify")?.RESTORED === id;
-  const hasEnded = isVerified || namesOf(stayingHosts, "control-plane").every(hasRejoined);
+  const hasPassedSmokeTest = state.applied("verify")?.RESTORED === id;
+  const hasEnded = hasPassedSmokeTest || namesOf(stayingHosts, "control-plane").every(hasRejoined);
   if (id === undefined || hasEnded) return [];
   return [
     {
@@ -105,20 +105,16 @@ function removedQuorum({ state, erasedHosts, wanted: { spec } }: Situation): Obj
 /** Refuses new addresses for all etcd hosts at once. An API server only learns them in the step `update`, which needs a working API. */
 function movedEtcd({ state, stayingHosts, wanted }: Situation): Objection[] {
   const { spec } = wanted;
-  const knownAddresses = state.hosts.flatMap(
-    ({ role, machine }) => (role === "etcd" && machine?.address) || [],
+  const knownAddresses = state.hosts.flatMap(({ role, machine }) =>
+    role === "etcd" && machine?.address ? [machine.address] : [],
   );
   // An address that a preview does not know yet (`isUnknown`) may turn out to be an old address.
   const keepsAnAddress = etcdMembersOf(spec).some(
     ({ address }) => knownAddresses.includes(address) || wanted.isUnknown(address),
   );
   // If no control plane node survives, no API server knows the old addresses.
-  if (
-    knownAddresses.length === 0 ||
-    keepsAnAddress ||
-    namesOf(stayingHosts, "control-plane").length === 0
-  )
-    return [];
+  const hasSurvivors = namesOf(stayingHosts, "control-plane").length > 0;
+  if (knownAddresses.length === 0 || keepsAnAddress || !hasSurvivors) return [];
   return [
     {
       problem: `no etcd host keeps one of the addresses that the API servers know (${formatList(knownAddresses)})`,

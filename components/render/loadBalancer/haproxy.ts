@@ -59,7 +59,8 @@ export function haproxyConfig(
 ): string {
   const { intervalMs, fall, rise } = settings.check;
   const { forwarded = [] } = options;
-  const check = apiHealthCheck(options.etcdTopology);
+  const apiCheck = apiHealthCheck(options.etcdTopology);
+  const apiPorts = [...new Set([settings.port, settings.formerPort ?? settings.port])];
   const caFile = options.hasOwnCa === true ? haproxyTrustedCaFile : haproxyCaFile;
   const servers = backends.map(
     ({ name, address }) => `  server ${name} ${address}:${apiServerPort} check`,
@@ -91,12 +92,12 @@ defaults
   # Watches can be idle for minutes. The API server ends them after 5 to 10 minutes.
   timeout client 15m
   timeout server 15m
-  timeout check ${check.timeout}
+  timeout check ${apiCheck.timeout}
   option clitcpka
   option srvtcpka
 
 frontend kubernetes-frontend
-${[...new Set([settings.port, settings.formerPort ?? settings.port])].map((port) => `  bind *:${port}`).join("\n")}
+${apiPorts.map((port) => `  bind *:${port}`).join("\n")}
   default_backend ${haproxyBackend}
 
 backend ${haproxyBackend}
@@ -104,7 +105,7 @@ backend ${haproxyBackend}
   # An API server can accept connections before it is ready.
   option httpchk
   http-check connect ssl alpn http/1.1
-  http-check send meth GET uri ${check.path} ver HTTP/1.1 hdr Host kubernetes
+  http-check send meth GET uri ${apiCheck.path} ver HTTP/1.1 hdr Host kubernetes
   http-check expect status 200
   default-server inter ${intervalMs}ms fastinter ${Math.ceil(intervalMs / 2)}ms fall ${fall} rise ${rise} verify required ca-file ${caFile} on-marked-down shutdown-sessions on-marked-up shutdown-backup-sessions
 ${servers.join("\n")}
@@ -141,12 +142,13 @@ function portSection(
   forwarded: ForwardedPort,
   { intervalMs, fall, rise }: HaproxySettings["check"],
 ): string {
-  const { name, port, nodePort, nodes, check, proxyProtocol, maxConnections, clients } = forwarded;
-  const options = [
+  const { name, port, nodePort, nodes, proxyProtocol, maxConnections, clients } = forwarded;
+  const httpCheck = forwarded.check;
+  const serverOptions = [
     `check inter ${intervalMs}ms fastinter ${Math.ceil(intervalMs / 2)}ms fall ${fall} rise ${rise}`,
   ];
-  if (check) options.push(`port ${check.port}`);
-  if (proxyProtocol) options.push("send-proxy");
+  if (httpCheck) serverOptions.push(`port ${httpCheck.port}`);
+  if (proxyProtocol) serverOptions.push("send-proxy");
   const lines = [
     `bind *:${port}`,
     `maxconn ${maxConnections}`,
@@ -159,8 +161,8 @@ function portSection(
     "option dontlog-normal",
   ];
   if (clients) lines.push(...clientRules(clients, maxConnections));
-  if (check) lines.push(`option httpchk GET ${check.path}`);
-  lines.push(`default-server ${options.join(" ")}`);
+  if (httpCheck) lines.push(`option httpchk GET ${httpCheck.path}`);
+  lines.push(`default-server ${serverOptions.join(" ")}`);
   lines.push(...nodes.map((node) => `server ${node.name} ${node.address}:${nodePort}`));
   return `\nlisten port-${name}\n${lines.map((line) => `  ${line}\n`).join("")}`;
 }

@@ -59,9 +59,9 @@ export class Machine extends pulumi.ComponentResource {
   }
 
   /**
-   * Registers a second preflight, which checks a suspected conflict with another machine, such as an identity that a clone shares. The
-   * suspicion comes from comparing the output of all first preflights. Those have passed, so Pulumi would not run them again. The second
-   * preflight fails if the conflict is real, so each run repeats it until the conflict is fixed.
+   * Registers a second preflight, for a machine that seems to conflict with another, for example because both have the same identity.
+   * Such a conflict only shows when the outputs of all first preflights are compared. Those outputs may be old, because Pulumi does not
+   * repeat a step that has passed. The second preflight looks again, and fails in each run until the conflict is fixed.
    *
    * @param suspected a line `KIND VALUE OTHER-HOST` for each conflict, which is added to the preflight's parameter `SUSPECTED`.
    */

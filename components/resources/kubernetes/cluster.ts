@@ -16,7 +16,7 @@ export interface Cluster extends ClusterContext {
   readonly controlPlanes: readonly ControlPlaneWithSecrets[];
   /** The first control plane node that is not in maintenance. It runs the steps for the whole cluster. */
   readonly first: ControlPlaneWithSecrets;
-  /** Every step that may restart a member's kubelet is registered through `turns.take`. */
+  /** Takes nodes out of service and back. Every step that may restart a joined node's kubelet is registered through `turns.take`. */
   readonly turns: Turns;
   /** A text that changes when kubeadm's certificates are due for renewal, so that the control plane nodes' updates run again. */
   readonly certificatesUntil: pulumi.Input<string>;

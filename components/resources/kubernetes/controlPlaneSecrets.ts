@@ -14,7 +14,6 @@ import type { ClusterContext } from "./clusterContext";
 import { afterMaintenance } from "./join";
 import { Turns } from "./turns";
 
-/** The parameters of that step. */
 type ControlPlaneSecrets = StepInputs<"certificates-control-plane">;
 
 /**
@@ -87,11 +86,12 @@ function installOn(
     // the step runs again whenever one of these two values changes.
     runsAgainFor: { RESTORED: restoreId, AFTER_MAINTENANCE: afterMaintenance(context, host) },
     dependsOn: [
-      // A running API server uses its new client certificate at once, so an external etcd must accept it first. That is so after the
-      // replacement of a lost CA (`caReplaced`), and after the takeover of an adopted etcd (`takenOver`).
+      // A running API server uses its new client certificate at once, so an external etcd must accept it first. So the step waits for the
+      // replacement of a lost CA (`caReplaced`), and for the takeover of an adopted etcd (`takenOver`).
       etcd?.caReplaced,
       etcd?.takenOver,
-      // In a restore, this waits for the last member of an external etcd, so that a control plane node that is down cannot interrupt it.
+      // In a restore, the step waits until all members of an external etcd have joined. It fails on a node that is down, and that failure
+      // would otherwise stop the run in the middle of etcd's restore.
       spec.restore && etcd?.joined.at(-1),
     ],
     // With an etcd that the user manages, the step warns of members that this host does not reach. Only public output is shown.

@@ -79,12 +79,12 @@ export function protectCluster(
 
 /** Returns a digest of every setting that could keep the cluster from working, so that the smoke test runs again when one changes. */
 function configurationDigest({ spec, config, kubeadm, first }: Cluster): string {
+  // The state has the digest in plain text, so a chart's secret values must stay out of it: they could be guessed from the digest.
+  const chartWithoutSecrets = config.charts?.network?.shown.manifest;
   const texts = [
     containerdConfig(spec.containerd.settings),
     spec.containerd.package,
-    // If the pod network is a chart, its `shown` manifest counts, which lacks the secret values. The state has the digest in plain text,
-    // and those values could be guessed from it.
-    podNetworkOf(spec).manifest(config.charts?.network?.shown.manifest ?? config.cniManifest) ?? "",
+    podNetworkOf(spec).manifest(chartWithoutSecrets ?? config.cniManifest) ?? "",
     initConfiguration(kubeadm, first.host),
     kubeletArguments(spec.kubernetes.kubeletArguments),
     ...(hasEntries(spec.kubernetes.patches) ? [JSON.stringify(spec.kubernetes.patches)] : []),

@@ -1,7 +1,7 @@
 # Checks that the pods of the setting staticPods work after a change, and puts their previous files back if the change has broken the pods
 # or the API's endpoint. A pod such as kube-vip may serve that endpoint, and the last functions let it do so during `kubeadm init`.
-# WANTED_PODS and PRESENT_PODS are files that list the parts of the pods: as the stack file wants them, and as this host may have them.
-# `parts_in FILE KIND NAMES` prints these pods' parts of one kind from such a list: the paths of their files, or their containers.
+# The file WANTED_PODS lists each pod's files and containers as the stack file wants them, and PRESENT_PODS those that may be on this host.
+# `parts_in LIST file NAMES` prints the paths of the named pods' files from such a list, and `parts_in LIST container NAMES` the containers.
 # Uses control-plane/static-pods.sh (running_containers, without_kubelet).
 # Uses control-plane/user-pods.sh (copy_below, install_user_pods, parts_in, pods_in, put_pod_file, replace_user_pods).
 # Uses lib/commands.sh (run_logged), lib/files.sh (write_if_changed), lib/flush.sh (end_work, flush_to_disk), lib/lib.sh (die, note).

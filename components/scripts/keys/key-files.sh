@@ -8,7 +8,7 @@ KUBELET_CONF=/etc/kubernetes/kubelet.conf
 KUBELET_RESTART=$STATE/kubelet-restart
 # While there are two Kubernetes CAs, the controller manager signs with this file, which has only the first.
 SIGNER_CERTIFICATE=$KUBEADM_PKI/signer.crt
-# In a rotation's first phase, `trust`, this directory has the new CA, which already issues the kubeconfigs of people.
+# In a rotation's first phase, `trust`, this directory has the new CA, with which the step issue-kubeconfig already signs.
 NEXT_CA=$PKI/next
 
 # is_signed_by CA-FILE < CERTIFICATE: succeeds if the first CA of the file has issued the certificate. That CA may be an intermediate one.
@@ -16,7 +16,7 @@ is_signed_by() {
   openssl verify -no_check_time -partial_chain -trusted <(openssl x509 -in "$1") >/dev/null 2>&1
 }
 
-# trusting CA-FILE < KUBECONFIG: prints the kubeconfig with these CAs.
+# trusting CA-FILE < KUBECONFIG: prints the kubeconfig, with the CAs of this file in place of those that it trusts.
 trusting() {
   sed "s|^\( *certificate-authority-data: \).*|\1$(base64 -w0 "$1")|"
 }

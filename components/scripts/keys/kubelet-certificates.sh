@@ -11,8 +11,8 @@ AWAITS_SERVING_CERTIFICATE=$STATE/awaits-serving-certificate
 # Each change of the cluster's keys has a number, its "stage". This file has the stage at which the node's pods last got new tokens.
 TOKENS_STAGE=$STATE/tokens-stage
 
-# follow_kubelet_keys STAGE: updates the kubelet's files, and restarts it if anything has changed. STAGE is empty unless a new key signs the
-# tokens of service accounts. Then the kubelet also restarts once for that stage, so that its pods get new tokens.
+# follow_kubelet_keys STAGE: updates the kubelet's files, and restarts it if anything has changed. STAGE is only given if a new key signs
+# the tokens of service accounts. The kubelet then restarts even with unchanged files, once for each stage, so that its pods get new tokens.
 follow_kubelet_keys() {
   # remember_access saves the kubelet's present files. restart_with_new_access puts them back if the kubelet fails with the new files.
   remember_access

@@ -20,12 +20,12 @@
 #   podsBefore    for the kind `pods`: the time before which a pod has started with an old key
 #   reboots       for a drain: the host may go down afterwards
 #   dead          the kubelet does not run, so no pod can be moved
-#   unplanned     the node may turn out to need a drain, and so may the other nodes that have a turn now
+#   unplanned     for a drain: it is only assumed, to learn what would happen if a planned restart turned out to need a drain
 #   evicts        once the drain has begun: the UIDs of the pods that the drain awaits
 #   first         once the drain has begun: the applications whose budgets allowed no eviction then
 #   unguarded     once the drain has begun: the applications that the drain need not keep Ready
 
-# These functions take a turn or its record. The record is an annotation of the Node, and `since` is when the turn began.
+# A turn's record is an annotation of the Node, and its field `since` is when the turn began. These functions take a turn or its record.
 def is_drain: .kind == "drain" or .kind == "remove";
 # An hour is the time limit of a turn's step.
 def is_recent: (.since // 0 | age) < 3600;
@@ -35,15 +35,16 @@ def is_recent: (.since // 0 | age) < 3600;
 def is_expired: (.since // now | age) > 86400;
 def recorded_counts: if is_expired then {} else .ready // {} end;
 
-# Takes a node. Its turn counts for a day if the node is cordoned, and otherwise for an hour. The busy nodes are the other nodes in a turn.
+# Whether this node has a turn now. A record may be left over, so it only counts for an hour, or for a day if the node is cordoned.
 def is_in_turn: .turn and (.turn.kind | IN("returned", "leaving") | not)
   and (if .cordoned then .turn | is_expired | not else .turn | is_recent end);
+# The "busy" nodes are those that have another turn at the same time. Below, $busy has them by name.
 def busy_nodes($turn): [$cluster.nodes[] | select(is_in_turn and (.name | IN($turn.nodes[]) | not))];
 
-# These functions take an application's id, or a number from a record. The last two validate what a record has, because a kubelet can write
-# anything into its Node's record. The short name of shop/Deployment.apps/web is shop/web.
+# These functions take an application's id. The short name of shop/Deployment.apps/web is shop/web.
 def short_name: split("/") | "\(.[0])/\(.[2])";
 def may_interrupt: $rules.emergency or (short_name | IN($rules.mayInterrupt[]?));
+# These functions validate the values in a turn's record, because a kubelet can write anything into its Node's annotations.
 def is_application_id: test("^[a-z0-9][a-z0-9-]*/[A-Za-z%][\\w%.~!*'()-]*/[\\w%.~!*'()-]+\\z");
 def is_count: type == "number" and . >= 0 and . < 1e6;
 
@@ -51,7 +52,7 @@ def is_count: type == "number" and . >= 0 and . < 1e6;
 def is_recreated: .role == "replica" or .role == "daemon";
 def is_replaced: .ending and (.application | test("/(Deployment|ReplicaSet)[.]apps/"));
 def has_old_token($turn): $turn.kind == "pods" and .tokenSince != null and .tokenSince < $turn.podsBefore;
-# Whether the turn of a busy node takes this pod down. $busy has those nodes by name, and `disturbs` has the UIDs that a restart disturbs.
+# Whether the turn of a busy node takes this pod down. A drain takes all pods down, and a restart those in its record's list `disturbs`.
 # For an unplanned drain, every other turn counts as a drain.
 def is_disrupted_by_other_turn($turn; $busy): .uid as $uid | $busy[.node // ""].turn
   | . != null and ($turn.unplanned or is_drain or any(.disturbs[]?; . == $uid));
@@ -68,7 +69,7 @@ def must_leave($turn):
 # Before 1.35, a kubelet that starts reports every pod with a probe as not Ready until the kubelet has probed the pod again.
 def loses_readiness($turn; $node): .evicted or ($turn | is_drain) or ($turn.kind == "restart" and .probed and $node.minor < 35);
 
-# The pods on the nodes of a turn. A static pod only counts if it is crowded out. Each pod gets these fields:
+# The pods on the nodes of a turn. A static pod only counts if the restarted kubelet would have no room for it. Each pod gets these fields:
 #   crowded    the resource that the pod would lack, if the restarted kubelet has less room for pods
 #   rejection  why the restarted kubelet would end the pod, or null
 #   evicted    the turn evicts the pod
@@ -170,7 +171,7 @@ def obstacle($turn; $busy): first(
 # begin.
 def is_excused($turn): .obstacle != null and ((.id | may_interrupt) or ($rules.alone and $turn.unguarded == null));
 
-# Why the drain would never end, or null. An emergency tries all the same, and a drain that has begun shows its refusals itself.
+# Why the drain would never end, or null. This is not checked in an emergency, on a dead node, or once the drain has begun (`unguarded`).
 def drain_obstacle($turn; $busy): if $rules.emergency or $turn.dead or $turn.unguarded then null else evictions($turn) as $pods | first(
   (select(($turn | is_drain) and (is_node_bound or (.id | may_interrupt) | not)).affected[] | select(is_stuck_terminating and (is_on_dead_node | not))
     | {why: "\(.name) has been Terminating since \(.ending)",
@@ -199,7 +200,7 @@ def awaits_successor: .canary.uid as $canary
   | any($cluster.ofApplication[.id][]; .uid != $canary and (is_starting or (keeps_crashing and (.created | is_recent_change))));
 def to_evict: if holds_pods | not then .leaving elif .canary and (awaits_successor | not) then [.canary] else [] end;
 
-# The effect `pauses`. $why_single is the reason to give for an application without several replicas.
+# Builds the effect `pauses` (see below). $why_single is the reason to give for an application without several replicas.
 def pause($why_single): {effect: "pauses", why: (.obstacle.why // if .replicated then "you allow that" else $why_single end)};
 # What the turn does to the application. The first case that fits counts:
 # - blocks: the turn cannot begin.

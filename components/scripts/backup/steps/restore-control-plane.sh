@@ -28,7 +28,7 @@ main() {
   rm -f "$FETCHED_SNAPSHOT"
 }
 
-# cluster_is_restored: succeeds if the cluster's record has this restore's id. The step ends if a running API does not tell.
+# cluster_is_restored: succeeds if the cluster's record has this restore's id. The step fails if the API runs but cannot be asked.
 cluster_is_restored() {
   local restored
   wait_until 60 "the cluster's record of restores" read_restored_cluster ||
@@ -143,8 +143,9 @@ record_running_settings() {
 accept_replaced_machines() {
   local recorded name identified
   recorded=$(cluster_record members)
-  # `pick` and `except` filter lists whose columns are those of a `member` (lib/records.sh). The identity is `-` for a machine that this
-  # step does not know. A recorded member without a known identity is listed as `unconfirmed`, and the step check-members compares it later.
+  # Any machine may have been replaced since the snapshot, but this step can only tell if MEMBERS has the machine's identity, and not `-`.
+  # All other recorded members are listed as `unconfirmed`, and the step check-members compares them later.
+  # `pick` selects lines and columns of a list of members, and `except` drops the lines with the given names (lib/records.sh).
   identified=$(pick member name identity!=- <<<"$MEMBERS")
   write_cluster_record unconfirmed "$(except member name "$identified" <<<"$recorded" | pick member name)"
   # wanted_members gives each host in maintenance its recorded line. replaced_members and new_record then compare MEMBERS with the record.

@@ -6,7 +6,7 @@
 
 main() {
   local members peer
-  # etcdctl refuses a flag whose variable is set, too.
+  # etcdctl refuses a flag if the matching environment variable, such as ETCDCTL_CACERT, is set too.
   unset "${!ETCDCTL_@}"
   if find_etcd_service; then PATH+=:$(dirname "$(readlink "$ETCD_PROCESS/exe")"); fi
   command -v etcdctl >/dev/null || return 0
@@ -14,9 +14,9 @@ main() {
   members=$(ask "$ADDRESS" member list)
   part members echo "$members"
   part alarms ask "$ADDRESS" alarm list
+  # Each member is asked for its status. sed takes its address from the peer URL, which is the fourth column of `member list`.
   while read -r peer; do
     part "status/$peer" ask "$peer" endpoint status -w fields
-    # The fourth column of `member list` is the peer URL, whose address is asked for its status.
   done < <(sed -nE 's|^([^,]*, ){3}https://([0-9.]+):2380, .*|\2|p' <<<"$members")
 }
 

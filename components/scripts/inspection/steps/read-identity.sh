@@ -19,7 +19,7 @@ main() {
     optional nodes "kubectl --server=https://$ADDRESS:6443 --request-timeout=10s \
       get --raw /api/v1/namespaces/kube-system/configmaps/kubeadm-ha | jq -r .data.members"
   fi
-  # Only the first format of kubeadm-ha had `run` at this path. It called etcd's client certificate `health`.
+  # Only a host that kubeadm-ha 0.1.0 has set up (the "first format") has this file. There, etcd's client certificate is named `health`.
   if [[ -f /usr/local/lib/kubeadm-ha/run ]]; then
     describe_first_format
     client=health
@@ -30,7 +30,7 @@ main() {
   fi
 }
 
-# describe_first_format: prints the further sections of a host with the scripts of commit 07d14c2 (cli/commands/adopt/own/firstFormat.ts).
+# describe_first_format: prints further sections for a host that kubeadm-ha 0.1.0 has set up (cli/commands/adopt/own/firstFormat.ts).
 describe_first_format() {
   optional first-format "echo $(settings_digest)"
   optional member "cat $STATE_FOLDER/{joined,etcd-member}"

@@ -10,6 +10,7 @@ main() {
   local before lists=(nodes pods volumes owners budgets)
   # A question without turns only asks which turns have not ended.
   [[ $QUESTION != '{"turns":[]}' ]] || lists=(nodes)
+  # `survey` reads these lists from the API. pods_before prints the time before which a pod may have started with an old key, or nothing.
   { survey "${lists[@]}" && before=$(pods_before); } ||
     die "the Kubernetes API does not list the cluster's pods" "see \`kubeadm-ha status\`, repair the cluster, then try again"
   # The question is too long for an argument in a large cluster, so it becomes an entry of the survey, which jq reads from standard input.
