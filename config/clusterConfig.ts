@@ -79,8 +79,8 @@ export interface ClusterConfig extends StackSettings {
   /** Whether the stack file has a list `workers`, even an empty one. A run refuses to erase all workers if the list is only missing. */
   readonly listsWorkers: boolean;
   /**
-   * Counters by the name of a host, or for "the cluster" or "the add-ons". If an unfinished run may have left one of those half changed,
-   * its counter changes, and that makes Pulumi run its steps again.
+   * Makes Pulumi repeat the steps of whatever a failed run may have left half changed: a host, "the cluster" or "the add-ons". Such a part
+   * gets a new number here, as in `{ cp1: 2 }`. Its steps have that number as a parameter, and so run again.
    */
   readonly repeats?: Readonly<Record<string, number>>;
   /** Whether the stack has the steps that move the cluster to another endpoint. The steps stay after a move (`endpointMoveOf`). */
@@ -106,7 +106,7 @@ export function resolveConfig(file: StackFile): ClusterConfig {
   const { cni } = spec.network;
   const etcdAccess = parseEtcdAccess(file.pki);
   const passwords = parseRegistryPasswords(file.registryPasswords);
-  // `chartSecrets` has secret values for Helm charts. `renderCharts` gets `undefined` if they are not known, and `{}` if there are none.
+  // `chartSecrets` has secret values for Helm charts. They may be set but unknown, as in a preview. `renderCharts` then gets `undefined`.
   const areSecretsUnknown = file.unreadSecrets?.includes("chartSecrets") === true;
   const secrets = areSecretsUnknown ? undefined : parseChartSecrets(file.chartSecrets);
   const charts = orRunError(() =>

@@ -71,9 +71,9 @@ export function endpointActions(situation: Situation): Action[] {
         : action("delete", `remove the load balancer from ${names}`, changed, { interrupts: true }),
     );
   }
-  const shutDown = endpointBeingShutDown(situation);
-  if (shutDown !== undefined) {
-    const text = `give up the former load balancer at ${shutDown}; clients that still use it lose the API`;
+  const endingEndpoint = endpointBeingShutDown(situation);
+  if (endingEndpoint !== undefined) {
+    const text = `give up the former load balancer at ${endingEndpoint}; clients that still use it lose the API`;
     actions.push(action("delete", text, [], { interrupts: true }));
   }
   return actions;
@@ -84,7 +84,7 @@ function moveActions(situation: Situation): Action[] {
   const move = endpointMoveOf(state, wanted.spec, wanted.isUnknown);
   // `count` numbers the cluster's moves. It is 0 if the stack file has `formerLoadBalancer`, but the endpoint has never changed.
   if (!move?.count) return [];
-  // MOVE is the number of the last move that a run has completed.
+  // MOVE is the number of the last move that has reached its last step, `leave-endpoint`.
   const isDone = state.applied("leave-endpoint")?.MOVE === String(move.count);
   if (isDone) return [];
   const remark =
@@ -108,8 +108,8 @@ export function endpointRefusals(situation: Situation): Objection[] {
   const present = endpointBeingLeft(situation);
   const former = formerEndpointText(wanted.spec);
   if (present === undefined) {
-    // The endpoint does not change in this run. With `formerLoadBalancer`, nothing is given up either. Without that section, two dangers
-    // remain: the load balancers change their hosts unannounced, or the second run of a move ends an endpoint that pods still use.
+    // The endpoint does not change in this run. While the stack file has `formerLoadBalancer`, the old load balancer keeps running.
+    // Otherwise, the load balancers may change their hosts unannounced, or the second run of a move may end an endpoint that pods use.
     if (former !== undefined) return [];
     return [...movedLoadBalancerRefusals(situation), ...dependentPodRefusals(situation)];
   }
@@ -118,8 +118,8 @@ export function endpointRefusals(situation: Situation): Objection[] {
     problem: `endpoint is ${present} in the cluster, ${wanted.kubeadm.endpoint} in the stack file, which ${former ? `has ${former} as` : "has no"} formerLoadBalancer`,
     fix: `revert \`endpoint\`, or the load balancer's address and port. To move the cluster, copy the section \`loadBalancer\` as it was to \`formerLoadBalancer\`, with \`endpoint: ${host}\` and \`port: ${port}\` (${page})`,
   };
-  const isAnnounced =
-    former === present || (former === undefined && isApiServerAddress(situation, present));
+  const needsNoAnnouncement = former === undefined && isApiServerAddress(situation, present);
+  const isAnnounced = former === present || needsNoAnnouncement;
   // A preview that does not know the former endpoint cannot tell whether the move was announced.
   const mayBeAnnounced = isAnnounced || wanted.isUnknown(former ?? "");
   return [
@@ -196,8 +196,9 @@ function maintenanceRefusals({ wanted }: Situation): Objection[] {
 }
 
 /**
- * Refuses a move if the API servers' `service-account-issuer` depends on the present endpoint. Every token names its issuer. So an issuer
- * at the present endpoint must stay in the arguments, or the tokens become invalid. A second issuer at another address must be there, too.
+ * Refuses a move if the API servers' argument `service-account-issuer` names the present endpoint. Every token names its issuer, and is
+ * only valid while the argument lists that issuer. So the move is only allowed if the argument keeps each issuer at the present endpoint,
+ * and also has an issuer at another address.
  */
 function issuerRefusals({ state, wanted }: Situation, present: string): Objection[] {
   const pattern = new RegExp(mentionPattern(present, wanted.kubeadm.endpoint));

@@ -41,11 +41,11 @@ export function standardInputStep(step: Step, user: string): string {
 }
 
 /**
- * Returns the command and the standard input that run a step outside Pulumi. A step that is sent on standard input works whichever release
- * of kubeadm-ha has prepared the host.
+ * Returns the command and the standard input that run a step outside Pulumi. If the step's definition has `program`, its script is sent on
+ * standard input, and so works whichever release of kubeadm-ha has prepared the host.
  *
- * Such a step first prints a line of white space, at which `ownOutput` cuts off what the login shell has printed. With `isMarked: false`
- * that line is left out, for output that goes straight to the user.
+ * A script that is sent first marks the beginning of its output with a line of white space. `ownOutput` cuts off what the login shell has
+ * printed before that line. With `isMarked: false` the line is left out, for output that goes straight to the user.
  */
 export function stepCall<S extends Step>(
   host: { readonly name: string; readonly user: string },
@@ -55,8 +55,8 @@ export function stepCall<S extends Step>(
 ): { readonly command: string; readonly input: string } {
   const { program } = steps[step];
   const parameters = stepInput(step, { ...values, HOST_NAME: host.name });
-  // `formatGuard` is a line of bash that refuses a host which a later release has prepared. The check is sent with the parameters, because
-  // the installed script `run` of every release evaluates its whole input.
+  // `formatGuard` is a line of bash that refuses a host which a later release has prepared. It can be appended to the parameters, because
+  // in every release the installed script `run` evaluates its whole input as bash code.
   if (program === undefined)
     return { command: installedStep(step, host.user), input: parameters + formatGuard() };
   // With `program: "role"`, the text has all scripts of the host's role. Bash is slow with such a long text, except in the locale C.

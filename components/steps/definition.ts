@@ -21,7 +21,7 @@ export type Service =
  * reports the same.
  *
  * - `harmless`: nothing restarts, or the value only changes together with something else that the plan reports, such as a new machine.
- * - `read`: the code in components/plan/ reads the value, and reports what its change does.
+ * - `read`: the effect depends on the value. The code in components/plan/ reads the value, and reports what its change does.
  * - a service: any change restarts or reloads that service. The plan prints `why` as the reason.
  */
 export type Effect<S extends Service = Service> =
@@ -127,7 +127,10 @@ export interface StepDefinition {
    * repeating the step, under the first name in {@link resources}. This flag implies `isRepeatedWith: "its host"`.
    */
   readonly hasBaseline?: true;
-  /** A run that did not finish makes the next run repeat this step, if the unfinished run was to change the part that is named here. */
+  /**
+   * A failed run may leave a host, the cluster or the add-ons half changed, and a later run then repeats the steps of that part
+   * (components/plan/unfinished.ts). This field says to which part the step belongs.
+   */
   readonly isRepeatedWith?: "its host" | "the cluster" | "the add-ons";
   /** The variables that the script reads. Every step also gets `HOST_NAME`, which comes first unless this table lists it elsewhere. */
   readonly parameters: ParameterTable;

@@ -1,6 +1,6 @@
 // What the manifests of the built-in add-ons share.
 
-/** The hardened profile exempts this namespace from Pod Security, which forbids host ports and host paths. */
+/** The namespace of the built-in add-ons. The hardened profile exempts it from Pod Security, which forbids host ports and host paths. */
 export const namespace = "kube-system";
 
 /** These labels mark our IngressClass and StorageClass, even after `kubeadm-ha release` has removed the annotation that names the owner. */

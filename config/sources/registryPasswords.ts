@@ -27,11 +27,12 @@ export function registryPasswordsProblems(
   const missing = registries.flatMap((entry, i) => {
     const { host, username } = entry;
     if (username === undefined || Object.hasOwn(secret, host)) return [];
-    const expiry = shortLivedLoginReason(entry);
+    // Some registries only issue passwords that expire soon. The fix then advises a credential provider first.
+    const whyShortLived = shortLivedLoginReason(entry);
     const fix =
-      expiry === undefined
+      whyShortLived === undefined
         ? "run"
-        : `${expiry}, so ${useCredentialProvider}; or for a short trial, run`;
+        : `${whyShortLived}, so ${useCredentialProvider}; or for a short trial, run`;
     const message = `has no password in the secret registryPasswords; ${fix} ${setCommand(host)}`;
     return [{ path: `registries[${i}].username`, message }];
   });

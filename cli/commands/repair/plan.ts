@@ -10,7 +10,7 @@ import { hasEtcdMember, type Patient } from "./patient";
 /** The parts of a host whose data a repair can "put aside": move into a directory where they stay until the user deletes them. */
 export const partsWithData = ["etcd", "containerd", "kubelet"] as const;
 
-/** The options with which the user asks for actions, whatever the repair finds. */
+/** The options with which the user asks for actions, even if the diagnosis finds no need for them. */
 export interface ForcedActions {
   /** `--all-steps`: repeat all of the host's steps. */
   readonly allSteps?: true | undefined;
@@ -77,8 +77,8 @@ export function planRepair(
   { allSteps, putAside }: ForcedActions,
 ): RepairPlan {
   const wanted = [...actionsForDiagnosis(diagnosis), ...actionsForDrift(drift)];
-  // `stepOf` returns NAME for an action `step:NAME`, and `undefined` for all other actions.
-  if (allSteps) wanted.push(...actionNames.filter(stepOf), "metadata");
+  const stepActions = actionNames.filter((action) => stepOf(action) !== undefined);
+  if (allSteps) wanted.push(...stepActions, "metadata");
   if (putAside !== undefined) wanted.push(...forcedActionsFor(patient, putAside));
   // Filtering the list of all actions also removes duplicates, and puts the actions in their proper order.
   const possible = actionNames.filter(
@@ -102,8 +102,8 @@ function actionsForDiagnosis({ findings, unfinished: interruptedActions }: Diagn
   if (findings.some(({ part }) => part === "kubelet" || part === "containerd"))
     actions.push("metadata");
   if (interruptedActions !== undefined) {
-    // The actions of an interrupted repair are done again. `etcd` and `containerd` are also keys of `actionsForDamage`, which adds the step
-    // that must follow each of them.
+    // The actions of an interrupted repair are done again. The actions `etcd` and `containerd` each need a step afterwards. They are named
+    // after their parts, so `actionsForDamage` gives each of them together with its step.
     const resumed = interruptedActions.flatMap((action) => actionsForDamage[action] ?? action);
     actions.push(...resumed, "metadata");
   }
@@ -153,7 +153,7 @@ function forcedActionsFor(
   ];
 }
 
-/** Whether an action applies to this host. A step applies if it has succeeded there before, in which case `callOf` returns its call. */
+/** Whether an action applies to this host. A step applies if it has succeeded there before, so that `callOf` finds its command line. */
 function appliesTo(patient: Patient, action: Action): boolean {
   const step = stepOf(action);
   // Only an etcd host repeats its `join`. A node's `join` would reset a node that has left the cluster.

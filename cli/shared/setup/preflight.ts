@@ -26,12 +26,12 @@ export interface PreflightFindings {
 /**
  * Runs the preflight checks of the first `pulumi up` on all hosts. The checks change nothing.
  *
- * @param access the key and the jump host for the logins.
+ * @param route the key and the jump host for the logins.
  * @throws Failure if a host cannot be reached.
  */
 export async function preflight(
   settings: StackSettings,
-  access: SshRoute,
+  route: SshRoute,
   connections: Connections,
 ): Promise<PreflightFindings> {
   const { adopt } = settings.spec;
@@ -53,7 +53,7 @@ export async function preflight(
       ...roleParameters,
       SUSPECTED: roleParameters.SUSPECTED + suspectedConflictLines,
       IPV6_ADDRESS: ipv6AddressOf(entry),
-      // `ADOPT` is only set for an adoptee. Steps recognize the host by this digest, which `kubeadm-ha adopt` has recorded.
+      // `ADOPT` is only set for an adoptee. With this digest, steps check that the host is still as `kubeadm-ha adopt` has read it.
       ADOPT: adoptionDigestOf(settings.spec, name),
     };
     // The script's first line starts sudo. Root's bash then reads the parameters and the checks.
@@ -61,9 +61,9 @@ export async function preflight(
       withSudo(name, login.user) +
       stepInput("preflight", parameters) +
       preflightProgram(parameters);
-    const { code, stdout, stderr } = await connections.run(access, login, script);
+    const { code, stdout, stderr } = await connections.run(route, login, script);
     // 255 is ssh's own exit code.
-    if (code === 255) throw cannotConnect(access, login, stderr);
+    if (code === 255) throw cannotConnect(route, login, stderr);
     const problem =
       code === 0 ? undefined : stderr.trim() || `${name}: preflight ended with ${code}`;
     return { name, address, role, printed: stdout, problem };

@@ -1,5 +1,6 @@
 /**
  * Splits a line into words as a POSIX shell does, without expanding anything: `ssh -o "A b" # c` gives `ssh`, `-o` and `A b`.
+ * Unlike in a shell, an unquoted `#` also begins a comment in the middle of a word.
  *
  * @returns the words in front of a comment; `undefined` if a quotation mark is not closed.
  */

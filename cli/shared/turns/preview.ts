@@ -8,8 +8,8 @@ import { shellQuote } from "../../../components/text/assignments";
 import { printableLine } from "../../../components/text/printable";
 
 /**
- * The input of the step `preview-turns`, which asks the cluster. If nodes are removed, the step also gets three lists of nodes: `leaving`
- * are drained and removed, `lost` are gone or reinstalled, and `joining` join before any node leaves.
+ * The planned turns, as the input of the step `preview-turns`, which predicts their effects. If nodes are removed, the step also gets three
+ * lists of nodes: `leaving` are drained and removed, `lost` are gone or reinstalled, and `joining` join before any node leaves.
  */
 export interface TurnQuestion extends Partial<Pick<Rollout, "leaving" | "lost" | "joining">> {
   /** Each turn is checked by itself, against the cluster as it is now. */

@@ -47,7 +47,7 @@ export function firewallCheckParameters(
   const groups = new Map<Netmask | string, string[]>();
   for (const { address } of hostsOf(spec)) {
     const key = trustedNetworkOf(address) ?? address;
-    // Two hosts of a trusted network are enough as peers. One would not do, because it may be the very host that runs the preflight.
+    // A group keeps only its first two hosts, which stand for all. One would not do, because it may be the host that runs the preflight.
     groups.set(key, [...(groups.get(key) ?? []), address].slice(0, 2));
   }
   // Only the IPv4 networks are passed on: an IPv6 network has a colon.

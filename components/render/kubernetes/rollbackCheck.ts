@@ -12,7 +12,7 @@ export function rollbackCheckParameters(state: StackState, spec: Spec): Values<"
   const { version, rollback } = spec.kubernetes;
   const inMaintenance = nodesOf(spec).flatMap(({ name, maintenance }) => (maintenance ? name : []));
   // These are the hosts that the run rolls back or removes. They come from the state, because a leaving host is not in the stack file.
-  const reachable = state.hosts
+  const hostsInRun = state.hosts
     .map(({ name }) => name)
     .filter((name) => !inMaintenance.includes(name));
   return {
@@ -21,7 +21,7 @@ export function rollbackCheckParameters(state: StackState, spec: Spec): Values<"
     // These are the kinds that the older version serves. The check assumes that objects of any other built-in kind would be lost, so an API
     // that kubeadm-ha does not know stops the run instead of passing.
     SERVED_KINDS: servedKinds(version).join(" "),
-    OWN_NODES: reachable.sort().join(" "),
+    OWN_NODES: hostsInRun.sort().join(" "),
     ACCEPTED: rollback?.accept.join(" "),
   };
 }

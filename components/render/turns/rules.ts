@@ -22,7 +22,7 @@ export interface TurnRules extends Pick<
 /** Returns the rules for a node's turn. `isRemoval` says that the node has left the stack file, and is being removed. */
 export function turnRulesOf(spec: Spec, isRemoval = false): TurnRules {
   const { readySeconds, mayInterrupt, mayLoseVolumes, emergency } = spec.kubernetes.rollout;
-  // `nodesForPods` has the stack file's nodes that take ordinary pods. The node whose turn it is gets subtracted, unless it has left.
+  // `nodesForPods` has the stack file's nodes that take ordinary pods. A node that is being removed is no longer among them.
   const otherNodes = nodesForPods(spec).length - (isRemoval ? 0 : 1);
   const alone = otherNodes <= 0 ? true : undefined;
   return { readySeconds, mayInterrupt, mayLoseVolumes, emergency, alone };
@@ -34,7 +34,7 @@ export function rulesParameter(rules: TurnRules): { readonly RULES?: string } {
   return text === "{}" ? {} : { RULES: text };
 }
 
-/** Whether `begin-turn` has printed that a turn has begun, which `end-turn` then has to end. The result has a parameter's form. */
+/** Reads from the output of `begin-turn` whether that step has begun a turn. The result is the parameter `TURN_BEGUN` of `end-turn`. */
 export function hasBegun(printed: string): "yes" | "no" {
   return /^begun$/m.test(printed) ? "yes" : "no";
 }

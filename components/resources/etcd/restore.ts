@@ -2,7 +2,8 @@
 // join it later. Three steps prepare that, and the caller then registers the step that restores:
 //
 // 1. `inspect-etcd-data` reports which data each of the other members has.
-// 2. `fetch-snapshot` gets the source on the one member, and checks it against those reports. If it succeeds, the source is "accepted".
+// 2. `fetch-snapshot` gets the source of the data (`restore.from`, usually a snapshot) on the member that is to be restored. It checks that
+//    the source is intact, and that the reports show no newer data. If the step succeeds, the source is "accepted".
 // 3. `stop-etcd` stops the other members.
 import type { remote } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";

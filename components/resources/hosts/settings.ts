@@ -31,6 +31,7 @@ export class StoredSettings extends RecordKeeper {
     const args = kind === "settings" ? config.args : undefined;
     // In a preview, an address that Pulumi does not know yet is a placeholder. `withoutPlaceholders` then makes the whole record unknown.
     const settings = withoutPlaceholders(JSON.stringify(recordOf({ ...config, args })));
-    this.registerOutputs({ settings, ...(args && sshPrivateKey && { sshPrivateKey }) });
+    const storesKey = args !== undefined && sshPrivateKey !== undefined;
+    this.registerOutputs(storesKey ? { settings, sshPrivateKey } : { settings });
   }
 }

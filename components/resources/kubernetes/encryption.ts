@@ -66,13 +66,12 @@ export function encryptOlderSecrets(
   verified: remote.Command,
 ): remote.Command | undefined {
   if (!kubeadm.encryptsSecrets) return undefined;
-  // A control plane node that went into maintenance before its step `encrypt` writes plain text. When a later run has done that step, the
-  // node leaves the list `WAITING`, and the changed list makes the rewrite run once more.
+  // A control plane node still writes plain text if it went into maintenance before its step `encrypt`. `WAITING` below lists such nodes.
+  // When one of them is back, the list changes, and the rewrite runs once more.
   const plainTextNodes = spec.controlPlanes.filter(
     (node) => node.maintenance && state.applied(`${node.name}-encrypt`) === undefined,
   );
-  // `added` counts the keys that rotations have added, and `writer` is the number of the key that encrypts now.
-  const { added, writer } = pki.keys.secretKeys;
+  const { added: keysAddedByRotations, writer: writingKeyNumber } = pki.keys.secretKeys;
   // `forCluster` runs the step on the first control plane node, but names it after the cluster.
   // The script does not read `runsAgainFor`. A changed value there, such as another writing key, makes the rewrite run again.
   return runStep(first.host.forCluster, "encrypt-secrets", {
@@ -82,7 +81,7 @@ export function encryptOlderSecrets(
     runsAgainFor: {
       RESTORED: restoreId,
       WAITING: plainTextNodes.map((node) => node.name).join(" "),
-      KEY: added > 0 ? String(writer) : undefined,
+      KEY: keysAddedByRotations > 0 ? String(writingKeyNumber) : undefined,
     },
   });
 }

@@ -10,8 +10,8 @@ import type { JoinedNode } from "./join";
 
 /**
  * Points each control plane node's kubelet and controller manager at the load balancer instead of the node's own API server, one node at
- * a time (docs/develop/design.md#failover). The setting `failover: fast` asks for this. Once a node has this step, it keeps the step
- * without that setting too. The step then points the components back at the node's own API server.
+ * a time (docs/develop/design.md#failover). The setting `failover: fast` asks for this. If the user removes that setting, the nodes keep
+ * the step, which then points the components back at each node's own API server.
  *
  * @param controlPlanesUpdated the Command (Pulumi's resource for a step) after which these steps begin.
  * @returns the last Command, or `controlPlanesUpdated` if no node needs the step.

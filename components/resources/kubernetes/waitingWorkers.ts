@@ -31,7 +31,7 @@ export async function admitWorkers(
   { membersChecked, readyForJoins, networkInstalled }: BeforeWorkers,
 ): Promise<AdmittedWorkers> {
   if (!cluster.hosts.hasWaitingWorkers) {
-    // A restore has no waiting workers during a takeover, for example. Their joins must still wait until the control plane is back.
+    // Some restores prepare the workers with all other hosts, as during a takeover. The joins must still wait for the control plane.
     const joinsAfter = cluster.spec.restore ? networkInstalled : readyForJoins;
     return { cluster, membersChecked, joinsAfter };
   }

@@ -35,16 +35,18 @@ const commonNames = { ca: "kubernetes", "front-proxy-ca": "front-proxy-ca", "etc
 export function trustOf(certificates: Certificates, state: KeyState, name: OwnKeyName): Trust {
   const { signer, newest, trusted } = keysInUse(state, name);
   // Keys are normally protected from deletion. During a rotation they are not, because the run that ends it deletes one of the two.
-  const creator = trusted.length > 1 ? certificates.deletable() : certificates;
+  const isRotating = trusted.length > 1;
+  const creator = isRotating ? certificates.deletable() : certificates;
   // `trusted` has the signing version first, and during a rotation the other version second.
   const [signing, other] = trusted.map((version) => signerOf(creator, name, version)) as [
     Signer,
     Signer?,
   ];
   if (other === undefined) return { signer: signing, newest: signing, bundle: signing.certificate };
+  const signsWithNewest = newest === signer;
   return {
     signer: signing,
-    newest: newest === signer ? signing : other,
+    newest: signsWithNewest ? signing : other,
     bundle: pulumi.concat(signing.certificate, other.certificate),
   };
 }
@@ -68,7 +70,7 @@ function signerOf(certificates: Certificates, name: OwnKeyName, version: KeyVers
   }
   // Each version gets its own common name, such as `kubernetes-3`, because two CAs in one file are told apart by their names.
   const commonName = commonNames[name] + keySuffix(version);
-  // The last argument names the certificate's resource. When the CA's validity is extended, `suffix` changes and `keyName` does not, so the
-  // same key gets a new certificate.
-  return { ...certificates.authority(keyName, commonName, generatedNames[name] + suffix), suffix };
+  // When the CA's validity is extended, `certificateName` changes and `keyName` does not, so the same key gets a new certificate.
+  const certificateName = generatedNames[name] + suffix;
+  return { ...certificates.authority(keyName, commonName, certificateName), suffix };
 }

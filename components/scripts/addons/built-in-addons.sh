@@ -1,8 +1,8 @@
 # Checks that the cluster has no rival of the built-in add-ons `ingress` and `localStorage`, before apply-manifests installs them.
 # Uses lib/lib.sh (die), node/node.sh (kube).
 
-# refuse_other_classes ADD-ON...: ends the step if somebody else's StorageClass or IngressClass is in the way of one of these add-ons. The
-# classes in the stack's own add-ons were checked with the stack file.
+# refuse_other_classes ADD-ON...: ends the step if somebody else's StorageClass or IngressClass is in the way of one of these add-ons. A
+# class that comes from the stack's own add-ons is ignored here, because the validation of the stack file has checked it.
 refuse_other_classes() {
   if [[ " $* " == *" kubeadm-ha.local-storage "* ]]; then
     refuse_rival_class storageclasses '.metadata.name == "local-path" or .provisioner == "rancher.io/local-path"' \

@@ -44,8 +44,8 @@ open_repository() {
 $(restic_errors <<<"$said" | sed 's/^/    /')" "$REPOSITORY_HELP"
 }
 
-# lacks_repository_mount: succeeds if the repository is a directory on the system's own disk, where backups would take etcd's space. It also
-# succeeds if that directory cannot be read.
+# lacks_repository_mount: succeeds if the repository is a local directory without a mounted file system of its own. Backups there would fill
+# the system's disk, which etcd needs. The function also succeeds if that directory cannot be read.
 lacks_repository_mount() {
   # stat prints the mount point, or an error.
   [[ $RESTIC_REPOSITORY == /* && $(timeout 10 stat -c %m "$RESTIC_REPOSITORY" 2>&1) == @(/|/var|/var/lib|stat:*) ]]
@@ -146,15 +146,16 @@ forget_old_copies() {
       "if the store is append-only, delete them from another machine; otherwise $REPOSITORY_HELP"
 }
 
-# days_to_keep: prints the number of days for restic's --keep-within. Only days that have a copy in COPIES count toward REPOSITORY_DAYS.
-# restic counts back from the newest copy. With a fixed number, one copy from a clock that has jumped ahead would delete all good copies.
+# days_to_keep: prints the number of days for restic's --keep-within. That period reaches back far enough to include REPOSITORY_DAYS days
+# that have a copy in COPIES, so days without a backup make it longer. REPOSITORY_DAYS itself would not do, because restic counts back from
+# the newest copy: one copy from a clock that has jumped ahead would make it delete all good copies.
 days_to_keep() {
   local dates days=0
   # `dates` gets the days on which this cluster has copies, the newest first and without future days. `pick` prints the column `name` of
   # the lines whose owner is `own`. A name begins with YYYYMMDD.
   mapfile -t dates < <(pick copy name owner=own <<<"$COPIES" | grep -oE '^[0-9]{8}' |
     awk -v today="$(date -u +%Y%m%d)" '$0 <= today' | sort -ru)
-  # If there are too many dates, the period ends at the newest date that must go. Otherwise it includes the oldest date.
+  # If there are more dates than REPOSITORY_DAYS, the period ends at the first date beyond that number. Otherwise it includes all dates.
   if ((${#dates[@]} > REPOSITORY_DAYS)); then
     days=$(days_since "${dates[REPOSITORY_DAYS]}")
   elif ((${#dates[@]} > 0)); then

@@ -6,8 +6,8 @@
 ENCRYPTION_FILE=kubeadm-ha-encryption.yaml
 ONLY_READING='# until all API servers have the key'
 
-# encrypts: succeeds if this host has been allowed to write with the key, which a configuration without that line shows. The file exists
-# twice: the wanted text is in WANTED_FILES, and the API server reads the copy in USED_FILES.
+# encrypts: succeeds if this host is in the second phase, and may write with the key: a copy of its configuration lacks the line with
+# ONLY_READING. There are two copies. The wanted text is in WANTED_FILES, and the API server reads the copy in USED_FILES.
 encrypts() {
   local file
   for file in {"$WANTED_FILES","$USED_FILES"}/"$ENCRYPTION_FILE"; do

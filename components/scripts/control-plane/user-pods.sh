@@ -1,7 +1,7 @@
 # Installs and ends the user's static pods on a control plane node (the setting staticPods). Such a pod may hold a virtual IP, as kube-vip
 # does. `kubeadm reset` would kill the pod and leave the address on the interface, so every reset ends the pods and drops the address first.
 # The stack file must name that address. It is not derived from the endpoint, which could resolve to a host's own address.
-# NAMES are pods' names, separated by spaces or line breaks. MANIFESTS is /etc/kubernetes/manifests.
+# An argument NAMES has pods' names, separated by spaces or line breaks. MANIFESTS is /etc/kubernetes/manifests.
 # `without_kubelet COMMAND...` stops the kubelet while the command runs, so that nothing restarts the containers.
 # Uses cluster/cluster.sh (cluster_record), control-plane/static-pods.sh (end_containers, running_containers, without_kubelet).
 # Uses lib/baseline.sh (access_of), lib/commands.sh (attempt, run_logged, run_or_die), lib/files.sh (set_access, write_if_changed).
@@ -92,7 +92,8 @@ replace_user_pods() {
   "${@:2}"
 }
 
-# keep_pod_originals: keeps the host's own files for the removal of the pod. A manifest is not kept, because it would bring the pod back.
+# keep_pod_originals: saves the host's own files that the pods' files are about to replace, so that remove_pod_file can put them back. A
+# manifest is not saved, because putting it back would start the pod again.
 keep_pod_originals() {
   local path text
   while read -r _ path _ _ text; do
@@ -165,7 +166,7 @@ end_user_pods() {
   done
 }
 
-# end_all_user_pods: stops the kubelet, and ends the pods in good order, so that they hand their virtual IPs over to another host. Neither
+# end_all_user_pods: stops the kubelet, and ends the pods gracefully, so that they hand their virtual IPs over to another host. Neither
 # `kubeadm reset` nor a reboot would wait for that.
 end_all_user_pods() {
   local names

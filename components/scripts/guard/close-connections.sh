@@ -1,9 +1,10 @@
 # Closes the open connections that the user CLIENT_UID has to a server. Both guard.sh and node-guard.sh end with this file. They need it
 # because a client that only waits, as a watch does for minutes, would not notice that its server has failed.
 
-# close_connections ADDRESS:PORT: lists that user's connections, and kills them with a filter that names each, because ss cannot select by
-# user. ss shows no user for root. Each connection takes seven words of the filter, so 700 words never split one. The filter's first term
-# matches nothing, and is only there for the first `or`.
+# close_connections ADDRESS:PORT: kills the connections of CLIENT_UID to this server. ss cannot select by user, so this takes two calls:
+# 1. The first ss lists the connections, and awk prints `or ( src A dst B )` for each one of that user. A line without `uid:` is root's.
+# 2. The second ss kills what matches these terms. Its filter begins with a term that matches nothing, so that the first `or` is valid.
+#    xargs passes at most 700 words at a time, which are 100 whole terms.
 # A kernel without CONFIG_INET_DIAG_DESTROY cannot close connections. The rule of guard.sh then resets a connection when the client next
 # sends something.
 close_connections() {

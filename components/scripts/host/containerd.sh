@@ -1,9 +1,9 @@
 # Writes containerd's configuration when a node is prepared, restarts containerd if needed, and checks that it serves the kubelet.
 # All nodes are prepared at once. So a node that has joined and works does not get new settings here, but later in its step `update`.
 #
-# CONTAINERD_TOML is containerd's config.toml. There are two kinds of drop-ins: containerd's own in the directory DROP_INS, and those of its
-# systemd unit. config.toml has three format versions, 2 to 4, and the installed containerd decides which one is needed. So each directory
-# in CONFIG_VERSIONS keeps one configuration in all three, as 2.toml, 3.toml and 4.toml.
+# CONTAINERD_TOML is containerd's config.toml. That file has three format versions, 2 to 4, and the installed containerd decides which one
+# is needed. So each directory in CONFIG_VERSIONS keeps one configuration in all three, as 2.toml, 3.toml and 4.toml.
+# There are two kinds of drop-ins: containerd's own in the directory DROP_INS, and those of its systemd unit.
 # Uses host/containerd-service.sh (configure_containerd_service, configure_containerd_start, limit_open_files).
 # Uses host/containerd-version.sh (config_in_version, config_version, toml_keys, toml_settings, versions_of).
 # Uses host/drop-ins.sh (drop_in_problem), host/registry-files.sh (is_of_registries).
@@ -63,8 +63,8 @@ configure_containerd() {
   write_file "$config" 0644 keep_former_config "$config" <<<"$text" || true
   # This drop-in makes containerd wait for its disk, and needs no restart.
   configure_containerd_start
-  # limit_open_files succeeds if it has changed its drop-in. A node that has joined only gets a new limit in its update. That step is in
-  # charge of the drop-in, so DRAFT='' keeps it out of this step's baseline.
+  # limit_open_files succeeds if it has changed the drop-in with the limit. A node that has joined only gets a new limit in its update.
+  # The drop-in belongs to the update's baseline, so DRAFT='' keeps it out of this step's baseline.
   if ! joined_before && DRAFT='' limit_open_files; then must_restart=yes; fi
   # configure_containerd_service sets the HTTP proxy, and also succeeds if that is a change. A node that is being adopted (ADOPT) is not
   # restarted for it if a new configuration waits, because the node's update will restart containerd anyway.
@@ -75,7 +75,7 @@ configure_containerd() {
   service_to_baseline containerd
   if [[ $must_restart == yes ]] || ! systemctl is-active -q containerd; then restart_containerd; fi
   if wait_until 30 containerd ctr --connect-timeout 2s version && has_cri; then
-    # containerd works. Its keys are recorded, and end_work deletes the copy for a rollback and the marker.
+    # containerd works. The TOML keys that we have written are recorded, and end_work deletes the former configuration and the marker.
     write_if_changed "$OUR_KEYS" 0600 "$(toml_keys <<<"$text" && keys_in_all_versions)"
     end_work "$FORMER_CONFIG" "$restart_marker"
     return

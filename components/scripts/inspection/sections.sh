@@ -7,8 +7,9 @@ export LC_ALL=C SYSTEMD_PAGER='' SYSTEMD_COLORS=0
 # The cluster cannot be reached through an HTTP proxy.
 unset {http,https,all}_proxy {HTTP,HTTPS,ALL}_PROXY
 
-# section NAME COMMAND...: prints the output of these lines of shell as one file of the archive (cli/shared/hosts/sections.ts). Each line
-# has 15 seconds, and keeps its last two MiB. After 90 seconds no more are started, so that a slow host still answers.
+# section NAME COMMAND...: prints one named output, such as a file of the support archive (cli/shared/hosts/sections.ts reads it). Each
+# COMMAND is a line of shell. It may take 15 seconds, and the last two MiB of its output are kept. Once the step has run for 90 seconds, no
+# more commands are started, so that a slow host still answers.
 section() {
   local line
   printf '\036%s\n' "$1"
@@ -25,7 +26,7 @@ section() {
   done
 }
 
-# part NAME COMMAND...: prints one command's output for a program to read. Unlike `section`, it leaves errors out, and cuts nothing off.
+# part NAME COMMAND...: prints a named output for a program to read. Unlike `section`, it runs one command, drops errors, and cuts nothing.
 part() {
   printf '\036%s\n' "$1"
   "${@:2}" 2>/dev/null || true

@@ -21,8 +21,9 @@ backends_in() {
   sed -nE 's/^ *server (\S+) ([0-9.]+):6443 check.*/\1 \2/p; s/^ *server ([0-9.]+):6443 .*# (\S+)$/\2 \1/p'
 }
 
-# server_states BACKEND: prints `name state` for each server of that section in HAProxy's statistics, whose first line names the fields.
+# server_states BACKEND: prints a line such as `cp1 UP` for each server that HAProxy checks in this backend of its configuration.
 server_states() {
+  # HAProxy's statistics are in CSV, and their first line names the columns. The row `BACKEND` is the summary of the whole backend.
   socat -T "${READ_SECONDS:-2}" stdio /run/haproxy.sock <<<'show stat' | awk -F, -v backend="$1" '
     NR == 1 { for (i = 1; i <= NF; i++) if ($i == "status") column = i; next }
     $1 == backend && $2 != "BACKEND" && $column != "no check" { print $2, $column }'

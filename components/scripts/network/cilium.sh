@@ -11,8 +11,8 @@ has_own_cilium() {
   [[ $(kube -n kube-system get daemonset cilium --ignore-not-found -o 'jsonpath={.spec.template.metadata.annotations}') == *kubeadm-ha/configuration* ]]
 }
 
-# wait_for_cilium COMMAND: waits until the agents are ready and have the current settings. The command prints the nodes that are excused,
-# such as nodes that are down. Agents are replaced a few at a time, so the time limit starts again with each.
+# wait_for_cilium COMMAND: waits until the agents are ready and have the current settings. The command prints the nodes not to wait for,
+# such as nodes that are down. Agents are replaced a few at a time, so the time limit starts again whenever the rollout makes progress.
 wait_for_cilium() {
   AGENTS_BEHIND=''
   until [[ $AGENTS_BEHIND == 0 ]]; do
@@ -20,7 +20,8 @@ wait_for_cilium() {
   done
 }
 
-# fewer_agents_behind COMMAND: succeeds if fewer than AGENTS_BEHIND agents are outdated or not ready, and lowers that number.
+# fewer_agents_behind COMMAND: counts the agents that are outdated or not ready, less one for each node that the command prints. It succeeds
+# if that is the first count, or lower than the last one, and then stores the count in AGENTS_BEHIND.
 fewer_agents_behind() {
   local spared behind
   spared=$("$1") || return 1

@@ -108,7 +108,7 @@ apt_download_key() {
   said=$(curl -fsSL --retry 3 --connect-timeout 10 -m 60 -o "$2" "$1" 2>&1) || { printf '%s: %s\n' "$1" "$said" && return 1; }
 }
 
-# apt_kubernetes_keyring DOWNLOAD REPOSITORY FILE: writes a keyring for this repository of Kubernetes, the three before it and all later
+# apt_kubernetes_keyring DOWNLOAD REPOSITORY FILE: writes a keyring for this repository of Kubernetes, the four before it and all later
 # ones. DOWNLOAD is a command like apt_download_key. `kubeadm-ha bundle create` runs this function alone, so it calls no other function.
 #
 # Each minor version has its own repository. All use one key, whose expiry is renewed from time to time. A repository keeps the copy of the
@@ -116,8 +116,8 @@ apt_download_key() {
 # - gpgv (Debian 12, Ubuntu) only reads the first copy in a keyring, and reports `EXPKEYSIG` if that copy has expired.
 # - sqv (Debian 13) needs the copy that was current when the repository was signed, or reports `No binding signature at time`.
 # So the keyring has every copy, the newest first. The loop goes from older repositories to newer ones, and puts each unseen copy in front.
-# A renewed copy may reach any repository that still gets releases first. So the loop begins four minor versions back, with a repository
-# that gets no releases any more, and so has an old copy.
+# That order is only right if the first repository has an old copy. Any repository that still gets releases may have the renewed one, so the
+# loop begins four minor versions back, where there are no releases any more.
 apt_kubernetes_keyring() {
   local download=$1 repository=$2 file=$3 path_part wanted_minor minor said key keys=''
   # The repository …/v1.34/deb/ gives 34.

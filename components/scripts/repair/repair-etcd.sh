@@ -72,13 +72,13 @@ is_running_learner() {
   [[ $(own_membership "$(member_ids "$ADDRESS")") == learner ]] && tcp_open "$ADDRESS" 2379
 }
 
-# repair_leadership: moves the leadership away from this member. A bug of etcd can make other members forget that it is a voter
-# (etcd/voters.sh). While it leads, those members answer no read, so a healthy successor cannot be told, and every voter is tried.
+# repair_leadership: moves the leadership away from this member, after a bug of etcd has made other members forget that it is a voter
+# (etcd/voters.sh). Those members answer no read while it leads, so their health is unknown. Every other voter is tried as the new leader.
 repair_leadership() {
   local id
   HEALTHY_MEMBER=$ADDRESS
   for id in $(etcd_members | pick etcd id learner=false peer!="https://$ADDRESS:2380"); do
-    # Those members send nothing to this one, so etcdctl may report a failure after a success. `attempt` ignores it, and `leads` decides.
+    # A member that has forgotten this one does not answer it, so etcdctl may fail although the move has worked. Only `leads` counts.
     if leads "$ADDRESS"; then attempt etcdctl_at "$ADDRESS" move-leader "$id"; fi
   done
   ! leads "$ADDRESS" || die "no other etcd member takes the leadership" "bring the others back, as \`kubeadm-ha status\` says, then $RUN_AGAIN"

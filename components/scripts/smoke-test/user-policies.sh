@@ -6,7 +6,7 @@
 # Uses lib/lib.sh (not_checked, note), network/pod-networks.sh (network_daemons), node/node.sh (kube).
 # Uses smoke-test/policy-smoke-test.sh (apply_probe_policy), smoke-test/test-objects.sh (probe_labels, refusal_in).
 
-# The warning and the fix for each check that was left out, by its name in the output `health`.
+# The warning and the fix for each check that was left out, by the check's name, such as `dns` or `podNetwork`.
 declare -gA SKIPPED_CHECKS=() SKIPPED_CHECK_FIXES=()
 # What admission has answered, if it has refused the last test object.
 REFUSAL=''
@@ -34,7 +34,8 @@ warn_of_skipped_checks() {
   for check in $(skipped_checks); do not_checked "${SKIPPED_CHECKS[$check]}" "${SKIPPED_CHECK_FIXES[$check]}"; done
 }
 
-# admission_fault WHAT ANSWER: succeeds, and sets FAULT and FIX, if admission has caused the API's error ANSWER for the test object WHAT.
+# admission_fault WHAT ANSWER: looks at ANSWER, the error with which the API has rejected the test object WHAT. If admission control has
+# caused that error, the function sets FAULT and FIX, and succeeds.
 # It also sets REFUSAL if the check may be left out, which is so in two cases:
 # - A policy has refused the object.
 # - A webhook does not answer, but belongs to an add-on, which this run may still repair or remove.
@@ -104,7 +105,7 @@ policies_with() {
 }
 
 # let_probes_through: if the user's policies select the test pods, as a default deny does, adds a policy that allows these pods everything.
-# It sets BLOCKING to the word that marks the policies which can still block them.
+# It sets BLOCKING to `denies` or `test`: the word with which policies_with finds the policies that can still block the test pods.
 let_probes_through() {
   # Once our policy allows everything, only rules that deny can block the test pods.
   BLOCKING=denies
@@ -117,8 +118,9 @@ let_probes_through() {
   [[ -n $REFUSAL ]]
 }
 
-# check_or_skip_if_blocked CHECK WHAT PATTERN COMMAND...: runs the command. If it fails while there are policies with a word that matches
-# the pattern, the check is left out. flannel enforces no policy, so with flannel no policy explains a failure.
+# check_or_skip_if_blocked CHECK WHAT PATTERN COMMAND...: runs a check's command. PATTERN, such as `denies|dns`, finds the user's policies
+# that could block this check (policies_with). If the command fails and there is such a policy, the check counts as skipped instead.
+# flannel enforces no policy, so with flannel no policy explains a failure.
 check_or_skip_if_blocked() {
   local policies CHECK_SECONDS=$CHECK_SECONDS
   policies=$(policies_with "$3")

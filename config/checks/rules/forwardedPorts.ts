@@ -54,8 +54,8 @@ function ownersOfPorts(settings: PortSettings): Map<number, string> {
 }
 
 /**
- * Returns the further owner that a port has if the load balancers run on the control plane nodes. On a node, the kernel sends connections
- * for a node port or a host port straight to a pod. A load balancer that listens on the same number would never see them.
+ * If the load balancers run on the control plane nodes, returns the node port or host port that owns this number there. On a node, the
+ * kernel sends connections for such a port straight to a pod. A load balancer that listens on the same number would never see them.
  */
 function ownerOnNodes(settings: PortSettings, port: number): string | undefined {
   if (managedLoadBalancerOf(settings)?.onControlPlanes !== true) return undefined;

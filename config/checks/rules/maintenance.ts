@@ -21,10 +21,11 @@ function existingEtcdProblems({ hosts, etcd }: Settings<"hosts" | "etcd">): Prob
     .filter(({ host }) => host.gone || host.maintenance);
   // The problem is reported at the first node in maintenance. If all unavailable nodes are gone instead, this rule has nothing to say.
   const first = unavailable.find(({ host }) => host.maintenance);
-  const { length: memberCount } = etcd.endpoints;
-  if (first === undefined || memberCount - unavailable.length >= quorumOf(memberCount)) return [];
+  const memberCount = etcd.endpoints.length;
+  const available = memberCount - unavailable.length;
+  if (first === undefined || available >= quorumOf(memberCount)) return [];
   const names = unavailable.map(({ host }) => host.name).join(", ");
-  const message = `without ${names}, only ${memberCount - unavailable.length} of the ${memberCount} members in etcd.endpoints would be available, but etcd needs quorum; end the maintenance of a host first, or move its member`;
+  const message = `without ${names}, only ${available} of the ${memberCount} members in etcd.endpoints would be available, but etcd needs quorum; end the maintenance of a host first, or move its member`;
   return [{ path: `${first.path}.maintenance`, message }];
 }
 

@@ -71,7 +71,8 @@ function readValue(input: unknown, key: Key, path: string, context: FragmentCont
   if (key.type === "object" || key.type === "map") {
     if (!isTree(input)) return unwrap(wrongType("a map", input));
     // A table entry with the child `*` takes any names, and any other entry has fixed keys.
-    return (key.children.has("*") ? readMap : readObject)(input, key, path, context);
+    if (key.children.has("*")) return readMap(input, key, path, context);
+    return readObject(input, key, path, context);
   }
   // Some keys are plain text in the table, but must be a duration or one of a few choices. An empty text always selects the default.
   const isDuration = durations.includes(key.path) && input !== "" && !isUnchecked(path, context);
@@ -137,7 +138,8 @@ function readList(
   context: FragmentContext,
 ): unknown[] {
   // `requiredKeys` has the keys that each item needs, by the list's own name, such as `extraVolumes`.
-  const required = requiredKeys[key.path.slice(key.path.lastIndexOf(".") + 1)] ?? [];
+  const listName = key.path.slice(key.path.lastIndexOf(".") + 1);
+  const required = requiredKeys[listName] ?? [];
   return input.map((item, i) => {
     const childPath = `${path}[${i}]`;
     if (item === null)
@@ -196,8 +198,8 @@ function unknownKeyMessage(
   }
   if (value === null) return `unknown key; ${commaAdvice}`;
   const list = known.length <= 10 ? `known keys: ${known.join(", ")}; ` : "";
-  const setting = `${path.slice(0, path.indexOf("."))}.allowUnknownKeys`;
-  return `unknown key; ${list}if your version has it, add its path to ${setting}`;
+  const section = path.slice(0, path.indexOf("."));
+  return `unknown key; ${list}if your version has it, add its path to ${section}.allowUnknownKeys`;
 }
 
 /** Builds a table entry without children that exists in all versions. */
@@ -217,7 +219,8 @@ const runcOptionsKey: Key = {
 /** Whether an object is an entry of containerd's `runtimes` that uses runc: by its `runtime_type`, or else by its name `runc`. */
 function isRuncRuntime(runtime: Tree, key: Key, path: string): boolean {
   const runc = "io.containerd.runc.v2";
-  const type = runtime["runtime_type"] ?? (path.endsWith(".runtimes.runc") && runc);
+  const defaultType = path.endsWith(".runtimes.runc") ? runc : undefined;
+  const type = runtime["runtime_type"] ?? defaultType;
   return key.path.endsWith(".runtimes.*") && type === runc;
 }
 

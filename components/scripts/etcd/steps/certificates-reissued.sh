@@ -8,8 +8,8 @@
 main() {
   local used=/etc/kubernetes/pki/apiserver-etcd-client part
   if [[ $ROLE == etcd ]]; then used=$ETCD_PKI/client; fi
-  # A host without the file has not joined yet. The client certificate is replaced last, so one from the new CA shows that the work is
-  # done. It may already be a renewed certificate, which must stay.
+  # $used.crt is the client certificate that this host uses. A host without it has not joined yet. It is replaced last, so the work is done
+  # if it comes from the new CA. It may have been renewed since then, and must not be overwritten.
   if [[ ! -f $used.crt ]] || is_of_new_ca "$used.crt"; then return; fi
   note "installing the certificates of etcd's new CA"
   wait_for_clock <(printf '%s' "$CLIENT_CERTIFICATE")

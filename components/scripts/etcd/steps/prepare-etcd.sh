@@ -7,8 +7,8 @@
 : "${SHA256_AMD64?}" "${SHA256_ARM64?}"
 
 main() {
-  # The user's etcd service is recorded before prepare_base marks the host as ours, after which it no longer counts as an adoptee. A host
-  # with the first format of kubeadm-ha already runs our service.
+  # An adoptee runs the user's own etcd service. That service is recorded first, because prepare_base marks the host as ours, and it is then
+  # no adoptee any more. A host that kubeadm-ha 0.1.0 has set up (the "first format") is adopted too, but already runs our service.
   if is_adoptee && ! has_first_format; then remember_former_etcd; fi
   prepare_base
   # shellcheck disable=SC2086 # a list of names
@@ -19,7 +19,7 @@ main() {
   link_programs
 }
 
-# link_programs: lets the steps find the programs of the wanted release.
+# link_programs: links the programs of the wanted release into LIBRARY, the directory from which the steps call them.
 link_programs() {
   local name program
   for name in etcd etcdctl etcdutl; do
