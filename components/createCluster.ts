@@ -166,9 +166,9 @@ async function updateAndJoinNodes(
   const keysPublished = publishKeys(cluster, updates.last);
   const controlPlanes = joinControlPlanes(cluster, keysPublished);
 
-  // The pod network is installed from the first control plane node, which runs only one step at a time. So the installation waits for
-  // that node's join, which would otherwise be held up, and the next join with it. In a restore the installation waits for all joins, so
-  // that a failure of the pod network cannot keep a control plane node from returning.
+  // The pod network is installed from the first control plane node, which runs only one step at a time. That node's step `join` goes
+  // first, because the next node's join may wait for it. In a restore, all joins go first, so that a failure of the pod network cannot
+  // keep a control plane node from returning.
   const awaited = cluster.spec.restore ? controlPlanes : [firstAvailable(controlPlanes)];
   const joins = awaited.map((node) => node.joined);
   const network = installClusterNetwork(cluster, joins);

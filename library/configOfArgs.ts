@@ -62,12 +62,13 @@ export async function configOfArgs(
     ...secrets.texts,
     unreadSecrets: secrets.unread,
   });
+  const hostNames = config.logins.keys();
   return {
     ...config,
     ...unreadSecretsAsOutputs(args, config, secrets.unread),
-    // `args` lets the state record the settings, which no file has. `config.logins` has an entry for each host, by its name.
+    // No stack file has these settings, so they are passed on to be recorded in the state.
     args: values,
-    createdBy: resourcesByHost(settled, config.logins.keys()),
+    createdBy: resourcesByHost(settled, hostNames),
   };
 }
 
@@ -118,8 +119,8 @@ function unreadPkiAsOutputs(
 
 /** Returns a stand-in for each key that `pki` has, such as `ca.key`. If `pki` as a whole is still pending, every key counts as given. */
 function unreadKeys(pki: NonNullable<HighlyAvailableClusterArgs["pki"]>): GivenKeys {
-  const hasNames = !pulumi.Output.isInstance(pki) && !(pki instanceof Promise);
-  const names = ownKeyNames.filter((name) => !hasNames || `${name}.key` in pki);
+  const isPending = pulumi.Output.isInstance(pki) || pki instanceof Promise;
+  const names = ownKeyNames.filter((name) => isPending || `${name}.key` in pki);
   const privateKey = pulumi.secret(pki).apply(() => "mocked");
   // `publicPart` stands for the key's certificate or public key, which is no secret.
   const key = { privateKey, publicPart: pulumi.unsecret(privateKey) };

@@ -129,12 +129,12 @@ function containersOf(object: ChartObject, image: string, spec: Spec): Tree {
 
 /**
  * Places Cilium's operator. The operator is allowed to create DaemonSets and to read all Secrets, so it runs only on control plane nodes.
- * No agent starts without it, so it also tolerates the taints that the stack file gives to those nodes. Its two replicas need two nodes.
+ * No agent starts without it, so it also tolerates the taints that the stack file gives to those nodes.
  */
 function operatorPlacement(operator: ChartObject, spec: Spec): Tree {
   const chartTolerations = operator.spec?.template.spec.tolerations ?? [];
   const tolerations = [...chartTolerations, ...ownTaintTolerations(spec)];
-  // With one control plane node, a new pod has no second node to start on, so the old pod must be allowed to stop first.
+  // Two of the operator's pods cannot share a node. So one control plane node gets one replica, which stops before its successor starts.
   const singleReplica = { replicas: 1, strategy: { rollingUpdate: { maxUnavailable: "100%" } } };
   return {
     spec: {

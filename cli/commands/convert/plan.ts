@@ -80,22 +80,22 @@ export async function planConversion(
   cluster: ClusterToConvert,
   options: ConvertOptions,
 ): Promise<ConversionPlan> {
-  const { configuration, nodes: listed, calicoHost } = await cluster.read();
+  const { configuration, nodes: allNodes, calicoHost } = await cluster.read();
   // `certificatesDir` is "" if the keys are in /etc/kubernetes/pki already. A directory that cannot be copied becomes an obstacle below.
   const certificatesDir = otherKeysDirectory(configuration);
   const keysDirectory = canCopy(certificatesDir) ? certificatesDir : "";
   // An unfit node is one that `adopt` refuses, for example because it is not Ready. A node whose drain was interrupted is exempt, because
   // the conversion itself may have stopped its kubelet or containerd.
-  const unfit = listed.filter(
+  const unfit = allNodes.filter(
     (node) => !hasInterruptedDrain(node) && unfitNodeRefusals(node).length > 0,
   );
   const clusterObstacles = unfit
     .flatMap(unfitNodeRefusals)
     .map(({ hosts, what, fix = "" }) => failureText(what, fix, hosts.join()));
   if (certificatesDir !== "" && !canCopy(certificatesDir))
-    clusterObstacles.push(uncopiedKeys(certificatesDir));
-  const fit = listed.filter((node) => !unfit.includes(node));
-  // `reach` logs in to the fit nodes. It only gets the unfit nodes because the option `--ssh` may name them.
+    clusterObstacles.push(keysDirectoryObstacle(certificatesDir));
+  const fit = allNodes.filter((node) => !unfit.includes(node));
+  // `reach` logs in to the fit nodes only. It is told of the unfit nodes, so that it does not refuse their names in the option `--ssh`.
   const reached = await cluster.reach(fit, configuration, unfit).catch((error: unknown) => {
     // The obstacles that are known so far are shown with the failed login, so that the user can correct all at once.
     throw new Failure([...clusterObstacles, asFailure(error).message].join("\n"));
@@ -205,7 +205,7 @@ function canCopy(directory: string): boolean {
   return /^(\/\w[\w.-]*)+$/.test(directory) && !isNested;
 }
 
-function uncopiedKeys(directory: string): string {
+function keysDirectoryObstacle(directory: string): string {
   return failureText(
     `the cluster's keys are in ${directory} (certificatesDir), which cannot be copied to ${usualKeysDirectory} as a whole`,
     "copy the keys yourself, and correct their paths in the static pods, in the kubelets' settings and in the ConfigMap kubeadm-config",

@@ -14,20 +14,22 @@ const multilineSecrets: readonly SecretKey[] = [
   "secretFiles",
 ];
 
-const fromFile = "add `< FILE` to the command, with a file that contains the value";
+const pipeFileAdvice = "add `< FILE` to the command, with a file that contains the value";
 
 /** Reads a secret's value from standard input, or asks for it without showing it. @throws Failure if there is none. */
 export async function readValue(secret: SecretKey): Promise<string> {
   const value = await (process.stdin.isTTY ? ask(secret) : readInput());
-  if (!value) throw new Failure(`no value was given for ${secret}; nothing was changed`, fromFile);
+  if (!value)
+    throw new Failure(`no value was given for ${secret}; nothing was changed`, pipeFileAdvice);
   return value;
 }
 
 async function ask(secret: SecretKey): Promise<string | undefined> {
   if (multilineSecrets.includes(secret)) return undefined;
-  const question = { message: "What is the value? It must be one line.", flag: fromFile };
-  // `false` stands for a command without `--yes`, and the check accepts every answer.
-  return new Questions(false).password(question, () => undefined);
+  const question = { message: "What is the value? It must be one line.", flag: pipeFileAdvice };
+  const acceptsProposals = false;
+  const acceptAnyAnswer = (): undefined => undefined;
+  return new Questions(acceptsProposals).password(question, acceptAnyAnswer);
 }
 
 async function readInput(): Promise<string> {

@@ -80,11 +80,11 @@ export function targetRelease(
  * @throws Failure if two of them have the same minor version, or if one has the target's minor version or a later one.
  */
 export function requireOnTheWay(via: readonly string[], target: string): void {
-  const last = minorOfTarget(target);
-  const minors = [...via.map((version) => minor(version)), last];
-  if (new Set(minors).size < minors.length || Math.max(...minors) > last) {
+  const targetMinor = minorOfTarget(target);
+  const minors = [...via.map((version) => minor(version)), targetMinor];
+  if (new Set(minors).size < minors.length || Math.max(...minors) > targetMinor) {
     throw new Failure(`--via ${via.join(",")} is not on the way to ${target}`, {
-      fix: `name at most one release of each minor version before 1.${last}`,
+      fix: `name at most one release of each minor version before 1.${targetMinor}`,
     });
   }
 }

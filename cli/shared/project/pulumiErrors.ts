@@ -32,7 +32,7 @@ export function pulumiFailure(message: string, printed: string): Failure {
   return new Failure(message, { printed });
 }
 
-/** @param wanted the stack that Pulumi has not found, perhaps with an organization in front. */
+/** Says how to choose a stack that exists. @param wanted the stack that Pulumi has not found, such as `prod` or `acme/prod`. */
 function stackFix(wanted = ""): string {
   const project = projectAt(process.cwd());
   const stacks = project === undefined ? [] : stacksOf(project);

@@ -14,15 +14,15 @@ const groups = 3;
  * @param position the member's position in the stack file, from 0.
  */
 export function backupCalendar(intervalHours: number, position: number): string {
-  // `interval` and `first` are in minutes. `first` is the time of the day's first snapshot: 0, 1/3 or 2/3 of the interval after midnight.
-  const interval = intervalHours * 60;
-  const first = ((position % groups) * interval) / groups;
+  const intervalMinutes = intervalHours * 60;
+  // The day's first snapshot is taken 0, 1/3 or 2/3 of the interval after midnight.
+  const firstMinute = ((position % groups) * intervalMinutes) / groups;
   const hours: number[] = [];
-  for (let minute = first; minute < minutesADay; minute += interval) {
+  for (let minute = firstMinute; minute < minutesADay; minute += intervalMinutes) {
     hours.push(Math.floor(minute / 60));
   }
   const twoDigits = (value: number): string => String(value).padStart(2, "0");
-  return `*-*-* ${hours.map(twoDigits).join(",")}:${twoDigits(first % 60)}:00`;
+  return `*-*-* ${hours.map(twoDigits).join(",")}:${twoDigits(firstMinute % 60)}:00`;
 }
 
 /**

@@ -15,7 +15,7 @@ export interface CheckedHost {
 
 /** A host with its address as a number. Parsing the address for each pair of a thousand hosts would take seconds. */
 interface Peer extends CheckedHost {
-  readonly number: number;
+  readonly numericAddress: number;
 }
 
 /** Matches a line that identifies a machine. The pattern is strict, because these lines are passed on to another host's shell. */
@@ -37,7 +37,7 @@ const routeLine = /^(route|no-route) ([\d.]+(?:\/\d+)?)$/;
 export function suspectedConflicts(hosts: readonly CheckedHost[]): ReadonlyMap<string, string> {
   const conflicts = new Map<string, string>();
   const firstHostByIdentityLine = new Map<string, string>();
-  const peers = hosts.map((host) => ({ ...host, number: ip2long(host.address) }));
+  const peers = hosts.map((host) => ({ ...host, numericAddress: ip2long(host.address) }));
   for (const host of peers) {
     const lines = missingRoutes(host, peers);
     for (const line of identityLinesIn(host.printed)) {
@@ -61,11 +61,11 @@ function missingRoutes(host: Peer, all: readonly Peer[]): string[] {
   // A host that prints neither kind of line has a default route, and reaches everybody.
   if (routes.length + unreachable.length === 0) return [];
   // This is `Netmask.contains` without the parsing. `&` gives a signed number, and `>>> 0` makes it unsigned like `netLong`.
-  const contains = (networks: readonly Netmask[], number: number): boolean =>
-    networks.some(({ maskLong, netLong }) => (number & maskLong) >>> 0 === netLong);
+  const contains = (networks: readonly Netmask[], numericAddress: number): boolean =>
+    networks.some(({ maskLong, netLong }) => (numericAddress & maskLong) >>> 0 === netLong);
   const hasDefaultRoute = routes.length === 0;
-  const hasRouteTo = ({ number }: Peer): boolean =>
-    !contains(unreachable, number) && (hasDefaultRoute || contains(routes, number));
+  const hasRouteTo = ({ numericAddress }: Peer): boolean =>
+    !contains(unreachable, numericAddress) && (hasDefaultRoute || contains(routes, numericAddress));
   return all
     .filter((peer) => peer !== host && talkToEachOther(host.role, peer.role))
     .filter((peer) => !hasRouteTo(peer))

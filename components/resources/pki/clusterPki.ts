@@ -96,7 +96,7 @@ export class ClusterPki extends RecordKeeper {
   private readonly frontProxyCa: Trust;
   private readonly serviceAccount: Trust;
   private readonly existingEtcdClient: Leaf | undefined;
-  private readonly certificates: Certificates;
+  private readonly clientCertificates: Certificates;
   /** The kubeconfig that the steps on control plane nodes use (secret). */
   private readonly stepsKubeconfig: pulumi.Output<string>;
 
@@ -106,8 +106,7 @@ export class ClusterPki extends RecordKeeper {
       args;
     super("kubeadm-ha:index:ClusterPki", `${name}-pki`, opts);
     const certificates = new Certificates({ parent: this, prefix: name });
-    // These are the options of a resource that must never be replaced.
-    const permanent = certificates.permanent();
+    const neverReplaced = certificates.permanent();
 
     this.keys = keys;
     this.droppedKeys = keys.dropped.length > 0 ? { DROPPED_KEYS: keys.dropped.join("\n") } : {};
@@ -124,7 +123,7 @@ export class ClusterPki extends RecordKeeper {
       certificate: etcdAccess.certificate,
     };
     this.serviceAccount = trustOf(certificates, keys, "sa");
-    const encryptionKeys = secretKeysOf(name, args, permanent);
+    const encryptionKeys = secretKeysOf(name, args, neverReplaced);
     this.encryptsSecrets = encryptsSecrets;
     this.encryptionConfiguration = encryptionKeys?.configuration;
 
@@ -135,16 +134,16 @@ export class ClusterPki extends RecordKeeper {
     );
     const givenKeys = givenKeysOf(keys);
     const id = new random.RandomId(`${name}-id`, idArgsOf(args, givenKeys), {
-      ...permanent,
+      ...neverReplaced,
       dependsOn: [...keyResources, ...(encryptionKeys?.resources ?? [])],
     });
     this.isAdopted = adoptedId !== undefined;
     // An adopted cluster keeps its id. The `apply` only makes that value wait for the resource, which records it.
     this.clusterId = adoptedId === undefined ? id.hex : id.hex.apply(() => adoptedId);
     // Until the id has recorded the digests of the keys in the secret `pki`, the user may still exchange those keys. A certificate is never
-    // issued again, so it must not be signed before then. `this.certificates` therefore waits for the id, unlike `certificates` above.
-    const certificatesAfter = givenKeys.size > 0 ? [id] : [];
-    this.certificates = new Certificates({ parent: this, prefix: name, after: certificatesAfter });
+    // issued again, so the client certificates wait for the id.
+    const after = givenKeys.size > 0 ? [id] : [];
+    this.clientCertificates = new Certificates({ parent: this, prefix: name, after });
 
     this.caCertificate = this.ca.bundle;
     this.frontProxyCertificate = this.frontProxyCa.bundle;
@@ -204,7 +203,7 @@ export class ClusterPki extends RecordKeeper {
     externalEtcdClient: Leaf | undefined,
   ): HostCertificates<"certificates-control-plane"> {
     const { ca, frontProxyCa, etcdTrust, serviceAccount } = this;
-    // The first two exist for an external and for an existing etcd. With stacked etcd, the certificate is created here.
+    // An external or an existing etcd comes with a client certificate. Only for a stacked etcd is one created here.
     const etcdClient =
       externalEtcdClient ??
       this.existingEtcdClient ??
@@ -265,7 +264,7 @@ export class ClusterPki extends RecordKeeper {
   ): Leaf {
     const validityHours = clientValidityHours;
     // The suffix differs for each version of the CA, so a new CA gives a new resource.
-    return this.certificates.leaf(name + ca.suffix, ca, {
+    return this.clientCertificates.leaf(name + ca.suffix, ca, {
       ...subject,
       use: "client",
       validityHours,

@@ -1,6 +1,7 @@
 # Finds the pods that Pod Security would refuse, before `profile: hardened` makes a running cluster enforce it. The step check-members calls
 # this. Pod Security leaves running pods alone, so nobody would notice until such a pod has to be created again, perhaps in a drain.
-# A restore repeats the check, because the snapshot may be older than the namespaces' labels. The step then has ONLY_POD_SECURITY.
+# After a restore, check-members runs once more with the parameter ONLY_POD_SECURITY, and only warns of such pods. That is needed because
+# the snapshot may be older than the labels with which the user has given namespaces another level.
 # Uses cluster/check-upgrade.sh (ignored, problem, read_kubeadm_configmap), lib/lib.sh (die, not_checked, warn), node/node.sh (kube).
 
 ENFORCING_LABEL=pod-security.kubernetes.io/enforce

@@ -114,8 +114,8 @@ reissue_kubelet_client() {
   if [[ $subject != *@(cluster-admins|system:masters)* ]]; then issue_component_certificate "$name" "$SETTINGS_FILE"; fi
 }
 
-# await_former_kube_proxy CLUSTER-VERSION: waits until all pods of kube-proxy have gone back from this version, if it is newer than the
-# stack file's minor version. The normal update calls this before it restarts static pods.
+# await_former_kube_proxy CLUSTER-VERSION: waits until no pod of kube-proxy has the minor version that the cluster is rolled back from. It
+# does nothing unless CLUSTER-VERSION has a later minor version than the stack file. The normal update calls it before static pods restart.
 await_former_kube_proxy() {
   local nodes
   later_minor "$1" "$KUBERNETES_VERSION" || return 0

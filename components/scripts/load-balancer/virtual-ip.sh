@@ -34,7 +34,8 @@ link_address() {
 }
 
 # claims_virtual_ip MAC-ADDRESS: prints `yes` if that machine answers an ARP request for the virtual IP, and fails if it cannot be asked.
-# A connection to an address that this host has too would not leave the host. So the kernel gets a neighbor entry that it has to confirm.
+# This host may have the virtual IP too, so a connection would not leave the host. Instead, a neighbor entry in the state `probe` makes the
+# kernel send the request to that MAC address. An answer turns the entry REACHABLE.
 claims_virtual_ip() {
   local entry
   ip -4 neighbour replace "$VIRTUAL_IP" dev "$INTERFACE" lladdr "$1" nud probe >/dev/null || return 1

@@ -4,7 +4,7 @@
 # These functions take a pod. The API asks no budget for a Pending pod.
 def budgets: . as $pod | $cluster.budgets[.namespace][]? | select(.selector | selects($pod.labels // {}));
 def blocking_budgets: budgets | select(.allowed == 0).name;
-# Whether the budget can refuse this pod's eviction. It cannot for a Pending pod, or for a pod that is not Ready if it lets such pods go.
+# Whether the budget can refuse this pod's eviction. Pending pods are exempt, and with `evictsUnready` so are all pods that are not Ready.
 def is_subject_to($budget): (.pending or ($budget.evictsUnready and (.ready | not))) | not;
 
 # The next two functions take an application (`assess` in judgement.jq), and get the pods that the drain evicts. Each yields obstacles {why,
@@ -14,16 +14,18 @@ def overlapping_budgets($pods): $pods[] | select(.pending | not) | [budgets] as 
   | {why: "\(.name) has the PodDisruptionBudgets \($budgets | map(.name) | join(" and ")), and Kubernetes evicts no pod that has several",
     fix: "give each pod only one PodDisruptionBudget"};
 
-# Finds a budget that would never allow the evictions. Only the user's budget for a whole Deployment or StatefulSet is predicted, because an
+# Finds a budget that would never allow the evictions. A budget demands that `desired` of its `expected` pods are Ready, and permits
+# `allowed` evictions now. Only a budget without an owner that selects all pods of a Deployment or StatefulSet is predicted, because an
 # operator may react to the cordon: it may change its own budget, move its own pods, or give the selected label to another pod.
 def exhausted_budgets($pods): .id as $id | .pinned as $pinned | ($cluster.owners[$id].replicas | values) as $replicas
   | ([$pods[] | budgets | select(.managed | not)] | unique_by(.name)[]) as $budget | select(any($pods[]; is_subject_to($budget)))
   # $needed is how many pods must be down at once. A pinned pod, which no other node takes, stays down during the whole drain.
   | ([1, ($pinned | map(select(.ready and (tolerates_cordon | not))) | length)] | max) as $needed
   | select($budget.allowed < $needed and all($cluster.ofApplication[$id][]; .labels as $labels | $budget.selector | selects($labels // {})))
-  # $sick has the pods that the budget misses already, and that will not recover. They are counted, because a budget's status may lag.
+  # $sick has the pods that are down and not starting, except those that the drain evicts despite the budget. They are counted here,
+  # because the budget's status may lag.
   | [$cluster.ofApplication[$id][] | select(is_sick and (is_subject_to($budget) or (.uid | IN($pods[].uid) | not)))] as $sick
-  # The budget is an obstacle if the pods that remain without the sick and the needed ones are fewer than it demands.
+  # The budget is an obstacle if fewer than `desired` pods remain while the sick pods and $needed others are down.
   | ([$budget.expected, $replicas] | max) as $expected | select($expected - ($sick | length) - $needed < $budget.desired)
   | "the PodDisruptionBudget \($budget.name) needs \($budget.desired) of \($expected) pods Ready" as $needs
   | if $expected <= $budget.desired then {why: "\($needs), so it never allows an eviction", fix: "add a replica, or relax or delete the PodDisruptionBudget"}

@@ -109,10 +109,11 @@ function ownershipProblems(settings: StaticPodSettings, pod: StaticPodSpec, i: n
     void problems.push({ path: `staticPods[${i}].${key}`, message });
 
   // Names are compared by the manifest files that they lead to, because a name may be written with or without a file extension.
-  const first = staticPods.findIndex(
+  const firstWithName = staticPods.findIndex(
     ({ name }) => manifestPathOf(name) === manifestPathOf(pod.name),
   );
-  if (first < i) add("name", `is already the name of staticPods[${first}]; choose another one`);
+  if (firstWithName < i)
+    add("name", `is already the name of staticPods[${firstWithName}]; choose another one`);
   if (isReserved(pod.name.replace(/\.(ya?ml|json)$/, "")))
     add("name", "is the name of one of the cluster's own static pods; choose another one");
 
@@ -188,11 +189,10 @@ function manifestProblems(pods: readonly HostPod[]): Problem[] {
     const path = `staticPods[${i}].manifest`;
     try {
       const pod = parsePodManifest(manifest.text);
-      const isTwice = names.includes(fullPodNameOf(pod));
+      const isDuplicate = names.includes(fullPodNameOf(pod));
       names.push(fullPodNameOf(pod));
-      const message =
-        staticPodFaultOf(pod) ??
-        (isTwice ? `another entry has the pod ${fullPodNameOf(pod)}, too; rename one` : undefined);
+      const duplicateMessage = `another entry has the pod ${fullPodNameOf(pod)}, too; rename one`;
+      const message = staticPodFaultOf(pod) ?? (isDuplicate ? duplicateMessage : undefined);
       return message === undefined ? [] : [{ path, message }];
     } catch (error) {
       if (!(error instanceof YAMLException)) throw error;

@@ -57,11 +57,11 @@ export function withPortableVolumes(
   const isObsolete = ({ name, hostPath, mountPath }: HostMount): boolean => {
     // kubeadm-ha mounts the directory of the stack's files itself.
     if (posix.resolve(mountPath) === controlPlaneFilesPath) return true;
-    const hadMovedFile = copiedHostFiles.some(
+    const hasCopiedFile = copiedHostFiles.some(
       (path) => !posix.relative(hostPath, path).startsWith(".."),
     );
     // A volume is obsolete if it used to provide files, and no path leads into it now. A volume whose purpose we cannot tell stays.
-    return (namedByRunningFlags.has(name) || hadMovedFile) && !stillNeeded.has(name);
+    return (namedByRunningFlags.has(name) || hasCopiedFile) && !stillNeeded.has(name);
   };
 
   const kubeadmVolumes = treeAt(defaultPod.pod, "spec.volumes");
@@ -73,14 +73,15 @@ export function withPortableVolumes(
       continue;
     }
     const isForLogs = logVolumes.has(mount.name);
-    // The user need not fill a volume for logs. Nor does flexvolume-dir need contents: it is a volume of kubeadm's controller manager.
-    if (!isForLogs && mount.name !== "flexvolume-dir") {
+    // flexvolume-dir is a volume that kubeadm gives to the controller manager.
+    const mayStartEmpty = isForLogs || mount.name === "flexvolume-dir";
+    if (!mayStartEmpty) {
       report(
         "note",
         `${intent.component} keeps its volume ${mount.hostPath}, whose contents you still manage: provide them on each new control plane before that joins`,
       );
     }
-    // The kubelet may create any directory, but only a log file. Any other empty file would hide that the right file is missing.
+    // The kubelet may create a missing directory or log file. It must not create other files: an empty file would hide the missing one.
     if (isForLogs || mount.pathType !== "File") result = withCreatingType(result, mount);
   }
   return result;

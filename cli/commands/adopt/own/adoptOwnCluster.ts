@@ -121,17 +121,17 @@ function withAdoptSection(
 ): string {
   const document = parseDocument(text);
   const config = document.get("config");
-  const keys = isMap(config)
+  const configKeys = isMap(config)
     ? config.items.map(({ key }) => String(isScalar(key) && key.value))
     : [];
   // An existing section may have the project's name in front, as in `PROJECT:adopt`.
-  const key = keys.find((candidate) => settingOf(candidate, project.name) === "adopt") ?? "adopt";
+  const adoptKey = configKeys.find((key) => settingOf(key, project.name) === "adopt") ?? "adopt";
   // Pulumi would take some ids and digests for numbers.
   const quoted = (value: string): Scalar =>
     Object.assign(new Scalar(value), { type: Scalar.QUOTE_DOUBLE });
-  document.setIn(["config", key, "clusterId"], quoted(clusterId));
+  document.setIn(["config", adoptKey, "clusterId"], quoted(clusterId));
   for (const [name, digest] of digests) {
-    document.setIn(["config", key, "hosts", name], quoted(digest));
+    document.setIn(["config", adoptKey, "hosts", name], quoted(digest));
   }
   return document.toString({ lineWidth: 0 });
 }

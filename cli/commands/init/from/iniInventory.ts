@@ -13,8 +13,8 @@ export function iniInventory(text: string, file: string): Inventory {
   // The last heading says how a line is read: [GROUP] is followed by hosts, [GROUP:vars] by variables, and [GROUP:children] by groups.
   let group = "ungrouped";
   let kind = "hosts";
-  for (const [i, whole] of text.split("\n").entries()) {
-    const line = whole.trim();
+  for (const [i, rawLine] of text.split("\n").entries()) {
+    const line = rawLine.trim();
     if (line === "" || /^[#;]/.test(line)) continue;
     const place = `${file}, line ${i + 1}`;
     const expected = (what: string): Failure => new Failure(`${place}: ${what} is expected`);
@@ -34,8 +34,8 @@ export function iniInventory(text: string, file: string): Inventory {
       // The line names a host or a child group. `wordsOf` splits it as a shell does, and a word that begins with `;` starts a comment.
       const words = wordsOf(line);
       if (words === undefined) throw expected("a closing quotation mark");
-      const comment = words.findIndex((word) => word.startsWith(";"));
-      const [name = "", ...rest] = comment === -1 ? words : words.slice(0, comment);
+      const commentStart = words.findIndex((word) => word.startsWith(";"));
+      const [name = "", ...rest] = commentStart === -1 ? words : words.slice(0, commentStart);
       // Each assignment is a match, `[word, NAME, VALUE]`. Any other word gives an empty list, and is refused below.
       const assignments = rest.map((word) => /^([^=]+)=([^]*)$/.exec(word) ?? []);
       if (kind === "children") {

@@ -14,7 +14,7 @@
 # host's lock while it waited for the Lease, the Lease's holder could not work on this host.
 export WITHOUT_LOCK=yes
 HOLDER="the renewal of certificates by the timer on $HOST_NAME"
-# This becomes `unfinished` if the lock's previous holder has not finished its work.
+# This becomes `unfinished` if the lock's previous holder has not finished its work. `unlock` then passes that on to the next holder.
 UNFINISHED=''
 
 main() {
@@ -55,7 +55,7 @@ may_renew() {
   local previous_holder
   # The lock is taken for 300 s. LOCK_STATE becomes `taken`, `held` by somebody else, or `unavailable`.
   IFS=$'\t' read -r LOCK_STATE previous_holder _ <<<"$(take_cluster_lock "$HOLDER" 300)"
-  # An operation only leaves its name in the Lease if it has not finished.
+  # An operation that finishes deletes the Lease. So a Lease that still names another holder is left from an unfinished operation.
   if [[ $LOCK_STATE == taken && -n $previous_holder && $previous_holder != "$HOLDER" ]]; then UNFINISHED=unfinished; fi
   if [[ $LOCK_STATE == taken && -n $UNFINISHED ]] && ! others_serve; then
     unlock

@@ -33,8 +33,8 @@ main() {
   # The members that stay are taken out by name, because one of them may have the address of a member that leaves.
   leaving=$(except etcd name "$(staying_members "$recorded")" <<<"$members")
   refuse_running_machines "$replaced" "$recorded" "$leaving"
-  # With IN_TURN, the quorum check assumes that the members leave one at a time, which lets more of them go. That only holds if no machine
-  # is replaced. The check gets the ids of all voters that will leave.
+  # refuse_majority_loss gets the ids of all voters that will leave. If no machine is replaced, they leave one at a time (IN_TURN). The
+  # quorum then shrinks with each removal, so more of them may go.
   # shellcheck disable=SC2034 # refuse_majority_loss reads it
   [[ -n $replaced ]] || local IN_TURN=yes
   # shellcheck disable=SC2046 # a list of ids
