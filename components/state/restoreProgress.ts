@@ -39,11 +39,10 @@ export function workersWaitForRestore(state: StackState, spec: Spec, isAdopted: 
   // `verify` ends a run, and records the restore's id.
   const hasRestoreEnded = state.registered("verify")?.RESTORED === restoreId(spec.restore);
   if (!hasRestoreEnded) return true;
-  // The restore has ended, but its section is still in the stack file. The workers keep waiting, because another order of the steps would
-  // run some of them although nothing has changed. The exception is an upgrade, which must check the workers first.
-  // `check-workers` has the version of the last run, so another version in the stack file means an upgrade.
-  const checkedVersion = state.registered("check-workers")?.KUBERNETES_VERSION;
-  const isUpgrade = checkedVersion !== spec.kubernetes.version;
+  // The restore has ended, but the stack file still has the section `restore`. The steps keep the order of a restore, because a new order
+  // would make some steps run again although nothing has changed. The exception is an upgrade, which must check the workers first.
+  const versionOfLastRun = state.registered("check-workers")?.KUBERNETES_VERSION;
+  const isUpgrade = versionOfLastRun !== spec.kubernetes.version;
   return !isUpgrade;
 }
 

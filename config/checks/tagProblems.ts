@@ -7,7 +7,7 @@ import { droppedTags, quoteAdvice, type DroppedTag, type StackTag } from "../sou
 /** Finds the tags in a stack file's text that Pulumi drops, each with the path of its setting if it is in a setting of this project. */
 export function stackTagsIn(text: string, project: string): StackTag[] {
   return droppedTags(text).map((tag) => {
-    // For the keys `config`, `PROJECT:workers`, 0 and `name`, the setting is `workers`, 0 and `name`.
+    // The keys ["config", "PROJECT:workers", 0, "name"] give the setting ["workers", 0, "name"].
     const [top, key, ...below] = tag.keys;
     const name = top === "config" && key !== undefined && settingOf(String(key), project);
     return { ...tag, setting: name ? [name, ...below] : undefined };
@@ -16,8 +16,8 @@ export function stackTagsIn(text: string, project: string): StackTag[] {
 
 /** Refuses the tags whose loss changes a setting, or may do so through an alias. */
 export function tagProblems(tags: readonly StackTag[] = []): Problem[] {
-  return tags.filter(reachesSettings).map(({ line, keys, setting = keys }) => ({
-    path: settingPathOf(setting),
+  return tags.filter(reachesSettings).map(({ line, keys, setting }) => ({
+    path: settingPathOf(setting ?? keys),
     message: `YAML reads the \`!\` in line ${line} as a tag, and Pulumi drops it; ${quoteAdvice}`,
   }));
 }

@@ -40,20 +40,18 @@ export function podNetworkWarnings({ kubernetes, network }: Spec): VersionWarnin
 }
 
 /**
- * `unknownMinor` is the number of the first minor version that kubeadm-ha does not support, such as 38 for 1.38. The setting
- * `allowUnknownMinor` can allow only that version. This warns if the cluster runs that version. It also warns if the setting names another
- * version, as happens after an update of kubeadm-ha. The default below makes a missing setting pass that second check.
+ * Warns if the cluster runs `unknownMinor`, the first minor version that kubeadm-ha does not support, such as 38 for 1.38. The setting
+ * `allowUnknownMinor` can only allow that version, so this also warns if it names another one, as happens after an update of kubeadm-ha.
  */
-function unknownMinorWarnings({
-  kubernetes: { version, allowUnknownMinor = unknownMinor },
-}: Spec): VersionWarning[] {
+function unknownMinorWarnings({ kubernetes }: Spec): VersionWarning[] {
+  const { version, allowUnknownMinor } = kubernetes;
   const { highest } = supportedMinors;
   if (minor(version) === unknownMinor) {
     const problem = `kubeadm-ha does not know Kubernetes 1.${unknownMinor}, and treats it like 1.${highest}. Unchecked are: the settings, arguments and feature gates that it has removed; what it needs of the kernel, containerd and etcd; its images of etcd, CoreDNS and pause; and whether the pod network and the add-ons support it`;
     const fix = `update kubeadm-ha when a release knows 1.${unknownMinor}; until then, read the "Urgent Upgrade Notes" of 1.${unknownMinor}, and try it on a test cluster first`;
     return [{ problem, fix }];
   }
-  if (allowUnknownMinor === unknownMinor) return [];
+  if (allowUnknownMinor === undefined || allowUnknownMinor === unknownMinor) return [];
   const problem = `kubernetes.allowUnknownMinor: ${allowUnknownMinor} has no effect, because this kubeadm-ha knows Kubernetes up to 1.${highest}, and the setting can only allow 1.${unknownMinor}`;
   return [{ problem, fix: "remove this setting" }];
 }

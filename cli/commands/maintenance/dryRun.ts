@@ -47,17 +47,17 @@ export async function previewMaintenance(
     host,
     needs: await askNeeds(hosts, host, { PACKAGES, REBOOT: "needed" }),
   }));
-  // `options.always` is `--reboot always`. That option first puts a marker on every host, which the host reports as `needs.asked` until
-  // it has rebooted. If the last host still has its marker, an earlier call was interrupted, and only marked hosts are forced to reboot.
+  // `--reboot always` (`options.always`) reboots every host. After an interruption, it only reboots the hosts that it has not reached yet.
+  // For that it first marks all hosts, and each reports `needs.asked` until it has rebooted. The last host is marked and rebooted last.
   const continuesEarlierCall = answers.at(-1)?.needs.asked === true;
-  const due = answers
+  const hostsWithWork = answers
     .map(({ host, needs }) => {
-      const isRebootForced = options.always && (continuesEarlierCall ? needs.asked : true);
+      const isRebootForced = options.always && (!continuesEarlierCall || needs.asked);
       const reboot = needs.reboot || isRebootForced;
       return { host, needs: { ...needs, reboot } };
     })
     .filter(({ needs }) => needsWork(needs));
-  const drains = due
+  const drains = hostsWithWork
     .filter(({ host }) => isNode(host))
     .map(({ host, needs }) => ({
       nodes: [host.name],
@@ -65,7 +65,7 @@ export async function previewMaintenance(
       reboots: mayReboot(needs, options),
     }));
   return {
-    hosts: due.map(({ host, needs: { reboot, updates, restarts = [] } }) => ({
+    hosts: hostsWithWork.map(({ host, needs: { reboot, updates, restarts = [] } }) => ({
       name: host.name,
       reboot,
       updates,

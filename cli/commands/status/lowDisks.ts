@@ -10,7 +10,8 @@ export function isVolumeDiskLow({ disks = [], volumeMount }: HostFacts): boolean
 /**
  * Checks a file system for low space, and then for low inodes.
  *
- * @returns what is still free, and the option with which `du` shows what fills the disk; `undefined` if there is enough of both.
+ * @returns `undefined` if there is enough of both. Otherwise `amount` and `share` say what is still free, such as "512 MiB" and 0.04, and
+ *   `option` is the option with which `du` shows what fills the disk.
  */
 export function shortageOf(
   disk: DiskFacts,

@@ -62,9 +62,8 @@ export function reportText(report: UpgradeReport, spec: Spec & { readonly name: 
     table(all.map(({ source, mirror }) => [source, mirror === null ? "" : `belongs at ${mirror}`]));
   const lines = (all: readonly string[]): string => table(all.map((line) => [line]));
   const hasGaps = downloads && downloads.missing.length + downloads.unchecked.length > 0;
-  // The report only says that nothing is missing if every check could be made.
   const hasUnchecked = warnings.some((warning) => warning.startsWith(uncheckedLabel));
-  const isComplete = !lacksDownloads(report) && !hasGaps && !hasUnchecked;
+  const isKnownToLackNothing = !lacksDownloads(report) && !hasGaps && !hasUnchecked;
   return [
     section(`The cluster ${spec.name} goes from Kubernetes ${from} in ${count}:`, table(rows)),
     section(
@@ -80,7 +79,7 @@ export function reportText(report: UpgradeReport, spec: Spec & { readonly name: 
     section("The nodes cannot pull these images:", downloadTable(missing.images)),
     section("etcd's hosts cannot fetch these archives:", downloadTable(missing.archives)),
     hasGaps ? section("Downloads of the first run:", lines(gapLines(downloads))) : "",
-    isComplete ? "No checksum, package or image is missing.\n" : "",
+    isKnownToLackNothing ? "No checksum, package or image is missing.\n" : "",
     section("Clients use APIs that the route removes:", lines(removedApis)),
     ...warnings.map((warning) => `warning: ${warning}\n`),
   ].join("");

@@ -5,9 +5,10 @@ import type { VolumeSite } from "./site";
 import { targetPathOf, type LocalVolume } from "./volume";
 
 /**
- * Asks all nodes for the data of local volumes that are not where the cluster says, as after a restore of etcd.
+ * Searches all nodes for the data of local volumes. A PersistentVolume may name the wrong node, as after a restore of etcd.
  *
- * @returns for each volume, the nodes that have a directory which pods can mount (`live`), or to which the volume's own node has sent it.
+ * @returns for each volume, the names of the nodes that have its data. A node has them if pods can mount its directory (`live`), or if the
+ *   node that the PersistentVolume names has handed the data over to it in a move (`sent-to-NODE`).
  */
 export async function holdersOf(
   site: VolumeSite,
@@ -16,14 +17,15 @@ export async function holdersOf(
   if (volumes.length === 0) return [];
   const nodes = nodesOf(site.spec).map(({ name }) => name);
   const paths = volumes.map((volume) => targetPathOf(site.spec, volume));
-  const places = await inPool(nodes, (node) =>
+  const answersByNode = await inPool(nodes, (node) =>
     site.directories.look(node, paths).catch(ignoreFailure),
   );
-  const statesOf = (node: string, volumeIndex: number): readonly string[] =>
-    places[nodes.indexOf(node)]?.[volumeIndex]?.copies ?? [];
+  const directoryStatesOn = (node: string, volumeIndex: number): readonly string[] =>
+    answersByNode[nodes.indexOf(node)]?.[volumeIndex]?.copies ?? [];
   return volumes.map(({ node: boundNode }, i) => {
     const hasData = (node: string): boolean =>
-      statesOf(node, i).includes("live") || statesOf(boundNode, i).includes(`sent-to-${node}`);
+      directoryStatesOn(node, i).includes("live") ||
+      directoryStatesOn(boundNode, i).includes(`sent-to-${node}`);
     return nodes.filter(hasData);
   });
 }

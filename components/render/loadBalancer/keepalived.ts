@@ -71,7 +71,7 @@ ${peerLines(own, peers)}
   virtual_ipaddress {
     ${virtualIp}/32 dev @INTERFACE@
   }
-${formerAddress(settings)}  track_script {
+${formerVirtualIpBlock(settings)}  track_script {
     balancer
   }
 }
@@ -81,12 +81,12 @@ ${formerAddress(settings)}  track_script {
 /**
  * Builds the block for the former virtual IP, which the hosts keep while the cluster moves to a new one.
  *
- * keepalived ignores a peer's advertisement if its list of addresses differs from the host's own list. So while that list changes, the
- * load balancers briefly do not hear each other. An address in `virtual_ipaddress_excluded` is held too, but is not in the advertisements.
- * The former address can therefore be removed at the end of the move without that interruption.
+ * keepalived holds an address in `virtual_ipaddress_excluded` without listing it in its advertisements. So removing the former address at
+ * the end of the move does not change the advertisements. That matters because keepalived ignores a peer that advertises other addresses
+ * than its own, so the load balancers would briefly not hear each other.
  */
-function formerAddress({ virtualIp, formerVirtualIp = virtualIp }: KeepalivedSettings): string {
-  if (formerVirtualIp === virtualIp) return "";
+function formerVirtualIpBlock({ virtualIp, formerVirtualIp }: KeepalivedSettings): string {
+  if (formerVirtualIp === undefined || formerVirtualIp === virtualIp) return "";
   return `  virtual_ipaddress_excluded {
     ${formerVirtualIp}/32 dev @INTERFACE@
   }

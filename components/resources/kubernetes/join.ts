@@ -39,7 +39,7 @@ export function joinCluster(
   { parent, dependsOn, credential = "" }: JoinOptions,
 ): JoinedNode {
   // The user raises the number `keys.credentials` to revoke the join credential. Its default, 1, is left out of `runsAgainFor`.
-  const { credentials } = cluster.pki.keys;
+  const credentialGeneration = cluster.pki.keys.credentials;
   const joined = runStep(host, "join", {
     parameters: joinParameters(cluster, { spec, host }),
     parent,
@@ -47,7 +47,7 @@ export function joinCluster(
     runsAgainFor: {
       RESTORED: cluster.restoreId,
       CREDENTIAL: credential,
-      CREDENTIALS: credentials > 1 ? String(credentials) : undefined,
+      CREDENTIALS: credentialGeneration > 1 ? String(credentialGeneration) : undefined,
       AFTER_MAINTENANCE: afterMaintenance(cluster, host),
     },
     dependsOn: [secretsInstalled, ...dependsOn],
@@ -88,8 +88,8 @@ export function joinParameters(
  * Returns a value for `runsAgainFor` that changes when a node returns from maintenance. The node then gets the join credential and runs its
  * join once more, because its Node may have been deleted meanwhile.
  *
- * The value is a digest of the output of the last smoke test (the step `verify`) that has left the node out. Once the node is back, later
- * runs copy the value from the node's last join in the state. So the value stays the same, and the join does not run again.
+ * If the last smoke test (the step `verify`) has left the node out, the value is new: a digest of that test's output. Otherwise the value
+ * is copied from the node's last join in the state, so that the join does not run again.
  *
  * @returns `undefined` for a node that has never been in maintenance.
  */

@@ -3,19 +3,19 @@
 # manager has set each field. Server-side apply refuses some objects that `kubectl apply` accepts. Those are applied "on the client".
 # Uses addons/manifests.sh (installed_objects), node/node.sh (kube).
 
-# This pattern matches the errors after which the client is tried. The server refuses a list with a key twice, and a null in a custom
-# resource. It also refuses a change that conflicts with a default: a Deployment cannot change to the strategy `Recreate` while it has the
-# `rollingUpdate` that the server has filled in.
+# After these errors of a server-side apply, a client-side apply is tried. The server refuses a list in which two items have the same key,
+# and a null in a custom resource. It also refuses a change that conflicts with a default: a Deployment cannot change to the strategy
+# `Recreate` while it has the `rollingUpdate` that the server has filled in.
 REFUSED_ON_SERVER='is invalid|failed to create typed patch object'
 LAST_APPLIED=kubectl.kubernetes.io/last-applied-configuration
 
 # These jq functions work with managedFields, in which an object lists the fields of each manager as a tree. There `f:NAME` is a field,
 # `k:{"name":"X"}` is the list item with that key, `v:"X"` is the list item with that value, and `.` is the enclosing item itself.
-# - `is_of` takes an entry of managedFields, and is true if one of these managers has it for the object itself, and not for its status.
-# - `fields_of` takes an object, and merges the trees of these managers.
-# - `stands_for` takes a `k:` or `v:` key, and is true if that key stands for this list item.
-# - `only` reduces a value to the fields of such a tree. If the tree has only the name of a list item, the whole item is kept. Such an item
-#   is an environment variable that we have set, and whose value somebody else has changed.
+# - `is_of` takes an entry of managedFields, and is true if it belongs to one of $managers, and is not about a subresource such as `status`.
+# - `fields_of` takes an object, and merges the trees of $managers.
+# - `stands_for` takes a `k:` or `v:` key, and is true if that key stands for the list item $item.
+# - `only` reduces a value to the fields of the tree $fields. If the tree has only the name of a list item, the whole item is kept. That
+#   happens with an environment variable that we have set, and whose value somebody else has changed.
 # shellcheck disable=SC2016 # These variables are jq's.
 FIELD_FUNCTIONS='
   def is_of($managers): (.manager | IN($managers[])) and (.subresource | not);

@@ -17,9 +17,9 @@ FETCHED_SNAPSHOT=$STATE/restore.db
 RESTORED_DATA=$STATE/restored-data
 # This file has the highest revision of etcd that this host has seen in a restore.
 HIGHEST_REVISION=$STATE/highest-revision
-# A restore raises etcd's revision, so data restored from an old source would look newer than better data elsewhere. This file in the
-# member's directory prevents that. It has the first revision of the restored data, and the revision of their source. Until etcd writes to
-# the data, etcd-data.sh compares them by their source's revision.
+# The revision shows which data are the newest. But a restore raises the revision, so even data from an old snapshot would seem the newest.
+# This file in the member's directory therefore has the line `RAISED-REVISION SOURCE-REVISION`. As long as etcd has not written to the
+# restored data, etcd-data.sh takes the source's revision for theirs.
 RESTORED_FROM='restored-from'
 OTHER_SNAPSHOT_ADVICE="choose another one for restore.from: \`kubeadm-ha backup list\` shows them"
 # read_copies sets this to a line `NAME BYTES RESTIC-ID OWNER` for each snapshot in the repository. OWNER is `own` for a copy that is tagged
@@ -119,8 +119,8 @@ require_space() {
   has_space "$@" || die "the restore needs $NEEDED_MIB MiB in $1, and only $FREE_MIB MiB are free there; nothing was changed" "make room there"
 }
 
-# require_space_for_old_data: checks that there is room for etcd's old data, if they must be copied to another file system. Sets COPIED to
-# their size, which becomes free on etcd's disk before the restored data are written.
+# require_space_for_old_data: checks that put_data_aside has room for etcd's old data, which it must copy if STATE is on another file
+# system. Sets COPIED to the bytes that will be copied, and so become free on etcd's disk before the restored data are written.
 require_space_for_old_data() {
   COPIED=0
   [[ -e $ETCD_DATA/member && $(stat -c %d "$ETCD_DATA/member") != "$(stat -c %d "$STATE")" ]] || return 0

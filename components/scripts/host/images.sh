@@ -17,7 +17,7 @@ fetch_image() {
   # `from` and `more_advice` are only for the error message, which names the place from which this host pulls.
   local from="its registry" more_advice=''
   if [[ -n ${REGISTRY_MIRROR:-} ]]; then from="the mirror (mirror.images)" more_advice=$MIRROR_ADVICE; fi
-  # The step configure-registries records the files that it writes in this baseline. A line `file` means the setting `registries` is used.
+  # The setting `registries` is in use if the baseline of the step configure-registries lists any file.
   if grep -qs file "$BASELINES/registries/list"; then from="its registry or its mirror (registries)" more_advice=$MIRROR_ADVICE; fi
   run_or_die "the image $1 cannot be pulled" "check that $from answers and has the whole image, then $RUN_AGAIN$more_advice" pull_image "$1"
   # containerd flushes its record of the image, but not the unpacked files. After a power failure, the image could be listed but damaged,

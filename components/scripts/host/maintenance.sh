@@ -15,7 +15,7 @@ going_down() {
   [[ -e $REBOOTING ]] && printf 'rebooting\n'
 }
 
-# step_runs: succeeds if a step holds one of the host's locks, which shows in that flock cannot get it.
+# step_runs: succeeds if a step holds one of the host's locks. flock tests each lock by trying to take it.
 step_runs() {
   local file
   for file in /run/kubeadm-ha/*lock; do

@@ -146,8 +146,8 @@ restart_node() {
   [[ $IS_ROLLED_BACK == no ]] || end_work "$FORMER_NODE_FILES"
 }
 
-# restart_and_smoke_test: restarts the services, and runs the smoke test. If the kubelet refuses its checkpoints, it deletes them and tries
-# again. Before that, except in a rollback, a node that is not drained gets its previous files back, is drained, and gets the new ones.
+# restart_and_smoke_test: restarts the services, and runs the smoke test. If the kubelet refuses its checkpoints, the function drains the
+# node, deletes the checkpoints, and tries again. After undo_update, it skips the drain.
 restart_and_smoke_test() {
   if [[ $IS_ROLLED_BACK == no ]] && changes_containerd; then use_containerd new || return 1; fi
   # An older kubelet cannot read the checkpoints of a later minor version.
@@ -174,8 +174,8 @@ restart_services() {
     wait_until 30 containerd has_cri || fault "containerd does not serve the kubelet: $(containerd_error)" || return 1
     wait_until 120 "containerd to load its containers" has_loaded_containers || true
   fi
-  # With `failover: fast`, the controller managers soon take a silent node for dead. This kubelet may still renew its Lease at the slow
-  # default pace. So the Lease is renewed here, to last through the restart.
+  # With `failover: fast`, which sets CLIENT_ENVIRONMENT, a node soon counts as dead if its Lease is not renewed. The running kubelet may
+  # still have the slow default interval, so its last renewal may be too old to last through the restart.
   [[ -z $CLIENT_ENVIRONMENT ]] || renew_own_lease
   # The new kubelet must stay up for this many seconds, after which the smoke test can start its pod.
   restart_kubelet "$TEST_POD_SECONDS"

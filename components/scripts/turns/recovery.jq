@@ -2,8 +2,8 @@
 # records how many Ready pods each application had, and its end waits until `behind` finds none with fewer. These functions need
 # judgement.jq.
 
-# For each application with a Ready pod on this node, how many Ready pods it has. A DaemonSet counts with its one pod here. The record of a
-# turn that has not ended may have a higher count, from before that turn, and the higher count is kept.
+# Gives the counts that a turn records: {application's id: Ready pods in the whole cluster}, for each application with a Ready pod on the
+# node $name. A DaemonSet always counts 1. An unfinished turn may have pods down now, so a higher count in its record ($earlier) wins.
 def ready_counts($name): [$cluster.records[] | select(is_recent).ready | objects] as $earlier
   | ($cluster.nodes[$name].turn | recorded_counts) + ([$cluster.onNode[$name][]? | select(is_serving and is_recreated)
     | .application as $id | {($id): (if .role == "daemon" then 1
@@ -18,8 +18,9 @@ def is_stuck($node): . as $pod | (is_ready | not) and (
   or ($node.turn.kind == "remove" and .node == $node.name and (.ending | not))
   or (.unschedulable and ($node.cordoned or (any($cluster.nodes[]; . as $other | $pod | can_start_on($other)) | not))));
 
-# The applications of a node's turn that have fewer Ready pods than before. `before` is the recorded count, less the pods that have become
-# stuck since the turn began, which were Ready then. For a DaemonSet, only its pod on this node counts, if it still has one.
+# Gives {id, ready, stuck, before} for each application that has fewer Ready pods than before the turn of the node $name. `before` is the
+# number of pods to wait for: the recorded count, less the pods that were Ready then and are stuck now. A pod's `changed` is the time when
+# its readiness last changed. For a DaemonSet, only its pod on this node counts, if it still has one.
 def behind($name): $cluster.nodes[$name] as $node | $node.turn | recorded_counts | to_entries[]
   | select((.key | is_application_id and (may_interrupt | not)) and (.value | is_count))
   | .key as $id | ($id | contains("/DaemonSet.")) as $daemon

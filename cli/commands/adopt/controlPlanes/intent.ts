@@ -43,9 +43,12 @@ const requiredFlags: Partial<Record<Component, readonly string[]>> = {
 };
 
 /** Values of `requiredFlags` that mean the same as leaving the flag out. */
-const impliedValues = ["secure-port=10257", "secure-port=10259", "force-new-cluster=false"];
+const redundantFlagValues = ["secure-port=10257", "secure-port=10259", "force-new-cluster=false"];
 
-/** kubeadm cannot leave out a flag that it sets. If a manifest lacks such a flag, the component's default has the same effect. */
+/**
+ * The components' own defaults for flags that kubeadm sets, and cannot leave out. If a running pod lacks such a flag, the intent gets the
+ * flag with this value, so that the component behaves as before.
+ */
 const componentDefaults: Readonly<Record<string, string>> = {
   "allocate-node-cidrs": "false",
   "allow-privileged": "false",
@@ -86,8 +89,8 @@ export function intentOf(
   for (const name of requiredFlags[component] ?? []) {
     const actual = flagOf(running, name);
     const required = flagOf(defaultPod, name);
-    const isHarmless = required === undefined && impliedValues.includes(`${name}=${actual}`);
-    if (actual === required || isHarmless) continue;
+    const isRedundant = required === undefined && redundantFlagValues.includes(`${name}=${actual}`);
+    if (actual === required || isRedundant) continue;
     const actualText = actual === undefined ? `no --${name}` : `--${name}=${actual}`;
     const requiredText = required === undefined ? "it without this flag" : `--${name}=${required}`;
     const what = `${component} has ${actualText}, and kubeadm-ha needs ${requiredText}`;
@@ -147,7 +150,7 @@ export function intentOf(
   return withSystemCaMounts({ component, flags, pod: running.pod, reasons }, defaultPod);
 }
 
-/** Advises how to correct one of `requiredFlags`. Here and below, the texts imported from fixes.ts are commands for the user to run. */
+/** Advises how to correct one of `requiredFlags`. */
 function fixOf(component: Component, flag: string): string {
   if (component !== "etcd")
     return `change it in ${component}.yaml, and whatever depends on it, on one control plane node at a time`;
@@ -157,12 +160,12 @@ function fixOf(component: Component, flag: string): string {
     return `let this control plane join again with its Node's name and address: ${removeNode}; then ${joinControlPlane}`;
   }
   return flag.endsWith("-dir")
-    ? moveData
+    ? moveDataFix
     : "change it in etcd.yaml, on one control plane node at a time";
 }
 
 /** The fix for an etcd whose data are not in /var/lib/etcd. */
-const moveData =
+const moveDataFix =
   "on one control plane node at a time: run `mv /etc/kubernetes/manifests/etcd.yaml /root`, and wait until `pgrep -x etcd` prints nothing; move its data to /var/lib/etcd or mount their disk there; correct the paths in /root/etcd.yaml, and run `mv /root/etcd.yaml /etc/kubernetes/manifests`";
 
 /** Reports other `--etcd-servers` than kubeadm's. Backups and restores assume that an API server uses the member on its own host. */
@@ -209,7 +212,7 @@ function reportRedirectedDirectories(
       "obstacle",
       `${running.component} does not see the host's ${mountPath} at that path${path === undefined ? "" : `, but ${path}`}`,
       isData
-        ? moveData
+        ? moveDataFix
         : `run \`cp -aT ${path ?? "FOLDER"} ${mountPath}\`, and correct the volume in /etc/kubernetes/manifests/${running.component}.yaml`,
     );
   }
@@ -242,8 +245,8 @@ export function withPodChanges(intent: Intent, container: Tree, volumes: Tree = 
 }
 
 /**
- * Lets the probes use the address that kubeadm derives from the pod's flags, unless the user has edited the probes' address.
- * Somebody who edits such a flag by hand leaves the probes as they were, and that difference is not worth a kubeadm patch.
+ * kubeadm derives the probes' address from a flag such as --bind-address. If somebody has edited that flag in the manifest, and has left
+ * the probes alone, the intent gets the address that kubeadm now derives. Keeping the old address would not be worth a kubeadm patch.
  *
  * @param defaultPod the pod that kubeadm renders without any setting. A probe with this pod's address counts as unedited.
  * @param rendered the pod that kubeadm renders with the user's flags.

@@ -42,8 +42,8 @@ export async function describeEtcd(
   choices: EtcdChoices,
 ): Promise<Description> {
   const chosenTopology = choices.overrides.get("etcd.topology", z.string());
-  const isLeftAlone = isStacked(cluster.configuration) || chosenTopology === "existing";
-  if (isLeftAlone && choices.caKeyFile !== undefined) {
+  const needsNoCaKey = isStacked(cluster.configuration) || chosenTopology === "existing";
+  if (needsNoCaKey && choices.caKeyFile !== undefined) {
     throw new Failure("--etcd-ca-key is only for an external etcd that kubeadm-ha is to manage", {
       fix: "leave it out",
     });
@@ -55,8 +55,8 @@ export async function describeEtcd(
   try {
     return await asManaged(cluster, clients, choices);
   } catch (error) {
-    // `Unmanageable` says that kubeadm-ha cannot manage this etcd, which is the only reason to fall back to `existing`. Another error,
-    // such as a failed login, may be temporary. The topology cannot change later, so the user must decide then.
+    // The topology cannot change after the takeover, so only `Unmanageable` leads to the fallback `existing`. Any other error, such as a
+    // failed login, may be temporary. The command then fails, and the user decides.
     if (!(error instanceof Unmanageable)) {
       const { what, fix } = obstacleOf(error);
       throw new Failure(`etcd cannot be taken over: ${what}`, `${fix}; or ${keepExistingFix}`);
@@ -83,8 +83,7 @@ async function asManaged(
 ): Promise<Description> {
   const etcd = await findMembers(cluster, clients);
   const { members, version } = etcd;
-  // `authority` is the part of the description that concerns etcd's CA.
-  const authority = await describeAuthority(members, clients, caKeyFile);
+  const caDescription = await describeAuthority(members, clients, caKeyFile);
   const { settings, findings } = describeSettings(etcd);
   const hosts = members.map(({ host }) => host);
   const endpoints = hosts.map(({ address }) => `https://${address}:${etcdPorts.clients}`).sort();
@@ -95,12 +94,12 @@ async function asManaged(
   );
   const pause = members.length === 1 ? ", and the API is unavailable meanwhile" : "";
   return {
-    ...authority,
+    ...caDescription,
     hosts,
     settings: { etcd: settings },
     findings: [
       ...(overrides.has("etcd.checksumsFile") ? [] : [missingChecksums]),
-      ...authority.findings,
+      ...caDescription.findings,
       ...findings,
       restart(
         `etcd, as our service${pause}`,

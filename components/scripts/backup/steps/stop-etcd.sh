@@ -14,7 +14,8 @@ main() {
   if took_part "$RESTORE" || is_restored "$RESTORE"; then return; fi
   [[ ! -e $ETCD_DATA/member ]] || note "stopping etcd: its data are restored on another host"
   require_space_for_old_data
-  # The marker tells the role. A parameter for it would make this step run again in every stack file that still has its `restore`.
+  # `owner` prints the host's marker, which ends with the role. The role is no parameter of this step, because a new parameter would make
+  # Pulumi run the step again in every stack that still has the section `restore`.
   if [[ $(owner) == *" control-plane" ]]; then
     # The endpoint must lead to the restored control plane.
     give_up_virtual_ips

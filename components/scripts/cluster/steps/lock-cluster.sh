@@ -2,8 +2,8 @@
 # installed scripts, and writes nothing on the host. ACTION is one of these:
 # - `take` takes or renews the lock for LEASE_SECONDS.
 # - `end` gives the lock up, and `leave` does so for an operation that has not finished.
-# - `look` prints what such an operation has left: `busy` while this host still works for it, and `out HOST COMMAND` for each host that is
-#   out of service. This action also runs on load balancers and etcd hosts.
+# - `look` prints what an unfinished operation has left behind: `busy` while this host still works for it, and `out HOST COMMAND` for each
+#   host that COMMAND has left out of service. This action also runs on load balancers and etcd hosts.
 # Uses cluster/cluster-lock.sh (ask_own_api, end_cluster_lock, take_cluster_lock).
 : "${HOST_NAME:?}" "${ACTION:?}" "${HOLDER:?}" "${LEASE_SECONDS:?}"
 
@@ -17,11 +17,12 @@ main() {
 }
 
 look_for_work() {
-  # The host is busy if a step holds its lock, if it is about to reboot, or if a fault of `kubeadm-ha drill` has yet to end.
+  # The host is busy if a step holds the host's own lock (LOCK), if the host is about to reboot, or if a fault of `kubeadm-ha drill` has yet
+  # to end.
   if { [[ -e $LOCK ]] && ! flock --nonblock --shared "$LOCK" true; } || [[ -e $REBOOTING ]] ||
     systemctl is-active -q kubeadm-ha-end-drill.timer; then echo busy; fi
   [[ ! -e $IN_MAINTENANCE ]] || printf 'out\t%s\tkubeadm-ha maintenance\n' "$HOST_NAME"
-  # Only a control plane node has this credential. It also reports the Nodes whose turn has not ended (turns/turn-record.sh).
+  # A control plane node, which alone has this kubeconfig, also reports the Nodes whose turn has not ended (turns/turn-record.sh).
   [[ -f $LEASE_CREDENTIAL ]] || return 0
   ask_own_api get --raw /api/v1/nodes |
     jq -r "$TURN_OF_NODE"' .items[] | select(turn | . and .kind != "returned") | ["out", .metadata.name, turn.by] | @tsv' 2>/dev/null || true

@@ -48,7 +48,8 @@ main() {
   [[ -z $ONLY_METADATA ]] || return 0
   # Nodes are removed only now, when the others have the labels and taints with which they accept the drained pods.
   remove_unwanted_nodes
-  # CoreDNS is only spread when Cilium's agents are ready, except on nodes that are down. If they are not, the smoke test reports why.
+  # Spreading CoreDNS starts a pod, so the step first waits for Cilium's agents on all nodes that are up. If the wait fails, the step goes
+  # on, and the smoke test reports why.
   if has_own_cilium; then wait_for_cilium nodes_down || true; fi
   spread_coredns
 }

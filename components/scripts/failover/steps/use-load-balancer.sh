@@ -1,6 +1,6 @@
 # For `failover: fast`, points this control plane node's kubelet and controller manager at the load balancer (FAILOVER_SERVER), once all
-# control plane nodes have the stack's version. Without that parameter they return to the node's own API server. A component only restarts
-# if its server changes.
+# control plane nodes have the stack's version. If FAILOVER_SERVER is empty, the two components return to the node's own API server. A
+# component only restarts if its server changes.
 # Uses control-plane/static-pods.sh (end_containers), endpoint/servers.sh (move_component, move_node, trusted_api_answers).
 # Uses failover/failover-server.sh (allowed_server, record_server, uses_server), lib/flush.sh (end_work), lib/lib.sh (die).
 # Uses lib/wait.sh (wait_until), node/update-node.sh (uncordon_unless_half_changed).
