@@ -13,7 +13,7 @@ import type { StackTag } from "./sources/yamlTags";
 
 /**
  * Reads the settings of the stack file (`Pulumi.<stack>.yaml`) inside a Pulumi program. The values are those that Pulumi passes to the
- * program, with keys such as `PROJECT:workers`. The file itself is only read for better messages. No other code calls Pulumi for them.
+ * program, with keys such as `PROJECT:workers`. The file itself is only read for line numbers and mistakes that the values do not show.
  */
 export function readStackFile(): StackFile {
   requireNodeVersion();
@@ -57,9 +57,9 @@ function textAndTagsOf(file: StackFile): Pick<StackFile, "text" | "tags"> {
   // so that the program gets `kubectl`. The user must be told. A tag is kept if Pulumi has passed the tagged value at the tag's path.
   const passedValueAt = (path: StackTag["setting"]): unknown =>
     path?.reduce<unknown>((parent, key) => (parent as Tree | undefined)?.[key], passed);
-  const hasArrived = ({ setting, value }: StackTag): boolean =>
+  const wasPassed = ({ setting, value }: StackTag): boolean =>
     value !== undefined && value === passedValueAt(setting);
-  return { tags: tags.filter(hasArrived) };
+  return { tags: tags.filter(wasPassed) };
 }
 
 /** What Pulumi has passed to the program. Each secret is `null`: the file has it encrypted, so only its presence can be compared. */

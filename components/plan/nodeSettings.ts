@@ -114,19 +114,19 @@ function staticPodSettings(
   // A change of the user's files only restarts the pods that mount their directory.
   const readsFiles = JSON.stringify(extraVolumes ?? []).includes(controlPlaneFilesPath);
   // The plan names a changed setting, but does not print its value if that contains a space. So a leading space hides a value.
-  const unprintable = (value: unknown): string | undefined =>
+  const hiddenValue = (value: unknown): string | undefined =>
     value === undefined ? undefined : ` ${JSON.stringify(value)}`;
   const fileEntries = Object.entries(files).map(
-    ([file, text]) => [`the file ${file}`, unprintable(text)] as const,
+    ([file, text]) => [`the file ${file}`, hiddenValue(text)] as const,
   );
   return flattened({
     ...argumentsByName(extraArgs),
     imageRepository: imageRepository ?? cluster["imageRepository"],
     imageTag,
     dataDir,
-    extraVolumes: unprintable(extraVolumes),
-    extraEnvs: unprintable(extraEnvs),
-    patches: unprintable(
+    extraVolumes: hiddenValue(extraVolumes),
+    extraEnvs: hiddenValue(extraEnvs),
+    patches: hiddenValue(
       podPatches.length === 0 ? undefined : podPatches.map(([, patch]) => patch),
     ),
     ...(readsFiles && Object.fromEntries(fileEntries)),

@@ -25,7 +25,7 @@ export interface LiveQuestions {
   readonly ingresses?:
     | {
         readonly host: string;
-        /** The rules about annotations of ingress-nginx, against which the Ingresses are checked. */
+        /** The rules for the annotations of ingress-nginx that an Ingress must not have. */
         readonly refused: readonly AnnotationRule[];
         /** Whether the stack file has `ingress.trustedProxies`. */
         readonly isBehindProxies: boolean;
@@ -52,11 +52,11 @@ function aboutIngresses({
   const { ingress, controlPlanes } = wanted.spec;
   const nginx = ingress?.enabled ? ingressRulesOf(ingress).nginx : undefined;
   // The question goes to a control plane node that is running already, which shows in a successful step `update` in the state.
-  const member = controlPlanes.find(
+  const runningNode = controlPlanes.find(
     ({ name, maintenance }) => !maintenance && state.applied(`${name}-update`) !== undefined,
   );
   // There is nothing to ask before a restore either, because the restore replaces the present Ingresses.
-  if (nginx === undefined || member === undefined || replacesEtcdData) return undefined;
+  if (nginx === undefined || runningNode === undefined || replacesEtcdData) return undefined;
   const digestIn = (addons: readonly AddonSummary[]): string | undefined =>
     addons.find(({ name }) => name === ingressAddon)?.digest;
   const changesTraefik = digestIn(appliedAddons(state).summaries) !== digestIn(summariesOf(wanted));
@@ -65,7 +65,7 @@ function aboutIngresses({
   if (!changesTraefik && !runsBesideIngressNginx) return undefined;
   const isBehindProxies = (ingress?.trustedProxies ?? []).length > 0;
   const isDefault = ingress?.defaultClass !== false;
-  return { host: member.name, refused: nginx.annotations, isBehindProxies, isDefault };
+  return { host: runningNode.name, refused: nginx.annotations, isBehindProxies, isDefault };
 }
 
 function aboutRollback({

@@ -6,8 +6,8 @@
 // A `Situation` compares the `state` with the `wanted` settings. `state.applied("w1-update")` returns the parameters with which the step
 // `update` last succeeded on w1. An `Action` is one line of the plan, with the services that it restarts.
 //
-// After a run that did not finish, a host may have to repeat its steps. This run then gives the host a new number, in
-// `unfinished.next.begun.repeats`. A step has been repeated once its parameter `REPEATED` has that number.
+// A failed run may leave a host half changed, so that its steps must run again (unfinished.ts). Pulumi only repeats a step whose input
+// changes, so the steps get a new repetition number as their parameter `REPEATED`. A step that has succeeded with that number is done.
 import { minor } from "semver";
 
 import { specWithOverrides } from "../../config/facts/ownSettings";
@@ -209,7 +209,7 @@ function restartedKubelets(
   actions: readonly Action[],
 ): string[] {
   // When a dead control plane node, etcd host or load balancer is replaced, the API servers or static pods that name it may restart.
-  // A turn's checks could block that repair. So during a repair, a restart that is only possible (`mayRestart`) causes no turn.
+  // A turn's checks could block that repair. So during a repair, only a certain restart causes a turn, and `mayRestart` does not.
   const isRepair = [...lost, ...replacedHosts].some(({ role }) => role !== "worker");
   return actions
     .flatMap(({ restarts, mayRestart }) => (isRepair ? restarts : [...restarts, ...mayRestart]))
@@ -232,9 +232,9 @@ function kubeletsToRollBack(situation: Situation, unfinished: Unfinished): strin
   const { version } = wanted.spec.kubernetes;
   return runningControlPlanes(situation).filter((name) => {
     const rolledBack = state.applied(`${name}-kubelet-rollback`);
-    // A kubelet that was rolled back is done, unless the host has a new number in `repeats`: a failed run may have upgraded it again.
-    const repetition = unfinished.next.begun.repeats[name]?.toString();
-    const isDone = rolledBack !== undefined && rolledBack.REPEATED === repetition;
+    // A kubelet that was rolled back is done, unless the host must repeat its steps: a failed run may have upgraded the kubelet again.
+    const repetitionNumber = unfinished.next.begun.repeats[name]?.toString();
+    const isDone = rolledBack !== undefined && rolledBack.REPEATED === repetitionNumber;
     if (isDone) return false;
     return minor(state.applied(`${name}-update`)?.KUBERNETES_VERSION ?? version) > minor(version);
   });
@@ -300,8 +300,8 @@ function effectsOf(situation: Situation, node: NodeSpec, step: DisturbingStep): 
   if (step !== "update" || lastUpdate === undefined) return { kind: "restart" };
   // In a rollback, the step `kubelet-rollback` has drained a control plane node and downgraded its kubelet, so the version causes no second
   // drain. The parameter KUBEADM_CONFIG identifies a control plane node, because a worker's update lacks it.
-  const isKubeletBack = rollback === "in-turns" && lastUpdate.KUBEADM_CONFIG !== undefined;
-  if (!isKubeletBack && changesMinor(situation, node)) return { kind: "drain" };
+  const wasRolledBack = rollback === "in-turns" && lastUpdate.KUBEADM_CONFIG !== undefined;
+  if (!wasRolledBack && changesMinor(situation, node)) return { kind: "drain" };
   // Otherwise the difference between the last and the new parameters of the update decides.
   return updateEffects(lastUpdate, wantedUpdate(state, wanted, node));
 }

@@ -24,7 +24,7 @@ export interface TemplateCall extends Capabilities {
 }
 
 /** The input for one run of Helm. A rendering can take two runs: an installation and an upgrade. */
-export interface PrintCall extends TemplateCall {
+export interface HelmCall extends TemplateCall {
   /** The value of `.Release.IsUpgrade`. Default: false. */
   readonly isUpgrade?: boolean;
   /** Whether Helm also prints the directories `crds/`. Default: false. */
@@ -48,23 +48,20 @@ export function renderWithHelm(
   archive: Archive,
   call: TemplateCall,
 ): Rendering | HelmError {
-  const run = (overrides: Partial<PrintCall>): HelmResult =>
+  const run = (overrides: Partial<HelmCall>): HelmResult =>
     runHelmTemplate(helm, entry, archive.path, { ...call, ...overrides });
-  const installed = run({ includesCrds: entry.chart.skipCrds !== true });
-  if (installed.error !== undefined) return installed.error;
+  const asInstall = run({ includesCrds: entry.chart.skipCrds !== true });
+  if (asInstall.error !== undefined) return asInstall.error;
   // Some charts only render their upgrade hooks in an upgrade. So a chart that reads `.Release.IsUpgrade` or `.Release.IsInstall` is
   // rendered a second time, as an upgrade. Packed subcharts (.tgz) are not searched for these words: finding more hooks would change the
   // revision of releases that are installed already. The plan warns of the hooks of such subcharts instead.
   const readsIsUpgrade = [...archive.files].some(
     ([path, text]) => !path.includes(".tgz/") && /\bIs(Upgrade|Install)\b/.test(text),
   );
-  const upgraded = readsIsUpgrade ? run({ isUpgrade: true }) : installed;
+  const asUpgrade = readsIsUpgrade ? run({ isUpgrade: true }) : asInstall;
   // Some charts fail in an upgrade because Helm's `lookup` does not find their Secret. Their hooks then come from the installation.
-  return renderingOf(
-    installed.stdout,
-    (upgraded.error === undefined ? upgraded : installed).stdout,
-    entry.chart.uninstallHooks,
-  );
+  const forUpgradeHooks = asUpgrade.error === undefined ? asUpgrade : asInstall;
+  return renderingOf(asInstall.stdout, forUpgradeHooks.stdout, entry.chart.uninstallHooks);
 }
 
 /** Runs `helm template`. @param path the chart's archive or directory. */
@@ -72,7 +69,7 @@ export function runHelmTemplate(
   helm: Helm,
   entry: ChartEntry,
   path: string,
-  call: PrintCall,
+  call: HelmCall,
 ): HelmResult {
   const { release, namespace, chart } = entry;
   const file = helm.write("values.yaml", call.valuesFile ?? valuesFileOf(entry));

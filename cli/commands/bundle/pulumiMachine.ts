@@ -68,7 +68,7 @@ export async function gatherForPulumi(
     await withProgress(`packing ${name}`, packing);
   };
   const root = projectRoot();
-  const installation = installationDigestOf(root);
+  const installationDigest = installationDigestOf(root);
   const packages = packagesIn(path.join(root, "node_modules"));
   const plugins = new Map<string, Manifest["pulumi"]["plugins"][number]>();
   for (const { pulumi, ...npm } of packages) {
@@ -84,10 +84,11 @@ export async function gatherForPulumi(
       );
     plugins.set(file, { name, version, file });
   }
-  // The project's archive is packed last. It always has the same name, so the previous manifest is wrong as soon as it is replaced.
+  // Packing the project overwrites an archive that the previous manifest lists. It comes last, so that a plugin's failure leaves that
+  // archive as it was.
   const presentPackageFiles = packageFiles.filter((name) => existsSync(path.join(root, name)));
   const project = `${layout.pulumi}/project.tar.gz`;
-  const isStale = installation !== previous?.pulumi.installation;
+  const isStale = installationDigest !== previous?.pulumi.installation;
   if (isStale || !hasArchive(project))
     await pack(project, [
       "-C",
@@ -99,7 +100,7 @@ export async function gatherForPulumi(
   return {
     platform,
     project,
-    installation,
+    installation: installationDigest,
     packages: packages.map(({ name, version }) => ({ name, version })),
     plugins: [...plugins.values()],
     needs: [
@@ -171,8 +172,8 @@ async function installedPluginDirectory(
   server?: string,
 ): Promise<string> {
   const home = process.env["PULUMI_HOME"] || path.join(homedir(), ".pulumi");
-  const from = server === undefined ? [] : ["--server", server];
-  await runPulumi(["plugin", "install", "resource", name, version, "--exact", ...from]);
+  const source = server === undefined ? [] : ["--server", server];
+  await runPulumi(["plugin", "install", "resource", name, version, "--exact", ...source]);
   return path.join(home, "plugins", `resource-${name}-v${version}`);
 }
 

@@ -5,9 +5,9 @@ import type { StackHosts } from "../../shared/hosts/stackHosts";
 
 /** What the step `plan-maintenance` reports. */
 export interface Needs {
-  /** An earlier call was interrupted while the host was out of service. */
+  /** Whether an earlier `kubeadm-ha maintenance` was interrupted while this host was out of service. */
   readonly begun: boolean;
-  /** An interrupted `--reboot always` has marked the host, and has not rebooted it yet. */
+  /** Whether an interrupted `--reboot always`, which first asks all its hosts for a reboot, has not finished with this host. */
   readonly asked: boolean;
   readonly reboot: boolean;
   /** How many packages would be updated. */
@@ -26,7 +26,11 @@ export async function askNeeds(
   return JSON.parse(printed) as Needs;
 }
 
-/** Whether a host may go down. With `--packages`, only the installation shows whether an update needs a reboot. */
+/**
+ * Whether the maintenance may reboot a host. Any update counts, because only its installation shows whether it needs a reboot.
+ *
+ * @param options whether the command has the flags `--reboot always` and `--packages`.
+ */
 export function mayReboot(needs: Needs, options: { always: boolean; packages: boolean }): boolean {
   return needs.reboot || options.always || (options.packages && needs.updates > 0);
 }

@@ -1,7 +1,7 @@
 // The facts that a host reports about itself and the cluster, from which `kubeadm-ha status` finds all problems.
 // - A guard is our service on a host that keeps requests away from a server that hangs: it "takes the server out".
 // - A claim is a PersistentVolumeClaim.
-// - Some facts are only collected on request: "if the host was asked for it".
+// - "If the host was asked for it" marks a fact that a host only collects if the step's parameter PARTS requests it.
 import { z } from "zod";
 
 import type { Failure } from "../../../config/common/failure";
@@ -30,7 +30,7 @@ export interface HostFacts {
     readonly answers: boolean;
     /** Whether keepalived runs. */
     readonly keepalived: boolean;
-    /** Only there if keepalived runs on a standby, and its last message about its state says FAULT. */
+    /** Only there if keepalived runs, the host lacks the virtual IP, and the last state that keepalived has logged is FAULT. */
     readonly fault?: true;
     /** Whether this host has the virtual IP now. */
     readonly virtualIp: boolean;
@@ -121,9 +121,9 @@ export interface HostFacts {
   readonly newestBackup?: number | null;
   /** By host: the time of its last backup, in seconds since 1970. */
   readonly lastBackups?: Readonly<Record<string, number>>;
-  /** The latest start of validity among the host's certificates, in seconds since 1970. The kubelet's certificate does not count. */
+  /** The time from which all of the host's certificates are valid, in seconds since 1970. The kubelet's certificate does not count. */
   readonly certificatesBegin?: number;
-  /** The earliest expiry among the same certificates. */
+  /** The time at which the first of the same certificates expires. */
   readonly certificatesExpire?: number;
   /** The validity of the kubelet's client certificate, in seconds since 1970. */
   readonly kubeletCertificate?: { readonly begins: number; readonly expires: number };
@@ -179,7 +179,7 @@ export interface KeyReplacementFacts {
 
 /** What waits for `kubeadm-ha maintenance` on a host. */
 export interface WaitingFacts {
-  /** The packages whose update the system holds back. */
+  /** The cluster's packages that have an update, which the system's automatic updates must not install. */
   readonly updates: readonly string[];
   /** The cluster's services that still run with a replaced program or library, or with outdated settings. */
   readonly restarts: readonly string[];

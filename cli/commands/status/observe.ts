@@ -38,8 +38,8 @@ const secondLookLimits = { reading: 6, host: 20, silentHost: 6 };
  * Takes the first look: asks all hosts except the workers.
  *
  * @param ownNetwork the DaemonSets of the pod network, if the user has brought a network of their own.
- * @param withWaiting adds the part "waiting": the updates and reboots that a host waits for. A host only reports them if it knows them at
- *   once. That spares a second login.
+ * @param withWaiting also asks for the updates and reboots that a host waits for (the part "waiting"), which spares a separate login.
+ *   A host only reports them if it has a current list of updates in its cache, because asking apt would take too long.
  */
 export async function observe(
   spec: Spec,
@@ -47,7 +47,7 @@ export async function observe(
   ownNetwork: readonly NetworkDaemon[] = [],
   withWaiting = false,
 ): Promise<Answers> {
-  // Each host that is asked adds a function that replaces its time limit. An answer calls and removes all functions in this list.
+  // Each host that is asked adds a function that replaces its initial time limit. The next answer of any host calls these functions once.
   const limitSetters: ((milliseconds: number) => void)[] = [];
   const answers = await inPool(
     valuesByHost(spec, ownNetwork, withWaiting),

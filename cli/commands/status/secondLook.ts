@@ -23,7 +23,7 @@ const doubtfulProblems: readonly ClusterProblem[] = [
  */
 export function hostsInDoubt(status: Status, answers: Answers): readonly string[] {
   const reachedHosts = [...answers.keys()].filter((name) => !isFailedHost(answers.get(name)));
-  // If no host has answered, all of them have already had the longest time limit.
+  // The first round only shortens its time limits after an answer. If no host has answered, all have had enough time already.
   if (reachedHosts.length === 0) return [];
   const isProblemInDoubt = hasDoubtfulProblem(status);
 

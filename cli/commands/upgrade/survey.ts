@@ -84,7 +84,7 @@ export class UpgradeSurvey {
 
   /** Finds what the hosts cannot get for these hops. @param from the cluster's version, whose packages are installed already. */
   async missing(from: string, hops: readonly Hop[], offer: Offer): Promise<Missing> {
-    // A hop's `etcd` is the release of etcd after the hop. `intermediate` is a patch release that etcd may have to pass on its way there.
+    // A hop's `intermediate` is a patch release that etcd may need before it can go to `etcd`, its release after the hop.
     const downloads = hops.map(({ spec, intermediate }) => releaseDownloads(spec, intermediate));
     const images = distinct(downloads.flatMap((hop) => hop.images));
     const archives = distinct(downloads.flatMap((hop) => hop.archives));

@@ -65,12 +65,12 @@ export function findGaps(input: GapSearchInput): Promise<Gap[]> {
 class GapSearch {
   private readonly gaps: Gap[] = [];
   /** The findings that a pod's image is not built for some nodes' architecture, by image. They only count if they concern all nodes. */
-  private readonly forOtherProcessors = new Map<string, Gap[]>();
+  private readonly architectureGaps = new Map<string, Gap[]>();
 
-  constructor(private readonly site: GapSearchInput) {}
+  constructor(private readonly input: GapSearchInput) {}
 
   async run(): Promise<Gap[]> {
-    const { spec } = this.site;
+    const { spec } = this.input;
     const asked = await this.askHosts();
     for (const [, group] of groupByNonEmptyKey(asked, ({ architecture }) => architecture)) {
       const nodes = group.filter(({ isNode }) => isNode);
@@ -83,7 +83,7 @@ class GapSearch {
     }
     // An add-on may choose its nodes by their architecture, so its image is only missing if no node at all can run it.
     const nodeCount = hostEntriesOf(spec).filter(({ role }) => isKubernetesNode(role)).length;
-    for (const gapsOfImage of this.forOtherProcessors.values()) {
+    for (const gapsOfImage of this.architectureGaps.values()) {
       const unfitNodes = gapsOfImage.flatMap(({ hosts }) => hosts);
       if (unfitNodes.length === nodeCount) this.gaps.push(...gapsOfImage);
     }
@@ -109,7 +109,7 @@ class GapSearch {
 
   /** Asks the hosts that the run prepares, or that get new pods. @returns the hosts that have answered, in the stack file's order. */
   private async askHosts(): Promise<AskedHost[]> {
-    const { spec, prepared, withNewPods } = this.site;
+    const { spec, prepared, withNewPods } = this.input;
     const downloaders = [...prepared, ...withNewPods];
     const entries = hostEntriesOf(spec).filter(({ host }) => downloaders.includes(host.name));
     const answerByHost = new Map<HostEntry, AskedHost>();
@@ -122,15 +122,15 @@ class GapSearch {
 
   /** Adds the gaps in a host's packages, and returns what else the host would download. */
   private async askHost(entry: HostEntry): Promise<AskedHost> {
-    const { site } = this;
+    const { input } = this;
     const { name } = entry.host;
-    const probe = new HostProbe(name, site.spec, site.hosts);
-    const needs = hostDownloadsOf(entry, site.spec, site.intermediate);
-    const isPrepared = site.prepared.includes(name);
+    const probe = new HostProbe(name, input.spec, input.hosts);
+    const needs = hostDownloadsOf(entry, input.spec, input.intermediate);
+    const willPrepare = input.prepared.includes(name);
     // The host tries the packages with apt, and describes itself in lines such as `architecture amd64`, `has IMAGE` and `file URL SIZE`.
     // `linesAfter(WORD, lines)` returns the rest of each line that begins with that word.
-    const lines = await probe.ask("host", isPrepared ? needs.packages : [], needs.sources);
-    for (const finding of packageFindings(lines, site.spec)) this.add(finding, [name]);
+    const lines = await probe.ask("host", willPrepare ? needs.packages : [], needs.sources);
+    for (const finding of packageFindings(lines, input.spec)) this.add(finding, [name]);
 
     const architecture = linesAfter("architecture", lines)[0] ?? "";
     const present = linesAfter("has", lines);
@@ -146,8 +146,8 @@ class GapSearch {
       isNode: isKubernetesNode(entry.role),
       containerd: linesAfter("containerd", lines)[0] ?? "",
       packageFiles: linesAfter("file", lines),
-      images: isPrepared ? needs.images.filter(lacksImage) : [],
-      podImages: site.withNewPods.includes(name) ? site.podImages.filter(lacksImage) : [],
+      images: willPrepare ? needs.images.filter(lacksImage) : [],
+      podImages: input.withNewPods.includes(name) ? input.podImages.filter(lacksImage) : [],
       archives: needs.archives.filter(lacksArchive),
     };
   }
@@ -162,7 +162,7 @@ class GapSearch {
     if (checker === undefined) return;
     const files = [...new Set(group.flatMap((host) => host[list]))];
     const findings = await Promise.all(
-      files.map((file) => findingOf(checker.probe, file, this.site.spec)),
+      files.map((file) => findingOf(checker.probe, file, this.input.spec)),
     );
     for (const [i, file] of files.entries()) {
       const downloaders = group.filter((host) => host[list].includes(file));
@@ -173,7 +173,7 @@ class GapSearch {
   /** Lets one node check the registries and the images of all nodes with its architecture. */
   private async checkImages(nodes: readonly AskedHost[]): Promise<void> {
     const passwordsOf = ({ probe }: AskedHost): RegistryPasswords =>
-      this.site.passwordsFor(probe.name);
+      this.input.passwordsFor(probe.name);
     const hasPasswords = (node: AskedHost): boolean => Object.keys(passwordsOf(node)).length > 0;
     // The node that checks should have the registries' passwords. As a second criterion, it should have containerd already.
     const containerdFirst = [...nodes.filter(({ containerd }) => containerd !== ""), ...nodes];
@@ -182,7 +182,7 @@ class GapSearch {
     const check = new ImageCheck(
       checker.probe,
       checker.architecture,
-      this.site.spec,
+      this.input.spec,
       passwordsOf(checker),
     );
     // Only containerd 2.1 and later can exchange a mirror's login for a token.
@@ -203,9 +203,9 @@ class GapSearch {
   private addForPodImage(image: string, finding: ImageFinding, hosts: readonly string[]): void {
     // `isForOthers` means that the image only exists for other architectures. `run` decides about such images when all nodes are checked.
     if (finding.isForOthers) {
-      const earlier = this.forOtherProcessors.get(image) ?? [];
+      const earlier = this.architectureGaps.get(image) ?? [];
       const { kind, problem } = finding;
-      this.forOtherProcessors.set(image, [...earlier, { kind, problem, hosts }]);
+      this.architectureGaps.set(image, [...earlier, { kind, problem, hosts }]);
     } else if (finding.needsLogin) {
       this.add(unchecked(`${image}, which needs a pod's own login`), hosts);
     } else {

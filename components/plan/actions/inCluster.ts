@@ -36,7 +36,7 @@ function networkActions({ state, wanted, stayingNodeNames }: Situation): Action[
   // The step `addons` installs kube-proxy, CoreDNS and the pod network. These are the parameters of its last success, if there was one.
   const before = state.applied("addons");
   if (before === undefined) return [];
-  // `after` has the parameters that the step will get. `wanted` is passed twice: as the settings, and for the pod network's manifest.
+  // `after` has the parameters that the step will get. `wanted` supplies both the settings and the pod network's manifest.
   const after = addonParameters(wanted, wanted, firstControlPlaneOf(wanted.spec));
   // `effective` has the settings with the values that `profile` and `failover` add.
   const { cni } = wanted.effective.network;
@@ -48,7 +48,7 @@ function networkActions({ state, wanted, stayingNodeNames }: Situation): Action[
   const proxyChanges = differences(was.proxy, is.proxy);
   const dnsChanges = differences(was.dns, is.dns);
   // The manifest is empty if the user installs the pod network. `reasonsFor` lists the changed parameters that restart the network's pods.
-  const hasNewNetwork =
+  const updatesNetwork =
     after.CNI_MANIFEST !== "" && reasonsFor("pod-network", "addons", before, after).length > 0;
   const actions: Action[] = [];
   if (hasProxy && proxyChanges.length > 0) {
@@ -63,7 +63,7 @@ function networkActions({ state, wanted, stayingNodeNames }: Situation): Action[
     const text = `replace the pods of CoreDNS: ${summarizeChanges(dnsChanges)}`;
     actions.push(action("restart", text, [], { interrupts: true }));
   }
-  if (hasNewNetwork) {
+  if (updatesNetwork) {
     const text = "update the pod network, whose own pods may restart on one node at a time";
     actions.push(
       action("restart", text, stayingNodeNames, {
@@ -123,16 +123,15 @@ function nodeMetadataActions({ state, wanted: { spec }, stayingNodeNames }: Situ
     if (newTaints.some((taint) => taint.endsWith(":NoExecute"))) evicting.push(name);
     else changed.push(name);
   }
-  const noNodeLeft =
-    nodesForPods(spec).length > 0 ? "" : "; no node takes pods without tolerations";
+  const caveat = nodesForPods(spec).length > 0 ? "" : "; no node takes pods without tolerations";
   return [
     action(
       "delete",
-      `evict the pods of ${formatList(evicting)} that do not tolerate the new taint${noNodeLeft}`,
+      `evict the pods of ${formatList(evicting)} that do not tolerate the new taint${caveat}`,
       evicting,
       { interrupts: true },
     ),
-    action("change", `change the labels or taints of ${formatList(changed)}${noNodeLeft}`, changed),
+    action("change", `change the labels or taints of ${formatList(changed)}${caveat}`, changed),
   ].filter(({ hosts }) => hosts.length > 0);
 }
 

@@ -113,7 +113,7 @@ function balancerConfig(
   hasOwnCa: boolean,
 ): string {
   const { controlPlanes, etcd, monitoring } = spec;
-  // During such a move of the endpoint, the load balancer also listens at its former port.
+  // While the cluster moves to a new endpoint on the same load balancer hosts, these hosts listen at the former port too.
   const formerPort = sharedFormerBalancerOf(spec)?.port;
   const forwarded = forwardedPortsOf(spec);
   if (balancer.kind !== "haproxy")

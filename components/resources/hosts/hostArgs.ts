@@ -41,8 +41,8 @@ export function targetOf(
       login: loginOf(config, host.name),
       bastion: config.bastion,
       usesAgent: config.spec.ssh.agent,
-      // The last available host of a role cannot be put into maintenance.
-      isLast: hasOneHost(role, config.spec),
+      // If a role's last available host does not answer, the error must not advise `maintenance: true`.
+      isLast: hasOneAvailableHost(role, config.spec),
     },
     // If the load balancer runs on the control plane nodes, each of them has both roles.
     roles:
@@ -52,7 +52,7 @@ export function targetOf(
     // The next two values change when the machine is reinstalled, and all steps then run again.
     generation: host.generation,
     machineId: host.machineId,
-    // The numbers that make a host's steps run again after a failed run (plan/unfinished.ts).
+    // Repetition numbers, such as `{ cp1: 2 }`. After a failed run, a new number makes the host's steps run again (plan/unfinished.ts).
     repeats: config.repeats,
     // The Pulumi resources of the machine, if the user's program creates the machine too.
     createdBy: config.createdBy?.get(host.name),
@@ -70,7 +70,7 @@ export function hasStep({ state }: HostArgs, resourceName: string, step: string)
 }
 
 /** Whether exactly one host of this role is not in maintenance. It is never true for workers, because the cluster works without them. */
-function hasOneHost(role: Role, spec: Spec): boolean {
+function hasOneAvailableHost(role: Role, spec: Spec): boolean {
   const hosts = {
     "load-balancer": dedicatedLoadBalancersOf(spec),
     etcd: etcdHostsOf(spec),

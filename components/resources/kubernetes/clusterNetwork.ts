@@ -27,9 +27,10 @@ export function installClusterNetwork(cluster: Cluster, dependsOn: Dependencies)
     publicOutput: true,
     runsAgainFor: { RESTORED: cluster.restoreId },
   });
-  // With a chart, the step's input is secret. So a component that does nothing else shows the changes in a preview.
+  // With a chart, the step's input is secret, so a preview cannot show what changes in it. An otherwise empty component therefore gets
+  // the chart's objects, without their secrets, as its inputs.
   const options = { parent: cluster.beforeJoins, dependsOn: [installed], protect: false };
-  const shown = chart && previewOf(chart.contents, chart.shown.namespace);
-  if (shown) new Part("PodNetwork", `${name}-pod-network`, shown, options);
+  const preview = chart && previewOf(chart.contents, chart.shown.namespace);
+  if (preview) new Part("PodNetwork", `${name}-pod-network`, preview, options);
   return installed;
 }

@@ -43,10 +43,10 @@ export function updateControlPlanes(
   // Some upgrades first need a newer patch release of etcd on all nodes. If this one does not, the call returns `previous`.
   let last = installIntermediateEtcd(cluster, previous, prepared);
   for (const node of controlPlanes) {
-    const turnAfter = [last, ...prepared, ...(etcd?.joined ?? [])];
+    const beforeTurn = [last, ...prepared, ...(etcd?.joined ?? [])];
     // `turns.take` surrounds the update with the checks of the node's applications, and returns the last Command of them all. So the
     // update itself is stored in `byNode` from within the callback.
-    last = turns.take(node.host, "update", turnAfter, (dependsOn) => {
+    last = turns.take(node.host, "update", beforeTurn, (dependsOn) => {
       const updated = runStep(node.host, "update-control-plane", {
         ...updateInputsOf(cluster, node),
         parent: cluster.beforeJoins,

@@ -71,8 +71,8 @@ function releaseVirtualIps(
       parameters: { ENDPOINT: kubeadm.endpoint },
       parent,
       dependsOn: [...dependsOn, steps.at(-1)],
-      // A failed run may have listed the host again, and started its pods, since this step last ran. So the step must run again after a
-      // failed run. `repeats[clusterPart]` is a counter that grows then, and `runsAgainFor` repeats the step when its value changes.
+      // The user may have put the host back into the stack file for a run that started its pods again, and then failed. So this step must
+      // run again when the host is removed once more. The cluster's repetition number changes in that case (plan/unfinished.ts).
       runsAgainFor: { ATTEMPT: String(config.repeats?.[clusterPart] ?? 0) },
     });
     steps.push(step);
@@ -80,7 +80,7 @@ function releaseVirtualIps(
   return steps;
 }
 
-/** Returns the removed hosts whose pods had a virtual IP. The `PODS` that their step last applied then have a line of the kind `address`. */
+/** Returns the removed hosts whose pods had a virtual IP. The step's parameter `PODS` lists such an IP in a line of the kind `address`. */
 function removedHostsWithVirtualIp({ state, config }: Cluster): StackHost[] {
   return removedHostsOf(state, config).filter(({ name }) =>
     readPodLines(state.applied(`${name}-static-pods`)?.PODS).some(({ kind }) => kind === "address"),

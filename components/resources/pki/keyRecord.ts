@@ -41,7 +41,7 @@ export function keyChangeIn(
 ): KeyChange {
   // `given` has the keys that the user supplies, by name: CAs, and the key of the service accounts.
   const { spec, pki: given = new Map<OwnKeyName, never>() } = config;
-  // The stack gets its identity, with the cluster id and the first keys, early in the first run.
+  // `identity` is in the state once the first run has created the cluster id and the first keys.
   const hasFirstKeys = stack.identity !== undefined;
   const recorded = hasFirstKeys ? recordedState(stack) : undefined;
   refuseLostRecord(stack, recorded);
@@ -104,7 +104,7 @@ function initialKeyState(
   };
   // A new cluster begins with the stack file's counters `keys.credentials` and `keys.extensions`. An existing cluster ignores them here, so
   // that a higher counter in the stack file is seen as a change.
-  const settings = hasFirstKeys ? undefined : spec.keys;
+  const counters = hasFirstKeys ? undefined : spec.keys;
   return {
     stage: 0,
     versions: {
@@ -115,8 +115,8 @@ function initialKeyState(
     },
     // No rotation has added a key for encrypting Secrets yet, so the first key encrypts.
     secretKeys: { added: 0, writer: 0 },
-    credentials: settings?.credentials ?? stack.credentials ?? 1,
-    extensions: settings?.extensions ?? 0,
+    credentials: counters?.credentials ?? stack.credentials ?? 1,
+    extensions: counters?.extensions ?? 0,
     // In a cluster from before version 0.8.0, the user's kubeconfig has the same certificate as the hosts' steps. Such a stack is
     // initialized, but its state has no counter of credentials.
     sharesKubeconfig: stack.has("init") && stack.credentials === undefined,

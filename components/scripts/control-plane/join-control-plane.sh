@@ -43,8 +43,8 @@ require_another_control_plane() {
 }
 
 # clear_learners: removes this host's leftover member, and waits until stacked etcd has no learner. etcd accepts one learner at a time.
-# Simply retrying would do harm: etcd logs each refused request, and a member that restarts later looks for a peer for each of them
-# (docs/develop/design.md#one-learner-at-a-time).
+# Simply retrying would do harm: etcd's log keeps each refused request, and a member that restarts later wastes CPU time on a peer that
+# it adds for each of them (docs/develop/design.md#one-learner-at-a-time).
 clear_learners() {
   [[ $ETCD_TOPOLOGY == stacked ]] || return 0
   local learner name
@@ -85,9 +85,9 @@ return_after_restore() {
   follow_pod_range
 }
 
-# end_controllers: ends the controller manager and the scheduler, so that they forget the cluster from before the restore. Both outlive a
-# restore that takes less than ten seconds. The controller manager would then never update an EndpointSlice that is older than the
-# EndpointSlice that it remembers, and the Service would keep leading to pods that are gone.
+# end_controllers: ends the controller manager and the scheduler, which empties their caches of objects from before the restore. They only
+# exit by themselves if the restore takes ten seconds or more. With its old cache, the controller manager would never update a restored
+# EndpointSlice that is older than the cached one, and the Service would keep leading to pods that are gone.
 end_controllers() {
   end_containers kube-controller-manager
   end_containers kube-scheduler

@@ -4,7 +4,7 @@
 # write_hosts_entries TEXT: keeps the lines in one marked block. An empty text removes the block.
 write_hosts_entries() {
   write_block /etc/hosts "$1"
-  # With this setting, which cloud-init names in the file's header, cloud-init writes /etc/hosts at each boot from HOSTS_TEMPLATE.
+  # If the file's header mentions manage_etc_hosts, cloud-init rewrites /etc/hosts from HOSTS_TEMPLATE at each boot.
   if grep -q manage_etc_hosts /etc/hosts; then write_block "$HOSTS_TEMPLATE" "$1"; fi
 }
 

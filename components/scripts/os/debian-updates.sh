@@ -75,7 +75,7 @@ $(awk '$1 == "Inst" && $3 ~ /^\[/ { print $2 }' <<<"$said" | sort)"
   tail -n +2 "$APT_ANSWER"
 }
 
-# unfinished_updates: prints the packages whose installation or removal is incomplete, one a line. It keeps dpkg's name out of the steps.
+# unfinished_updates: prints the packages whose installation or removal is incomplete, one a line. Steps call it to be independent of dpkg.
 unfinished_updates() {
   dpkg_unfinished
 }

@@ -7,7 +7,7 @@
 # Uses lib/ports.sh (tcp_open), repair/diagnose-control-plane.sh (static_pod_finding), repair/diagnose-node.sh (certificate_problem).
 # Uses repair/findings.sh (best_error_line, pod_log, report_cause, service_finding, service_log, service_state).
 
-# etcd logs these words for data with which it cannot start. A member that was rolled back to a hypervisor's snapshot panics (`tocommit`).
+# etcd logs these words if it cannot start with its data. The panics include that of a member whose VM was reset to an older snapshot.
 DAMAGED_MEMBER='^panic: |^unexpected fault address|"level":"panic"|wal: |walpb: |snap: |crc mismatch|invalid database|checksum error'
 DAMAGED_MEMBER+='|failed to (recover|open|read|find) (v3 backend|database|WAL)|already been bootstrapped|unexpected EOF'
 
@@ -23,7 +23,7 @@ examine_etcd() {
     if is_reported_corrupt; then report_cause etcd damaged "etcd reports that the data of this member are corrupt (alarm CORRUPT)"; fi
     return
   fi
-  # An external member's binaries are in RELEASES. This check runs them from LIBRARY, the directory of kubeadm-ha's programs.
+  # LIBRARY, the directory of kubeadm-ha's programs, has links to an external member's binaries, which are in RELEASES.
   if [[ $ROLE == etcd ]] && ! release_works "$LIBRARY"; then
     report_cause etcd binary "the binary of etcd in $RELEASES is missing or corrupt"
     return
@@ -66,7 +66,7 @@ member_damage() {
     # The other members have answered, and their list lacks this host, or has it as a learner.
     echo "this host is no voting member of etcd"
   elif [[ $ROLE == control-plane && ! -f $COMPLETE_DATA ]]; then
-    # A stacked member gets the file COMPLETE_DATA in its data directory when it has joined. Data without that file are new and useless.
+    # A stacked member gets the file COMPLETE_DATA in its data directory when it has joined. Without it, etcd has started on an empty disk.
     echo "the etcd member has lost its data, and has started with new ones"
   fi
 }

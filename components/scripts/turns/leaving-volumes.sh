@@ -3,8 +3,8 @@
 # Uses host/maintenance.sh (json_list), lib/commands.sh (cannot_check), lib/lib.sh (die, not_checked, warn), lib/wait.sh (wait_until).
 # Uses lib/words.sh (first_lines, in_one_line), turns/survey.sh (ask_survey, survey).
 
-# check_volumes LEAVING LOST: ends the step if the leaving nodes have the only copy of a volume that the user has not given up. The volumes
-# of nodes that are lost already only get a warning. Both arguments are names of nodes, a line each.
+# check_volumes LEAVING LOST: ends the step if the leaving nodes have the only copy of a volume that the user has not given up. LOST are
+# those of the leaving nodes that are lost already, whose volumes only get a warning. Both arguments are names of nodes, a line each.
 check_volumes() {
   local found blocking lost
   if ! wait_until 60 "the API" survey nodes pods volumes; then

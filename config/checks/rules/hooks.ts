@@ -56,8 +56,8 @@ function checkScript(script: string): ScriptFinding[] {
     : "correct the command, and write it as a block after `run: |` if it has ` #`, where YAML ends a value without quotes";
   return [
     {
-      // An invisible character is the likely cause of a syntax error, so its description replaces the general fix.
       what: `bash cannot parse it: ${error}`,
+      // An invisible character is the likely cause of a syntax error, so its description replaces the general fix.
       fix: invisible === undefined ? fix : `${invisible.what}; ${invisible.fix}`,
       // This machine may have the bash 3.2 of macOS, which refuses syntax that the hosts' bash knows. Its error is only a warning. That
       // is safe, because a control plane node parses the script again before any node is updated.
@@ -94,9 +94,9 @@ function bash(args: readonly string[], input = ""): SpawnSyncReturns<string> {
  * comments and here-documents, and is certainly a mistake anywhere else. To tell the two apart, the character is replaced with `;;;`, and
  * the script is parsed again: `;;;` is a syntax error except in those three places.
  *
- * @param isParsed whether bash can parse the script as it is. If not, that test shows nothing.
+ * @param canBeParsed whether bash can parse the script as it is. If not, that test shows nothing.
  */
-function invisibleFinding(script: string, isParsed: boolean): ScriptFinding | undefined {
+function invisibleFinding(script: string, canBeParsed: boolean): ScriptFinding | undefined {
   const lines = script.split("\n");
   const findings = lines.flatMap((line, index): ScriptFinding[] => {
     const character = line.includes("\r") ? "a carriage return (U+000D)" : invisibleIn(line);
@@ -106,7 +106,7 @@ function invisibleFinding(script: string, isParsed: boolean): ScriptFinding | un
     const isCommentOrEcho = /^\s*(#|echo [^;&|]*$)/.test(line);
     if (character === undefined || hasOtherAlphabet || isCommentOrEcho) return [];
     const testScript = lines.with(index, line.replace(/[^\t -~]/gu, " ;;; ")).join("\n");
-    const isCertain = isParsed && syntaxError(testScript) !== undefined;
+    const isCertain = canBeParsed && syntaxError(testScript) !== undefined;
     return [{ what: `its line ${index + 1} has ${character}`, fix: retype, isCertain }];
   });
   const certainFinding = findings.find(({ isCertain }) => isCertain);

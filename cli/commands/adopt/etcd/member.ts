@@ -23,6 +23,14 @@ export interface Member {
 const unsupportedOptions =
   /^(wal-dir|force-new-cluster|(peer-)?auto-tls|(peer-)?client-cert-file|.*cert-allowed-.*|.*peer-skip-client-san-verification)$/;
 
+/** The options of etcd whose value is the path of a file with certificates. */
+const certificateOptions = [
+  "cert-file",
+  "peer-cert-file",
+  "trusted-ca-file",
+  "peer-trusted-ca-file",
+];
+
 /** Reads the etcd service of a host. @throws Unmanageable with all reasons why our service cannot replace it. */
 export async function readMember(host: FoundHost): Promise<Member> {
   const { name, address } = host;
@@ -32,9 +40,7 @@ export async function readMember(host: FoundHost): Promise<Member> {
       `${name} has no etcd that is a systemd service outside of a container`,
     ]);
   }
-  // Each of these options of etcd names a file with certificates. `pathIn` returns that file's path.
-  const options = ["cert-file", "peer-cert-file", "trusted-ca-file", "peer-trusted-ca-file"];
-  const files = await host.readFiles(options.map((option) => pathIn(service, option)));
+  const files = await host.readFiles(certificateOptions.map((option) => pathIn(service, option)));
   const certificatesOf = (option: string): readonly X509Certificate[] => {
     const parsed = certificatesIn(files.get(pathIn(service, option)) ?? "");
     return "value" in parsed ? parsed.value : [];
@@ -50,7 +56,7 @@ export async function readMember(host: FoundHost): Promise<Member> {
     if (unsupportedOptions.test(option) && value !== "false")
       reasons.push(`has the setting ${option}`);
   }
-  for (const option of options) {
+  for (const option of certificateOptions) {
     if (certificatesOf(option).length === 0) reasons.push(`has no certificate as its ${option}`);
   }
   const clientUrl = `https://${address}:${etcdPorts.clients}`;

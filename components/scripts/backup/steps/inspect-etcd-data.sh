@@ -6,7 +6,8 @@
 
 main() {
   local found fix=$GET_ETCDUTL
-  # The kubelet would start a stopped member again from a second manifest.
+  # The restore stops a stacked member by moving its manifest away. If another file defines the same pod, the kubelet would start it
+  # again. `owner` prints the host's marker, which ends with the host's role.
   [[ $(owner) != *" control-plane" ]] || refuse_second_manifests
   found=$(inspect_etcd_data "$ADDRESS")
   echo "$found"

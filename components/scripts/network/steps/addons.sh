@@ -80,8 +80,8 @@ update_kube_proxy() {
   wanted=$(sha256sum <<<"$(image kube-proxy)$KUBE_PROXY_CONFIG")
   [[ $(cluster_record kubeProxy) != "${wanted%% *}" ]] || return 0
   # If the file exists, an interrupted run has saved the previous configuration, and the cluster may have the new one already.
-  # ANSWER, below, is a scratch file for errors.
   [[ -f $FORMER_KUBE_PROXY_CONFIG ]] || write_if_changed "$FORMER_KUBE_PROXY_CONFIG" 0600 "$(kube_proxy_config)"
+  # ANSWER is a scratch file for errors.
   manifest=$(kube_proxy_manifest 2>"$ANSWER") ||
     die "kubeadm rejects the settings of kube-proxy: $(tail -n 2 "$ANSWER")" "correct kubernetes.kubeProxy in the stack file, then $RUN_AGAIN"
   # The new settings are first tried on this node alone. The step ends if they break its network.
@@ -128,8 +128,8 @@ update_coredns() {
 
 # The Corefile is CoreDNS's configuration. When kubeadm upgrades CoreDNS, it overwrites a Corefile that looks like the default of a release
 # up to 1.30. Its comparison skips the target of `forward` and the zones of `kubernetes` (Default in github.com/coredns/corefile-migration),
-# so the user's edits there would be lost. The text below prevents that. Inserted before `.:53`, it changes nothing for CoreDNS, but makes
-# kubeadm take the file for edited. Restoring a copy afterwards would be worse, because pods would start with the wrong file meanwhile.
+# so the user's edits there would be lost. To prevent that, the text below turns `.:53` into `dns://.:53` during the upgrade. That means the
+# same to CoreDNS, but kubeadm takes the file for edited. Restoring a copy afterwards would let pods start with the wrong file meanwhile.
 COREFILE_PROTECTION=$'# kubeadm-ha removes this line and the following dns:// when it has upgraded CoreDNS.\ndns://'
 
 # protect_corefile: inserts COREFILE_PROTECTION, except in two cases. A Corefile with an unusual directive already looks edited to kubeadm.
