@@ -75,7 +75,8 @@ export const backupSteps = defineSteps({
     },
   },
   /**
-   * Lists the copies of etcd's data on a member other than the restored one, so that `fetch-snapshot` can compare them with the snapshot.
+   * A restore loads the snapshot into one member. On each other member, this step lists the copies of etcd's data, so that
+   * `fetch-snapshot` can compare them with the snapshot.
    * `ATTEMPT` is a counter that repeats this step in each run, until `fetch-snapshot` has succeeded.
    */
   "inspect-etcd-data": {

@@ -42,8 +42,8 @@ export const repairSteps = defineSteps({
     },
   },
   /**
-   * Applies remedies to the host, such as restarting a service. Damaged files are not deleted but moved to another directory (the script
-   * `aside`), which the step prints. `isLong` gives the step an hour, and `disturbs` makes the command first check its cluster lock.
+   * Applies remedies to the host, such as restarting a service. Instead of deleting damaged files, the script `aside` moves them to a
+   * directory, whose path the step prints. Because of `disturbs`, the CLI first checks that it still holds the cluster's lock.
    */
   repair: {
     program: "role",

@@ -1,13 +1,14 @@
 // Pulumi only runs a step again when its input changes. This file adds two parameters to the input, each of which forces such a repeat.
+// A failed run may leave a "part" half changed: one host, the cluster as a whole, or the add-ons. A later run repeats that part's steps.
 import { steps, type Step } from "./steps";
 
-/** The "part" that stands for the whole cluster. Other parts are the add-ons, and each host by its name, which never has a space. */
+/** The part that stands for the whole cluster. A host's part is the host's name, which has no space, and so cannot collide with this. */
 export const clusterPart = "the cluster";
 /** The part that stands for all add-ons. */
 export const addonsPart = "the add-ons";
 
 /**
- * Returns these two parameters, which precede the step's own parameters in its input.
+ * Returns the parameters that force a repeat. They precede the step's own parameters in its input.
  *
  * - `BASELINE` makes the step record what it has put on the host, for `kubeadm-ha drift`. A step that ran before there were baselines
  *   runs again, because recording its files without a repeat would make earlier manual changes the baseline.

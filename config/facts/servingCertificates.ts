@@ -19,9 +19,10 @@ export function wantsServingCertificates({
 export function requestsServingCertificates(spec: ServingSettings): boolean {
   if (!wantsServingCertificates(spec)) return false;
   const { kubelet, kubeletArguments } = spec.kubernetes;
-  // The kubelet's argument wins over `serverTLSBootstrap` in its configuration. If neither is set, only a certificate file turns it off.
+  // The kubelet's argument wins over `serverTLSBootstrap` in its configuration.
   const argument = kubeletArguments["rotate-server-certificates"];
   if (argument !== undefined) return argument === "true";
   if ("serverTLSBootstrap" in kubelet) return kubelet["serverTLSBootstrap"] === true;
-  return !(kubeletArguments["tls-cert-file"] ?? kubelet["tlsCertFile"]);
+  const usersCertificateFile = kubeletArguments["tls-cert-file"] ?? kubelet["tlsCertFile"];
+  return !usersCertificateFile;
 }

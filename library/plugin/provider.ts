@@ -28,7 +28,7 @@ async function construct(
   // The cast is safe, because the component validates its arguments.
   const cluster = new HighlyAvailableCluster(name, inputs as HighlyAvailableClusterArgs, options);
   const { endpoint, kubeconfig, nodes, etcdEndpoints, health, inventory, monitoring } = cluster;
-  // The component registers its resources in the background. Awaiting one output lets a refusal fail this call.
+  // The component works in the background. If it refuses the settings, its outputs fail, so awaiting one of them makes this call fail too.
   await settle(endpoint).catch((error: unknown) => {
     // The engine prints the error's message, and the SDK prints its `stack`, which would repeat the message.
     if (pulumi.RunError.isInstance(error)) error.stack = `the cluster ${name} was refused`;

@@ -83,7 +83,7 @@ function lackingIn(manifest: Manifest, source: BundleSettings): string[] {
       .filter((name) => bundledVersionsOf(name).length === 0)
       .map((name) => `the package ${name}`),
     ...needs.images
-      .filter((image) => !manifest.images.some(({ source }) => source === image))
+      .filter((image) => !manifest.images.some((bundled) => bundled.source === image))
       .map((image) => `the image ${image}`),
     ...needs.archives
       .filter((url) => !manifest.archives.some(({ origin }) => origin === url))

@@ -66,7 +66,8 @@ async function run(options: Options): Promise<void> {
   const kubeconfig = `${text.trimEnd()}\n`;
   if (options.merge === true) {
     const { file, context, formerContext } = mergeKubeconfig(kubeconfig, kubeconfigPaths());
-    const before = ["", context].includes(formerContext) ? "" : ` (before: ${formerContext})`;
+    const hadOtherContext = formerContext !== "" && formerContext !== context;
+    const before = hadOtherContext ? ` (before: ${formerContext})` : "";
     print(`merged into ${file}; the current context is ${context}${before}`);
   } else if (options.output === undefined) {
     process.stdout.write(kubeconfig);

@@ -199,9 +199,9 @@ function virtualIpRules(spec: NamedSpec, virtualIp: string): Rules {
 
 /** A guard is our service on a host that keeps requests away from a server that hangs: it "takes the server out". */
 function guardRules(series: SeriesOf): Rules {
-  const takenOut = (reasons: string): string => series("kubeadm_ha_server_taken_out", reasons);
-  // A host only writes its metrics every two minutes, so it may still list a server as taken out that has come back. Therefore a server
-  // counts as down if it was down at any time in the last three minutes.
+  const takenOut = (matcher: string): string => series("kubeadm_ha_server_taken_out", matcher);
+  // `ServerTakenOut` ignores servers that are down. A host only writes its metrics every two minutes, so it may still list a server that
+  // has come back as taken out. Therefore a server counts as down if it was down at any time in the last three minutes.
   const wasZero = (health: string): string => `min_over_time(${health}[3m]) == 0`;
   const scraped = series("up", `job=~"${jobs.host}|${jobs.apiServer}|${jobs.etcd}"`);
   const downHosts = `${wasZero(scraped)} or ${wasZero(series("etcd_server_has_leader"))}`;
@@ -234,8 +234,8 @@ function guardRules(series: SeriesOf): Rules {
 
 function serverDown(series: SeriesOf): Rule {
   // HAProxy lists each API server twice. The second entry, NAME_unchecked, is a backup without health checks, and is ignored here.
-  const isServer = [`proxy="${haproxyBackend}"`, 'server!~".*_unchecked"'];
-  const up = series("haproxy_server_status", ...isServer, 'state="UP"');
+  const serverMatchers = [`proxy="${haproxyBackend}"`, 'server!~".*_unchecked"'];
+  const up = series("haproxy_server_status", ...serverMatchers, 'state="UP"');
   return {
     // One load balancer sees the server down, and another sees it up. So the server is ready, and the path from the first one is broken.
     expr: `${up} == 0 and on (server) ${up} == 1`,

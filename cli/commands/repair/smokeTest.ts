@@ -15,14 +15,15 @@ import { controlPlanesToAsk, type RepairContext } from "./context";
  */
 export async function runSmokeTest(context: RepairContext): Promise<boolean> {
   const { spec, hosts, patient, options, report, say } = context;
-  const planned = smokeTestParameters(spec);
-  // The stack file says which nodes are not in maintenance, and Pulumi's state (`patient.applied`) says which have joined.
-  const inService = planned.NODE_NAMES.split("\n");
-  const nodes = patient.applied.hosts.filter(
+  const state = patient.applied;
+  const fromStackFile = smokeTestParameters(spec);
+  // The stack file says which nodes are not in maintenance, and Pulumi's state says which have joined.
+  const inService = fromStackFile.NODE_NAMES.split("\n");
+  const nodes = state.hosts.filter(
     ({ name, role, isMember }) => isMember && isKubernetesNode(role) && inService.includes(name),
   );
   // In a run, the step `verify` does the smoke test. The stack file's values are only used if that step has never succeeded.
-  const lastParameters = (patient.applied.applied("verify") ?? planned) as Values<"probe">;
+  const lastParameters = (state.applied("verify") ?? fromStackFile) as Values<"probe">;
   try {
     return await requireSmokeTest(spec, hosts, say, {
       names: controlPlanesToAsk(context).map(({ name }) => name),

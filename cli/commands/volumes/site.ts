@@ -26,7 +26,8 @@ export function volumeSiteOf(
   hosts: Pick<StackHosts, "run" | "stream">,
   options: StackChoice & TurnOptions,
 ): VolumeSite {
-  // The stack file's `emergency` is meant for `pulumi up`. Here it would delete the source's data before a pod runs on the target.
+  // With `emergency`, a move deletes the data on the old node without waiting for the pods on the new one. So only `--emergency` can turn
+  // that on, and the stack file's `kubernetes.rollout.emergency`, which is meant for `pulumi up`, is ignored.
   const rules = withOverrides({ ...turnRulesOf(spec), emergency: undefined }, options);
   return {
     spec,

@@ -157,8 +157,8 @@ function removalsOf(
   const pruned = titlesOf(removed.filter((object) => fateOf(object) === "deleted"));
   const kept = removed.filter((object) => fateOf(object) === "kept");
 
-  // The state forgets an object that has left the add-ons, even if the object was kept. So the plan can only tell that this run deletes
-  // such an object from a new title in `addonsMayDelete`. `MAY_DELETE` is that setting as the last run had it.
+  // An object that an earlier run has kept for its data is deleted once the user adds it to `addonsMayDelete`. The state no longer lists
+  // that object, so the plan looks for titles that are new in the setting. `MAY_DELETE` is the setting as the last run had it.
   const { MAY_DELETE = "" } = state.applied("apply-manifests") ?? {};
   const allowedBefore = MAY_DELETE.split("\n");
   const newlyDeletable = mayDelete.filter(

@@ -178,14 +178,14 @@ function heldUpgrades(situation: Situation, updates: readonly Update[]): Action[
   const withNewKubelet = new Set(kubeletChanges.flatMap(({ hosts }) => hosts));
 
   const toolActions = toolChanges.map(({ span, hosts, isMinor }) => {
-    // A new minor version of kubeadm may rewrite the kubelet's files, as 1.34 does for containerd's socket. Later releases rely on that,
-    // so it happens at once. A kubelet that keeps its version may therefore restart. `convertedHosts` have such kubelets.
-    const convertedHosts = isMinor ? hosts.filter((host) => !withNewKubelet.has(host)) : [];
+    // Even a kubelet that keeps its version may restart, because a new minor version of kubeadm may rewrite its files, as 1.34 does for
+    // containerd's socket. That cannot wait for the kubelet's own upgrade, because later releases of kubeadm rely on the new files.
+    const mayRestartHosts = isMinor ? hosts.filter((host) => !withNewKubelet.has(host)) : [];
     const note = "; that drains no node, but restarts a kubelet if kubeadm changes its files";
-    const text = `take kubeadm, kubectl and kube-proxy ${span} on ${formatList(hosts)}${convertedHosts.length > 0 ? note : ""}`;
+    const text = `take kubeadm, kubectl and kube-proxy ${span} on ${formatList(hosts)}${mayRestartHosts.length > 0 ? note : ""}`;
     return action("upgrade", text, hosts, {
       restarts: onHosts(hosts, ["kube-proxy"]),
-      mayRestart: onHosts(convertedHosts, ["kubelet"]),
+      mayRestart: onHosts(mayRestartHosts, ["kubelet"]),
     });
   });
   const kubeletActions = kubeletChanges.map(({ span, hosts, isMinor }) => {

@@ -1,8 +1,9 @@
 import type { KubeadmCluster } from "./kubeadmCluster";
 
 /**
- * Lists the settings that cannot change in a running cluster, one `key=value` per line, with the stack file's keys. The cluster stores
- * them, and `check-members` refuses a stack file with other values. In a move of the endpoint, `publish-endpoint` updates the record first.
+ * Lists the settings that cannot change in a running cluster, one `key=value` per line, with the stack file's keys. The cluster's record, a
+ * ConfigMap, stores them, and the step `check-members` refuses a stack file with other values. The endpoint can move all the same, because
+ * the step `publish-endpoint` updates the record first.
  */
 export function fixedSettings(cluster: KubeadmCluster, etcdTopology: string): string {
   const settings: Record<string, string> = {

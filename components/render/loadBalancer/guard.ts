@@ -34,7 +34,7 @@ export function nodeGuard(spec: Spec, { kind }: ManagedLoadBalancerSpec): string
   return guardProgram("node-guard", nodes, {
     CLIENT_USER: users[kind],
     PORTS: [...new Set(ports.map(({ nodePort }) => nodePort))].join(" "),
-    // A node is suspect after this many seconds without an answer. The guard's final checks take three more seconds.
+    // After this many seconds without an answer, the guard checks whether the node is dead, which takes three more seconds.
     SILENT_SECONDS: "6",
   });
 }

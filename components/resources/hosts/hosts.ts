@@ -48,13 +48,13 @@ type PreflightOutputs = pulumi.Output<Readonly<Record<string, string>>>;
 interface CheckedMachines {
   readonly machines: readonly Machine[];
   readonly results: PreflightOutputs;
-  /** After this resource, every machine has passed its preflight, and no two machines conflict. */
+  /** Once this resource exists, every machine has passed its preflight, and no two machines conflict. */
   readonly ready: pulumi.Resource;
 }
 
 /** All hosts of a cluster. No host is changed before all have passed their preflights, except for workers that wait for a restore. */
 export class Hosts {
-  /** After this resource, every host has passed its preflight, and no two hosts conflict. */
+  /** Once this resource exists, every host has passed its preflight, and no two hosts conflict. */
   readonly ready: pulumi.Resource;
   /** The output of each host's last preflight, by the host's name. */
   readonly results: PreflightOutputs;
@@ -212,7 +212,7 @@ function checkTogether(machines: readonly Machine[], earlier?: CheckedMachines):
       printed: earlierOutputs[name] ?? "",
     }));
     const presentHosts = hosts.map(({ name, role, address, target, wasRechecked }, i) => {
-      // The first output of a rechecked host is out of date, and a host in maintenance cannot be asked again. Such an output is ignored.
+      // A rechecked host's first output may be out of date. It is ignored if the host is in maintenance, and so cannot be asked again.
       const isOutdated = target.isOutOfReach && wasRechecked;
       return { name, role, address, printed: isOutdated ? "" : (printed[i] ?? "") };
     });
@@ -263,8 +263,8 @@ async function prepareMachines(
     (host) => host.prepared,
   );
 
-  // New hosts come last, when the other firewalls admit them. That includes hosts that this run removes: a new etcd member, for example,
-  // must reach the member that it replaces.
+  // New hosts come last, when the other hosts' firewalls admit them. Even the hosts that this run removes must admit them: a new etcd
+  // member, for example, must reach the member that it replaces.
   const admissions = [...canaries, ...others].map((host) => host.prepared);
   if (notAdmitted.size > 0)
     admissions.push(...admitOnRemovedHosts(state, config, { parent, dependsOn: [ready] }));
@@ -293,7 +293,7 @@ function registerLostHosts(name: string, args: HostsArgs, ready: pulumi.Resource
   }
 }
 
-/** `configOfHost` returns `config`, except that a host of `formerLoadBalancer` may get the settings from before the endpoint moved. */
+/** Builds a host's arguments. All hosts share `config`, but one of `formerLoadBalancer` may keep the settings of the old endpoint. */
 function hostArgsOf(entry: HostEntry, { config, state, clusterId }: HostsArgs): HostArgs {
   return { ...entry, config: configOfHost(config, entry), state, clusterId };
 }

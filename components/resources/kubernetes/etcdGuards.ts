@@ -8,8 +8,8 @@ import type { Cluster } from "./cluster";
  * With an external etcd, installs a guard on each control plane node: a service that watches etcd's members, and resets the API server's
  * connections to a sick member, so that the API server uses the others (docs/develop/design.md#the-guards).
  *
- * @param verified the smoke test. The steps wait for it for two reasons: it follows every change of etcd's members, and it occupies the
- *   first control plane node, which runs only one step at a time.
+ * @param verified the smoke test. The guards are installed after it, because all changes of etcd's members are done by then. The test also
+ *   occupies the first control plane node, which runs only one step at a time.
  */
 export function guardApiServers(
   { spec, controlPlanes, afterJoins }: Cluster,

@@ -53,8 +53,8 @@ export interface RunEnd {
  * Records that a run has ended, in the resource `run-ended`. A run that has left steps out keeps the previous record.
  *
  * With `protect`, this resource also keeps the cluster from being deleted. `pulumi destroy --skip-preview` deletes every resource on which
- * no protected resource depends, and only then fails. So `run-ended` is protected, and depends on all other resources. The cluster's other
- * protected resource, `protection`, cannot have these dependencies, because it must not wait for add-ons that may fail.
+ * no protected resource depends, and only then fails. So `run-ended` is protected, and depends on all other resources. The resource of
+ * `protectCluster` (kubernetes/verify.ts) only protects the hosts, because it must not wait for add-ons that may fail.
  */
 export function markEnd(
   state: StackState,

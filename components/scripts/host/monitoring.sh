@@ -1,5 +1,5 @@
-# Names the files that the step configure-monitoring writes, and removes them again, for the steps remove-monitoring and teardown. They are
-# an exporter for Prometheus, nftables rules that keep everybody else out, and metrics that this host writes itself.
+# The step configure-monitoring gives a host an exporter for Prometheus, nftables rules that limit who may read metrics, and metrics that
+# the host writes itself. This script has their paths, and the function with which the steps remove-monitoring and teardown remove them.
 # Uses host/nftables.sh (unload_table), lib/commands.sh (attempt), lib/schedule.sh (unschedule).
 
 EXPORTER=kubeadm-ha-exporter

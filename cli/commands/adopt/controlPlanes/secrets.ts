@@ -37,7 +37,8 @@ function secretFieldsOf({ path, value }: Edit): readonly string[] {
   if (typeof value === "string") {
     // The field's name helps to tell a secret. It is the last key of the path, such as "image". For an environment variable it is the
     // variable's name: "TOKEN" if the path ends in env.TOKEN.value.
-    const name = path.at(path.at(-3) === "env" && path.at(-1) === "value" ? -2 : -1) ?? "";
+    const isEnvValue = path.at(-3) === "env" && path.at(-1) === "value";
+    const name = path.at(isEnvValue ? -2 : -1) ?? "";
     return looksSecret(name, value) ? [path.join(".")] : [];
   }
   // A list is checked as one text, because a flag and its value may be two items of a command.

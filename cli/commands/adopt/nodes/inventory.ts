@@ -4,8 +4,8 @@ import { sectionsIn } from "../../../shared/hosts/sections";
 import type { FoundNode } from "../foundCluster";
 
 /**
- * The kinds of lines in the section `facts` of components/scripts/inspection/steps/read-node.sh. Each line is `KIND VALUE`, such as
- * "package kubeadm", "cgroup v1" or "driver systemd".
+ * The kinds of facts that a node reports. Each is a line `KIND VALUE`, such as "package kubeadm", "cgroup v1" or "driver systemd". The
+ * function `facts` in components/scripts/inspection/steps/read-node.sh shows what each kind means.
  */
 type Fact =
   | ("package" | "program" | "unit" | "kill-mode" | "swap" | "cgroup")

@@ -26,8 +26,8 @@ import { yamlTree } from "./yamlTree";
 
 const configFile = "/var/lib/kubelet/config.yaml";
 
-/** These keys are never copied to the stack file. Either an adoption cannot change them, or a function below reports them. */
-const fixedKeys = [
+/** These keys are never copied to the stack file. If a node's value matters, `obstacles` or `lossesAndNotes` reports it. */
+const uncopiedKeys = [
   "apiVersion",
   "kind",
   "cgroupDriver",
@@ -73,7 +73,9 @@ export function readKubelet(inventory: Inventory, cluster: FoundCluster): Progra
   const defaultLeaves = [...leavesOf(kubeletConfiguration(kubeadmDefaults(cluster))), nodeAddress];
   const leaves = leavesOf(configuration).filter(
     (leaf) =>
-      !isUnset(leaf) && !isAmong(leaf, defaultLeaves) && !fixedKeys.some((key) => isAt(leaf, key)),
+      !isUnset(leaf) &&
+      !isAmong(leaf, defaultLeaves) &&
+      !uncopiedKeys.some((key) => isAt(leaf, key)),
   );
   const listensEverywhere = note(
     "the kubelet listens only on its Node's address, and will listen on all of the host's, as with kubeadm",
@@ -152,7 +154,7 @@ function substitutesForEmptyValues({ evictionHard, enforceNodeAllocatable: enfor
  * the setting `kubeletArguments` does not accept a `<`.
  */
 function evictionThresholdsIn(args: ReadonlyMap<string, string>): Tree {
-  const maps = Object.entries(thresholdArguments).flatMap(([name, key]) => {
+  const thresholdsByKey = Object.entries(thresholdArguments).flatMap(([name, key]) => {
     const value = args.get(name);
     if (value === undefined) return [];
     const pairs = value.split(",").flatMap((pair) => {
@@ -161,7 +163,7 @@ function evictionThresholdsIn(args: ReadonlyMap<string, string>): Tree {
     });
     return [[key, Object.fromEntries(pairs)] as const];
   });
-  const tree = Object.fromEntries(maps);
+  const tree = Object.fromEntries(thresholdsByKey);
   return { ...tree, ...substitutesForEmptyValues(tree) };
 }
 

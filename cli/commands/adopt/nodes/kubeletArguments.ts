@@ -166,9 +166,9 @@ function addressRemarks(
 
 /** Reports arguments that were added to the files after the kubelet's last start. */
 function pendingRemarks(inventory: Inventory): Finding[] {
-  const now = runningArguments(inventory);
+  const running = runningArguments(inventory);
   const waiting = [...argumentsInFiles(inventory, kubeadmFile, usersFile).keys()].filter(
-    (name) => now.size > 0 && !now.has(name),
+    (name) => running.size > 0 && !running.has(name),
   );
   return findingIfAny(waiting, (list) =>
     note(`the kubelet's files have arguments that it only gets with its restart: ${list}`),
@@ -178,15 +178,15 @@ function pendingRemarks(inventory: Inventory): Finding[] {
 /**
  * Reports the variables in the user's file other than KUBELET_EXTRA_ARGS.
  *
- * @param isReplaced whether the node gets `kubeletArguments`. kubeadm-ha then overwrites that file.
+ * @param isFileReplaced whether kubeadm-ha overwrites that file, which it does if the node gets `kubeletArguments`.
  */
-function variableRemarks(inventory: Inventory, isReplaced: boolean): Finding[] {
+function variableRemarks(inventory: Inventory, isFileReplaced: boolean): Finding[] {
   const names = [...variablesIn(inventory, usersFile).keys()];
   const fix = "move them to a drop-in of the service kubelet: systemctl edit kubelet";
   return findingIfAny(
     names.filter((name) => name !== "KUBELET_EXTRA_ARGS"),
     (list) =>
-      isReplaced
+      isFileReplaced
         ? loss(`${usersFile} is replaced, and its variables ${list} end`, fix)
         : note(
             `the variables ${list} in ${usersFile} end as soon as you set kubeletArguments`,

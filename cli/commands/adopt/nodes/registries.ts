@@ -62,10 +62,10 @@ export async function describeRegistries(
     );
     return about([inventory.host.name], nodeFindings(inventory, unshared, hasLogin));
   });
-  const moved = [...sharedRegistries.keys()].map((registry) =>
+  const sharedNames = [...sharedRegistries.keys()].map((registry) =>
     registry === anyRegistry ? "all registries" : registry,
   );
-  const rewritten = findingIfAny(moved, (list) =>
+  const rewriteNotes = findingIfAny(sharedNames, (list) =>
     note(`the settings registries and mirror.images write containerd's files for ${list}`),
   );
   // `facts("logins")` lists the files in which the user has given the kubelet logins, such as /var/lib/kubelet/config.json.
@@ -78,7 +78,7 @@ export async function describeRegistries(
   );
   return {
     ...settingsOf(sharedRegistries),
-    findings: [...findings, ...rewritten, ...loginLosses],
+    findings: [...findings, ...rewriteNotes, ...loginLosses],
   };
 }
 
@@ -163,13 +163,13 @@ function commonAccess(
     .flatMap(({ mirrors = [] }) => mirrors)
     .filter((url) => url.startsWith("http:"));
   for (const [name, { mirrors, username }] of sharedRegistries) {
-    // If the fallback for all registries has not become a setting, it stays in the user's file. An entry without mirrors would give this
-    // registry a file of its own, and containerd would no longer use the fallback's mirrors for it.
-    const hidesUsersFile =
+    // containerd only uses the fallback (`anyRegistry`) for a registry that has no file of its own, and an entry in the stack file creates
+    // such a file. So if the fallback has not become a setting, an entry without mirrors would cut the registry off from its mirrors.
+    const hidesFallback =
       mirrors === undefined && names.has(anyRegistry) && !sharedRegistries.has(anyRegistry);
     const sendsPasswordOverHttp =
       username !== undefined && httpMirrors.some((url) => comparableHostOf(url) === name);
-    if (hidesUsersFile || sendsPasswordOverHttp) sharedRegistries.delete(name);
+    if (hidesFallback || sendsPasswordOverHttp) sharedRegistries.delete(name);
   }
   return sharedRegistries;
 }

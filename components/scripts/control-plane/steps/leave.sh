@@ -6,7 +6,7 @@
 
 main() {
   local names
-  # The file PRESENT_PODS has a line for each part of the user's static pods on this host. A part of the kind `address` is a virtual IP.
+  # The file PRESENT_PODS lists the user's static pods on this host. `address` selects those that have a virtual IP.
   names=$(pods_in "$PRESENT_PODS" address)
   [[ -n $names ]] || return 0
   # The pods' files are copied into FORMER_PODS, so that they can be put back. After a success, end_work deletes these copies.

@@ -2,10 +2,10 @@
 # Reports as JSON what `kubeadm-ha maintenance` has to do on this host, and what an interrupted call of that command has left here.
 # `maintenance --reboot always` first marks all its hosts with the file REBOOT_ASKED. The file is in memory, so a reboot removes the mark.
 # The parameters:
-# - REBOOT: `ask` sets the mark. `always` reports a reboot if the host has the mark. With `needed`, only the system's own need counts.
+# - REBOOT: `needed` reports a reboot only if the system needs one, and `always` also if the host has the mark. `ask` first sets the mark.
 # - PACKAGES: `yes` counts all updates of the operating system, and the packages whose installation was interrupted. `held` only counts
 #   the updates that automatic updates hold back, or else the interrupted ones. `no` counts nothing.
-# - ROUND: a digest of the names of all hosts of this call. The mark stores it, so that a call for other hosts is not continued.
+# - ROUND: a digest of the names of all hosts of this call. The mark stores it, so that only a call for the same hosts resumes the reboots.
 # The output:
 # - `begun`: this host's maintenance was interrupted, so the file IN_MAINTENANCE still exists.
 # - `asked`: a `--reboot always` has not finished with this host.

@@ -1,11 +1,12 @@
 # Verifies at the end of a run that the Nodes, API servers and etcd members are those of the stack file, and runs the cluster's smoke test
 # (cluster-smoke-test.sh). The step prints a small summary in JSON, and warnings.
-# Nodes that are down or in maintenance are "left out" of the checks. If this run had to change such a node, the run has already failed.
-# A node that is down only causes a warning, because a failure would block the cleanup of removed hosts. So does a check that a policy of
-# the user's prevents, because a failure would block the run that corrects the policy.
-# No setting skips a check, because such a setting would stay in the stack file after the policy is gone.
-# NODES has a line `name address role uid mode` for each wanted node, and ETCD_MEMBERS `id name mode` for each member of an external etcd.
-# The mode is `maintenance` for a host in maintenance, and the uid is `-` for a node that has never joined.
+# Nodes that are down or in maintenance are "left out" of the checks. Two problems only cause a warning:
+# - A node is down. A failure would block the cleanup of removed hosts, and a run that had to change the node has already failed.
+# - A policy of the user's, such as an admission webhook, prevents a check. A failure would block the run that corrects the policy. The
+#   step detects this by itself, because a setting that skips the check would stay in the stack file after the policy is gone.
+# NODES has a line `name address role uid mode` for each wanted node. The uid is `-` for a node that has never joined.
+# ETCD_MEMBERS has a line for each member of an external etcd: `id` if it is healthy, `id name` if down, `id name mode` in maintenance.
+# In both lists, the mode is `maintenance` for a host in maintenance.
 # `pick LAYOUT COLUMNS CONDITION...` prints columns of the matching lines of such a list. LAYOUT, such as `joined-node`, names the columns.
 # `among LAYOUT COLUMN WORDS` keeps the lines that have one of the words in that column, and `except` drops them.
 # Uses cluster/cluster.sh (find_stacked_etcd, node_states, nodes_down).
@@ -64,7 +65,7 @@ summarize() {
   # SKIPPED_CHECKS has the checks of the smoke test that a user's policy has prevented.
   if [[ $POD_NETWORK == none || -n ${SKIPPED_CHECKS[pods]:-}${SKIPPED_CHECKS[podNetwork]:-} ]]; then network=false; fi
   ((${#SKIPPED_CHECKS[@]} == 0)) || prevented=',"notChecked":'$(skipped_checks | jq -Rnc '[inputs]')
-  # An external etcd member that is healthy has only its id in ETCD_MEMBERS. `name!=` selects the others: those down or in maintenance.
+  # `name!=` selects the etcd members whose lines have a name: those that are down or in maintenance.
   unavailable=$({ left_out && pick etcd-report name name!= <<<"$ETCD_MEMBERS"; } | sort -u)
   printf '{"nodes":%d,"controlPlanes":%d,"etcdMembers":%d,"podNetwork":%s,"verifiedAt":"%s","unavailable":%s%s}\n' "$@" "$network" \
     "$(date -u +%FT%TZ)" \
