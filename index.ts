@@ -1,4 +1,4 @@
-// The program that Pulumi runs in a clone. components/createCluster.ts has the order of everything that it creates.
+// Pulumi's entry point if the project is a git clone of this repository. components/createCluster.ts has the order of all that it creates.
 import { shortenStackTracesOfProgram } from "./components/engine/stackTraces";
 import { StackFileCluster } from "./components/stackFileCluster";
 import { resolveConfig } from "./config/clusterConfig";

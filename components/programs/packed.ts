@@ -16,6 +16,6 @@ export function packed(program: string): string {
 
 function pack(program: string): string {
   const bytes = gzipSync(Buffer.from(program), { level: 9, mtime: 0 });
-  // A failure has the exit code 3, because 1 would mean that sudo has refused.
+  // If the unpacking fails, the exit code is 3, because stepCommand.ts takes the code 1 for a refusal by sudo.
   return `program=$(base64 -d <<<${Buffer.from(bytes).toString("base64")} | gzip -d) || exit 3\neval "$program"\n`;
 }

@@ -1,7 +1,8 @@
-// Keeps a pod whose token amounts to an administrator's rights away from the workers (SECURITY.md#tokens-on-a-worker).
+// Some add-ons' pods have a service account with as much power as an administrator. These pods only run on control plane nodes, so that
+// nobody can steal their token from a worker (SECURITY.md#tokens-on-a-worker).
 import type { Spec } from "../schema/spec";
 
-/** The `affinity` of such a pod. No kubelet can give its Node this label. The label's value is ignored: it differs in adopted clusters. */
+/** The `affinity` of such a pod. A worker cannot give itself the role's label. Any value counts, because adopted clusters have others. */
 export const controlPlaneAffinity = {
   nodeAffinity: {
     requiredDuringSchedulingIgnoredDuringExecution: {

@@ -63,8 +63,8 @@ export function renderChart(
   const subject = { helm, entry, archive, call: { ...renderer.call, zone: firstZone } };
   awaitNextSecond(subject);
   const secondShown = renderer.renderWithStandIns(secondZone);
-  // Uninstall hooks only run with the setting `uninstallHooks`. Otherwise a random name in them must not get the chart refused. So
-  // `skippedHooks` is a version of these hooks with fixed names, and replaces them in every rendering below.
+  // Without the setting `uninstallHooks`, the chart's uninstall hooks never run, so random values in them must not get the chart refused.
+  // `skippedHooks` has these hooks in a form that is the same each time, and replaces them in every rendering below.
   const skippedHooks =
     entry.chart.uninstallHooks === true ? {} : skippedHooksOf(firstShown, secondShown);
   const shown = { ...firstShown, ...skippedHooks };

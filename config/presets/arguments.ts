@@ -27,6 +27,7 @@ export function withArguments(spec: Spec, component: Component, added: Arguments
     ...Object.entries(added).filter(([name]) => !usersNames.includes(name)),
     ...argumentsOf(section).map(([name, value]) => [String(name), value] as const),
   ];
+  // kubeadm's API v1beta3 has `extraArgs` as a map, and later versions have it as a list.
   const extraArgs =
     kubeadmApi(spec.kubernetes.version) === "v1beta3"
       ? Object.fromEntries(merged)

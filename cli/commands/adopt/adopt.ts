@@ -55,17 +55,17 @@ export async function adopt(address: string | undefined, options: AdoptOptions):
   if (owningStack !== undefined) return adoptOwnCluster({ stack: owningStack });
   // This settles the new stack's name, backend and passphrase, and creates nothing yet.
   const stack = await planStack(project, options, questions);
-  // Without a terminal, no question could be asked. This throws for all unanswered questions, before the slow reading of the cluster.
+  // Without a terminal, options must answer all questions. This names the missing options now, before the slow reading of the cluster.
   questions.requireAnswers();
 
   const { etcdCaKey } = options;
-  const examiner = { connections, overrides, stack, etcdCaKey };
+  const examineOptions = { connections, overrides, stack, etcdCaKey };
   // `found` has the cluster and the proposed stack file. It is missing if obstacles have prevented a closer look.
-  const { findings, isChecked, found } = await examine(logins, examiner);
+  const { findings, isChecked: ranAllChecks, found } = await examine(logins, examineOptions);
   if (found) showCluster(found.cluster, found.description.hosts, logins);
   showFindings(findings);
   const obstacles = findings.filter(({ kind }) => kind === "obstacle");
-  if (obstacles.length > 0 || !found) throw obstaclesFailure(obstacles.length, isChecked);
+  if (obstacles.length > 0 || !found) throw obstaclesFailure(obstacles.length, ranAllChecks);
   const { description, text } = found;
   const losses = findings.filter(({ kind }) => kind === "loss");
   if (losses.length > 0 && options.acceptLosses !== true) {
@@ -127,10 +127,9 @@ async function stackThatOwnsHost(
   return stack;
 }
 
-/** @param isChecked whether all checks could run. */
-function obstaclesFailure(count: number, isChecked: boolean): Failure {
+function obstaclesFailure(count: number, ranAllChecks: boolean): Failure {
   const what = count === 1 ? "an obstacle stands" : `${count} obstacles stand`;
-  const more = isChecked ? "" : ", which then checks the rest";
+  const more = ranAllChecks ? "" : ", which then checks the rest";
   return new Failure(`${what} in the way; nothing was written`, {
     fix: `follow the fixes above, and run this command again${more}`,
   });

@@ -47,7 +47,7 @@ export function createCommand(): Command {
  * The exit codes with a special meaning. `timeout` on the host returns 124 after a log was followed for an hour. 141 is SIGPIPE: the
  * output's reader has left, as after `| head`. `ssh` returns 255 if it has no connection.
  */
-const exitCodes = { timeIsOver: 124, notRead: 141, noConnection: 255 } as const;
+const exitCodes = { timedOut: 124, brokenPipe: 141, noConnection: 255 } as const;
 
 async function run(
   hostName: string,
@@ -60,10 +60,10 @@ async function run(
   // `watch` runs the step on the host, and passes its output on to the terminal as it comes.
   const exitCode = await new StackHosts(stack).watch(hostName, "show-logs", parameters);
   if (exitCode === exitCodes.noConnection) throw new Failure(`${hostName}: no connection by SSH`);
-  if (exitCode === exitCodes.timeIsOver)
+  if (exitCode === exitCodes.timedOut)
     throw new Failure(`${hostName}: a log is followed for one hour`);
   // SIGPIPE is no error. For any other failure, the host has already printed the reason.
-  if (exitCode !== 0 && exitCode !== exitCodes.notRead) process.exitCode = 1;
+  if (exitCode !== 0 && exitCode !== exitCodes.brokenPipe) process.exitCode = 1;
 }
 
 /** Which part of a log is wanted. */

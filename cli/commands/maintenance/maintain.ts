@@ -133,7 +133,8 @@ class Maintenance {
     for (const host of maintainedHostsOf(this.spec)) {
       const needs = needsByHost.get(host.name);
       if (needs === undefined) continue;
-      // `begun` says that the host itself is out of service. A node is drained a little longer: before that time, and after it.
+      // A host is out of service from `begin-maintenance` to `end-maintenance`. A node is drained before the first step and uncordoned
+      // after the second, so an interrupted call may also have left a node that is only drained.
       const hasLeftService = needs.begun;
       if (!hasLeftService && !drainedNodes.includes(host.name)) continue;
       this.print(`${host.name}: an earlier call was interrupted here`);
@@ -142,13 +143,17 @@ class Maintenance {
     }
   }
 
-  /** Marks each host for a reboot, unless an interrupted call has done so. A host loses its mark when it has rebooted. */
+  /**
+   * For `--reboot always`, marks each wanted host with a file that a reboot removes. If this call is interrupted, the marks tell the next
+   * call which hosts have yet to reboot.
+   */
   async markForReboots({ needsByHost }: NeedsOfHosts): Promise<void> {
-    // The last host gets its mark after all others, and reboots last. If it still has the mark (`asked`), an interrupted call has marked
-    // all hosts. Marking them again would repeat the reboots that are done.
+    // The last host gets its mark after all others, and reboots last. If it still has the mark, an interrupted call has marked all hosts.
+    // Marking them again would repeat the reboots that are done.
     const lastHost = this.wanted.at(-1);
     if (lastHost === undefined) return;
-    if (needsByHost.get(lastHost.name)?.asked === true) {
+    const isLastHostMarked = needsByHost.get(lastHost.name)?.asked === true;
+    if (isLastHostMarked) {
       return this.print(
         "continuing an interrupted `--reboot always`: hosts that it has rebooted are not rebooted again",
       );
@@ -184,11 +189,10 @@ class Maintenance {
     const needs = await withProgress(`${name}: looking for updates and a reason to reboot`, asking);
     const { restarts = [] } = needs;
     if (!needsWork(needs)) return print(`${name}: nothing to do`);
-    const begin = Date.now();
-    // `outage` says why the API is unavailable while this host restarts, if it is.
-    const outage = outageOf(spec, host);
-    if (outage !== undefined)
-      print(`${name}: warning: ${outage}, so the API is unavailable while it restarts`);
+    const startTime = Date.now();
+    const outageReason = outageOf(spec, host);
+    if (outageReason !== undefined)
+      print(`${name}: warning: ${outageReason}, so the API is unavailable while it restarts`);
     await this.verifyLoadBalancers(host);
     // If the user manages etcd, a member may run on this host. This check fails unless etcd keeps its quorum without the host.
     await guardExistingEtcd(spec, hosts, name, "restart");
@@ -200,7 +204,7 @@ class Maintenance {
     if (!needs.reboot && restarts.length > 0) print(`${name}: restarting ${restarts.join(", ")}`);
     try {
       // This step takes the host out of service, installs the updates, and then reboots or restarts the outdated services.
-      // `REBOOT: "no"` only means that no reboot is forced. The step prints something only if the host reboots.
+      // With `REBOOT: "no"`, the host still reboots if it needs to. The step prints something only if the host reboots.
       const beginning = hosts.run(name, "begin-maintenance", {
         ...maintenanceParametersOf(spec, host),
         ...existingEtcdParameters(spec),
@@ -220,7 +224,7 @@ class Maintenance {
       throw error;
     }
     await this.finish(host);
-    print(`${name}: back in service after ${Math.round((Date.now() - begin) / 1000)} s`);
+    print(`${name}: back in service after ${Math.round((Date.now() - startTime) / 1000)} s`);
   }
 
   /** Returns a host to service after `begin-maintenance` has failed. Only the host knows whether it had left service by then. */

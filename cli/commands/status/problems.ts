@@ -52,7 +52,7 @@ export interface Problem {
 }
 
 /** Why an etcd member does not count toward quorum, by the role that its host reports. `silent` means that the member has not answered. */
-const withoutVote: Readonly<Record<string, string>> = {
+const noVoteReasons: Readonly<Record<string, string>> = {
   silent: "does not answer",
   learner: "is a learner, which has no vote",
   leaderless: "does not reach the other members",
@@ -92,7 +92,7 @@ const rules: Readonly<Record<ClusterProblem, (seen: Observations) => readonly st
     const virtualIp = managedLoadBalancerOf(spec)?.virtualIp;
     if (virtualIp === undefined || loadBalancers.some(({ hasVirtualIp }) => hasVirtualIp))
       return [];
-    // The virtual IP may be on a load balancer that has not answered. But then the API would answer, or that load balancer would be slow.
+    // A load balancer that has not answered may have the virtual IP. That is ruled out if the API is down, and none of them is merely slow.
     const nobodyServesAddress = isApiDown(cluster) && !loadBalancers.some(isTooSlow);
     const isCertain = loadBalancers.every(hasAnswered) || nobodyServesAddress;
     return isCertain ? [`no load balancer has the virtual IP ${virtualIp}`] : [];
@@ -136,7 +136,7 @@ const rules: Readonly<Record<ClusterProblem, (seen: Observations) => readonly st
     return cluster.etcd.filter(isDown).map((member) => {
       const role = factsOf(answers, member.name).etcd?.role ?? "silent";
       // `takenOutNote` adds whether a guard has taken the member out of service, and why.
-      return `the etcd member on ${member.name} ${withoutVote[role] ?? ""}${takenOutNote(seen, member)}${quorumWarning(cluster)}`;
+      return `the etcd member on ${member.name} ${noVoteReasons[role] ?? ""}${takenOutNote(seen, member)}${quorumWarning(cluster)}`;
     });
   },
   EtcdVoterLost: ({ spec, answers }) =>
@@ -171,7 +171,7 @@ const rules: Readonly<Record<ClusterProblem, (seen: Observations) => readonly st
   },
   ApiServiceUnavailable: unavailableApiServices,
   IngressUnsafe: ({ readings }) => readings.unsafeIngresses ?? [],
-  // `waiting` has the hosts' answers about pending updates. With them, each host says whether containerd's drop-in files are right.
+  // A host reports a problem with containerd's drop-in files together with its pending updates, so the problem is in `waiting`.
   ContainerdDropInConflict: ({ waiting }) =>
     (waiting?.hosts ?? []).flatMap(({ name, dropInProblem }) =>
       dropInProblem === undefined ? [] : [`${name}: ${dropInProblem}`],
@@ -293,8 +293,8 @@ function lacksQuorum({ apiAnswers, etcd }: Cluster): boolean {
 /** Returns a warning for the end of a message if etcd's quorum has no member to spare. */
 function quorumWarning({ etcd }: Cluster): string {
   const needed = quorumOf(etcd.length);
-  const isLast = etcd.length > 1 && etcd.filter(isUp).length === needed;
-  return isLast ? "; if one more etcd member fails, all writes stop" : "";
+  const hasNoSpareMember = etcd.length > 1 && etcd.filter(isUp).length === needed;
+  return hasNoSpareMember ? "; if one more etcd member fails, all writes stop" : "";
 }
 
 /** For how many seconds an APIService may be unavailable: its pod takes some time to start, also after a drain. */

@@ -47,12 +47,13 @@ export function projectAt(directory: string): Project | undefined {
   const entry = resolvePath(main);
   const isFile = statSync(entry, { throwIfNoEntry: false })?.isFile() === true;
   const program = isFile ? readLocalFile(entry) : entryFileTextIn(entry);
+  const entryDirectory = isFile ? path.dirname(entry) : entry;
   return {
     file,
     name,
     config: asTree(config),
     stacksDirectory: resolvePath(stackConfigDir),
-    programDirectory: isFile ? path.dirname(entry) : existsSync(entry) ? entry : directory,
+    programDirectory: existsSync(entry) ? entryDirectory : directory,
     // A program in the language Pulumi YAML has no entry file. It is part of Pulumi.yaml, so that file's text is searched.
     readsStackFile: readsStackFile(program ?? text),
   };

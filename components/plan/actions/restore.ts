@@ -32,11 +32,12 @@ function restoreText(spec: Spec, { from }: NonNullable<Spec["restore"]>): string
   if (from.endsWith("/snap/db")) {
     return `REPLACE ALL DATA of the cluster with the database ${from} on ${member}`;
   }
+  if (from === "latest") return "REPLACE ALL DATA of the cluster with the newest snapshot";
   // `from` may be a snapshot's name, which begins with its time, such as 20260131T0400.
   const [, year, month, day, hour, minute] = /^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)/.exec(from) ?? [];
   const snapshot =
     year === undefined
       ? `${from} on ${member}`
       : `of ${year}-${month}-${day} ${hour}:${minute} UTC`;
-  return `REPLACE ALL DATA of the cluster with the ${from === "latest" ? "newest snapshot" : `snapshot ${snapshot}`}`;
+  return `REPLACE ALL DATA of the cluster with the snapshot ${snapshot}`;
 }

@@ -21,7 +21,7 @@ import { certificateDigest, publicKeyDigest } from "./keyDigests";
 /**
  * Returns the state of the keys with the renewals applied, or else the reasons why the run is refused.
  *
- * @param state the keys as this run wants them so far.
+ * @param state the cluster's keys, with this run's phase of a rotation already applied.
  * @param former the keys that the cluster had before this run.
  * @param asked the stack file's settings, and the keys in the secret `pki` (`given`).
  */
@@ -30,13 +30,13 @@ export function withRenewals(state: KeyState, former: FormerKeys, asked: AskedKe
   const extensions = spec.keys?.extensions ?? 0;
   if (extensions < state.extensions) return [loweredCounterRefusal("extensions", state.extensions)];
   const isCounterRaised = extensions > state.extensions;
-  // Each change of keys has a number, its stage. A CA with a new certificate records the stage of this change.
+  // The changes of keys are numbered, and `stage` is the number of the latest. A renewed CA stores this change's number as `renewal`.
   const nextStage = former.state.stage + 1;
   const refusals: Objection[] = [];
   const versions = { ...state.versions };
   // `ownKeyNames` are the three CAs and `sa`, the key of the service accounts. The CA of an existing etcd is not managed by the stack.
   for (const name of ownKeyNames.filter((keyName) => isManaged(keyName, asked))) {
-    // During a rotation (`replacement`), the secret `pki` must have the new key.
+    // The secret `pki` is compared with the key's newest version. During a rotation (`replacement`), that is the rotation's new key.
     const newest = state.replacement?.next[name] ?? state.versions[name];
     const presentPublicPart = publicPartOf(name, newest, former);
     const givenKey = given.get(name);

@@ -53,7 +53,7 @@ export function fixedSettingRefusals(situation: Situation): Objection[] {
 export function encryptionWarnings(situation: Situation): Objection[] {
   const { before, after } = ciliumSettings(situation);
   if (before === undefined || after === undefined) return [];
-  // Only with the tunnel does a different encryption cut nodes off from each other.
+  // Nodes with different encryption settings only lose contact with each other if `routing` is `tunnel`.
   if (after.routing !== "tunnel" || before.encryption === after.encryption) return [];
   return [
     {
@@ -102,7 +102,7 @@ function settingsIn(lines = ""): Map<string, string> {
 function installedNetwork({ state }: Situation): { plugin?: string; cilium?: string } {
   const { NETWORK_PLUGIN: plugin = "", CILIUM_SETTINGS: cilium = "" } =
     state.applied("check-members") ?? {};
-  // `check-members` has only accepted this network. The later step `addons` has installed it if its manifest mentions the plugin's name.
+  // A run may fail between checking a network and installing it. It is installed if the manifest of the step `addons` names the plugin.
   const manifest = state.applied("addons")?.CNI_MANIFEST ?? "";
   return isBuiltInPlugin(plugin) && manifest.includes(plugin) ? { plugin, cilium } : {};
 }

@@ -19,7 +19,7 @@ import { namesOf } from "../members";
 import { runningVersions, type Situation } from "../situation";
 import { formatList } from "../words";
 
-const page = "kubeadm-ha/docs/operate/rollback.md";
+const rollbackPage = "kubeadm-ha/docs/operate/rollback.md";
 
 /** Lists what stands against a rollback, or against the removal of the section `kubernetes.rollback`. */
 export function rollbackRefusals(situation: Situation): Objection[] {
@@ -41,24 +41,24 @@ function olderVersion(situation: Situation): Objection[] {
   if (running === undefined) return [];
   // In a restore the machines may have been reinstalled, so the state's versions prove nothing. The preflights check the real versions.
   if (situation.isRestoring && rollback === undefined) return [];
-  const finding = `control planes have Kubernetes ${running} already`;
+  const alreadyNewer = `control planes have Kubernetes ${running} already`;
   const stayAdvice = `set kubernetes.version to ${running} or later, and run \`pulumi up\``;
   // No rollback can go below the version with which the stack began, or below the target of an earlier rollback.
   const floor = oldestRollbackVersion(situation.state) ?? running;
   if (minor(floor) >= minor(running)) {
-    const problem = `${finding}, and cannot go back to an older minor version: only the last upgrade that this stack has made can be rolled back`;
+    const problem = `${alreadyNewer}, and cannot go back to an older minor version: only the last upgrade that this stack has made can be rolled back`;
     return [{ problem, fix: stayAdvice }];
   }
   if (minor(version) < minor(running) - 1) {
-    const problem = `${finding}, and can only go back to 1.${minor(running) - 1}, from which they have come`;
-    return [{ problem, fix: `${stayAdvice}; or follow ${page}` }];
+    const problem = `${alreadyNewer}, and can only go back to 1.${minor(running) - 1}, from which they have come`;
+    return [{ problem, fix: `${stayAdvice}; or follow ${rollbackPage}` }];
   }
   const isConfirmed = rollback?.from === running;
   if (isConfirmed) return [];
   return [
     {
-      problem: `${finding}, and a rollback to ${version} needs your confirmation`,
-      fix: `${stayAdvice}; or read ${page}, and add this line to the section \`kubernetes\`:\n    rollback: { from: ${running} }`,
+      problem: `${alreadyNewer}, and a rollback to ${version} needs your confirmation`,
+      fix: `${stayAdvice}; or read ${rollbackPage}, and add this line to the section \`kubernetes\`:\n    rollback: { from: ${running} }`,
     },
   ];
 }
@@ -130,7 +130,7 @@ function newerAddons({ rollback, wanted }: Situation): Objection[] {
  * would get the release of the older Kubernetes, but etcd cannot be downgraded. versions.ts checks an external etcd.
  */
 function olderEtcd({ state, stayingHosts, wanted: { spec }, isRestoring }: Situation): Objection[] {
-  // The last run had the section `rollback` if its step `check-members` got this parameter.
+  // This is `rollback.from` of the last run, or `undefined` if that run had no section `rollback`.
   const from = state.applied("check-members")?.ROLLBACK_FROM;
   const release = wantedEtcdRelease(spec);
   const removesSection = from !== undefined && spec.kubernetes.rollback === undefined;

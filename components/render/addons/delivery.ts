@@ -49,8 +49,8 @@ export function deliveryOf(
   const uninstalls = removedReleases(former, wanted).flatMap(({ namespace, release }) =>
     release?.uninstallHooks ? `${namespace ?? ""} ${release.name}` : [],
   );
-  // The cluster records a digest (a "mark") of each manifest that was applied. If the cluster has no mark for metrics-server yet, the step
-  // takes the digest of the last run's manifest for it.
+  // To notice changes, the step keeps a digest (a "mark") of each applied manifest in the cluster. If the cluster has no mark for
+  // metrics-server yet, the step uses this one instead.
   const formerMetricsMark = sha256Of(formerMetrics);
   return [{ isMetricsDue, formerMetricsMark, uninstalls }, ...lines]
     .map((line) => JSON.stringify(line))

@@ -14,15 +14,15 @@ export function etcdGuard(spec: Spec, etcd: ExternalEtcdSpec, node: HostAddress)
     // The guard resets the connections of this user's processes. The API server runs as root.
     CLIENT_USER: "root",
     PORT: String(etcdPorts.clients),
-    // This path needs a leader and a linearizable read. An alarm concerns all members, so it is no reason to prefer one.
+    // A member passes this check if it has a leader and can serve a linearizable read. Alarms are excluded, because all members share them.
     // `/livez` would pass without a leader, `/readyz` would fail for the alarm CORRUPT, and early releases of etcd 3.5 have neither.
     HEALTH_PATH: "/health?exclude=NOSPACE&exclude=CORRUPT",
     TLS_OPTIONS: `--cacert ${caFile} --cert ${certFile} --key ${keyFile}`,
-    // A longer election timeout shows that the user expects slower answers.
+    // A check may take as many seconds as etcd's election timeout, which the user raises for slow machines or networks.
     TIMEOUT: String(Math.ceil(etcd.electionTimeoutMs / 1000)),
     // A member is taken out after this many failed checks in a row.
     FALL: "2",
-    // A command can name a member in this file, to keep it out for a while.
+    // A kubeadm-ha command can write a member's name into this file, so that the guard takes the member out for a while.
     HOLD_FILE: "/run/kubeadm-ha/held-etcd-member",
     // With the last four settings, the guard also takes this node's API server out if it has lost etcd while other API servers work.
     OWN_NAME: node.name,

@@ -70,8 +70,8 @@ export function firewallRules(role: Role, spec: Spec, sshPort: number): string {
   if (api.length > 0 && apiFrom !== undefined) admit("api", apiFrom, `tcp dport ${listOf(api)} `);
   const open = apiFrom === undefined ? [...api, ...forwarded] : forwarded;
   if (open.length > 0) rules.push(`tcp dport ${listOf(open)} accept`);
-  // Whoever has not been admitted above cannot reach the cluster's other ports. `listening` has the ports of the host's own programs.
-  // `inner` has the ports that only the cluster's hosts use. It is needed too, because the ingress's host ports are only in `inner`.
+  // Whoever has not been admitted above cannot reach the cluster's other ports. Most of them are in `listening`, the ports of the host's
+  // own programs. `inner` has the ports that only the cluster's hosts use, and adds the ingress's host ports, at which no program listens.
   const clusterPorts = [...ports.listening, ...api, ...ports.inner, ...metrics];
   // The user's settings for kube-proxy can open its metrics even without `monitoring`.
   if (isNode) clusterPorts.push(metricsPorts.kubeProxy);

@@ -14,11 +14,13 @@ const dnsAddressIndex = 10;
 export function smokeTestParameters(spec: Spec): Values<"probe"> {
   const { network } = spec;
   const { isVerified, enforcesPolicies, help } = podNetworkOf(spec);
+  // POD_NETWORK says what is tested: nothing (`none`), the traffic between pods (`verify`), or also NetworkPolicies (`enforcing`).
+  const testWithoutPolicies = isVerified ? "verify" : "none";
   return {
     ENDPOINT: endpointText(spec),
     DNS_ADDRESS: addressIn(network.serviceSubnet, dnsAddressIndex),
     DNS_DOMAIN: network.dnsDomain,
-    POD_NETWORK: enforcesPolicies ? "enforcing" : isVerified ? "verify" : "none",
+    POD_NETWORK: enforcesPolicies ? "enforcing" : testWithoutPolicies,
     POD_NETWORK_HELP: help,
     DUAL_STACK: yesIf(network.ipv6 !== undefined),
     NODE_NAMES: nodesOf(spec)

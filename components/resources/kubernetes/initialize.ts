@@ -36,7 +36,7 @@ export function initializeCluster(cluster: Cluster): remote.Command {
       ...patchesParameter(patches),
       // These are the RBAC bindings of the join credential. `credentials` is a counter that the user raises to revoke that credential.
       JOIN_RBAC: joinRbac(pki.keys.credentials),
-      // Only a load balancer that this stack sets up has the key `hosts`. The script calls such a load balancer `built`.
+      // `built` means that this stack sets up the load balancer. Only then does the setting `loadBalancer` have the key `hosts`.
       BALANCER: "hosts" in spec.loadBalancer ? "built" : "existing",
       // With EXISTS, the step requires a running cluster, and creates none. That protects against `pulumi up --replace` of this step.
       EXISTS: state.has("init") || takenOver ? "yes" : "",
@@ -50,7 +50,7 @@ export function initializeCluster(cluster: Cluster): remote.Command {
   });
 }
 
-/** Returns the parameters for creating the cluster's record and the join credential's RBAC bindings, where `init` has not created them. */
+/** Returns the parameters with which a takeover or a restore creates the cluster's record and the join credential's RBAC bindings. */
 export function recordParameters({
   spec,
   kubeadm,

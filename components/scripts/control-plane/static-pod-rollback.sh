@@ -46,9 +46,9 @@ replace_with_former_manifests() {
     if [[ $name == etcd && $failed != etcd ]]; then continue; fi
     if [[ -f $FORMER_MANIFESTS/$name.yaml ]]; then names+=("$name"); fi
   done
-  # If the failed change was a downgrade to KUBERNETES_VERSION, the restored controller manager may be newer than other nodes' API servers,
-  # which Kubernetes does not support. With `failover: fast` (CHOSEN_SERVER_FILE exists), it could reach those servers through the load
-  # balancer. So it is pointed at this node's API server.
+  # A controller manager must not be newer than the API server that it uses. With `failover: fast` (CHOSEN_SERVER_FILE exists), it may use
+  # any node's server, through the load balancer. If a downgrade to KUBERNETES_VERSION has failed here, this node gets its newer version
+  # back, but other nodes may be downgraded already. So the controller manager is then pointed at this node's API server.
   previous_version=$(sed -n 's/^ *image: .*kube-controller-manager:v//p' "$FORMER_MANIFESTS/kube-controller-manager.yaml" 2>/dev/null) || true
   if [[ -f $CHOSEN_SERVER_FILE ]] && later_minor "$previous_version" "$KUBERNETES_VERSION"; then point_controller_manager_here; fi
   without_kubelet replace_static_pods "$FORMER_MANIFESTS" "${names[@]}"

@@ -20,9 +20,10 @@ adopt_host() {
   # COMPLETE_DATA is the file that says that an etcd member has joined. Without it, a member that is down for a moment would count as
   # having only part of its data, and would join etcd again.
   if [[ $ROLE == control-plane && -f $MANIFESTS/etcd.yaml ]] && [[ -d ${COMPLETE_DATA%/*} ]]; then : >"$COMPLETE_DATA"; fi
-  # The nodes of a released cluster may know the endpoint's name only from the former stack's `hostsEntries`. If this stack has none, it
-  # would remove those lines from /etc/hosts, so they become the user's.
+  # A host that another stack has given up (`kubeadm-ha release`) may resolve the endpoint only through that stack's lines in /etc/hosts.
+  # Without `hostsEntries` of its own, this stack would remove those lines. So they are turned into the user's lines, which stay.
   if [[ -z $HOSTS_ENTRIES && $(owner) == released-* ]]; then disown_hosts_entries; fi
+  # A host that kubeadm-ha 0.1.0 has set up has its files in another layout, the "first format".
   if has_first_format; then convert_first_format; fi
 }
 

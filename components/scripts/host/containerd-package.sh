@@ -69,8 +69,9 @@ use_containerd() {
     # `fault` sets FAULT, and always fails.
     fault "the package cannot be installed: $(tail -n 40 "$LOG" | error_lines | tail -n 3 | cut -c 1-300 | paste -sd ' ')" || return 1
   fi
-  # The replaced package is only removed so far. If somebody purged it later, that would disable the service, and might delete the
-  # configuration. So it is purged now, and both are put back. DRAFT='' keeps write_if_changed from adding the file to this step's baseline.
+  # apt has removed the replaced package, but has not purged it. A purge disables containerd's service, and may delete its configuration. So
+  # that nobody does that by accident later, the package is purged now, and then the configuration and the service are restored.
+  # DRAFT='' keeps write_if_changed from adding the file to this step's baseline.
   text=$(cat "$CONTAINERD_TOML" 2>>"$LOG") || true
   purge_removed containerd containerd.io
   [[ -z $text ]] || DRAFT='' write_if_changed "$CONTAINERD_TOML" 0644 "$text"

@@ -3,9 +3,9 @@
 # Uses keys/client-authorities.sh (publish_client_authorities), keys/key-files.sh (trusting), lib/commands.sh (run_logged).
 # Uses lib/lib.sh (as_number, die), node/node.sh (kube).
 
-# grant_access NUMBER BINDINGS: applies the role bindings for the stack's kubeconfig and the join credential. The names of their groups end
-# with the number `keys.credentials`, so a higher number revokes the earlier credentials. A stack whose kubeconfig cannot be revoked has no
-# bindings.
+# grant_access NUMBER BINDINGS: applies the role bindings for the stack's kubeconfig and the join credential. Their certificates name a
+# numbered group, such as kubeadm-ha:admins:2, and NUMBER is the setting `keys.credentials`. The bindings only name the groups with this
+# number, so raising it revokes the earlier certificates. BINDINGS is empty if the stack's kubeconfig is of the kind that cannot be revoked.
 grant_access() {
   [[ -n $2 ]] || return 0
   refuse_revoked_credentials "$1"
@@ -21,7 +21,8 @@ refuse_revoked_credentials() {
     "set keys.credentials to ${group##*:} in the stack file, then $RUN_AGAIN"
 }
 
-# publish_authorities: gives the CAs that the API servers trust to joining nodes, and to the servers that check the API's clients.
+# publish_authorities: writes the present CAs into two ConfigMaps: cluster-info, which joining nodes read, and the one with which aggregated
+# API servers, such as metrics-server, check their clients.
 publish_authorities() {
   local kubeconfig wanted
   kubeconfig=$(kube -n kube-public get configmap cluster-info --ignore-not-found -o 'jsonpath={.data.kubeconfig}')

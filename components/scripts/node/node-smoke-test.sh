@@ -11,8 +11,8 @@
 
 NODE_PROBE=kubeadm-ha-probe
 NODE_PROBE_FILE=/etc/kubernetes/manifests/$NODE_PROBE.yaml
-# This is how long the services are watched. It outlasts the kubelet's report of a shortage of memory or disk: the kubelet looks every ten
-# seconds, and reports up to ten seconds later.
+# The kubelet and containerd must stay up for this long. That also gives the kubelet time to report a shortage of memory or disk: it looks
+# every ten seconds, and reports up to ten seconds later.
 STAYS_UP_SECONDS=25
 # Callers pass this to check_restarted_kubelet, so that the test pod starts after so many seconds. By then a new kubelet has admitted its
 # pods again and reported its room. The test pod runs during the rest of STAYS_UP_SECONDS.
@@ -68,8 +68,8 @@ has_kept_pods() {
   # has reached its own deadline does not count.
   ended=$(among own-pod uid "$ran_before" <<<"$PODS_NOW" |
     pick own-pod 'name reason' phase=Failed reason!= reason!=DeadlineExceeded | sed -n 1p)
-  # The record of the node's turn may mark it as an emergency. Then nobody has moved the pods that the new kubelet rejects, so their end is
-  # no fault.
+  # In an emergency, the pods that the new kubelet rejects were not moved off the node beforehand, so their end is no fault. The Node's
+  # annotation, which read_turn prints, says whether this is an emergency.
   [[ -z $ended || $(read_turn "$HOST_NAME" 2>>"$LOG") == *'"emergency":true'* ]] || fault "the kubelet has ended a pod that ran before: $ended"
 }
 
@@ -231,9 +231,9 @@ pod_process() {
   awk 'NR == FNR { own[$1]; next } $1 in own && $3 == "RUNNING" { print $2; exit }' <(echo "$containers") - <<<"$tasks"
 }
 
-# probe_logs: gets the test pod's logs, for which an API server must reach the kubelet. If that fails, the API server at this node's own
-# address is asked. When serving certificates are being turned off, the other API servers may still demand one that this kubelet no longer
-# has.
+# probe_logs: gets the test pod's logs, for which an API server must reach the kubelet. If that fails, a control plane node asks its own
+# API server. The reason is a run that turns the kubelets' serving certificates off: the API servers that it has not updated yet still
+# demand such a certificate from this kubelet.
 probe_logs() {
   local logs=(-n kube-system logs "$NODE_PROBE-$HOST_NAME")
   kube "${logs[@]}" || { [[ -n ${ADMIN_CONF:-} ]] && kube "--server=https://$ADDRESS:6443" "${logs[@]}"; }

@@ -30,7 +30,7 @@ put_aside() {
   done
   [[ $has_moved == yes ]] || return 0
   note "put aside in $target: ${*:2}"
-  # The subshell survives a connection that has broken.
+  # If the SSH connection has broken, printf fails or gets SIGPIPE. That only ends the subshell, and the repair goes on.
   (printf 'aside\t%s\n' "$target") || true
 }
 

@@ -37,11 +37,12 @@ export function serviceIn(printed: string): Service | undefined {
   const options = sections.has("configuration")
     ? optionsInFile(text("configuration"))
     : [...optionsInVariables(variables), ...optionsInArguments(lines("arguments").slice(1))];
+  // The last value of an option wins, so a flag overrides a variable, even if the flag is empty.
+  const lastValues = new Map(options);
   return {
     unit: text("unit"),
     directives: directivesIn(text("definition")),
-    // The inner Map keeps the last value of each option, so an empty flag also cancels a variable.
-    options: new Map([...new Map(options)].filter(([, value]) => value !== "")),
+    options: new Map([...lastValues].filter(([, value]) => value !== "")),
     runtime: variables.filter((line) => line.startsWith("GO")).sort(),
     folder: text("folder"),
     data: text("data"),
@@ -83,7 +84,8 @@ function optionsInArguments(words: readonly string[]): Option[] {
     const [, name, inline] = flag.exec(word) ?? [];
     if (name === undefined) return [];
     const next = words[i + 1];
-    return [[name, inline ?? (next === undefined || flag.test(next) ? "true" : next)] as const];
+    const separateValue = next === undefined || flag.test(next) ? "true" : next;
+    return [[name, inline ?? separateValue] as const];
   });
 }
 
@@ -108,7 +110,7 @@ function optionsInFile(text: string): Option[] {
       "",
     );
   } catch {
-    // etcd has started with this file, so it was broken later. adopt reports a service without any options as one that it cannot manage.
+    // Somebody has broken the file since etcd read it. `kubeadm-ha adopt` reports a service without options as one that it cannot manage.
     return [];
   }
 }

@@ -49,7 +49,7 @@ export const describeStaticPods: Describer = async (cluster) => {
   // A pod that holds the endpoint's address, as kube-vip does, gets that address as its `virtualIp`.
   const addresses = sharedPods.length === 0 ? [] : await endpointAddresses(cluster);
   const staticPods = sharedPods.map((copies) => {
-    const pod = entryOf(context, copies);
+    const pod = podSpecOf(context, copies);
     const virtualIp = addresses.find((address) =>
       copies.every((copy) => holdsVirtualIp(copy, address)),
     );
@@ -90,15 +90,16 @@ function onAllHosts<T>(
   });
 }
 
-/** Builds the entry of `staticPods` from the copies of a pod, one for each host. */
-function entryOf(context: Context, copies: readonly FoundPod[]): StaticPodSpec {
+/** Builds an item of the setting `staticPods` from the copies of a pod, one for each host. */
+function podSpecOf(context: Context, copies: readonly FoundPod[]): StaticPodSpec {
   const { hosts, secrets } = context;
-  // `template` merges the hosts' copies of a text into one. A word in which they differ becomes `{{values.NAME}}`, and the variant that
-  // most hosts have goes into `podDefaults`. A host with another variant gets it as `staticPodValues` in its entry.
+  // `mergeCopies` makes one template of the hosts' copies of a text. A word in which they differ becomes `{{values.NAME}}`, and the variant
+  // that most hosts have goes into `podDefaults`. A host with another variant gets it as `staticPodValues` in its entry.
   const podDefaults: Record<string, string> = {};
-  const template = (texts: readonly string[]): string =>
+  const mergeCopies = (texts: readonly string[]): string =>
     templateOf(texts, hosts, (word, variants) => context.values.add(word, variants, podDefaults));
-  const manifest = template(copies.map(({ manifest: { path, text } }) => secrets.hide(path, text)));
+  const manifestTexts = copies.map(({ manifest: { path, text } }) => secrets.hide(path, text));
+  const manifest = mergeCopies(manifestTexts);
   const filesPerHost = copies.map(({ files }) => files);
   const files = onAllHosts(context, filesPerHost, "the file", ({ path }) => path).map(
     (fileCopies) => {
@@ -107,7 +108,7 @@ function entryOf(context: Context, copies: readonly FoundPod[]): StaticPodSpec {
       // The mode is left out if it is the default, 0644. A file with a secret has another default, so its mode is written out.
       const hasDefaultMode =
         mode === "0644" && placeholderNamesIn(texts.join(), "secret").length === 0;
-      return { path, ...(!hasDefaultMode && { mode }), text: template(texts) };
+      return { path, ...(!hasDefaultMode && { mode }), text: mergeCopies(texts) };
     },
   );
   return { name: copies[0]?.name ?? "", manifest, files, ...withoutEmpty({ values: podDefaults }) };
@@ -176,10 +177,10 @@ function reportEffects(context: Context, pod: StaticPodSpec, copies: readonly Fo
       "note",
       `a new control plane needs staticPodValues in its entry: ${withoutDefault.join(", ")}`,
     );
-  // Looks for hosts' addresses that no placeholder has replaced. JSON writes a line break as `\n`, whose "n" would hide an address at the
-  // start of a line from the search for whole words. So each `\n` becomes a space.
-  const everything = JSON.stringify([pod, ...values.ofHosts.values()]).replaceAll("\\n", " ");
-  const hardCodedHosts = hosts.filter(({ address }) => wordPattern(address).test(everything));
+  // The last note is about hosts' addresses that no placeholder has replaced. They are searched as whole words in the pod's JSON, where an
+  // escaped line break (`\n`) would join its "n" to the next word. So each `\n` becomes a space.
+  const allText = JSON.stringify([pod, ...values.ofHosts.values()]).replaceAll("\\n", " ");
+  const hardCodedHosts = hosts.filter(({ address }) => wordPattern(address).test(allText));
   if (hardCodedHosts.length > 0) {
     report(
       "note",

@@ -25,7 +25,7 @@ function withUsableRoles({ hosts, notImported }: HostList, file: string): HostLi
   if (controlPlaneCount === 0) throw new Failure(`${file} has no control plane`);
   // With dedicated etcd hosts, the number of control plane nodes need not be odd.
   if (controlPlaneCount % 2 === 0 && !hosts.some(({ role }) => role === "etcd")) {
-    // The result always has a node for pods, because the changed host becomes a worker, or was one and stays schedulable.
+    // The check below for a node that runs pods is not needed then: the host whose role changes is a worker or schedulable afterwards.
     return withOddControlPlanes({ hosts, notImported }, controlPlaneCount);
   }
   // Pods need a worker, or a control plane node that is `schedulable`. If there is neither, all control plane nodes become schedulable.

@@ -20,8 +20,8 @@ main() {
   refuse_other_encryption_key "$encryption"
   refuse_replaced_etcd_ca "$ETCD_CA_CERTIFICATE"
   refuse_dropped_keys "$DROPPED_KEYS" "$CA_CERTIFICATE" "$FRONT_PROXY_CA_CERTIFICATE" "$ETCD_CA_CERTIFICATE" "$SERVICE_ACCOUNT_PUBLIC_KEY"
-  # No API server may write with a new encryption key before all can read with it. So a node that runs already first gets a configuration
-  # that only reads with the key. The step `encrypt` allows writing later.
+  # No API server may encrypt with a new key before all can decrypt with it. So a running node first gets a configuration that only decrypts
+  # with the key. The step `encrypt` later turns the encryption on.
   encryption=${encryption:+$(encryption_for_this_host "$encryption")}
   # ETCD_ENDPOINTS is only given for an etcd that the user runs. The new credential is tried there before it replaces the present one.
   [[ -z $ETCD_ENDPOINTS ]] || try_etcd_access "$ETCD_CA_CERTIFICATE" "$ETCD_CLIENT_CERTIFICATE" "$ETCD_CLIENT_KEY"
@@ -46,7 +46,7 @@ main() {
   # A host whose clock is behind would reject certificates that Pulumi has just created.
   wait_for_clock "$PKI/ca.crt"
   wait_for_clock "$PKI/etcd/client.crt"
-  # ETCD_CA_KEY is only given for stacked etcd. With any other etcd, use_etcd_access copies the client files to where the API server reads.
+  # Unless etcd is stacked, ETCD_CA_KEY is empty. use_etcd_access then copies etcd's CA and client credential to the API server's paths.
   [[ -n $ETCD_CA_KEY ]] || use_etcd_access
 }
 
