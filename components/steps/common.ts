@@ -19,7 +19,7 @@ export const etcdMembers: readonly Role[] = ["etcd", "control-plane"];
 /** The id of the last restore; empty for none. A step lists this under `runsAgainFor`, its triggers, to run again after each restore. */
 export const afterRestore = { RESTORED: required() };
 
-/** The digest that `kubeadm-ha adopt` has stored for the host in `adopt.hosts`. Steps recognize by it the host that is to be taken over. */
+/** The digest of the host's settings that `kubeadm-ha adopt` has stored in `adopt.hosts`. A host is only taken over if it still matches. */
 export const adoptee = { ADOPT: harmless(optional()) };
 
 /** The versions of Kubernetes on a node. */

@@ -55,9 +55,9 @@ export function renderingOf(
 }
 
 /**
- * For a chart whose uninstall hooks do not run, returns those hooks in a form that is the same in every run. A chart is refused if it
- * renders differently each time, but a hook that never runs should not cause that. So a hook whose name differs between the two
- * renderings is named after its template's file.
+ * Returns the uninstall hooks of a chart that does not run them, in a form that is the same in every run. A chart is refused if it renders
+ * differently each time, but a hook that never runs should not get it refused. So if a hook's name differs between the two renderings,
+ * as a random name does, the hook is named after its template's file.
  *
  * @param first a rendering without secret values.
  * @param second another rendering with the same values.
@@ -88,7 +88,7 @@ function documentsIn(printed: string, runningEvents: RegExp): ChartDocument[] {
   let source = "";
   return printed.split(/(?<=\n)(?=---)/).flatMap((chunk) => {
     const text = withFixedHookName(chunk);
-    // Helm names a document's file in a comment. Of a file in crds/, only the first document has it, and the others keep that source.
+    // Helm names a document's file in a comment. In a file of crds/, only the first document has that comment, so `source` carries over.
     source = /^---\n# Source: [^/\n]*\/(.*)/.exec(text)?.[1] ?? source;
     const { objects, faults } = readManifest(text);
     const isEmpty = objects.length + faults.length === 0;

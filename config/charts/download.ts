@@ -33,7 +33,7 @@ export function downloadChart(
 ): Buffer {
   const { name = "", version = "" } = chart;
   const repository = (chart.repository ?? "").replace(/\/+$/, "");
-  // The server's entry in `registries` is looked up by an HTTPS URL: first by the server that the entry stands for, then by its name.
+  // The CA and the login come from the repository's entry in `registries`. The lookup needs an HTTPS URL, also for an OCI registry.
   const url = repository.replace(/^oci:/, "https:");
   const entry =
     registryEntryFor(url, registries) ?? registries.find(({ host }) => namesHost(url, host));
@@ -86,7 +86,7 @@ export function downloadChart(
   return readFileSync(join(directory, readdirSync(directory)[0] ?? ""));
 }
 
-/** Whether the URL's host is this name from `registries`. `registryEntryFor` misses `docker.io`, whose real server has another name. */
+/** Whether an HTTPS URL has this very host. That finds the entry `docker.io`, which `registryEntryFor` only knows by its real server. */
 function namesHost(url: string, host: string): boolean {
   return url.startsWith("https:") && comparableHostOf(url) === host;
 }

@@ -70,8 +70,8 @@ function adviceFor(changing: readonly ChangingObject[], subject: ChartWithValues
         : "";
     return `${partialAdvice}no value was found that stops this: look for one in \`helm show values\`, such as a password or an existing Secret, or install the chart with Helm itself`;
   }
-  // `helpfulValues` make the chart deterministic. But the user may prefer an existing Secret, or another method that the chart offers, for
-  // example to get a certificate. So up to three such guesses are tried alone. A method is a choice whose value is a text, and no boolean.
+  // `helpfulValues` make the chart deterministic. But the user may prefer an existing Secret, or another method that the chart offers, such
+  // as `tls.method: cronJob`. So up to three such guesses are tried alone. Only a method's guess has a text as its `value`.
   const isSecretNameOrMethod = ([first]: Guess): boolean =>
     first?.kind === "name" || typeof first?.value === "string";
   const alternatives = guessesFor(changing)

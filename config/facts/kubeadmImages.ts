@@ -9,7 +9,7 @@ import type { Spec } from "../schema/spec";
 /** The image tags that are built into kubeadm, from the release `since` until the release of the next row. */
 type Tags = readonly [since: string, etcd: string, coredns: string, pause: string];
 
-/** The tags come from `cmd/kubeadm/app/constants`, as of each minor version's first and newest release, and those around each change. */
+/** Source: `cmd/kubeadm/app/constants`. It was read for each minor version's first and newest release, and around each change. */
 const tagsByRelease: readonly [Tags, ...Tags[]] = [
   ["1.30.0", "3.5.12-0", "v1.11.1", "3.9"],
   ["1.30.5", "3.5.15-0", "v1.11.3", "3.9"],

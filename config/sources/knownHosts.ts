@@ -36,8 +36,8 @@ export function findHostKeys(
     revocations.some(
       (entry) => entry.key === key && namesMatching(entry.patterns, new Set([name])).length > 0,
     );
-  // The lines are read from the end, so the first key that is found for a server counts. The servers are reversed only for speed: each try
-  // of a server against a hashed line costs a hash, and the first try matches if the file has the servers in the same order.
+  // The lines are read from the end, so the first key that is found for a server counts. The servers are reversed too, but only for speed.
+  // Comparing a server with a hashed line costs a hash, and if the file lists the servers in our order, the first comparison matches.
   const wanted = new Set(servers.map(({ host, port }) => knownHostsName(host, port)).reverse());
   const keysByName = new Map<string, string>();
   for (const { marker, patterns, key } of entries.reverse()) {

@@ -77,7 +77,7 @@ function missingFileFindings(file: string, copies: readonly Copy[]): Finding[] {
 /** Refuses each copy of a file that differs from the first copy. */
 function differenceFindings(file: string, copies: readonly Copy[]): Finding[] {
   const [first, ...others] = copies.flatMap(({ host, text }) =>
-    text === undefined ? [] : [{ host, content: contentOf(file, text) }],
+    text === undefined ? [] : [{ host, content: normalFormOf(file, text) }],
   );
   return others
     .filter(({ content }) => content !== first?.content)
@@ -91,13 +91,13 @@ function differenceFindings(file: string, copies: readonly Copy[]): Finding[] {
 }
 
 /** A certificate or key in a normal form, so that differences of formatting do not count. A text that cannot be parsed stays as it is. */
-function contentOf(file: string, text: string): string {
+function normalFormOf(file: string, text: string): string {
   if (file.endsWith(".crt")) {
     const certificates = certificatesIn(text);
     return "value" in certificates ? certificates.value.join("") : text;
   }
   const key = privateKeyIn(text);
-  return "value" in key ? publicText(key.value) : text;
+  return "value" in key ? publicKeyPem(key.value) : text;
 }
 
 /** Refuses a CA's file that has several different certificates, as during a rotation. */
@@ -119,7 +119,7 @@ function publicKeyFindings(privateKey: string, copies: readonly Copy[]): Finding
   const key = privateKeyIn(privateKey);
   // A damaged sa.key is reported later, when the secret `pki` is validated.
   if ("mistake" in key) return [];
-  const matchesKey = (block: string): boolean => publicText(block) === publicText(key.value);
+  const matchesKey = (block: string): boolean => publicKeyPem(block) === publicKeyPem(key.value);
   const pemBlocksIn = (text: string): readonly string[] =>
     text.match(/-----BEGIN [^]*?-----END [^-]*-----/g) ?? [];
   return copies
@@ -134,7 +134,7 @@ function publicKeyFindings(privateKey: string, copies: readonly Copy[]): Finding
 }
 
 /** The public key in PEM, or "" for a damaged key. */
-function publicText(key: KeyObject | string): string {
+function publicKeyPem(key: KeyObject | string): string {
   try {
     return createPublicKey(key).export({ type: "spki", format: "pem" }).toString();
   } catch {

@@ -1,5 +1,5 @@
-// The reasons for which `kubeadm-ha adopt` refuses a cluster after its first login, before it logs in to the other nodes. The checks only
-// need the Nodes and `configuration`, which is kubeadm's record: the ClusterConfiguration in the ConfigMap kubeadm-config.
+// The reasons for which `kubeadm-ha adopt` refuses a cluster once it has logged in to one node, and before it logs in to the others.
+// The checks only need the Nodes and `configuration`: the ClusterConfiguration in the ConfigMap kubeadm-config ("kubeadm's record").
 //
 // Each check returns findings. Most are obstacles, which prevent the takeover and have a fix. The imports from fixes.ts are pieces of text
 // for those fixes. For example, `converting(SECTION)` tells the user to read that section of the manual and to run `kubeadm-ha convert`.
@@ -32,15 +32,15 @@ import {
 
 /** Refuses an unsupported version, unsupported IP families (such as IPv6 alone), and keys outside of /etc/kubernetes/pki. */
 export function recordRefusals(configuration: Tree, nodes: readonly NodeFacts[]): Finding[] {
-  const directory = otherKeysDirectory(configuration);
+  const unusualDirectory = otherKeysDirectory(configuration);
   const findings = [
     ...versionRefusals(versionIn(configuration)),
     ...familyRefusals(configuration, nodes),
   ];
-  if (directory !== "") {
+  if (unusualDirectory !== "") {
     findings.push(
       obstacle(
-        `the cluster's keys are in ${directory} (certificatesDir), and kubeadm-ha needs them in /etc/kubernetes/pki`,
+        `the cluster's keys are in ${unusualDirectory} (certificatesDir), and kubeadm-ha needs them in /etc/kubernetes/pki`,
         converting("Keys in another folder"),
       ),
     );
@@ -143,7 +143,7 @@ export function nodeRefusals(configuration: Tree, nodes: readonly NodeFacts[]): 
     ({ address }) =>
       address !== "" && nodes.filter((other) => other.address === address).length > 1,
   );
-  const count = nodes.filter(({ role }) => role === "control-plane").length;
+  const controlPlaneCount = nodes.filter(({ role }) => role === "control-plane").length;
   const refusals = [
     ...misnamed.map(({ name }) =>
       obstacle(
@@ -160,10 +160,10 @@ export function nodeRefusals(configuration: Tree, nodes: readonly NodeFacts[]): 
       ),
     ),
   ];
-  if (isStacked(configuration) && count % 2 === 0) {
+  if (isStacked(configuration) && controlPlaneCount % 2 === 0) {
     refusals.push(
       obstacle(
-        `the cluster has ${count} control planes with stacked etcd, and kubeadm-ha needs an odd number`,
+        `the cluster has ${controlPlaneCount} control planes with stacked etcd, and kubeadm-ha needs an odd number`,
         `to add one, ${joinControlPlane}; to remove one, ${removeNode}`,
       ),
     );
@@ -190,7 +190,6 @@ export function versionDifferences(version: string, nodes: readonly NodeFacts[])
       }
       const what = `the kubelet has version ${node.version}, and the ConfigMap kubeadm-config has ${version}`;
       const isNewer = node.version.localeCompare(version, "en", { numeric: true }) > 0;
-      const upgrade = `on a control plane, run \`${installCommand(node.version, "kubeadm")} && kubeadm upgrade apply v${node.version}\`, and on the others the same with \`kubeadm upgrade node\``;
       if (minorOf(node.version) === minorOf(version)) {
         const fix = `to return to ${node.version}, raise kubernetes.version after the takeover`;
         return {
@@ -200,13 +199,14 @@ export function versionDifferences(version: string, nodes: readonly NodeFacts[])
           ...(isNewer && { fix }),
         };
       }
-      // A newer kubelet means that the control plane must be upgraded. An older kubelet must follow the control plane.
+      if (isNewer) {
+        const upgrade = `on a control plane, run \`${installCommand(node.version, "kubeadm")} && kubeadm upgrade apply v${node.version}\`, and on the others the same with \`kubeadm upgrade node\``;
+        return obstacle(what, `upgrade the control planes: ${upgrade}`, [node.name]);
+      }
       const install = installCommand(version, "kubeadm", "kubelet", "kubectl");
-      const follow = whileDrained(
+      const upgradeKubelet = whileDrained(
         `put v${minorOf(version)} into apt's source of pkgs.k8s.io, run \`apt-get update && ${install} && kubeadm upgrade node\``,
       );
-      return obstacle(what, isNewer ? `upgrade the control planes: ${upgrade}` : follow, [
-        node.name,
-      ]);
+      return obstacle(what, upgradeKubelet, [node.name]);
     });
 }

@@ -37,8 +37,8 @@ export function turnsOf(
   // Another control plane node runs the turn's steps if possible, because after an interruption the node's own API server may be down.
   const stepRunnerFor = (node: ReachedNode): ReachedNode["run"] =>
     (otherControlPlanes(node)[0] ?? node).run;
-  // Both steps wait until the API servers in API_SERVERS are ready. The end of a turn waits for all of them. The beginning of a turn only
-  // waits for those of the other nodes.
+  // Each step waits until the API servers in API_SERVERS are ready: `end-conversion-turn` for all of them, and `begin-conversion-turn` only
+  // for those of the other nodes.
   const endTurn: ConversionTurns["end"] = async (node, kind) => {
     const turn = { NODE: node.name, KIND: kind, ...rules, API_SERVERS: addresses(controlPlanes) };
     await withProgress(`${node.name}: returning`, stepRunnerFor(node)("end-conversion-turn", turn));

@@ -52,7 +52,7 @@ export interface CheckedObjects {
 /**
  * Compares the objects of these manifests with the cluster. The result contains no value of any object, because values may be secret.
  *
- * @param ask runs the step `compare-objects` on a control plane node, with this text as `APPLIED_MANIFESTS`, and returns its output.
+ * @param runComparison runs the step `compare-objects` on a control plane node with this `APPLIED_MANIFESTS`, and returns its output.
  */
 export async function compareObjects(
   manifests: readonly AppliedManifest[],
@@ -99,9 +99,10 @@ export async function compareObjects(
 
   const compared = answers.length - unchecked.length;
   // Some add-ons keep their manifest in Secrets of the cluster. If those are gone, the add-on has no answers, and is unchecked as a whole.
-  // Such an entry is no object, so it is only added after `compared` is calculated.
-  unchecked.push(...unknownSourcesIn(printed).map((source) => lostManifest(manifests[source])));
-  const state = unchecked.length > 0 ? "incomplete" : differences.length > 0 ? "drifted" : "clean";
+  // `compared` counts objects, so it is calculated before these add-ons are added to `unchecked`.
+  unchecked.push(...unknownSourcesIn(printed).map((source) => lostManifestText(manifests[source])));
+  const stateOfCompared = differences.length > 0 ? "drifted" : "clean";
+  const state = unchecked.length > 0 ? "incomplete" : stateOfCompared;
   const reason = unchecked.length > 0 && { reason: unchecked.join("\n") };
   return { objects: { state, ...reason, compared, differences, ignored }, repairs: [...repairs] };
 }
@@ -123,7 +124,7 @@ function classifyFields(
   };
 }
 
-function lostManifest(source: AppliedManifest | undefined): string {
+function lostManifestText(source: AppliedManifest | undefined): string {
   return failureText(
     `the cluster no longer has the manifest of the add-on ${source?.addon ?? ""} in its Secrets of kube-system`,
     "run `pulumi up --replace '**Command::*-apply-manifests'`, which also undoes all manual changes of the add-ons' objects",
@@ -174,7 +175,7 @@ function differsByDesign(answer: ObjectAnswer, { path, isOmittedZero }: ChangedF
 function objectNamer(manifests: readonly AppliedManifest[]): (answer: ObjectAnswer) => string {
   let objectsOfManifests: readonly AppliedObject[] | undefined;
   return (answer) => {
-    // The manifests are only parsed for the first name, because large ones take seconds, and most clusters have no drifted object.
+    // The manifests are not parsed until a name is needed, because large ones take seconds, and most clusters have no drifted object.
     // `manifestObjects` expects add-ons, whose names do not matter here.
     objectsOfManifests ??= manifestObjects(
       manifests.map(({ manifest = "", objects }) => ({

@@ -86,7 +86,7 @@ async function askForControlPlanes(questions: Questions, hostCount: number): Pro
 }
 
 /**
- * Asks how clients reach the API. The question is skipped if an endpoint or a virtual IP is set, or if only one host would balance.
+ * Asks how clients reach the API. The question is skipped if an endpoint or a virtual IP is set, or if there is only one load balancer.
  *
  * @param dedicatedHosts the load balancer hosts that the user has named.
  * @returns the dedicated load balancer hosts: `dedicatedHosts`, or the host that the user names in the answer.
@@ -110,7 +110,7 @@ export async function chooseLoadBalancer(
     host: "HAProxy on a further host; the API is down when that host is",
   };
   const anyOfTheFlags = `${flag}, --existing-load-balancer ADDRESS or --load-balancer-host HOST`;
-  // Several dedicated hosts leave only a virtual IP, so the choice is skipped.
+  // Several dedicated hosts can only share an endpoint through a virtual IP, so there is nothing to choose.
   const kind =
     dedicatedHosts.length > 0
       ? "virtual"
@@ -141,7 +141,7 @@ function setVersion(version: string, overrides: Overrides): void {
 }
 
 function setExistingLoadBalancer(text: string, overrides: Overrides): void {
-  // A URL such as https://api.example.com:6443/ is accepted too. The parser for SSH's [USER@]HOST[:PORT] is reused, so a user is refused.
+  // A URL such as https://api.example.com:6443/ is accepted too. `targetIn` also accepts a leading `USER@`, which is refused here.
   const target = targetIn(text.replace(/^https:\/\/|\/$/g, "").toLowerCase());
   if (target?.user !== undefined || !hostOrAddress.safeParse(target?.host).success) {
     throw new Failure(`${JSON.stringify(text)} is not the address of a load balancer`, {

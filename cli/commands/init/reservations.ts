@@ -24,7 +24,7 @@ export interface Reservations {
   ofNode(host: SurveyedHost): Tree;
 }
 
-/** Returns the reservations for these hosts. Ours are left out where the user has given a value with `--set` or `--settings`. */
+/** Returns the reservations for these hosts. A setting that the user has given with `--set` or `--settings` is left out. */
 export function reservationsFor(
   hosts: readonly SurveyedHost[],
   overrides: Overrides,
@@ -90,7 +90,7 @@ export function controlPlaneRequests(size: Size, isEtcdStacked: boolean): Tree {
   const patch = (name: string, memory: string): Tree => ({
     [name]: { spec: { containers: [{ name, resources: { requests: { cpu, memory } } }] } },
   });
-  // The API server requests 10 % of the memory, and etcd 5 %. The two numbers after each share are its limits in MiB.
+  // The API server requests 10 % of the memory, and etcd 5 %. The two numbers after each share are its minimum and maximum in MiB.
   return {
     ...patch("kube-apiserver", clampedQuantity(shareOf(size, 0.1), 512, 2048)),
     ...(isEtcdStacked && patch("etcd", clampedQuantity(shareOf(size, 0.05), 128, 1024))),

@@ -34,7 +34,7 @@ export function settingsOf(
 ): Tree {
   const virtualIp = overrides.get("loadBalancer.virtualIp", machineAddress);
   const names = namesOf(hosts);
-  // These are the resources that the kubelets keep from pods. `shared` has the settings for all nodes, and `ofNode` a node's own settings.
+  // Reservations set memory and CPU aside for the system and the control plane. `shared` is for all nodes, and `ofNode` for one entry.
   const reservations = reservationsFor(hosts, overrides);
   // Builds the stack file's entries for all hosts of a role.
   const entriesOf = (role: Role): Tree[] =>
@@ -75,10 +75,10 @@ export function settingsOf(
   // `containerd.io` is Docker's package of containerd, as opposed to the distribution's.
   const hasContainerdIo = version !== undefined && proposesContainerdIo(hosts, version, overrides);
   const controlPlanes = entriesOf("control-plane");
+  const balancerCount = balancers.length > 0 ? balancers.length : controlPlanes.length;
   // `failover: fast` shortens Kubernetes' timers for a dead node. It is proposed if no single machine's failure takes the API down.
-  // That needs two load balancers or more. With no dedicated host (0), every control plane node has one.
   const survivesMachineFailure =
-    virtualIp !== undefined && controlPlanes.length > 1 && balancers.length !== 1;
+    virtualIp !== undefined && controlPlanes.length > 1 && balancerCount > 1;
   const proposed = {
     ...(survivesMachineFailure && { failover: "fast" }),
     kubernetes: { version, kubeletServingCertificates: true, ...reservations.shared },

@@ -43,8 +43,8 @@ export class Release {
     await this.runAction(entries, "hold");
     await this.runAction(entries, "mark");
     this.print("Pulumi no longer changes the hosts, and the timers are removed");
-    // kubeadm-ha's objects in Kubernetes, and its records in etcd, are each removed from one host. If the user manages etcd, the list of
-    // members is empty, and `clean-etcd` runs nowhere.
+    // One host is enough to remove kubeadm-ha's objects from Kubernetes, and one to remove its keys from etcd. If the user manages etcd,
+    // the list of members is empty, and `clean-etcd` runs nowhere.
     await this.runAction(this.firstControlPlane, "clean-cluster");
     await this.runAction(etcdMembers.slice(0, 1), "clean-etcd");
     this.print("the roles, records and annotations are removed");

@@ -53,7 +53,7 @@ export interface Status extends Cluster {
   readonly behind?: readonly Behind[];
   /** Only there while a version or a setting is at or near its end of support, has a known fault, or is unknown. */
   readonly warnings?: readonly VersionWarning[];
-  /** Only there while the disk of an etcd member is slow. A moment's load can cause that, so it is no problem. */
+  /** Only there while the disk of an etcd member is slow. A moment's load can cause that, so it is not listed in `problems`. */
   readonly slowDisks?: readonly SlowDisk[];
   /** Only there while the certificate of an Ingress is about to expire. An application's certificate is no problem of the cluster. */
   readonly expiringCertificates?: readonly ExpiringCertificate[];
@@ -116,14 +116,15 @@ export function statusOf(input: StatusInput): Status {
   const warnings = versionWarnings(spec, now);
   const slowDisks = slowDisksIn(answers);
   const expiringCertificates = expiringCertificatesIn(readings.ingressCertificates, now);
-  const operation = operationOf(answers);
+  const operation = heldLockOf(answers);
   const expiryTimes = [...answers.keys()].flatMap(
     (name) => factsOf(answers, name).certificatesExpire ?? [],
   );
+  const stateWithApi = problems.length > 0 ? "degraded" : "healthy";
   return {
     version: 1,
     name: spec.name,
-    state: isApiDown(cluster) ? "unavailable" : problems.length > 0 ? "degraded" : "healthy",
+    state: isApiDown(cluster) ? "unavailable" : stateWithApi,
     endpoint: `https://${endpointText(spec)}`,
     problems,
     ...(problems.length > 0 && causes.length > 0 && { causes }),
@@ -149,7 +150,7 @@ export function statusOf(input: StatusInput): Status {
 }
 
 /** Finds the cluster's lock among the leases that the control plane nodes have read; `undefined` if the lock is free. */
-function operationOf(answers: Answers): HeldLock | undefined {
+function heldLockOf(answers: Answers): HeldLock | undefined {
   const leases = [...answers.keys()].flatMap((name) => factsOf(answers, name).leases ?? []);
   const lock = leases.find(({ holder, age, seconds }) => {
     // A lease is valid for `seconds` after its renewal, which was `age` seconds ago. The age is negative if the holder's clock is ahead.

@@ -28,10 +28,10 @@ export async function carryOutMove(site: VolumeSite, plan: MovePlan): Promise<vo
   // The commands in messages name the move by its first claim.
   const [claim = ""] = claimsOf(move.volumes);
   const say = (text: string): void => print(`${formatList(claimsOf(move.volumes))}: ${text}`);
-  const begin = performance.now();
+  const startTime = performance.now();
   // The cluster keeps a record of the move until it ends, so that the same command can continue it after an interruption.
   if (!plan.isRecorded) {
-    // An earlier move may have left a verified copy on the target. Once this move is recorded, that stale copy would pass for its own.
+    // An earlier move may have left a verified copy on the target. Once this move is recorded, it would take that stale copy for its own.
     if (plan.toCopy.length > 0)
       await directories.change("drop-copy", { ...move, volumes: plan.toCopy });
     await claims.record(move);
@@ -52,7 +52,7 @@ export async function carryOutMove(site: VolumeSite, plan: MovePlan): Promise<vo
     say(`starting the pods on ${move.to}`);
     await claims.restart(move, "to");
     await awaitPods(site, plan);
-    const seconds = Math.round((performance.now() - begin) / 1000);
+    const seconds = Math.round((performance.now() - startTime) / 1000);
     // The source may have left the stack file, and such a machine is never contacted.
     if (site.hasNode(move.from)) {
       say(`deleting the data on ${move.from}`);
@@ -126,7 +126,7 @@ async function awaitPods(
     );
   } catch (error) {
     const { problem, host, fix, code } = asFailure(error);
-    // This code means that no control plane node answers. The pods are not at fault then, so the advice to delete the source is wrong.
+    // This code means that no control plane node answers. The pods are not at fault then, so the advice about --emergency is left out.
     if (code === "no-host-left") throw error;
     const emergencyAdvice = `with --emergency, the move deletes the data on ${move.from} without waiting for the pods, and you can move the data again`;
     throw new Failure(problem, { host, fix: [fix, emergencyAdvice].filter(Boolean).join("; ") });

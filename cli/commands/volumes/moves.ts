@@ -50,12 +50,11 @@ export async function planMoves(
     const plan = await planMove(site, inventory, { claim, to, promised: reservedBytes }).catch(
       asFailure,
     );
-    // Turns a failure into a refusal. If an earlier move of this claim is unfinished, the fix also names `kubeadm-ha volumes cancel`.
     const refusalOf = ({ problem, fix, host }: Failure): NonNullable<PlannedMove["refusal"]> => {
       const cancel = site.command("cancel", claim);
       const fixes = fix === undefined ? [] : [fix];
-      const lacksCancel = !fix?.includes(cancel);
-      if (lacksCancel && recordedMoveOf(inventory, claim) !== undefined)
+      const hasUnfinishedMove = recordedMoveOf(inventory, claim) !== undefined;
+      if (hasUnfinishedMove && !fix?.includes(cancel))
         fixes.push(`its pods may be down until then, unless you call the move off with ${cancel}`);
       return { problem: failureText(problem, undefined, host), fix: fixes.join("; ") || null };
     };
@@ -82,7 +81,7 @@ export async function planMoves(
   return planned;
 }
 
-/** Builds one failure for all applications whose pods cannot be stopped. `withMayInterrupt` words how the user allows the interruption. */
+/** Builds one failure for all applications whose pods cannot be stopped. `withMayInterrupt` says how to allow the interruption. */
 function blockingFailureOf(blocking: readonly AffectedApplication[]): Failure | undefined {
   if (blocking.length === 0) return undefined;
   const fixes = blocking.map(

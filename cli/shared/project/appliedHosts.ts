@@ -54,7 +54,7 @@ export function appliedHosts({ component, resources }: ClusterState): Map<string
     const completedSteps = [...new Set(["prepare", ...needed, ...optionalSteps])].filter(hasRun);
     const hasBaseline = (step: string): boolean => {
       if (role === "etcd") return true;
-      // On a Kubernetes node, `join` has no baseline of its own. It writes the baseline of `update`, which only exists after the join.
+      // On a Kubernetes node, `join` writes the baseline of `update`, and none of its own. So `update` has no baseline before the join.
       if (step === "join") return false;
       return step === "update" ? hasRun("join") : true;
     };

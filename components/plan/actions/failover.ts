@@ -60,11 +60,14 @@ export function failoverActions(situation: Situation): Action[] {
   return actions;
 }
 
-/** Lists the control plane nodes whose kubelet and controller manager may switch between their own API server and the load balancer. */
+/**
+ * With `failover: fast`, a control plane node's kubelet and controller manager reach the API through the load balancer, and otherwise
+ * through the node's own API server. Returns a line for the nodes on which this run may switch between the two.
+ */
 export function serverMoveActions({ state, wanted: { spec }, stayingHosts }: Situation): Action[] {
-  const runningNames = namesOf(stayingHosts, "control-plane");
+  const stayingNames = namesOf(stayingHosts, "control-plane");
   const hosts = spec.controlPlanes
-    .filter((node) => runningNames.includes(node.name) && !node.maintenance)
+    .filter((node) => stayingNames.includes(node.name) && !node.maintenance)
     .filter((node) => maySwitchServer(state, spec, node))
     .map(({ name }) => name);
   if (hosts.length === 0) return [];

@@ -14,7 +14,8 @@ export function failoverParameters(spec: Spec, node: HostAddress): Values<"use-l
 }
 
 /**
- * Names the control plane nodes in maintenance. Such a node may miss an upgrade, so the others use their own API servers until it is back.
+ * Names the control plane nodes in maintenance. Such a node may miss an upgrade, and the load balancer could then lead to its older API
+ * server. So until it is back, the kubelets and controller managers of the other control plane nodes use their own API servers.
  */
 export function controlPlaneNamesInMaintenance({ controlPlanes }: Spec): string {
   return controlPlanes.flatMap(({ name, maintenance }) => (maintenance ? name : [])).join(" ");

@@ -19,9 +19,9 @@ import type { StackState } from "../../state/state";
 import { printableLine } from "../../text/printable";
 
 /**
- * The script that receives the manifests. `bash -s` reads only this line of standard input, and `cat` writes the rest into the file that
- * scripts/addons/applied-addons.sh reads. The file may have secrets, so it is in /run, which is in memory, and only root can read it.
- * The step `apply-manifests` deletes it.
+ * The script that receives the manifests. The standard input of `ssh` has this one line, followed by the manifests. `bash -s` runs the
+ * line, and `cat` writes the rest into the file that scripts/addons/applied-addons.sh reads. The file may have secrets, so it is in /run,
+ * which is in memory, and only root can read it. The step `apply-manifests` deletes it.
  */
 const receivingScript = "umask 077; mkdir -p /run/kubeadm-ha && cat >/run/kubeadm-ha/addons; exit";
 

@@ -7,8 +7,9 @@
 // 4. `publish-endpoint`: the cluster's own objects get the new endpoint.
 // 5. `leave-endpoint`: the run waits until the system's pods have left the former endpoint.
 //
-// These steps only exist once a cluster has moved (`cluster.move`), and then stay. A step runs again when a value in its `runsAgainFor`
-// changes, so each move has a new number there (`MOVE`). The parents `beforeJoins` and `afterJoins` only group steps in Pulumi's display.
+// The steps are added for a cluster's first move (`cluster.move`), and then stay in the stack. Pulumi runs a step again when a value in its
+// `runsAgainFor` changes. So the moves are counted, and the count (`MOVE`) makes all five steps run again for each further move.
+// The parents `beforeJoins` and `afterJoins` only group steps in Pulumi's display.
 import type { remote } from "@pulumi/command";
 
 import {
@@ -73,7 +74,7 @@ function moveToEndpoint(cluster: Cluster, endpointServed: Dependencies): remote.
 }
 
 /**
- * Moves the workers that have waited for a restore to the new endpoint.
+ * After a restore, moves the workers to the new endpoint. `moveToEndpoint` has left them out, because they wait for the control plane.
  *
  * @returns the last Commands; none if the endpoint has never moved.
  */
@@ -135,7 +136,7 @@ export function publishEndpoint(
   const { move } = cluster;
   const { host, secretsInstalled } = cluster.first;
   if (move === undefined) return undefined;
-  // `forCluster` names the Command after the cluster, so that another control plane node can take the step over.
+  // `forCluster` names the Command after the cluster, and not after the host, so it stays the same resource if another host runs it.
   return runStep(host.forCluster, "publish-endpoint", {
     parameters: { CLUSTER_ID: cluster.pki.clusterId, ENDPOINT: cluster.kubeadm.endpoint },
     parent: cluster.beforeJoins,

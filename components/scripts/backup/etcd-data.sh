@@ -16,7 +16,7 @@ inspect_etcd_data() {
   local databases database from result state revision=0 source_revision
   databases=$(member_databases)
   [[ -n $databases ]] || echo "$HOST_NAME member empty 0"
-  # The first database counts as the member's.
+  # Usually only the first database is inspected. It counts as the member's, even if a restore has put it aside.
   for database in $databases; do
     from=$database
     [[ $database != "${databases%%$'\n'*}" ]] || from=member
@@ -26,7 +26,7 @@ inspect_etcd_data() {
     source_revision=$(revision_before_restore "$database" "$revision")
     revision=${source_revision:-$revision}
     echo "$HOST_NAME $from $state $revision"
-    # Only in that case is the next database inspected: the restore has replaced that database, which may be newer than the source.
+    # After such an unchanged restore, the next database is inspected too: the restore has replaced it, and it may be newer than the source.
     [[ -n $source_revision ]] || break
   done
   inspect_snapshots "$revision"

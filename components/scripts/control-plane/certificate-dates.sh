@@ -45,8 +45,8 @@ api_time() {
     sed -n 's/^date: \([^\r]*\).*/\1/Ip' | epoch_seconds | sort -n | sed -n 2p || true
 }
 
-# stale_components: prints kube-controller-manager and kube-scheduler, each if it started before its certificate was renewed. A container's
-# start time is the date of its config.json: containerd writes that file at the start, and deletes it when the container has ended.
+# stale_components: prints which of kube-controller-manager and kube-scheduler have not restarted since their certificate was renewed.
+# A container's start time is the date of its config.json, which containerd writes at the start, and deletes when the container has ended.
 stale_components() {
   local name kubeconfig container_file
   for name in controller-manager scheduler; do
@@ -65,7 +65,7 @@ was_issued_after() {
   read -r begin end < <(validity_of "$1") && since=$(as_number "$2") || return 1
   # A file that is dated in the future does not count: it would still seem newer than its component after every restart.
   (($(stat -c %Y "$1") <= EPOCHSECONDS)) || return 1
-  # kubeadm dates a certificate's start five minutes before its issue.
+  # A certificate does not say when it was issued. But kubeadm lets its validity begin five minutes before that time.
   if (($(as_number "$begin") + 300 >= since)); then return 0; fi
   # kubeadm 1.30 gives a certificate the start date of its CA. The time of issue then follows from the expiry, which is one year later.
   (($(as_number "${end:-0}") - 365 * 24 * 3600 >= since))

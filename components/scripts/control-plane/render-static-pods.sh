@@ -27,12 +27,13 @@ render_manifests() {
   # Up to 1.31, kubeadm writes the manifests into new subdirectories.
   find "$RENDERED" -mindepth 2 -name '*.yaml' -exec mv -t "$RENDERED" {} +
   if [[ -f $RENDERED/etcd.yaml ]]; then keep_initial_cluster; fi
-  # If kubelets request serving certificates, a run updates this node twice: with VERIFY_KUBELETS=later, and at its end with `now`.
+  # The API server can only verify kubelets once they have their serving certificates. So a run that gives them such certificates updates
+  # this node twice: first with VERIFY_KUBELETS=later, and at the end of the run with VERIFY_KUBELETS=now.
   if [[ $VERIFY_KUBELETS == later ]]; then postpone_verification; fi
 }
 
-# postpone_verification: removes the argument with which the API server would begin to verify kubelets, because the kubelets only get their
-# serving certificates later in the run. It prints the time. That changes the step's output, and so Pulumi runs the second update.
+# postpone_verification: removes from the rendered manifest the argument with which the API server would begin to verify kubelets. It
+# prints the current time, so that the step's output changes, which makes Pulumi run the second update.
 postpone_verification() {
   verifies_kubelets "$RENDERED" || return 0
   # An API server that verifies kubelets already keeps doing so. Somebody may have edited the running manifest, so the copy that the last

@@ -39,7 +39,7 @@ role=$ROLE"
 # refuse_another_owner: ends the step if the host belongs to another cluster, has another name or role, or was released.
 refuse_another_owner() {
   local owner
-  # An adoptee has no owner, and its settings are still as `kubeadm-ha adopt` has read them.
+  # is_adoptee only succeeds if the host has no owner, and its settings are as `kubeadm-ha adopt` has read them.
   if is_adoptee; then return; fi
   ! has_changed_since_adopt || die "its settings have changed since \`kubeadm-ha adopt\` read them" "$(advice_for_changed_host)"
   # `owner` prints `CLUSTER NAME ROLE` from the marker, or nothing. `kubeadm-ha release` puts `released-` in front of the cluster's id.

@@ -96,7 +96,7 @@ api_answers() {
   [[ $(curl -s -o /dev/null -m "${API_SECONDS:-3}" -w '%{http_code}' --cacert "$PKI/ca.crt" "https://$1$2") == 200 ]]
 }
 
-# kubeadm_images: prints the images of the wanted version.
+# kubeadm_images: prints the images that kubeadm needs for KUBEADM_CONFIG. LISTED_IMAGES is the cache that remember_images fills.
 kubeadm_images() {
   if [[ -n ${LISTED_IMAGES:-} ]]; then
     printf '%s\n' "$LISTED_IMAGES"

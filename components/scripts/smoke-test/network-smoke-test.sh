@@ -82,7 +82,8 @@ reach_probes() {
   fi
 }
 
-# restart_command NODE: prints a colon and the command that deletes the pod network's pod on that node, if kubeadm-ha knows the network.
+# restart_command NODE: prints, for the advice in a message, a colon and the command that deletes the pod network's pod on that node.
+# It prints nothing if kubeadm-ha does not know the pod network.
 restart_command() {
   local i daemon selector
   for i in "${!NETWORK_DAEMONS[@]}"; do

@@ -51,7 +51,8 @@ export function poolSettingProblems(
   settings: SharedSettings & Settings<"hosts" | "pools">,
 ): Problem[] {
   const ofPools = poolEntriesOf(settings).flatMap(({ path, pool }) => {
-    // What the pool's kubelet version alone breaks is reported by kubeletVersions.ts. With that version in the base, it is not repeated.
+    // kubeletVersions.ts reports the shared settings that do not suit the pool's kubelet version. The base gets that version too, so that
+    // those problems do not count as new here.
     const base = specWithOverrides(settings, { kubeletVersion: pool.kubeletVersion });
     return kubeletAndContainerdProblems(base, path, pool);
   });

@@ -5,7 +5,7 @@ import type { Settings } from "./rule";
 
 /** Checks that each registry has one entry, so that it is clear which CA and which login it gets. */
 export function duplicateRegistryProblems({ registries }: Settings<"registries">): Problem[] {
-  // Spellings of one registry must be equal here. `originOf` gives its URL, and `comparableHostOf` drops the case and a default port.
+  // The hosts are normalized, so that two spellings of one registry, such as `example.com:443` and `example.com`, count as duplicates.
   const hosts = registries.map(({ host }) => comparableHostOf(originOf(host)));
   return hosts.flatMap((host, i) => {
     const first = hosts.indexOf(host);

@@ -26,7 +26,13 @@ function imageOf(staticPod: StaticPod): Image {
   return parseImage(containerOf(staticPod)["image"]);
 }
 
-/** The repository that most of these pods use. kubeadm has only one such setting for all control plane nodes. */
+/** The tag of etcd's image that this version of kubeadm uses, according to our own table. etcd's image is last in the list. */
+function predictedEtcdTag(version: string): string {
+  const withEtcd = true;
+  return parseImage(kubeadmImages(version, {}, withEtcd).at(-1)).tag;
+}
+
+/** The repository that most of these pods use. One must be chosen, because kubeadm's setting applies to all control plane nodes. */
 function commonRepository(pods: readonly StaticPod[]): string | undefined {
   const repositories = pods.flatMap((pod) => {
     const { repository, name } = imageOf(pod);
@@ -56,10 +62,7 @@ export function imageSettings(
   const imageRepository =
     commonRepository(pods.filter((pod) => !etcdPods.includes(pod))) ?? upstreamRegistry;
   const etcdRepository = commonRepository(etcdPods) ?? imageRepository;
-  // Without `kubeadmsEtcd`, the tag comes from our own list of kubeadm's images. `true` asks for etcd's image, which is last in the list.
-  const defaultTag = (
-    kubeadmsEtcd ? imageOf(kubeadmsEtcd) : parseImage(kubeadmImages(version, {}, true).at(-1))
-  ).tag;
+  const defaultTag = kubeadmsEtcd ? imageOf(kubeadmsEtcd).tag : predictedEtcdTag(version);
   // The newest tag wins, because an older etcd may not read what a later release has written.
   const [imageTag = defaultTag] = etcdPods
     .map((etcdPod) => imageOf(etcdPod).tag)
@@ -67,11 +70,11 @@ export function imageSettings(
     .toSorted((a, b) => b.localeCompare(a, "en", { numeric: true }));
   if (imageTag !== defaultTag) {
     // etcd's own repositories, such as quay.io/coreos, have tags like v3.6.4. They lack kubeadm's tags, which look like 3.6.4-0.
-    // So a user who removes the tag must remove that repository too.
-    const hasOtherTags = imageTag.startsWith("v") && etcdRepository !== imageRepository;
+    // So a user who removes the setting `imageTag` must remove etcd's `imageRepository` too.
+    const lacksKubeadmTags = imageTag.startsWith("v") && etcdRepository !== imageRepository;
     report(
       "note",
-      `etcd keeps the tag ${imageTag}, where kubeadm ${version} has ${defaultTag}; upgrades leave it until you remove kubernetes.cluster.etcd.local.imageTag${hasOtherTags ? ", and imageRepository beside it" : ""}`,
+      `etcd keeps the tag ${imageTag}, where kubeadm ${version} has ${defaultTag}; upgrades leave it until you remove kubernetes.cluster.etcd.local.imageTag${lacksKubeadmTags ? ", and imageRepository beside it" : ""}`,
     );
   }
   const local = {

@@ -1,6 +1,6 @@
 # Puts the node NODE back into service after `kubeadm-ha convert` has changed it, once it and all API servers are ready. That ends the
 # node's turn (turns/turn.sh). The step runs on a control plane node.
-# KIND is the kind of turn, such as `drain`. RULES, the user's rules for applications, are for end_turn.
+# KIND is the kind of turn, such as `drain`. end_turn reads RULES, which say in JSON what a turn may do to the user's applications.
 # Uses conversion/conversion.sh (await_api_servers), lib/lib.sh (die), lib/wait.sh (wait_until), node/leases.sh (node_ready).
 # Uses turns/turn.sh (end_turn).
 : "${HOST_NAME:?}" "${NODE:?}" "${KIND:?}" "${API_SERVERS:?}" "${RULES:=}"

@@ -11,8 +11,8 @@ main() {
   if trusted_api_answers "$ADDRESS:6443"; then
     add_certificate_names "$settings"
   else
-    # The API server does not run, perhaps because a restore follows. So the certificate is issued without the wait in
-    # add_certificate_names, and the server reads it when it starts. A new certificate has all names, so the loop issues at most one.
+    # The API server does not run, perhaps because a restore follows. add_certificate_names would wait in vain for the server to use the new
+    # certificate, so the certificate is only issued here. A new certificate has all names, so the loop issues at most one.
     read -ra names <<<"$CERTIFICATE_NAMES"
     for name in "${names[@]}"; do certificate_has "$name" || issue_component_certificate apiserver "$settings"; done
   fi

@@ -1,6 +1,7 @@
 # Points this node's kubeconfigs at the cluster's new endpoint, and restarts the components whose kubeconfig has changed. The pods'
-# containers keep running. On a control plane node, the components get the node's own API server instead, as newer releases of kubeadm
-# arrange it, unless `failover: fast` has pointed them at the load balancer.
+# containers keep running. On a control plane node, only the administrator's kubeconfigs need the endpoint. The kubelet, the controller
+# manager and the scheduler get the node's own API server, as with newer releases of kubeadm. But if `failover: fast` has pointed the
+# kubelet and the controller manager at the load balancer, these two get the new endpoint.
 # Uses endpoint/control-plane-servers.sh (move_control_plane), endpoint/servers.sh (move_node, uses_endpoint), lib/lib.sh (note).
 # Uses node/update-node.sh (uncordon_unless_half_changed).
 : "${HOST_NAME:?}" "${CLUSTER_ID:?}" "${ROLE:?}" "${ADDRESS:?}" "${ENDPOINT:?}"

@@ -14,7 +14,7 @@ main() {
   local networks='' network before
   if [[ $PODS_DEPEND_ON == sa && $PHASE == switch ]]; then warn_of_token_secrets; fi
   [[ -z $PODS_DEPEND_ON ]] || networks=$(cni_daemons)
-  # A step that runs again for the same phase restarts nothing. Either way, pods_before reads the time of the restart from the record.
+  # The restart happens once in a phase, also if the step is repeated. Its time is in the cluster's record, where pods_before reads it.
   if ! is_recorded; then restart_and_record "$networks"; fi
   [[ -n $networks ]] || return 0
   before=$(pods_before)
@@ -30,7 +30,7 @@ cni_daemons() {
 
 # require_new_pods NAMESPACE/DAEMONSET TIME: waits until none of its pods is older than TIME. The time limit starts again with each new pod.
 require_new_pods() {
-  # `left` is the number of old pods, and begins higher than any real number.
+  # has_fewer_old_keys sets both: `left` is the number of old pods, which begins higher than any real number, and `old` has their nodes.
   local left=1000000 old=''
   while ((left > 0)); do
     wait_until 180 "new pods of ${1#*/}" has_fewer_old_keys "$1" "$2" ||
@@ -63,7 +63,7 @@ has_fewer_old_keys() {
 restart_and_record() {
   local before=''
   if [[ $PHASE == switch && " $REPLACED " == *" ca "* ]]; then
-    # The record still has the time of the phase `trust`.
+    # The record still has the time at which the previous phase, `trust`, has restarted the pods.
     before=$(pods_before)
     warn_of_cut_off_pods "$before"
   fi

@@ -30,7 +30,7 @@ main() {
     # After a restore, the Node may lack the labels and the taint of a control plane node, or have another pod range than this host uses.
     [[ $ROLE == worker ]] || mark_control_plane
     follow_pod_range
-    # A join that was interrupted near its end has not recorded its files yet.
+    # A join that was interrupted near its end has not written its baseline yet.
     joined_before || save_joined_node
   else
     # Without the API, kubeadm would wait without a message.
@@ -123,7 +123,7 @@ clear_interrupted_join() {
     note "a join was interrupted here: starting again"
     [[ $ROLE == worker ]] || end_all_user_pods
     reset_kubeadm
-    # A static pod of this host may have had the endpoint's address.
+    # One of the user's static pods, such as kube-vip, may have held the endpoint's address, which another node must now take over.
     if [[ $ROLE != worker ]] && has_user_pods; then reach_api 60 /readyz; fi
   fi
   if [[ $ROLE == control-plane ]]; then delete_node "$HOST_NAME"; fi
@@ -135,11 +135,11 @@ has_files_of_kubeadm() {
 }
 
 # join_cluster BEGIN: runs `kubeadm join`. BEGIN is the value of SECONDS at the first attempt. For one minute, two failures are retried:
-# - An API server was not ready. That is also the only cause of a refused connection here.
-# - The old Node of a worker that was down still counts as Ready.
+# - An API server was not ready. A refused connection counts as that too.
+# - A worker that was down joins again, and kubeadm refuses it because its old Node still counts as Ready.
 join_cluster() {
   local said
-  # The error message names both resources in full. A shorter pattern such as `*-w1-*` would also select a host such as gpu-w1 or w1-b.
+  # The advice below names two resources in full, because a pattern such as `*-w1-*` would also select a host such as gpu-w1 or w1-b.
   local both_steps="--replace '**Command::cluster-$HOST_NAME-certificates' --replace '**Command::cluster-$HOST_NAME-join'"
   [[ -f $JOIN_CONF ]] || die "this host has no credential to join the cluster; nothing was changed" \
     "run \`pulumi up $both_steps\`, which resets the host and lets it join; in your own program, write the component's name in place of \`cluster\`"

@@ -6,7 +6,7 @@
 #   .pvc-1.verified       on the target, once that copy is equal and on the disk, until the claim is bound there
 # For each path, main calls the function for ACTION, such as volume_put_aside for `put-aside`. These functions read main's variables: `live`
 # is the path, `parent` its directory, and `aside` the start of the names above, such as /srv/volumes/.pvc-1. Each action can be repeated.
-# TARGET is the node to which the volumes move. A move takes these actions in order:
+# TARGET is the node to which the volumes move. The actions `look` and `measure` only report. A move takes these actions in order:
 #   put-aside, send (source), receive (target)    copy the data from .outgoing to .incoming
 #   digest-source, digest-copy                    print a digest of each side, which the command compares
 #   approve (target), hand-over (source)          rename to .verified and .sent-to-NODE
