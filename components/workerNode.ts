@@ -40,12 +40,13 @@ export class WorkerNode extends pulumi.ComponentResource implements JoinedNode {
     const { cluster, spec, host } = args;
 
     const secretsInstalled = installJoinCredential(args, dependsOn);
+    // The join deletes the credential from the host, so it must run again whenever the credential has been installed again. The output of
+    // the installation changes each time, and does not contain the credential.
+    const installationOutput = pulumi.unsecret(secretsInstalled.stdout);
     const { joined, uid } = joinCluster(
       cluster,
       { spec, host, secretsInstalled },
-      // The output of `secretsInstalled` is not the credential itself, and no secret. It changes whenever that step writes the credential.
-      // The join then runs again, and deletes the credential from the host.
-      { parent: this, dependsOn, credential: pulumi.unsecret(secretsInstalled.stdout) },
+      { parent: this, dependsOn, credential: installationOutput },
     );
     const updated = updateWorker(args, joined, this);
 

@@ -21,7 +21,7 @@ export class ClusterHooks {
   readonly ledger: Ledger;
 
   private readonly replacementHooks = new Map<KeepReason, pulumi.ResourceHook>();
-  private warning?: pulumi.ResourceHook;
+  private cachedWarningHook?: pulumi.ResourceHook;
 
   /**
    * @param cluster the name of the cluster's component.
@@ -35,7 +35,7 @@ export class ClusterHooks {
     this.ledger = new Ledger(cluster, existing);
   }
 
-  /** Returns the hooks that refuse to replace a resource. @param reason why it must stay, such as `identity` for the cluster's keys. */
+  /** Returns the hooks that fail a run which would replace a resource. @param reason why it must stay, such as `identity` for the keys. */
   keep(reason: KeepReason): pulumi.ResourceHookBinding {
     const hook =
       this.replacementHooks.get(reason) ?? replacementHook(this.cluster, reason, this.existing);
@@ -45,8 +45,8 @@ export class ClusterHooks {
 
   /** Returns the hooks that show the warnings in a Command's output. A Command is the resource that runs a step. */
   warn(): pulumi.ResourceHookBinding {
-    this.warning ??= warningHook(this.cluster);
-    return { afterCreate: [this.warning], afterUpdate: [this.warning] };
+    this.cachedWarningHook ??= warningHook(this.cluster);
+    return { afterCreate: [this.cachedWarningHook], afterUpdate: [this.cachedWarningHook] };
   }
 }
 

@@ -33,8 +33,8 @@ export interface Preparation<S extends PrepareStep> {
   /** Whether the state has an upload for the host. */
   readonly wasUploaded: boolean;
   /**
-   * The step that writes the host's claim. It comes after the host's teardown is registered. The upload waits for this step, so the stack
-   * never puts anything on a host that it could not erase again.
+   * The step that writes the host's claim. Once that step has run, Pulumi's state has the host's teardown. The upload waits for the claim,
+   * so the stack never puts anything on a host that it could not erase again.
    */
   readonly claim: remote.Command;
 }
@@ -42,21 +42,21 @@ export interface Preparation<S extends PrepareStep> {
 /**
  * Registers the upload and the step. The step runs again whenever a parameter, one of the host's scripts or the connection changes.
  *
- * @param host the prefix of the logical names of the host's resources.
+ * @param prefix the beginning of the logical names of the host's resources, such as `cluster-w1`.
  */
 export function runPreparation<S extends PrepareStep>(
-  host: string,
+  prefix: string,
   target: StepTarget,
   { step, parameters, program, acceptsUpload, wasUploaded, claim }: Preparation<S>,
   { parent, dependsOn }: Pick<StepOptions, "parent"> & { dependsOn: readonly pulumi.Resource[] },
 ): remote.Command {
-  const uploadName = `${host}-upload`;
+  const uploadName = `${prefix}-upload`;
   // A host in maintenance (`isOutOfReach`) is not contacted, so it has an upload only if the state has one already.
   const shouldUpload = target.isOutOfReach ? wasUploaded : acceptsUpload;
   // This returns a list with the upload, or an empty list if the program goes on standard input.
   const registerUploads = async (): Promise<remote.CopyToRemote[]> => {
-    // A preview may not know yet whether the host takes SFTP. `apply` would skip its function then, and the preview could not show the
-    // changed parameters. `settle` resolves anyway, with `known` undefined, and an upload is assumed.
+    // A preview may not know yet whether the host takes SFTP. `known` is undefined then, and an upload is assumed. `apply` cannot be used
+    // here, because it skips its function for an unknown value, and the preview would not show the changed parameters.
     const { known } = await settle(pulumi.output(shouldUpload));
     if (known?.value === false) return [];
     return [upload(uploadName, target, program, { parent, dependsOn: [claim] })];
@@ -73,7 +73,7 @@ export function runPreparation<S extends PrepareStep>(
         }) + uploadRunner(),
   );
   return command(
-    `${host}-prepare`,
+    `${prefix}-prepare`,
     step,
     target,
     { parent, dependsOn: [claim, ...dependsOn], options: { dependsOn: uploads } },

@@ -14,7 +14,7 @@ export interface LockReporter {
 
 /** What {@link awaitLeftWork} needs. */
 export interface LeftWorkOptions extends LockReporter {
-  /** The command that now has the lock. It gets no warning of hosts that it left out of service earlier, as it will return them. */
+  /** The command that now has the lock. If its own earlier call has left a host out of service, it resumes there, and needs no warning. */
   readonly operation: string;
   /** Describes the previous, unfinished operation, for messages. */
   readonly former: string;
@@ -36,7 +36,7 @@ export async function awaitLeftWork(
   ask: (host: LockHost) => ReturnType<LockHost["ask"]>,
   { operation, former, patience, say, warn }: LeftWorkOptions,
 ): Promise<readonly string[]> {
-  // By host: the command that has left the host out of service.
+  // This maps a host's name to the command that has left the host out of service.
   const outOfService = new Map<string, string>();
   const busy = new Set<string>();
   const poll = async (host: LockHost): Promise<void> => {
@@ -47,9 +47,9 @@ export async function awaitLeftWork(
     // The host prints `busy` while it still works, and `out HOST COMMAND` for each host that a command has left out of service.
     if (lines.some(([word]) => word === "busy")) busy.add(host.name);
     else busy.delete(host.name);
-    for (const [word, name = "", by = ""] of lines) {
-      if (word === "out" && by !== operation)
-        outOfService.set(withSafeCharacters(name), withSafeCharacters(by));
+    for (const [word, name = "", command = ""] of lines) {
+      if (word === "out" && command !== operation)
+        outOfService.set(withSafeCharacters(name), withSafeCharacters(command));
     }
   };
   const deadline = Date.now() + patience.limit;
@@ -59,9 +59,9 @@ export async function awaitLeftWork(
     await pause(patience.pause);
     await Promise.all(hosts.filter(({ name }) => busy.has(name)).map(poll));
   }
-  for (const [name, by] of outOfService) {
+  for (const [name, command] of outOfService) {
     warn(
-      `${name} is still out of service, because \`${by}\` has not finished there\n  fix: run \`${by}\` again afterwards`,
+      `${name} is still out of service, because \`${command}\` has not finished there\n  fix: run \`${command}\` again afterwards`,
     );
   }
   return [...busy];

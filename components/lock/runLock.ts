@@ -56,11 +56,12 @@ export async function lockForRun(
     say: AsyncResource.bind((line: string) => void pulumi.log.info(line)),
     warn: AsyncResource.bind((text: string) => void pulumi.log.warn(text)),
   });
-  // `take` gives `false` if the API is down, and the run goes on without the lock. If Pulumi ends before `endsWith` has released the
-  // lock, the run has failed. `close(false)` then tells the next holder to check the hosts for unfinished steps.
+  // If Pulumi ends before `endsWith` has released the lock, the run has failed. The next holder then checks the hosts for running steps.
+  const releaseAsUnfinished = (): void => lock.close(false);
+  // The result is `false` if the API is down, and the run then goes on without the lock.
   let taken: Promise<boolean> | undefined;
   const takeOnce = (): Promise<boolean> =>
-    (taken ??= lock.take().finally(() => whenEngineEnds(engine, () => lock.close(false))));
+    (taken ??= lock.take().finally(() => whenEngineEnds(engine, releaseAsUnfinished)));
   beforeEachStep(component, async (step) => {
     const hasLock = await takeOnce();
     if (readOnlySteps.includes(step)) return;

@@ -5,7 +5,7 @@
 // - `harmless`, `readByPlan` and `restarts` say what a changed parameter does: nothing restarts, the plan works out the effect, or the
 //   named service restarts.
 // - `resources` are the endings of the step's names in Pulumi, and `isLong` raises its time limit to an hour.
-// - `isRepeatedWith` makes the step run again after an unfinished run that was to change that part.
+// - `isRepeatedWith` names what the step changes, such as "the cluster". If a failed run has left that half changed, the step runs again.
 // The groups from common.ts, such as `...existingEtcd`, are parameters that several steps share.
 // Most `…Lines` functions that the comments name are in components/text/records.ts.
 import type { CniSpec, EtcdTopology } from "../../config/schema/spec";
@@ -100,7 +100,7 @@ export const clusterSteps = defineSteps({
     /** `ROLLED_BACK_TO` is the target version of the last rollback. */
     runsAgainFor: { ...afterRestore, ROLLED_BACK_TO: optional() },
   },
-  /** Checks what a rollback would lose. No script is installed yet when this step runs, so it is sent with the scripts in `needs`. */
+  /** Checks what a rollback would lose. It does not wait for `prepare` to install scripts, so it is sent with the scripts in `needs`. */
   "check-rollback": {
     program: "short",
     needs: ["lib", "commands", "wait", "words", "versions", "node"],
@@ -180,7 +180,7 @@ export const clusterSteps = defineSteps({
       KUBEADM_CONFIG: readByPlan(required()),
       /** The part of kubeadm's configuration that is for kube-proxy. */
       KUBE_PROXY_CONFIG: readByPlan(required()),
-      /** The manifest with the rights that let kubelets drain their own nodes and run their smoke tests. */
+      /** The manifest that lets kubelets list PodDisruptionBudgets, so that a node can say which budget blocks its drain. */
       DRAIN_RBAC: harmless(required()),
       DNS_ADDRESS: harmless(required()),
       DNS_DOMAIN: harmless(required()),

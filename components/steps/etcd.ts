@@ -172,7 +172,7 @@ export const etcdSteps = defineSteps({
     roles: controlPlanes,
     parameters: {
       /**
-       * `restart` fails if etcd cannot stand a restart of the guarded host, and `fault` fails if etcd has no quorum without that host.
+       * `fault` fails if etcd has no quorum without the guarded host. So does `restart`, but it lets an etcd of one or two members pause.
        * `return` waits until the host's member serves again.
        */
       ACTION: required<"restart" | "fault" | "return">(),

@@ -28,7 +28,10 @@ export const volumeSteps = defineSteps({
     isLong: true,
     disturbs: true,
     parameters: {
-      /** "judge" reports what a move would do to applications. "record" stores the move in a ConfigMap, and "forget" deletes that. */
+      /**
+       * `list` prints the claims and volumes. A move calls the other actions in this order. `judge` reports what the move would do to
+       * applications, `record` stores the move in a ConfigMap, and `forget` deletes that. volume-claims.sh explains the rest.
+       */
       ACTION: required<
         "list" | "judge" | "record" | "stop" | "bind" | "restart" | "await" | "forget"
       >(),

@@ -1,5 +1,4 @@
 // Gets a Helm chart's .tgz archive, checks its version and digest against the stack file, and unpacks its files into memory.
-// `helm.write` puts a file into a private working directory for Helm, and returns the file's path.
 import { dirname, join } from "node:path";
 
 import { FAILSAFE_SCHEMA } from "js-yaml";
@@ -35,6 +34,7 @@ export function archiveOf(helm: Helm, chart: ChartSpec, logins: RegistryLogins):
   const chartLabel = file ?? `${name ?? ""} ${version ?? ""}`;
   if (bytes === undefined)
     throw new ChartFault(whyUnreadable(chartLabel) ?? "cannot be read", "file");
+  // Helm gets a copy of the archive in its private working directory.
   const path = helm.write("chart.tgz", bytes);
   const files = unpack(bytes);
   const archiveVersion = versionIn(files);
@@ -60,7 +60,7 @@ export function archiveOf(helm: Helm, chart: ChartSpec, logins: RegistryLogins):
   return { path, files };
 }
 
-/** An archive's path in the cache. The path has the version too, or a new version with an unchanged digest would find the old archive. */
+/** An archive's path in the cache. It includes the version, so that a new `version` with the old `digest` does not find the old archive. */
 export function cachedArchive({ name, version, digest = "" }: ChartSpec): string {
   return join(chartCache(), `${name ?? ""}-${version ?? ""}-${digest.replace("sha256:", "")}.tgz`);
 }

@@ -66,17 +66,17 @@ function prefixProblems(text: StackText): Problem[] {
   return Object.keys(text.config).flatMap((key) => {
     const [prefix = "", name] = key.split(":");
     if (name === undefined || prefix === text.project) return [];
-    const ignored = `Pulumi takes ${key} (${placeOf(key, text, "config")}) for a key of another project`;
+    const reason = `Pulumi takes ${key} (${placeOf(key, text, "config")}) for a key of another project`;
     // The prefix is the project's name in another spelling, as in `kubeadm_ha:protect`.
     if (normalized(prefix) === normalized(text.project)) {
-      return [{ path: name, message: `${ignored}; write ${name} or ${text.project}:${name}` }];
+      return [{ path: name, message: `${reason}; write ${name} or ${text.project}:${name}` }];
     }
     // Or the prefix is one of our sections, and the name is a key in it, as in `backup:repository`. A section has several schemas if it is
     // a union. Any other key does belong to another project.
     const sectionSchemas = settingNames.includes(prefix) ? childSchemasOf(specSchema, prefix) : [];
     if (!sectionSchemas.some((section) => Object.hasOwn(schemaKeysOf(section) ?? {}, name)))
       return [];
-    return [{ path: `${prefix}.${name}`, message: `${ignored}; write ${name} below ${prefix}:` }];
+    return [{ path: `${prefix}.${name}`, message: `${reason}; write ${name} below ${prefix}:` }];
   });
 }
 
@@ -92,7 +92,7 @@ function invisibleKeyProblems(text: StackText): Problem[] {
   return [...ignoredKeys(text), ...keysOfOtherProjects].flatMap((key) => {
     // `character` describes the invisible character for the message. It is `undefined` if the key has none.
     const character = invisibleIn(key);
-    // `path` is the setting that the user meant: the key without the character, the project's prefix, and anything after a colon.
+    // `path` is the setting that the user meant. To get it, remove the character, the project's prefix, and anything after a colon.
     const [path = ""] = withoutInvisible(key).replace(`${text.project}:`, "").trim().split(":");
     if (character === undefined || ![...settingNames, "config"].includes(path)) return [];
     // The line's number is 0 if no line has the key.

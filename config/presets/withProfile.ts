@@ -22,8 +22,9 @@ import {
 export function withProfile<S extends Spec>(spec: S): S {
   if (spec.profile !== "hardened") return spec;
   const { kubernetes } = spec;
-  // Each item begins with a control. A control without a `value` is met by the default, so nothing is set for it.
-  const kubeletValues = kubeletControls.flatMap(([{ name, value }]) =>
+  const controls = kubeletControls.map(([control]) => control);
+  // A control without a `value` is met by the default, so nothing is set for it.
+  const kubeletValues = controls.flatMap(({ name, value }) =>
     value === undefined ? [] : [[name, value] as const],
   );
   return {

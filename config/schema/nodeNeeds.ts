@@ -26,7 +26,10 @@ const sysctlValue = z.union(
   { error: valueMessage },
 );
 
-/** What the user's applications need of a node's operating system. No key has a default, which would change the digests of all stacks. */
+/**
+ * What the user's applications need of a node's operating system. No key has a default: Pulumi's state has digests of the parsed settings,
+ * so a default would make the settings of every existing stack look changed.
+ */
 export const nodeNeeds = z.strictObject({
   packages: z
     .array(packageName)

@@ -1,4 +1,5 @@
-// Makes js-yaml read as Go's programs do. No type that the npm package exports may import this file, because users lack js-yaml's types.
+// Makes js-yaml read YAML as programs in Go do, such as kubectl and Pulumi.
+// The public types of our npm package must not depend on this file, because the package's users do not have js-yaml's type declarations.
 import { CORE_SCHEMA, Type, type Schema } from "js-yaml";
 
 /** The schema of YAML 1.2, with three details as in kubectl: a date is a text, `<<` merges, and the tag `!!binary` is accepted. */

@@ -22,7 +22,7 @@ const memberListSchema = z.object({ members: z.array(memberSchema).min(1) });
 
 const pkiDirectory = "/etc/kubernetes/pki/etcd";
 
-/** Compares etcd's member list with the control plane nodes. Other describers also read settings, but this one only has findings. */
+/** Compares etcd's member list with the control plane nodes. It only returns findings, and adds no settings to the stack file. */
 export const describeStackedMembers: Describer = async ({ configuration, controlPlanes }) => {
   const [first] = controlPlanes;
   if (first === undefined || !isStacked(configuration)) return { settings: {}, findings: [] };
@@ -32,7 +32,7 @@ export const describeStackedMembers: Describer = async ({ configuration, control
   return { settings: {}, findings };
 };
 
-/** What the user is told is "not checked" if the member list cannot be read. That note does not prevent the takeover. */
+/** If the member list cannot be read, a note says that this was not checked. The note does not prevent the takeover. */
 const subject = "whether etcd's members are the control planes, with their names and addresses";
 
 async function checkMembers(first: FoundHost, hosts: readonly FoundHost[]): Promise<Finding[]> {

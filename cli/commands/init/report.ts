@@ -75,8 +75,8 @@ export function showPlan(settings: StackSettings, { hosts, access }: Survey): vo
     ...adviceOf(spec),
     ...[...versionWarnings(spec, new Date()), ...podNetworkWarnings(spec)].map(objectionText),
   );
-  // The "dead end" is the first version of Kubernetes, from the chosen one on, for which some nodes' distribution has too old a containerd.
-  // It only matters with the distribution's package, `containerd`, and not with the package `containerd.io`.
+  // A "dead end" is a version of Kubernetes, the chosen one or a coming one, for which some nodes' distribution has too old a containerd.
+  // It only matters with the distribution's package, `containerd`, and not with Docker's package `containerd.io`.
   const deadEnd = containerdDeadEnd(hosts, kubernetes.version);
   if (deadEnd !== undefined && spec.containerd.package === "containerd") {
     const nodes = deadEnd.nodes.map(({ login }) => login.host).join(", ");

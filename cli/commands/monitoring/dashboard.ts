@@ -18,9 +18,9 @@ interface Panel {
 /** The legend that names each line after its label `host`. */
 const hostLegend = "{{host}}";
 
-/** PromQL for the 99th percentile of a histogram over five minutes, with one line for each value of the label `by`. */
-const percentile99 = (buckets: string, by: string): string =>
-  `histogram_quantile(0.99, sum by (le, ${by}) (rate(${buckets}[5m])))`;
+/** PromQL for the 99th percentile of a histogram over five minutes, with one line for each value of `label`. */
+const percentile99 = (buckets: string, label: string): string =>
+  `histogram_quantile(0.99, sum by (le, ${label}) (rate(${buckets}[5m])))`;
 
 /** Returns what the dashboard shows, in the order in which requests flow. */
 function panelsOf(spec: NamedSpec): readonly Panel[] {

@@ -32,10 +32,11 @@ function routesOf(ingress: Ingress): Route[] {
     (http?.paths ?? []).map(({ path = "/", pathType }) => {
       const isExact = pathType === "Exact";
       // These texts imitate the rules that Traefik generates for a path. Only their lengths matter.
-      const prefix =
+      const prefixRule =
         path === "/" ? 'PathPrefix("/")' : `(Path("${path}") || PathPrefix("${path}/"))`;
+      const rule = isExact ? `Path("${path}")` : prefixRule;
       // How much an annotation adds is not computed: such a rule is assumed to be longer than all others.
-      const rank = hasLengthenedRules ? Infinity : (isExact ? `Path("${path}")` : prefix).length;
+      const rank = hasLengthenedRules ? Infinity : rule.length;
       return { ingress, host, path, isExact, rank };
     }),
   );

@@ -72,7 +72,7 @@ const descriptions = {
   "step:verify": { summary: "check that the load balancer serves" },
   "step:etcd-guard": { summary: "set the API server's guard up again" },
   "step:schedule-backups": { summary: "schedule the backups again" },
-  // This action also runs a part of the step `reconcile-members`, which needs the Kubernetes API. So it waits until the host works.
+  // This action runs the step `reconcile-members` for one Node. It needs the Kubernetes API and a working host, so it comes last.
   metadata: {
     summary: "give the Node the stack's labels and taints, if the kubelet has registered it anew",
   },

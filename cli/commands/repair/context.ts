@@ -24,10 +24,10 @@ export interface RepairContext {
   readonly confirm: () => Promise<void>;
 }
 
-/** Returns the control plane nodes that may be asked about the cluster: those whose step `join` has run. The damaged host comes last. */
+/** Returns the control plane nodes that may be asked about the cluster: those whose step `join` has run. The patient comes last. */
 export function controlPlanesToAsk({ spec, patient }: RepairContext): readonly HostSpec[] {
-  const isPatient = ({ name }: HostSpec): number => Number(name === patient.name);
+  const rankOf = ({ name }: HostSpec): number => (name === patient.name ? 1 : 0);
   return spec.controlPlanes
     .filter(({ name, maintenance }) => !maintenance && patient.applied.applied(`${name}-join`))
-    .toSorted((a, b) => isPatient(a) - isPatient(b));
+    .toSorted((a, b) => rankOf(a) - rankOf(b));
 }

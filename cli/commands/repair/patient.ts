@@ -97,8 +97,8 @@ function callIn(
 }
 
 function unfinishedWorkOf(state: StackState, name: string): Patient["unfinished"] {
-  // A run records a digest of each host's wanted settings (`asked`) when it begins, and again when it ends. `unfinishedParts` has the names
-  // for which the two records differ: hosts, and also the parts that stand for the whole cluster and for the add-ons.
+  // `unfinishedParts` has what a failed run was to change: the names of hosts, and also "parts" for the whole cluster and for the add-ons.
+  // The second argument stands for the wanted settings. A repair wants no new settings, so it passes those of the latest run.
   const { parts: unfinishedParts } = unfinishedOf(state.runs, state.runs.begun?.asked ?? {});
   if (unfinishedParts.size > 0 && hasUnverifiedRestore(state)) return "restore";
   // The run may have failed on another host after it had finished this one. So the host itself must also lag behind.

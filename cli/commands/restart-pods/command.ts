@@ -56,11 +56,9 @@ async function run(options: Options): Promise<void> {
       "This restarts the pods that may depend on an old key, one node at a time. Go on?";
     await confirm({ cluster: spec, question, yes: options.yes, withoutTerminal: "go on" });
   }
-  // The second argument is what the user is told after Ctrl-C.
-  const hosts = new StackHosts(
-    stack,
-    "stopped; a node may be cordoned. The next `kubeadm-ha restart-pods` goes on there\n",
-  );
+  const adviceAfterCtrlC =
+    "stopped; a node may be cordoned. The next `kubeadm-ha restart-pods` goes on there\n";
+  const hosts = new StackHosts(stack, adviceAfterCtrlC);
   // The rules say which applications a turn may interrupt. `--may-interrupt` and `--emergency` loosen those of the stack file.
   const rules = withOverrides(turnRulesOf(spec), options);
   const turns = new NodeTurns(spec, hosts, caller, rules, print);
@@ -103,9 +101,9 @@ async function restartPods(spec: Spec, turns: Turns, print: (line: string) => vo
     );
     if (toRestart.length === 0) continue;
     print(`${node}: restarting the pods of ${formatList(toRestart, 10)}`);
-    // `begin` evicts the pods, and says whether `end` has to wait for their applications.
-    const isBegun = await turns.begin(node, "pods");
-    await turns.end(node, "pods", isBegun);
+    // `begin` evicts the pods, and `end` waits until their applications have recovered.
+    const mustWait = await turns.begin(node, "pods");
+    await turns.end(node, "pods", mustWait);
   }
   const remaining = (await previewRestarts(spec, turns)).turns
     .flatMap(({ applications }) => applications)

@@ -16,18 +16,19 @@ export function diskProblems(observations: Observations): readonly string[] {
     disks.flatMap((disk) => {
       const shortage = shortageOf(disk);
       if (shortage === undefined) return [];
-      // `waiting` has the hosts' answers about pending updates. A node whose file system for volumes is low adds its largest volumes there.
-      // Each volume goes by the name of its PersistentVolumeClaim.
+      // A node that is low on space for local volumes reports the largest ones, each by the name of its PersistentVolumeClaim. That report
+      // is in `waiting`, because it comes with the node's answer about pending updates.
       const { largestVolumes = [] } = observations.waiting?.facts?.get(host) ?? {};
       const claims = (disk.mount === volumeMount ? largestVolumes : []).map(
         ({ claim, kib }) => `${claim} (${sizeText(kib * 1024)})`,
       );
-      const largest = claims.length === 0 ? "" : `; its largest claims are ${formatList(claims)}`;
-      const move = claims.length === 0 ? "" : "move a claim with `kubeadm-ha volumes move`, ";
+      const largestText =
+        claims.length === 0 ? "" : `; its largest claims are ${formatList(claims)}`;
+      const moveFix = claims.length === 0 ? "" : "move a claim with `kubeadm-ha volumes move`, ";
       // `shortage.option` makes `du` count whichever is short: space or inodes.
       return failureText(
-        `the file system ${disk.mount} has only ${shortage.amount} free (${Math.floor(shortage.share * 100)} %)${largest}`,
-        `${move}delete what nobody needs, or enlarge the disk; \`kubeadm-ha ssh ${host} sudo du ${shortage.option} -xhd 3 ${shellLine([disk.mount])}\` shows what fills it`,
+        `the file system ${disk.mount} has only ${shortage.amount} free (${Math.floor(shortage.share * 100)} %)${largestText}`,
+        `${moveFix}delete what nobody needs, or enlarge the disk; \`kubeadm-ha ssh ${host} sudo du ${shortage.option} -xhd 3 ${shellLine([disk.mount])}\` shows what fills it`,
         host,
       );
     }),

@@ -20,7 +20,7 @@ export interface Cause extends Finding {
 /** Everything that `kubeadm-ha status` has learned about a cluster. */
 export interface Observations {
   readonly spec: NamedSpec;
-  /** What each host has reported. Workers are not asked at first. */
+  /** What each host has reported in the health check, which asks all hosts except the workers. */
   readonly answers: Answers;
   /** Whether each load balancer, API server, etcd member and node works. */
   readonly cluster: Cluster;
@@ -36,7 +36,7 @@ export interface Observations {
   readonly probe: SmokeTestResult | undefined;
   /** The hosts' pending updates and reboots, if the hosts were asked for them. */
   readonly waiting: WaitingAnswers | undefined;
-  /** This list is empty until the failing hosts have been asked for a diagnosis. */
+  /** Why the failing hosts do not work. The list is empty until they have been asked for a diagnosis. */
   readonly causes: readonly Cause[];
   readonly now: Date;
 }

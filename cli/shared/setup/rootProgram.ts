@@ -23,7 +23,7 @@ export async function runAsRoot<S extends Step>(
 ): Promise<string> {
   const { name, user } = shell;
   const { command, input } = stepCall(shell, step, values);
-  // The login user's bash reads the first line, and root's bash reads the rest.
+  // The first line replaces the login user's bash with a bash of root, which reads the step from the rest of the same input.
   const result = await shell.run(`exec ${command}\n${input}`);
   // A step first prints a line that marks its beginning. Without that line, sudo has not started the step.
   if (!isBegun(result.stdout)) {

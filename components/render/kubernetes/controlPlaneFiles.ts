@@ -16,7 +16,7 @@ const components = ["apiServer", "controllerManager", "scheduler"] as const;
  * Builds the YAML that `pulumi preview` shows of the files: the text of each plain file, and a fingerprint of each secret file. The YAML is
  * an input of the step `update-control-plane`, so that step runs when a file changes.
  *
- * @param key the secret key of the fingerprints (HMAC). Without it, a short text could be guessed from its fingerprint.
+ * @param key the secret key of the fingerprints (HMAC). A plain hash would not do, because a short secret could be guessed from it.
  */
 export function shownFiles(
   files: ControlPlaneFiles,

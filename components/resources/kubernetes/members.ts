@@ -2,7 +2,9 @@
 // nodes after the new nodes have joined. A "member" is a Kubernetes node here.
 //
 // `runStep` registers a Command that runs a script with `parameters`. The script does not read `runsAgainFor`, but runs again when one of
-// those values changes. During a restore, workers may "wait": their steps are only registered once the cluster is restored.
+// those values changes.
+//
+// A restore brings the control plane back first. Meanwhile the workers "wait": none of their steps is registered, not even the preflight.
 import type { remote } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 
@@ -118,8 +120,8 @@ export interface ClusterMembers {
 }
 
 /**
- * Returns `runsAgainFor` for the steps after the joins. A failed run may have added or removed hosts. If the user then reverts the stack
- * file, those steps have the same parameters as before. But `check-members` has run again, and its new output makes them run again too.
+ * Returns the `runsAgainFor` that repeats a step whenever `check-members` has run, or etcd was restored. The step's parameters are not
+ * enough: if a failed run has added or removed hosts, and the user then reverts the stack file, the parameters are the same as before.
  */
 export function membershipOf(
   { restoreId }: Cluster,
@@ -154,8 +156,7 @@ export function reconcileMembers(cluster: Cluster, members: ClusterMembers): rem
       POOLS: poolLines(pools),
       NODES_IN_MAINTENANCE: inMaintenance.join(" "),
       LOST_HOSTS: lostNodes(cluster).join(" "),
-      // `true` selects the rules for the removal of a node.
-      ...rulesParameter(turnRulesOf(spec, true)),
+      ...rulesParameter(turnRulesOf(spec, /* isRemoval */ true)),
       ...userCommandsOf(rollout),
       NODES: pulumi
         .all(nodes.map(({ uid }) => uid))

@@ -8,7 +8,7 @@
 # Uses lib/lib.sh (die, note), lib/ports.sh (tcp_open), lib/records.sh (among, except, pick), lib/wait.sh (wait_until).
 
 ETCD_DATA=/var/lib/etcd
-# This file is written when a stacked member has joined. Data alone do not prove a join: on a new disk, etcd may create useless data.
+# This marker says that a stacked member has joined. Data alone do not prove that, because etcd may create useless data on a new disk.
 COMPLETE_DATA=$ETCD_DATA/member/complete
 # On a host of an external etcd, this file says whose data the host holds: the cluster's id and the member's id.
 ETCD_MEMBER=$STATE/etcd-member
@@ -145,7 +145,7 @@ refuse_majority_loss() {
     "$advice; no member was removed"
 }
 
-# all_serve: succeeds if every voter serves. The counts are declared local, so that the caller's counts are not overwritten.
+# all_serve: succeeds if every voter serves. It keeps the three counts of majority_without local, because the caller still needs its own.
 all_serve() {
   local VOTERS NEEDED LEFT
   majority_without && ((LEFT == VOTERS))
@@ -176,8 +176,8 @@ is_learner() {
   [[ $(etcd_members | pick etcd learner id="$1") == true ]]
 }
 
-# removable ID: succeeds if etcd has quorum after this member's removal. A learner can always go. For a voter, the last condition uses the
-# quorum of the smaller cluster, which lets one of two members leave.
+# removable ID: succeeds if etcd has quorum after this member's removal. A learner can always go. A voter can go if the others that serve
+# are a majority of the voters that remain. So even one of two members can leave.
 removable() {
   is_learner "$1" || majority_without "$1" ||
     ((VOTERS > 0 && LEFT > (VOTERS - 1) / 2))
@@ -222,8 +222,8 @@ release_member() {
     "run the repair that \`kubeadm-ha status\` names, then $RUN_AGAIN"
 }
 
-# can_restart ID: succeeds if a quorum serves without this member. It also accepts an etcd of one member, or of two if the other is healthy.
-# etcd is that small while members join or are replaced. Any restart then causes a short outage, so waiting would not help.
+# can_restart ID: succeeds if a quorum serves without this member. It also succeeds if etcd has one voter, or two of which the other serves.
+# Such a small etcd pauses at any restart, so waiting would not help. It also occurs while members join or are replaced.
 can_restart() {
   majority_without "$1" || ((VOTERS == 1 || (VOTERS == 2 && LEFT == 1)))
 }

@@ -2,15 +2,15 @@
 # ADOPT is the digest of the host's settings that `kubeadm-ha adopt` has written into the stack file. It is empty for other hosts.
 # Uses inspection/etcd-service.sh (find_etcd_service), inspection/settings-digest.sh (settings_digest), lib/lib.sh (owner).
 
-# is_unowned: succeeds if no stack owns this host: it has no marker, another cluster has released it, or it has format 1. `owner` prints
-# `CLUSTER NAME ROLE` from the marker, and a release turns CLUSTER into `released-CLUSTER`. A host that this very cluster has released
-# does not count, because the stack file may still have its ADOPT, and must not take the host back.
+# is_unowned: succeeds if a stack may take this host over: it has no marker, another cluster has released it, or it has format 1 (below).
+# `owner` prints `CLUSTER NAME ROLE` from the marker, and a release turns CLUSTER into `released-CLUSTER`. A host that this very cluster has
+# released does not count, because a forgotten ADOPT in the stack file must not take the host back.
 is_unowned() {
   [[ $(owner) =~ ^(released-|$) && $(owner) != "released-$CLUSTER_ID "* ]] || has_first_format
 }
 
-# has_first_format: succeeds if this host belongs to this cluster, and still has the files of format 1, the layout of commit 07d14c2. Such
-# a host is taken over like a host of another installer.
+# has_first_format: succeeds if this host belongs to this cluster, and still has its files in "format 1", the layout of kubeadm-ha 0.1.0.
+# Such a host is taken over like a host of another installer, and first-format.sh converts its files.
 has_first_format() {
   local owner
   owner=$(owner)

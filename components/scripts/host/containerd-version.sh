@@ -23,8 +23,8 @@ config_version() {
   esac
 }
 
-# config_in_version VERSION: prints the wanted configuration in that format. The parameter CONTAINERD_CONFIG has format 2, and
-# CONTAINERD_2_CONFIG, named after containerd 2, has format 3. Format 4 only needs another number: it moves no setting that we write.
+# config_in_version VERSION: prints the wanted configuration in that format. The parameter CONTAINERD_CONFIG has format 2, for containerd 1.
+# CONTAINERD_2_CONFIG has format 3, for containerd 2. For the settings that we write, format 4 only differs from 3 in the line `version`.
 config_in_version() {
   if [[ $1 == 2 ]]; then printf '%s\n' "$CONTAINERD_CONFIG"; else printf '%s\n' "${CONTAINERD_2_CONFIG/version = 3/version = $1}"; fi
 }

@@ -1,6 +1,6 @@
 # Reads the log files of steps, containers and nginx, for `kubeadm-ha logs` and `support`. That needs neither a kubelet nor an API server.
 
-# This sed program removes what containerd writes between the time and a container's line.
+# containerd writes each line of a container as `TIME stdout F TEXT` or the like. This sed program turns that into `TIME TEXT`.
 export WITHOUT_STREAM='s/^([^ ]+) std(out|err) [FP] /\1 /'
 
 # log_lines PATTERN LINES [SECONDS]: prints the last lines of these files, and of their rotated files that are not compressed. LINES may be

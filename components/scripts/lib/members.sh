@@ -5,8 +5,8 @@
 # column. `among member name WORDS` keeps the lines whose name is one of the words, and `except` drops those lines.
 # Uses lib/records.sh (among, except, index_by_name, pick).
 
-# Other scripts append this text to their advice to switch off a replaced machine. A machine also looks replaced if only its identity has
-# changed. If the user switched that machine off, the next run would fail.
+# Other scripts advise switching a replaced machine off, and append this text. A machine also looks replaced after a mere change of its
+# identity, such as a new /etc/machine-id. If the user switched such a machine off, the next run would fail.
 IF_SAME_MACHINE="if it was not replaced, leave it on, and revert its \`generation\`, \`address\` or /etc/machine-id"
 
 # wanted_members RECORD: prints MEMBERS, but gives each host in maintenance its recorded line, which has its real identity. A host in

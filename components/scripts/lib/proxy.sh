@@ -3,8 +3,8 @@
 # Steps talk to the cluster, which an HTTP proxy cannot reach. On some systems sudo passes on the proxy of /etc/environment.
 unset {http,https,all,no}_proxy {HTTP,HTTPS,ALL,NO}_PROXY
 
-# use_proxy: lets the package manager, curl and containerd use the proxy of /etc/environment, except for PROXY_EXCEPTIONS. The
-# variables are set in lowercase, because some programs know no others.
+# use_proxy: lets the package manager, curl and containerd use the proxy of /etc/environment. The parameter PROXY_EXCEPTIONS lists what they
+# reach directly, such as `localhost,10.244.0.0/16`. The variables are set in lowercase, because some programs know no others.
 use_proxy() {
   local name value
   while IFS='=' read -r name value; do

@@ -3,10 +3,10 @@
 # Uses lib/commands.sh (run_logged), lib/files.sh (write_if_changed), lib/flush.sh (end_work), lib/lib.sh (die, note).
 # Uses node/node-smoke-test.sh (check_restarted_kubelet, remember_pods), turns/turn-record.sh (return_this_node).
 
-# After so many seconds, a new kubelet has admitted its pods again and probed them.
+# This is how many seconds a restarted kubelet needs to admit its pods again, and to probe them.
 SETTLES_SECONDS=10
 
-# restart_kubelet [SECONDS]: succeeds if the new kubelet stays up for so long, reports to the API, and has kept its pods. Otherwise the
+# restart_kubelet [SECONDS]: succeeds if the new kubelet stays up for SECONDS, reports to the API, and has kept its pods. Otherwise the
 # variable FAULT says why. The pods are compared with the list that remember_pods has made before the change.
 restart_kubelet() {
   start_kubelet restart
@@ -53,7 +53,7 @@ restart_with_new_access() {
 }
 
 restore_previous_access() {
-  # DRAFT is the baseline that this step is collecting (lib/baseline.sh). Emptying it keeps the rolled-back files out of that baseline.
+  # `DRAFT=''` keeps these rolled-back files out of the baseline that this step is collecting (lib/baseline.sh).
   DRAFT='' write_if_changed "$KUBELET_CONF" 0600 "$FORMER_KUBECONFIG"
   [[ -z $FORMER_CAS ]] || DRAFT='' write_if_changed "$KUBEADM_PKI/ca.crt" "$(stat -c %a "$KUBEADM_PKI/ca.crt")" "$FORMER_CAS"
 }

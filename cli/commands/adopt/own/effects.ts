@@ -41,11 +41,11 @@ export function effectsOf(
   const runsOtherVersion = (node: HostIdentity): boolean =>
     !sectionOf(node, "api-server").includes(`:v${version}\n`);
   const beginsToEncrypt = (node: HostIdentity): boolean => {
-    // The section "encryption" is the configuration that kubeadm-ha has generated. The profile `hardened` always generates one.
-    const getsKey = sectionOf(node, "encryption") !== "" || spec.profile === "hardened";
-    return usesOurKey && getsKey && !sectionOf(node, "api-server").includes(encryptionFile);
+    // The run encrypts Secrets if the host has our encryption configuration (the section "encryption"), or with the profile `hardened`.
+    const runEncrypts = sectionOf(node, "encryption") !== "" || spec.profile === "hardened";
+    return usesOurKey && runEncrypts && !sectionOf(node, "api-server").includes(encryptionFile);
   };
-  // Once the secret `pki` has the cluster's CA, that CA counts as the user's own, for which HAProxy's configuration names another file.
+  // HAProxy's configuration names another `ca-file` if the cluster's CA is in the secret `pki`. So adding the CA there causes a reload.
   const haproxyReloads = spec.loadBalancer.kind === "haproxy" && "ca.crt" in keys.added;
   return [
     ...(keys.lacksEtcdCa ? etcdCaEffects(spec) : []),
@@ -56,7 +56,7 @@ export function effectsOf(
     ),
     ...kubeletEffects(spec, hosts),
     ...findingIfHosts(
-      controlPlanesWhere((node) => isRenewed(spec, sectionOf(node, "pki/apiserver.crt"))),
+      controlPlanesWhere((node) => willRenew(spec, sectionOf(node, "pki/apiserver.crt"))),
       "restart",
       "the certificates are renewed, because the stack no longer knows when they are due: the controller manager, the scheduler, and up to Kubernetes 1.35 the API server",
     ),
@@ -109,7 +109,7 @@ function etcdCaEffects(spec: Spec): Finding[] {
  * Whether the run renews a host's certificate. The new state schedules its first renewal for `validityHours - earlyRenewalHours` after the
  * run (resources/pki/certificates.ts). A certificate that would expire before that date is renewed at once.
  */
-function isRenewed({ kubernetes }: Spec, certificate: string): boolean {
+function willRenew({ kubernetes }: Spec, certificate: string): boolean {
   const { validityHours, earlyRenewalHours } = kubernetes.certificates;
   // 24 hours are added, because the user may only start the run a day after this command.
   const limit = Date.now() + (validityHours - earlyRenewalHours + 24) * 3_600_000;
@@ -127,18 +127,18 @@ function kubeletEffects(spec: Spec, hosts: readonly HostIdentity[]): Finding[] {
     // A worker's pool can hold its kubelet at another version than the cluster's (`kubeletVersion`).
     const wanted = specWithOverrides(spec, host).kubernetes.version;
     if (role !== "worker" || running === undefined || running === wanted) return [];
-    return [{ ...effectOf(running, wanted), hosts: [host.name] }];
+    return [{ ...kubeletEffect(running, wanted), hosts: [host.name] }];
   });
   // Workers with the same effect share one finding.
-  return groupByNonEmptyKey(effects, ({ what }) => what).flatMap(([, sameEffects]) =>
-    sameEffects
-      .slice(0, 1)
-      .map((first) => ({ ...first, hosts: sameEffects.flatMap((each) => each.hosts) })),
-  );
+  return groupByNonEmptyKey(effects, ({ what }) => what).flatMap(([, sameEffects]) => {
+    const [first] = sameEffects;
+    const workers = sameEffects.flatMap((effect) => effect.hosts);
+    return first === undefined ? [] : [{ ...first, hosts: workers }];
+  });
 }
 
 /** Returns what the run does to a kubelet that has the version `running`, and should have the version `wanted`. */
-function effectOf(running: string, wanted: string): Finding {
+function kubeletEffect(running: string, wanted: string): Finding {
   if (minor(wanted) < minor(running)) {
     return note(
       `the kubelet has ${running} and cannot go back to ${wanted}, so the run will be refused`,

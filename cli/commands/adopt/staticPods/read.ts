@@ -6,7 +6,7 @@ import { YAMLException } from "js-yaml";
 
 import { staticPodFaultOf } from "../../../../config/checks/rules/staticPods";
 import { valueAt } from "../../../../config/common/tree";
-import { staticPods as components } from "../../../../config/facts/ownSettings";
+import { staticPods as kubeadmPods } from "../../../../config/facts/ownSettings";
 import {
   hostPathsIn,
   isPodFilePath,
@@ -15,7 +15,7 @@ import {
   placeholders,
   type PodFile,
 } from "../../../../config/facts/staticPods";
-import { staticPods } from "../../../../config/schema/staticPods";
+import { staticPods as staticPodsSchema } from "../../../../config/schema/staticPods";
 import { podIn } from "../controlPlanes/staticPod";
 import type { Report } from "../findings";
 import type { FoundHost } from "../foundCluster";
@@ -39,8 +39,8 @@ export async function readPods(host: FoundHost, report: Report): Promise<FoundPo
   const pods: FoundPod[] = [];
   for (const [path, textOnHost] of await host.readFiles([`${manifestsDirectory}/*`])) {
     const podName = valueAt(podIn(textOnHost), "metadata.name");
-    // Skip the control plane's `components`, such as kube-apiserver, which ../controlPlanes/ imports, and kubeadm-ha's own pods.
-    if (typeof podName !== "string" || Object.hasOwn(components, podName)) continue;
+    // Skip kubeadm's pods, such as kube-apiserver, which ../controlPlanes/ imports, and kubeadm-ha's own pods.
+    if (typeof podName !== "string" || Object.hasOwn(kubeadmPods, podName)) continue;
     if (podName.startsWith("kubeadm-ha-")) continue;
     // Guides for kube-vip mount super-admin.conf, because admin.conf has no rights yet during `kubeadm init`. But only the first node has
     // super-admin.conf, and the stack's manifest must work on every control plane node. So the path is changed to admin.conf.
@@ -69,9 +69,10 @@ export function unmanagedText(what: string, reason: string): string {
   return `you still manage ${what}, because ${reason}: a control plane that is added or reset later does not get it`;
 }
 
-/** Says why the setting `staticPods` cannot hold this manifest; `undefined` if it can. `staticPods` is that setting's schema. */
+/** Says why the setting `staticPods` cannot hold this manifest; `undefined` if it can. */
 function whyManifestIsUnfit(path: string, name: string, text: string): string | undefined {
-  if (!/\.(ya?ml|json)$/.test(path) || !staticPods.safeParse([{ name, manifest: text }]).success)
+  const fitsSchema = staticPodsSchema.safeParse([{ name, manifest: text }]).success;
+  if (!/\.(ya?ml|json)$/.test(path) || !fitsSchema)
     return "its name is not that of a file in YAML or JSON";
   try {
     const fault = staticPodFaultOf(parsePodManifest(text));
@@ -94,7 +95,8 @@ function whyFileIsUnfit(file: PodFile, owner: string | undefined): string | unde
   if (owner !== "0:0") return "it does not belong to root";
   // Only the file's path and mode are to be checked here. The schema takes whole pods, so the file is put into a made-up pod.
   const trial = [{ name: "pod", manifest: "pod", files: [{ ...file, text: "" }] }];
-  if (!staticPods.safeParse(trial).success) return "a stack file cannot have its name or its mode";
+  if (!staticPodsSchema.safeParse(trial).success)
+    return "a stack file cannot have its name or its mode";
   return whyTextIsUnfit(file.text);
 }
 

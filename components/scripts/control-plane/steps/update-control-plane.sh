@@ -1,7 +1,7 @@
 # Brings a control plane node to the Kubernetes version and the settings of the stack file, one node after the other. kubeadm renders the
 # manifests of the static pods. The manifests that differ are replaced together, during one stop of the kubelet (docs/develop/design.md).
-# With the parameter ROLLBACK, the step runs a part of a rollback instead (version-rollback.sh): `in-turns` takes only the kubelet back, and
-# `in-place` also the static pods, before a restore of etcd.
+# With the parameter ROLLBACK, the step instead goes back to the previous minor version (version-rollback.sh). `in-turns` downgrades only
+# the kubelet, in a running cluster. `in-place` also downgrades the static pods, during a restore of etcd.
 # Uses backup/upgrade-snapshots.sh (snapshot_before_version), cluster/check-upgrade.sh (etcd_release_changes, kubeadm_configmap_version).
 # Uses cluster/cluster.sh (find_stacked_etcd, login_user_kubeconfig, other_control_planes, require_api_server).
 # Uses control-plane/control-plane-baseline.sh (control_plane_to_baseline, refresh_baseline_manifests).
@@ -57,8 +57,8 @@ update_control_plane() {
   if [[ -n $KEYS_STAGE ]]; then
     follow_keys
   elif [[ -d $BASELINES/update ]]; then
-    # This undoes manual changes of keys. An adopted host has no baseline before its first update, and is skipped, because its files may
-    # just have the same keys in another format.
+    # install_keys puts the stack's keys back if somebody has changed them by hand. The condition skips the first update, which has no
+    # baseline yet, because an adopted host may have the same keys in another format.
     install_keys
   fi
   add_certificate_names "$SETTINGS_FILE"
@@ -76,8 +76,8 @@ update_control_plane() {
   # Nodes that join later read the settings from kubeadm's ConfigMap.
   upload_configmap kubeadm
   if [[ $running_kubelet != "$KUBERNETES_VERSION" ]]; then
-    # The new kubelet must not reach an older API server, so it is pointed at this node's API server. With `failover: fast`, the second call
-    # replaces that with the server that was chosen for this update (failover-server.sh).
+    # The new kubelet must not reach an older API server, so it is pointed at this node's API server. With `failover: fast`,
+    # return_to_chosen_server then points it at the server that this update has chosen instead (failover-server.sh).
     use_own_api_server
     return_to_chosen_server kubelet
   fi
@@ -114,7 +114,7 @@ update_static_pods() {
     if [[ -n $server && " ${changed[*]} " != *" kube-controller-manager "* ]] && ! uses_server controller-manager "$server"; then
       changed+=(kube-controller-manager)
     fi
-    # This notes what works before the change, so that the smoke test demands no more afterwards.
+    # This tests the control plane before the change. The smoke test afterwards only demands what has worked now.
     remember_control_plane
     prepare_restart "${changed[@]}"
     note "restarting with new settings: ${changed[*]}"
@@ -147,7 +147,7 @@ has_changed() {
 # also takes a snapshot of a stacked etcd.
 prepare_restart() {
   local others recorded
-  # The first node to be updated writes the new version into kubeadm's ConfigMap, so only that node sees a change here.
+  # `recorded` is the version in kubeadm's ConfigMap. The first node to be updated changes it, so it is only old on that node.
   recorded=$(kubeadm_configmap_version)
   # In a rollback, this waits until kube-proxy has gone back, because kube-proxy must not be newer than an API server.
   await_former_kube_proxy "$recorded"
