@@ -30,11 +30,11 @@ export class Ledger {
   private readonly registered = new Set<string>();
   private readonly steps = new Map<string, remote.Command>();
   /** For each step, a promise that resolves when Pulumi has finished the step or has left it out. */
-  private readonly checks: Promise<void>[] = [];
+  private readonly completions: Promise<void>[] = [];
   /** The steps that Pulumi has begun to run, by name. */
-  private readonly begun = new Set<string>();
+  private readonly startedSteps = new Set<string>();
   /** The steps that have failed or that Pulumi has left out, with their names. */
-  private readonly undone = new Map<pulumi.Resource, string>();
+  private readonly notDone = new Map<pulumi.Resource, string>();
   private hook?: pulumi.ResourceHook;
 
   /**
@@ -46,7 +46,7 @@ export class Ledger {
     private readonly existing: ReadonlySet<string>,
   ) {}
 
-  /** Notes a resource below the cluster's component. */
+  /** Records that this run has registered a resource below the cluster's component, and what the resource depends on. */
   note({ resource, type, name, opts }: pulumi.ResourceTransformationArgs): void {
     this.registered.add(`${type} ${name}`);
     this.dependencies.set(resource, opts.dependsOn);
@@ -60,22 +60,22 @@ export class Ledger {
   watch(name: string, step: remote.Command, asked: RequestedInputs | undefined): void {
     if (pulumi.runtime.isDryRun()) return;
     this.steps.set(name, step);
-    const check = isDone(step, asked).then((done) => {
-      if (!done) this.undone.set(step, name);
+    const completion = isDone(step, asked).then((done) => {
+      if (!done) this.notDone.set(step, name);
     });
-    this.checks.push(check);
+    this.completions.push(completion);
   }
 
   /** Returns hooks for a step's options. Pulumi calls them just before it runs the step, and they fail if a dependency is not done. */
   inOrder(): pulumi.ResourceHookBinding {
     this.hook ??= new pulumi.ResourceHook(`kubeadm-ha-order-${this.cluster}`, async ({ name }) => {
-      this.begun.add(name);
+      this.startedSteps.add(name);
       const step = this.steps.get(name);
-      if (step === undefined || this.undone.size === 0) return;
-      const undoneName = await this.undoneBefore(step);
-      if (undoneName) {
+      if (step === undefined || this.notDone.size === 0) return;
+      const missingStep = await this.findMissingDependency(step);
+      if (missingStep) {
         throw new Error(
-          `${name} cannot run before ${undoneName}, which was left out\n${runWithoutTargetFix}`,
+          `${name} cannot run before ${missingStep}, which was left out\n${runWithoutTargetFix}`,
         );
       }
     });
@@ -90,12 +90,12 @@ export class Ledger {
    *   the deletion, because Pulumi deletes nothing after a program has failed.
    */
   async close(): Promise<boolean> {
-    // The loop also sees the checks that are added while it waits. `Promise.all` would not.
-    for (const check of this.checks) await check;
-    const undone = [...this.undone.values()];
-    if (undone.length === 0) return true;
+    // The loop also sees the promises that are added while it waits. `Promise.all` would not.
+    for (const completion of this.completions) await completion;
+    const notDoneNames = [...this.notDone.values()];
+    if (notDoneNames.length === 0) return true;
     // A step that has begun and is not done has failed. The others were left out.
-    const failed = undone.filter((name) => this.begun.has(name));
+    const failed = notDoneNames.filter((name) => this.startedSteps.has(name));
     if (failed.length > 0) {
       throw runError(
         `${abridged(failed)} failed, so this run removes no host and deletes nothing`,
@@ -105,11 +105,11 @@ export class Ledger {
     const toBeDeleted = [...this.existing].filter((urn) => this.willBeDeleted(urn)).map(nameIn);
     if (toBeDeleted.length > 0) {
       throw new pulumi.RunError(
-        `this run has left out ${abridged(undone)}, so it must not delete ${abridged(toBeDeleted)}; no host was removed\n${runWithoutTargetFix}`,
+        `this run has left out ${abridged(notDoneNames)}, so it must not delete ${abridged(toBeDeleted)}; no host was removed\n${runWithoutTargetFix}`,
       );
     }
     await pulumi.log.warn(
-      `this run has left out ${abridged(undone)}, so the cluster does not have all its settings yet`,
+      `this run has left out ${abridged(notDoneNames)}, so the cluster does not have all its settings yet`,
     );
     return false;
   }
@@ -120,11 +120,11 @@ export class Ledger {
   }
 
   /** Searches a resource's direct and indirect dependencies for a step that is not done, and returns its name. */
-  private async undoneBefore(resource: pulumi.Resource): Promise<string | undefined> {
+  private async findMissingDependency(resource: pulumi.Resource): Promise<string | undefined> {
     const reached = new Set([resource]);
     // This is a breadth-first search: a loop over a Set also visits what is added during the loop.
     for (const next of reached) {
-      const name = this.undone.get(next);
+      const name = this.notDone.get(next);
       if (name !== undefined) return name;
       // `dependsOn` may be an Output, with one resource or a list. `settle` awaits it, and `known` is `undefined` for an unknown value.
       const { known } = await settle(pulumi.output(this.dependencies.get(next) ?? []));

@@ -31,11 +31,11 @@ export type Outputs = Readonly<Record<string, unknown>>;
 export type Resources = ReadonlyMap<string, Outputs>;
 
 /**
- * Records what one run was to apply to each "part": to each host (by its name), to the cluster as a whole, and to the add-ons.
- * If a run has begun and not ended, the next run repeats the steps of the parts that may be half changed.
+ * Lets the user undo a failed run by reverting the stack file. Pulumi would see no change then, so the next run must force the steps of
+ * half-changed parts to run again (plan/unfinished.ts). A "part" is a host (by its name), the cluster as a whole, or the add-ons.
  */
 export interface RunRecord {
-  /** For each part, a digest of the settings that concern it. */
+  /** For each part, a digest of the settings that the run was to apply to it. */
   readonly asked: Readonly<Record<string, string>>;
   /** For each part that had to be repeated, a number that its steps get as a parameter. A new number makes them run again. */
   readonly repeats: Readonly<Record<string, number>>;
@@ -96,8 +96,8 @@ export interface StackState {
    */
   readonly credentials: number | undefined;
   /**
-   * Whether the steps' connections have the SSH private key in OpenSSH's format. New clusters pass the key in a shorter format, but such a
-   * cluster keeps OpenSSH's, because a changed connection would run all steps again.
+   * Whether the steps' connections have the SSH private key in OpenSSH's format. New clusters get the key in a shorter format. A cluster
+   * that has OpenSSH's format keeps it, because a changed connection would run all steps again.
    */
   readonly hasOpenSshKey: boolean;
   /** The records from which a run learns that the run before it did not finish. */
@@ -178,10 +178,10 @@ export function stackState(cluster: string, resources: Resources): StackState {
     name.startsWith(`${cluster}-`) ? name.slice(`${cluster}-`.length) : [],
   );
   // Every host has a resource `NAME-teardown`, so these resources give the hosts' names.
-  const hosts = firstGroups(unprefixedNames, /^(.+)-teardown$/).flatMap(
+  const hosts = capturedParts(unprefixedNames, /^(.+)-teardown$/).flatMap(
     (name) => hostIn(steps, name) ?? [],
   );
-  const kubeconfigNumbers = firstGroups(unprefixedNames, /^kubeconfig-(\d+)$/).map(Number);
+  const kubeconfigNumbers = capturedParts(unprefixedNames, /^kubeconfig-(\d+)$/).map(Number);
   // This is the fallback for a state in which `recordIn` finds no stored record of the settings.
   const settingsFromSteps = (): SettingsRecord | undefined => {
     const [anyHost] = hosts;
@@ -210,7 +210,7 @@ export function stackState(cluster: string, resources: Resources): StackState {
       textOutput(resource, "certPem") ?? textOutput(resource, "publicKeyPem"),
     otherClusters: () =>
       // Every cluster has a resource `NAME-pki`.
-      firstGroups(names, /^(.+)-pki$/)
+      capturedParts(names, /^(.+)-pki$/)
         .filter((name) => name !== cluster)
         .map((name) => stackState(name, resources)),
   };
@@ -228,7 +228,7 @@ function loginIn(connection: SshLogin | undefined): SshLogin | undefined {
 }
 
 /** Returns the text of the pattern's first capture group, for each name that matches. */
-function firstGroups(names: readonly string[], pattern: RegExp): string[] {
+function capturedParts(names: readonly string[], pattern: RegExp): string[] {
   return names.flatMap((name) => pattern.exec(name)?.[1] ?? []);
 }
 

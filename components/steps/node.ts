@@ -166,7 +166,10 @@ export const nodeSteps = defineSteps({
       ...patches,
       /** The API's `host:port` for the kubelet and the controller manager, with `failover: fast`. `serverMoveActions` reports a change. */
       FAILOVER_SERVER: harmless(optional()),
-      /** When the API server begins to verify kubelets. Only given if `KUBEADM_CONFIG` makes them request serving certificates. */
+      /**
+       * Whether the API server begins to verify the kubelets' certificates `now`, or `later` in the run, when the kubelets have got them.
+       * Only given if `KUBEADM_CONFIG` makes the kubelets request serving certificates.
+       */
       VERIFY_KUBELETS: harmless(optional<"later" | "now">()),
       /** Only does what a rollback needs before the update: node by node (`in-turns`), or all at once in a restore (`in-place`). */
       ROLLBACK: harmless(optional<"in-turns" | "in-place">()),

@@ -1,8 +1,8 @@
 // A Helm chart that generates a password or a certificate renders differently each time, and kubeadm-ha refuses it. This file guesses which
 // values the user could set to stop that. nondeterminism.ts tests the guesses by rendering the chart with them, and advises the user.
 //
-// An "action" is one `{{ }}` in a template, and its "tokens" or "words" are the names and literals in it. An action "generates" if it calls
-// a function such as `randAlphaNum`. The closer a value such as `auth.password` is to such an action, the likelier it is the right one.
+// An "action" is one `{{ }}` in a template, and its "tokens" are the names and literals in it. An action "generates" if it calls a function
+// such as `randAlphaNum`. The closer a value such as `auth.password` is to such an action, the likelier it is the right one.
 import { asTree, isTree, valueAt } from "../common/tree";
 import { actionsIn, tokensOf } from "./actions";
 import type { ChartWithValues } from "./chartCopy";
@@ -109,14 +109,14 @@ function setsToTry(guesses: readonly RankedGuess[]): ValueGuess[][] {
   const inGeneratingActions = ranked.filter(({ rank }) => rank === 0);
   const secretsTogether = [...siblingSets, uniqueOfKind(inGeneratingActions, "secret")];
   const turnsSwitchOff = ({ value }: ValueGuess): boolean => value === false;
-  const eachAlone = (some: readonly ValueGuess[]): ValueGuess[][] => some.map((guess) => [guess]);
+  const oneSetEach = (some: readonly ValueGuess[]): ValueGuess[][] => some.map((guess) => [guess]);
   return [
-    ...eachAlone(secrets.slice(0, 8)),
+    ...oneSetEach(secrets.slice(0, 8)),
     ...secretsTogether.filter((set) => set.length > 1),
-    ...eachAlone(uniqueOfKind(ranked, "name")),
-    ...eachAlone(choices.filter((choice) => !turnsSwitchOff(choice))),
-    ...eachAlone(choices.filter(turnsSwitchOff)),
-    ...eachAlone(secrets.slice(8)),
+    ...oneSetEach(uniqueOfKind(ranked, "name")),
+    ...oneSetEach(choices.filter((choice) => !turnsSwitchOff(choice))),
+    ...oneSetEach(choices.filter(turnsSwitchOff)),
+    ...oneSetEach(secrets.slice(8)),
   ];
 }
 
@@ -155,7 +155,10 @@ function guessesFor(
 /** The actions of a template or a helper, each as its tokens. */
 type Actions = readonly (readonly string[])[];
 
-/** Collects the actions of each helper (`define`) by its quoted name. A helper simply ends at the next `define`, which will do here. */
+/**
+ * Collects the actions of each helper, a named template that `define` begins, by its quoted name. A helper is taken to end at the next
+ * `define` or with its file, which is exact enough for guessing.
+ */
 function helpersIn(templates: readonly Actions[]): Map<string, Actions> {
   const helpers = new Map<string, Actions>();
   for (const actions of templates) {
@@ -177,8 +180,8 @@ function withHelpers(actions: Actions, helpers: ReadonlyMap<string, Actions>): A
   const bodies = new Set([actions]);
   // A loop over a Set also visits what is added meanwhile.
   for (const body of bodies) {
-    for (const word of body.flat()) {
-      const helper = helpers.get(word);
+    for (const token of body.flat()) {
+      const helper = helpers.get(token);
       if (helper !== undefined) bodies.add(helper);
     }
   }
@@ -196,10 +199,10 @@ function mentionsIn(
   helpers: ReadonlyMap<string, Actions>,
   knownPaths: readonly string[],
 ): Mention[] {
-  const wordsReachedBy = (action: readonly string[]): string[] =>
+  const tokensReachedBy = (action: readonly string[]): string[] =>
     withHelpers([action], helpers).flat(2);
   const generates = (action: readonly string[]): boolean =>
-    wordsReachedBy(action).some((word) => generatorName.test(word));
+    tokensReachedBy(action).some((token) => generatorName.test(token));
 
   return withHelpers(template, helpers).flatMap((body) => {
     const generatorIndexes = body.flatMap((action, index) => (generates(action) ? index : []));
@@ -209,28 +212,28 @@ function mentionsIn(
         ...generatorIndexes.map((generatorIndex) => Math.abs(generatorIndex - index)),
       );
       // An `if` often asks a helper, as in `if include "createSecret" .`, so the values that this helper reads count for the `if`.
-      const words = action[0] === "if" && distance > 0 ? wordsReachedBy(action) : action;
-      return words
-        .flatMap((word) => valuePathsOf(word, knownPaths))
+      const tokens = action[0] === "if" && distance > 0 ? tokensReachedBy(action) : action;
+      return tokens
+        .flatMap((token) => valuePathsOf(token, knownPaths))
         .map((path): Mention => [path, distance]);
     });
   });
 }
 
 /**
- * Returns the paths of the values that a word may name. A template can write `auth.password` in three ways:
+ * Returns the paths of the values that a token may name. A template can write `auth.password` in three ways:
  * - in full: `.Values.auth.password`;
  * - in quotes, as for Bitnami's helpers: `"auth.password"`;
  * - only its end, as inside `with`: `.password` or `$auth.password`.
  *
  * The last two are looked up in `knownPaths`.
  */
-function valuePathsOf(word: string, knownPaths: readonly string[]): string[] {
-  const [, full] = /^[\w$.]*\.Values\.([\w.]+)$/.exec(word) ?? [];
+function valuePathsOf(token: string, knownPaths: readonly string[]): string[] {
+  const [, full] = /^[\w$.]*\.Values\.([\w.]+)$/.exec(token) ?? [];
   if (full !== undefined) return [full];
-  const [, end] = /^(?:\$\w*)?(\.[a-z][\w.]*)$/.exec(word) ?? [];
+  const [, end] = /^(?:\$\w*)?(\.[a-z][\w.]*)$/.exec(token) ?? [];
   return knownPaths.filter(
-    (path) => word === `"${path}"` || (end !== undefined && path.endsWith(end)),
+    (path) => token === `"${path}"` || (end !== undefined && path.endsWith(end)),
   );
 }
 

@@ -48,7 +48,7 @@ interface ParsedDocument extends Manifest {
   readonly size: number;
 }
 
-/** Large CRDs take seconds to parse, and a run reads each of them many times. */
+/** The parsed documents, by their texts. Large CRDs take seconds to parse, and a run reads each of them many times. */
 const documentCache = new Map<string, ParsedDocument>();
 
 /**
@@ -227,9 +227,9 @@ function matches(value: unknown, pattern: RegExp): value is string {
   return typeof value === "string" && pattern.test(value);
 }
 
-function syntaxFault(error: unknown, lines: number): ManifestFault {
+function syntaxFault(error: unknown, lineCount: number): ManifestFault {
   if (error instanceof ExcessiveAliases) return { line: 1, message: error.reason };
   if (!(error instanceof YAMLException)) return { line: 1, message: "is not valid YAML" };
-  const line = 1 + Math.min(error.mark.line, lines - 1);
+  const line = 1 + Math.min(error.mark.line, lineCount - 1);
   return { line, message: `is not valid YAML: ${publicReason(error)}` };
 }

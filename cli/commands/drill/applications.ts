@@ -30,7 +30,7 @@ export interface ApplicationCosts {
   readonly ingress: number | undefined;
 }
 
-/** How many connections the step keeps open: enough that the load balancer gives each node some, but no more than a script can handle. */
+/** The step keeps connections to the ingress open: enough that each node gets some, but no more than a script can handle. */
 const ingressConnections = { perNode: 2, most: 60 };
 
 /** Returns the parameters with which `watch-drill` begins to watch a node for so many seconds. */
@@ -67,7 +67,7 @@ export function costsIn(printed: string): ApplicationCosts {
     const lastFailure = Math.max(replicaOutage.from, ...failures(kind).map(({ begin }) => begin));
     return (lastFailure - replicaOutage.from) / 1000;
   };
-  const hangs = attemptsSinceFault("ingress").map(({ begin, end }) => (end - begin) / 1000);
+  const ingressWaits = attemptsSinceFault("ingress").map(({ begin, end }) => (end - begin) / 1000);
   return {
     dns: {
       failed: failures("dns").length,
@@ -77,7 +77,7 @@ export function costsIn(printed: string): ApplicationCosts {
     service: secondsUntilLastFailure("service"),
     replica:
       replicaOutage.to === undefined ? undefined : (replicaOutage.to - replicaOutage.from) / 1000,
-    ingress: hangs.length === 0 ? undefined : hangs.reduce((a, b) => Math.max(a, b)),
+    ingress: ingressWaits.length === 0 ? undefined : ingressWaits.reduce((a, b) => Math.max(a, b)),
   };
 }
 
@@ -86,9 +86,8 @@ function longestOutage(attempts: readonly ClientAttempt[]): { from: number; to?:
   const successTimes = attempts.filter(({ failed }) => !failed).map(({ end }) => end);
   const endOfWatch = attempts.at(-1)?.end ?? 0;
   const outages = successTimes.map((from, i) => ({ from, to: successTimes[i + 1] }));
-  const longestFirst = outages.toSorted(
-    (a, b) => (b.to ?? endOfWatch) - b.from - ((a.to ?? endOfWatch) - a.from),
-  );
+  const lengthOf = ({ from, to }: (typeof outages)[number]): number => (to ?? endOfWatch) - from;
+  const longestFirst = outages.toSorted((a, b) => lengthOf(b) - lengthOf(a));
   return longestFirst[0] ?? { from: 0 };
 }
 

@@ -11,23 +11,23 @@ export async function offerSwitches(
   options: InitOptions,
   { questions, overrides }: Pick<SetupContext, "questions" | "overrides">,
 ): Promise<void> {
-  const kind = overrides.get("loadBalancer.kind", z.string());
-  const switches = [
+  const balancerKind = overrides.get("loadBalancer.kind", z.string());
+  const addons = [
     {
       setting: "ingress",
       flag: "--ingress",
       message: "Install Traefik, so that browsers reach applications on the ports 80 and 443?",
-      fits: kind !== "existing" && kind !== "none",
+      isAvailable: balancerKind !== "existing" && balancerKind !== "none",
     },
     {
       setting: "localStorage",
       flag: "--local-storage",
       message: "Give applications volumes on the nodes' own disks?",
-      fits: true,
+      isAvailable: true,
     },
   ] as const;
-  for (const { setting, fits, ...question } of switches) {
-    const mayAsk = fits && questions.isInteractive && !overrides.has(setting);
+  for (const { setting, isAvailable, ...question } of addons) {
+    const mayAsk = isAvailable && questions.isInteractive && !overrides.has(setting);
     if (options[setting] === true || (mayAsk && (await questions.confirm(question, false))))
       overrides.set(`${setting}.enabled`, true);
   }

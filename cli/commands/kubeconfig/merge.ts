@@ -63,31 +63,32 @@ function mergeInto(
   const files = [target, ...others];
   const fileWith = (list: List, name: string): KubeconfigFile | undefined =>
     files.find((file) => file.find(list, name) !== undefined);
-  const { cluster, context } = namesFor(incoming, (list, name) =>
+  const { clusterName, contextName } = namesFor(incoming, (list, name) =>
     fileWith(list, name)?.find(list, name),
   );
   // An existing cluster or context keeps its other fields: the user may have given it a tunnel's address or a namespace.
-  const clusterFile = fileWith("clusters", cluster) ?? target;
-  const existingCluster = clusterFile.find("clusters", cluster);
+  const clusterFile = fileWith("clusters", clusterName) ?? target;
+  const existingCluster = clusterFile.find("clusters", clusterName);
   const caData = "certificate-authority-data";
   const isClusterNewOrChanged = existingCluster?.[caData] !== incoming.cluster[caData];
   if (isClusterNewOrChanged) {
-    clusterFile.set("clusters", cluster, {
+    clusterFile.set("clusters", clusterName, {
       ...(existingCluster ?? incoming.cluster),
       [caData]: incoming.cluster[caData],
     });
   }
-  const existingContext = fileWith("contexts", context)?.find("contexts", context);
-  if (existingContext === undefined) target.set("contexts", context, { cluster, user: context });
-  // A new context names a user entry that is called like the context. An existing context keeps the user that it names.
-  const user = existingContext === undefined ? context : String(existingContext["user"]);
-  const userFile = fileWith("users", user) ?? target;
-  userFile.set("users", user, incoming.user);
+  const existingContext = fileWith("contexts", contextName)?.find("contexts", contextName);
+  // For a new context, the user's entry gets the same name as the context. An existing context keeps the user that it names.
+  if (existingContext === undefined)
+    target.set("contexts", contextName, { cluster: clusterName, user: contextName });
+  const userName = existingContext === undefined ? contextName : String(existingContext["user"]);
+  const userFile = fileWith("users", userName) ?? target;
+  userFile.set("users", userName, incoming.user);
   const formerContext = files.map((file) => file.currentContext).find(Boolean) ?? "";
-  if (formerContext !== context) target.currentContext = context;
+  if (formerContext !== contextName) target.currentContext = contextName;
   const filesToSave = isClusterNewOrChanged ? [userFile, clusterFile, target] : [userFile, target];
   for (const file of new Set(filesToSave)) file.save();
-  return { file: userFile.path, context, formerContext };
+  return { file: userFile.path, context: contextName, formerContext };
 }
 
 /**
@@ -97,7 +98,7 @@ function mergeInto(
 function namesFor(
   incoming: KubeconfigEntries,
   find: (list: List, name: string) => Fields | undefined,
-): { readonly cluster: string; readonly context: string } {
+): { readonly clusterName: string; readonly contextName: string } {
   const cas = authoritiesIn(incoming.cluster);
   const newCertificate = certificateIn(incoming.user);
   // A cluster is ours if any of its CAs has the public key of one of our CAs. This still holds after a CA's validity is extended, which
@@ -116,20 +117,20 @@ function namesFor(
     return fields === undefined || isOurs(fields);
   };
   for (let count = 1; ; count++) {
-    const cluster = count === 1 ? incoming.clusterName : `${incoming.clusterName}-${count}`;
-    const context = `${incoming.userName}@${cluster}`;
+    const clusterName = count === 1 ? incoming.clusterName : `${incoming.clusterName}-${count}`;
+    const contextName = `${incoming.userName}@${clusterName}`;
     const isOurContext = (fields: Fields): boolean => {
       // A merge names the user's entry like the context. In a copied kubeconfig the entry has another name, so its certificate decides.
       const user = find("users", String(fields["user"]));
-      const hasOurUser = fields["user"] === context || (user !== undefined && isOurUser(user));
-      return fields["cluster"] === cluster && hasOurUser;
+      const hasOurUser = fields["user"] === contextName || (user !== undefined && isOurUser(user));
+      return fields["cluster"] === clusterName && hasOurUser;
     };
     if (
-      isFreeOrOurs("clusters", cluster, isOurCluster) &&
-      isFreeOrOurs("users", context, isOurUser) &&
-      isFreeOrOurs("contexts", context, isOurContext)
+      isFreeOrOurs("clusters", clusterName, isOurCluster) &&
+      isFreeOrOurs("users", contextName, isOurUser) &&
+      isFreeOrOurs("contexts", contextName, isOurContext)
     )
-      return { cluster, context };
+      return { clusterName, contextName };
   }
 }
 

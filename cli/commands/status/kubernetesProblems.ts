@@ -18,13 +18,13 @@ const limitsInSeconds = {
   /** The default duration of a leader's lease. */
   lease: 15,
   /** How long another controller manager or scheduler may take to acquire an expired lease. */
-  takeover: 15,
+  election: 15,
   /** For how long a pod may wait for the scheduler. */
   scheduling: 60,
 };
 
-/** The components that run on every control plane node, and elect one leader. This file also calls them "controllers". */
-const leaders: readonly Leader[] = ["kube-controller-manager", "kube-scheduler"];
+/** The components that run on every control plane node, and elect one leader. */
+const controllers: readonly Leader[] = ["kube-controller-manager", "kube-scheduler"];
 
 /** For each problem's name, a function that returns its messages. It returns none if all is well, or if another problem is the cause. */
 export const kubernetesRules = {
@@ -117,7 +117,7 @@ function restartingPodTexts(observations: Observations): readonly string[] {
     for (const member of cluster.etcd) if (!isUp(member)) working.delete(member.name);
   }
   const looping = (readings.pods ?? []).filter(
-    (pod) => podLoops(pod) && working.has(pod.node ?? "") && !reported.has(pod),
+    (pod) => isPodLooping(pod) && working.has(pod.node ?? "") && !reported.has(pod),
   );
   return [...groupsBy(looping, ({ app, name }) => app ?? name)].map(([app, pods]) => {
     const places = pods.map(({ node, restarts }) => ({
@@ -136,12 +136,12 @@ export function restartingKubelets({
 }: Pick<Observations, "answers" | "cluster" | "readings" | "kubeletCrashes">): ReadonlySet<string> {
   const statusesByServer = [...readings.kubelets.values()];
   const starts = new Map(Object.entries(readings.kubeletStarts ?? {}));
-  const loops = ({ name, state }: Part): boolean => {
+  const isLooping = ({ name, state }: Part): boolean => {
     if (state === "maintenance" || answers.get(name) instanceof Failure) return false;
     const answersNow = statusesByServer.every((statuses) => isKubeletFine(statuses[name]));
-    return kubeletLoops(starts.get(name) ?? [], answersNow, kubeletCrashes.get(name));
+    return isKubeletLooping(starts.get(name) ?? [], answersNow, kubeletCrashes.get(name));
   };
-  return new Set(cluster.nodes.filter(loops).map(({ name }) => name));
+  return new Set(cluster.nodes.filter(isLooping).map(({ name }) => name));
 }
 
 /** The nodes whose hosts should be asked for a diagnosis even if they are Ready, because their kubelet or a control plane pod fails. */
@@ -155,7 +155,7 @@ export function failingNodes(observations: Observations): readonly string[] {
     return failsRequests || pressure !== undefined;
   };
   const loopingControllers = (readings.pods ?? []).filter(
-    (pod) => leaders.some((leader) => leader === pod.app) && podLoops(pod),
+    (pod) => controllers.some((controller) => controller === pod.app) && isPodLooping(pod),
   );
   const names = [
     ...restartingKubelets(observations),
@@ -164,7 +164,7 @@ export function failingNodes(observations: Observations): readonly string[] {
     ...loopingControllers.flatMap(({ node }) => node ?? []),
   ];
   // If a component has no leader, any control plane node may be at fault.
-  if (leaders.some((leader) => lacksLeader(observations, leader)))
+  if (controllers.some((controller) => lacksLeader(observations, controller)))
     names.push(...cluster.apiServers.map(({ name }) => name));
   return names;
 }
@@ -175,7 +175,7 @@ function missingControllers(observations: Observations): readonly { name: string
   if (pods === undefined) return [];
   return observations.cluster.apiServers
     .filter(isUp)
-    .flatMap(({ name }) => leaders.map((pod) => ({ name, pod })))
+    .flatMap(({ name }) => controllers.map((pod) => ({ name, pod })))
     .filter(({ name, pod }) => !pods.some(({ app, node }) => app === pod && node === name));
 }
 
@@ -196,7 +196,7 @@ function missingLeaderTexts(observations: Observations, leader: Leader): readonl
   const age = lease?.age ?? null;
   // A leader that shuts down sets the lease's duration to one second. That should not cause an early alarm, so the default is the minimum.
   const leaseDuration = Math.max(lease?.seconds ?? 0, limitsInSeconds.lease);
-  const hasLapsed = age !== null && age > leaseDuration + limitsInSeconds.takeover;
+  const hasLapsed = age !== null && age > leaseDuration + limitsInSeconds.election;
   if (!hasLapsed || isEtcdFull(observations)) return [];
   return [
     `no ${leader} has renewed the leader's lease for ${age < 120 ? `${age} s` : duration(age * 1000)}`,
@@ -268,7 +268,7 @@ function missingDaemons(observations: Observations): readonly MissingDaemon[] {
   const { spec, ownNetwork } = observations;
   const { pods } = observations.readings;
   if (pods === undefined) return [];
-  // Both lists have names of DaemonSets: `daemonSets` for a pod network that kubeadm-ha provides, and `ownNetwork` for the user's own.
+  // `daemonSets` names the DaemonSets of a pod network that kubeadm-ha provides, and `ownNetwork` those of the user's own pod network.
   const { daemonSets, needsKubeProxy } = podNetworkOf(spec);
   // A pod network that does not need kube-proxy may still run it.
   const hasProxy =
@@ -352,7 +352,11 @@ const maxContainerLifetime = 60;
  * @param answers whether the kubelet answers now.
  * @param crashes how often systemd has restarted the kubelet since somebody started it on purpose. If unknown, every start counts.
  */
-function kubeletLoops(starts: readonly number[], answers: boolean, crashes = Infinity): boolean {
+function isKubeletLooping(
+  starts: readonly number[],
+  answers: boolean,
+  crashes = Infinity,
+): boolean {
   // For example, starts 5, 20, 35 and 50 seconds ago give the age 5, and three lifetimes of 15.
   const [age = Infinity, ...earlierStarts] = starts.slice(0, 4);
   const lifetimes = earlierStarts.map((start, i) => start - (starts[i] ?? 0));
@@ -365,7 +369,7 @@ function kubeletLoops(starts: readonly number[], answers: boolean, crashes = Inf
 }
 
 /** Whether a pod is in a restart loop. `runsFor` is the age of its running container, and `ranFor` the lifetime of the previous one. */
-function podLoops({ restarts, waitsFor, runsFor, ranFor }: PodFacts): boolean {
+function isPodLooping({ restarts, waitsFor, runsFor, ranFor }: PodFacts): boolean {
   if (waitsFor === "CrashLoopBackOff") return true;
   if (restarts < 3 || ranFor === null || ranFor > maxContainerLifetime) return false;
   // The loop is over once the container has run for longer than it did last time.

@@ -59,10 +59,10 @@ export interface Downloads {
  */
 export function downloadsOf(spec: Spec, intermediate?: string, charts?: RenderedCharts): Downloads {
   const { kubernetes, network } = spec;
-  const forRelease = releaseDownloads(spec, intermediate);
-  // Each chart has two renderings. "shown" selects the one that has placeholders instead of the chart's secrets.
+  const versionDependent = releaseDownloads(spec, intermediate);
+  // A Helm chart's images are read from its `shown` rendering, which has placeholders instead of the chart's secrets.
   const images = new Set([
-    ...forRelease.images.map(({ source }) => source),
+    ...versionDependent.images.map(({ source }) => source),
     ...podNetworkOf(spec).images,
     ...(network.cni.plugin === "manifest" ? imagesOfManifest(network.cni.file) : []),
     ...(charts?.network ? imagesOfAddon(charts.network.shown) : []),
@@ -89,7 +89,7 @@ export function downloadsOf(spec: Spec, intermediate?: string, charts?: Rendered
       ...olderKubeletVersionsOf(spec).map((version) => ({ name: "kubelet", version })),
       ...systemPackages.map((name) => ({ name, version: null })),
     ],
-    archives: forRelease.archives,
+    archives: versionDependent.archives,
     warnings: warningsOf(spec),
   };
 }

@@ -1,7 +1,7 @@
 // The functions with which commands print. The text may quote the cluster, a host or a hook, so control characters are filtered out.
 import { printable } from "../../../components/text/printable";
 
-/** Programs that expect a terminal end their lines with a carriage return. */
+/** Filters out control characters. Programs that expect a terminal end their lines with CR LF, which becomes a plain line break first. */
 function sanitized(text: string): string {
   return printable(text.replaceAll("\r\n", "\n"));
 }

@@ -1,8 +1,9 @@
 // Writes the lines of a plan about the static pods that the user runs on control plane nodes, such as kube-vip. An `Action` is one such
 // line. The `Situation` has Pulumi's `state`, the `wanted` settings, and the hosts that stay or are erased in the run.
 //
-// The step `static-pods` gets a host's pods in the parameter PODS, and this file compares the last PODS with the next. Each `PodLine` of it
-// has a pod's `name`, a `kind` and a `value`: a `file` with its path, a `container` with its name, or an `address` with a virtual IP.
+// The step `static-pods` gets a host's pods in the parameter PODS. This file compares the value that was last applied with the new value.
+// Each line of PODS (a `PodLine`) describes one part of the pod `name`. The line's `kind` says what its `value` is: the path of a `file`,
+// the name of a `container`, or an `address`, which is a virtual IP.
 import { podLines, readPodLines, type PodLine } from "../../render/kubernetes/staticPods";
 import { groupByNonEmptyKey } from "../groupByNonEmptyKey";
 import { action, onHosts, type Action } from "../plan";
@@ -58,13 +59,13 @@ function handoverActions(situation: Situation): Action[] {
 
 /** Builds one line of the plan for the same change on several hosts. `inTurn` words the hosts as "cp1 and cp2, one at a time". */
 function podAction(situation: Situation, text: string, changes: readonly PodChange[]): Action {
-  const { hasOnlyOne } = situation;
+  const hasOneApiServer = situation.hasOnlyOne.apiServer;
   const hosts = changes.map(({ host }) => host);
   const kind = changes[0]?.kind ?? "change";
   // If a pod with a virtual IP stops, another control plane node takes the address over. If there is no other, the API is down (`apiAway`).
   const releasesVirtualIp =
     kind !== "create" && hosts.some((host) => virtualIpsOf(situation, host).length > 0);
-  const remark = releasesVirtualIp && !hasOnlyOne.apiServer ? "; the virtual IP moves" : "";
+  const remark = releasesVirtualIp && !hasOneApiServer ? "; the virtual IP moves" : "";
   // These lists name the services, host by host, that the plan reports as restarting or as possibly restarting.
   const podRestarts = onHosts(hosts, ["static-pod"]);
   const kubeletRestarts = onHosts(hosts, ["kubelet"]);
@@ -72,7 +73,7 @@ function podAction(situation: Situation, text: string, changes: readonly PodChan
     restarts: kind === "restart" ? podRestarts : [],
     // Even a new static pod may cause a restart, because it may replace a manifest that somebody has put there by hand.
     mayRestart: kind === "restart" ? kubeletRestarts : [...podRestarts, ...kubeletRestarts],
-    apiAway: releasesVirtualIp && hasOnlyOne.apiServer,
+    apiAway: releasesVirtualIp && hasOneApiServer,
   });
 }
 

@@ -14,7 +14,7 @@ export interface FormerKeys {
   readonly hasEnded: boolean;
   /**
    * Returns the certificate or the public key of a generated key; `undefined` if Pulumi has not created it yet. `name` is a CA's name, or
-   * `sa` for the service account key. `version` tells the key from those that have had this name before or after a rotation.
+   * `sa` for the service account key. A rotation gives one name several keys, and `version` selects one of them.
    */
   readonly generated: (name: OwnKeyName, version: KeyVersion) => string | undefined;
 }

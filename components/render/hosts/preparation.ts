@@ -233,11 +233,11 @@ export function proxyExceptions(spec: Spec): string[] {
 /** Lists the entries for /etc/hosts: the endpoint's name, the former endpoint's name during a move, and each node. */
 function hostsFileEntries(spec: Spec): HostAddress[] {
   const presentEntries = endpointEntries(spec, endpointOf(spec).host, managedLoadBalancerOf(spec));
-  const isNew = (entry: HostAddress): boolean =>
+  const isNotListedYet = (entry: HostAddress): boolean =>
     !presentEntries.some(({ name, address }) => name === entry.name && address === entry.address);
   return [
     ...presentEntries,
-    ...formerEndpointEntries(spec).filter(isNew),
+    ...formerEndpointEntries(spec).filter(isNotListedYet),
     ...nodesOf(spec).map(({ name, address }) => ({ name, address })),
   ];
 }
@@ -258,13 +258,13 @@ function formerEndpointEntries(spec: Spec): HostAddress[] {
 /** Maps an endpoint's name to the virtual IP, or else to every load balancer's address. An endpoint that is an address needs no entry. */
 function endpointEntries(
   spec: Spec,
-  host: string,
+  endpoint: string,
   balancer: ManagedLoadBalancerSpec | undefined,
 ): HostAddress[] {
   const virtualIp = balancer?.virtualIp;
   const addresses =
     virtualIp === undefined ? loadBalancerHostsOf(spec).map(({ address }) => address) : [virtualIp];
-  return isIPv4(host) ? [] : addresses.map((address) => ({ name: host, address }));
+  return isIPv4(endpoint) ? [] : addresses.map((address) => ({ name: endpoint, address }));
 }
 
 /** Builds the lines that kubeadm-ha adds to /etc/hosts. If there are none, the host removes those of an earlier run. */

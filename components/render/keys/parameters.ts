@@ -4,7 +4,7 @@ import { credentialAccess, keysStage, newTokens } from "../../steps/common";
 import type { ValuesOf } from "../../steps/steps";
 import { accessRbac } from "./accessRbac";
 
-/** Builds the parameter that makes a step run again for each change of keys. A cluster with its first keys has none. */
+/** Sets `KEYS_STAGE`, a counter that grows with each change of keys, and so makes a step run again. It is left out while it is 0. */
 export function keysParameters({ stage }: KeyState): ValuesOf<typeof keysStage> {
   return stage === 0 ? {} : { KEYS_STAGE: String(stage) };
 }
@@ -13,9 +13,9 @@ export function keysParameters({ stage }: KeyState): ValuesOf<typeof keysStage> 
 export function tokenParameters(keys: KeyState): ValuesOf<typeof newTokens> {
   // A rotation has the phases `trust`, `switch` and `drop`. The signing key changes in `switch`, and changes back if the user returns from
   // there to `trust`. `sa` is the key that signs the tokens of service accounts.
-  const { phase, from, keys: replaced } = keys.replacement ?? {};
+  const { phase, from, keys: rotatedKeys } = keys.replacement ?? {};
   const hasSwitched = phase === "switch" || (phase === "trust" && from === "switch");
-  const renewsTokens = hasSwitched && replaced?.includes("sa") === true;
+  const renewsTokens = hasSwitched && rotatedKeys?.includes("sa") === true;
   return renewsTokens ? { NEW_TOKENS: "yes" } : {};
 }
 

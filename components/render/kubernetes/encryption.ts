@@ -29,8 +29,10 @@ export function encryptionConfiguration(keys: readonly string[], writer = keys.l
     name: i === 0 ? "kubeadm-ha" : `kubeadm-ha-${i + 1}`,
     secret,
   }));
-  // `secretbox` is the provider that encrypts. `splice` takes the writer out of `named`, so the other keys follow it without a duplicate.
-  const secretbox = { keys: [...named.splice(writer, 1), ...named] };
+  // `splice` takes the writer out of `named`, which leaves the other keys there.
+  const writerKey = named.splice(writer, 1);
+  // `secretbox` is the provider that encrypts.
+  const secretbox = { keys: [...writerKey, ...named] };
   return yamlDocument({
     apiVersion: "apiserver.config.k8s.io/v1",
     kind: "EncryptionConfiguration",

@@ -8,9 +8,10 @@
 # Uses addons/manifests.sh (apply_manifest, censor_chart_errors, installed_objects, manifest_fails, objects_in, record_objects).
 # Uses lib/commands.sh (run_logged), lib/lib.sh (die, warn), node/node.sh (kube).
 
-# This value has two uses. During a takeover it is the objects' owner, and no run prunes the objects of this owner. And while end_takeover
-# relabels Helm's Secrets, it is the revision in our record of the release (a Secret; see charts.sh). By that revision, the next run
-# recognizes an interrupted takeover, and resumes it.
+# This placeholder marks an unfinished takeover, in two places:
+# - It is the objects' owner until end_takeover. No run prunes the objects of this owner.
+# - It is the revision in our record of the release (a Secret; see charts.sh) while end_takeover relabels Helm's Secrets. By that revision,
+#   the next run recognizes an interrupted takeover, and resumes it.
 TAKING_OVER=helm
 
 # helm_revisions ADDON: prints a line `STATUS CONTENT` for Helm's last deployed revision, and for each later one. A later revision has not
@@ -50,9 +51,12 @@ take_fields() {
   of_helm=$(jq -cn --slurpfile wanted <(printf %s "$4$hooks") '
     INDEX($wanted[] | select(.kind != "CustomResourceDefinition") | .. | strings; .) as $mentioned
     | inputs | select((.kind == "Secret" and $mentioned[.metadata.name]) | not)' <<<"$5")
-  # The filter has three parts. It selects the release's objects by Helm's annotations. Hooks and the objects of crds/ lack those, and are
-  # selected if Helm manages any of their fields. It then merges Helm's entries in managedFields with ours. Last, an object without an owner
-  # gets the owner TAKING_OVER. fields_of and is_of (fields.sh) return the fields of these managers, and test whether an entry is theirs.
+  # The filter does three things:
+  # 1. It selects the objects whose annotations name this release. Hooks and the objects of crds/ lack those annotations, and are selected
+  #    if Helm manages any of their fields. Besides `helm`, any manager that has written Helm's annotation counts as Helm.
+  # 2. It replaces Helm's and our entries in managedFields with a single entry of ours, which has the fields of them all.
+  #    fields_of(MANAGERS) returns the fields of these managers, and is_of(MANAGERS) tests whether an entry is theirs (fields.sh).
+  # 3. It gives an object without an owner the owner TAKING_OVER.
   # shellcheck disable=SC2016 # These variables are jq's.
   edit_objects "$1" "$2" "$3" "$4"$'\n'"$hooks"$'\n'"$of_helm" '
     def annotated_release: .metadata.annotations | [.["meta.helm.sh/release-name", "meta.helm.sh/release-namespace"] | values];

@@ -5,15 +5,15 @@
 # Uses lib/lib.sh (as_number, die, note, warn).
 
 SNAPSHOTS=$STATE/snapshots
-# The settings of the backups. They have passwords, so the step for certificates installs the file. It is missing if backups are disabled.
+# This file has the backups' settings, and is missing if backups are disabled. It has passwords, so the step `certificates` installs it.
 BACKUP_SETTINGS_FILE=$STATE/backup.env
 # This file has the warnings of the last backup on this host, which check-backups shows.
 BACKUP_WARNINGS=$STATE/backup-warnings
 # Other scripts print this fix if can_restore fails.
 GET_ETCDUTL="copy etcdutl from the release archive of your etcd (3.5.10 or later) to $LIBRARY/etcdutl on every etcd member"
 
-# can_restore [PROGRAM]: succeeds if etcdutl, or this program, has the commands that a restore needs. It searches the help text, because the
-# exit code proves nothing: etcdctl also succeeds for a command that it lacks.
+# can_restore [PROGRAM]: succeeds if PROGRAM (default: etcdutl) has the commands that a restore needs. It searches the help text, because
+# the exit code proves nothing: etcdctl also succeeds for a command that it lacks.
 # shellcheck disable=SC2120 # etcd-programs.sh names one
 can_restore() {
   [[ $("$LIBRARY/${1:-etcdutl}" snapshot restore --help 2>&1) == *--bump-revision* ]]
@@ -169,8 +169,8 @@ delete_old_snapshots() {
   done
 }
 
-# deletion_order: prints all snapshots except the new SNAPSHOT, the oldest first. There is one exception. If somebody has rolled etcd back
-# by hand, old snapshots have higher revisions than the new one. They are printed first, or they would look new and stay forever.
+# deletion_order: prints all snapshots except the new SNAPSHOT, in the order of deletion. Usually the lowest revision goes first. But if
+# somebody has rolled etcd back by hand, old snapshots have higher revisions than the new one. Those come first, or they would stay forever.
 deletion_order() {
   snapshot_names | awk -v new="$SNAPSHOT" '
     $0 == new { is_after_new = 1; next }

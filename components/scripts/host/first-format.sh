@@ -40,8 +40,8 @@ rename_etcd_client() {
 }
 
 # convert_etcd_member: replaces the cluster id of format 1 with the present id in the file ETCD_MEMBER, which has `CLUSTER-ID MEMBER-ID`.
-# join-etcd calls this, later than the rest of the conversion. The step take-over-etcd must first write the new id into etcd itself, and
-# would take a host whose file has the new id for one that is already taken over.
+# This must wait until the step take-over-etcd has written the new id into etcd itself, because that step does nothing on a host whose file
+# already has the new id. So it is called by join-etcd, later than the rest of the conversion.
 convert_etcd_member() {
   local cluster id
   [[ -f $ETCD_MEMBER ]] || return 0

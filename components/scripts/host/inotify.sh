@@ -1,4 +1,5 @@
-# Raises the kernel's limits for watching files. The preparation does so, and the kubelet's service loads this file alone at each start.
+# Raises the kernel's limits for watching files, in the step `prepare` and again before each start of the kubelet. The kubelet's service
+# loads no other script, so this file must not use their functions.
 
 INOTIFY_LIMITS=(fs.inotify.max_user_{instances=8192,watches=524288})
 
@@ -9,7 +10,7 @@ raise_inotify_limits() {
   for limit in "${INOTIFY_LIMITS[@]}"; do
     now=$(sysctl -n "${limit%=*}")
     wanted=${limit#*=}
-    # Only digits enter the arithmetic, which would run a command in any other text.
+    # Everything but digits is removed, because bash's arithmetic can run a command that is hidden in a text.
     ((${now//[^0-9]/} + 0 >= ${wanted//[^0-9]/})) || sysctl -w "$limit"
   done
 }

@@ -20,8 +20,8 @@ etcd-peer pki/etcd/peer.crt etcd/ca
 etcd-healthcheck-client pki/etcd/healthcheck-client.crt etcd/ca'
 
 # follow_keys: installs the keys for the present phase of a rotation, and updates the CAs that kubeadm's kubeconfigs trust. It then marks
-# for renewal the certificates that the current CA has not signed. That is safe although servers use a new certificate at once, because all
-# their clients have trusted the current CA since the previous phase.
+# for renewal the certificates that the current CA has not signed. A server uses its renewed certificate at once. That is safe, because all
+# its clients have trusted the current CA since the previous phase.
 follow_keys() {
   local names
   install_keys
@@ -46,8 +46,8 @@ install_keys() {
   done < <(key_copies)
 }
 
-# is_as_installed FILE: succeeds if a file in kubeadm-ha's directory still has a digest from the baseline of the step `certificates`. A key
-# that somebody has changed there must not replace the key in use.
+# is_as_installed FILE: succeeds if a file in kubeadm-ha's directory is still as the step `certificates` wrote it, going by the digests in
+# that step's baseline. A key that somebody has changed there must not replace the key in use.
 is_as_installed() {
   [[ -f $1 ]] && grep -qsF "$(digest_of "$1")" "$BASELINES/certificates/list"
 }

@@ -6,7 +6,7 @@ HOST_LOCK=/run/kubeadm-ha/lock
 LOCK=$HOST_LOCK
 
 # take_lock: waits for the lock, or with TAKE_OVER=yes ends the step that holds the lock. The step's log is opened only afterwards, because
-# an earlier run of the same step may still be writing to the log.
+# an earlier run of the same step may still be writing to the log. A step with the host's lock also flushes the disks when it ends.
 take_lock() {
   install -d -m 0700 "$LOG_DIRECTORY" "${LOCK%/*}"
   exec 9<>"$LOCK"

@@ -29,7 +29,7 @@ ANSWER=/run/kubeadm-ha/answer
 require_cluster_works() {
   if [[ $POD_NETWORK == none ]]; then
     note "no pod network is configured: pods are placed, and not started"
-    # Without a pod network, only the controller manager, the scheduler and the kubelets are checked. '' gives the pods no address to reach.
+    # Without a pod network, only the controller manager, the scheduler and the kubelets are checked. '' stands for no Service address.
     check_pods_are_placed '' || skip_pod_checks_if_refused || die_of_failed_check
     check_kubelets_answer "$1" || die_of_failed_check
   else
@@ -86,12 +86,13 @@ smoke_test_cluster() {
   check_kubelets_answer "$1" || return 1
   # Without test pods, none of the remaining checks can run.
   [[ -z ${SKIPPED_CHECKS[pods]:-} ]] || return 0
-  # If the user's NetworkPolicies select the test pods, this adds a policy that allows those pods everything. It also sets BLOCKING.
+  # If the user's NetworkPolicies select the test pods, this adds a policy that allows those pods everything.
   let_probes_through || return 1
   # The checks below run their commands in the network of this node's test pod, if the node has one.
   find_own_probe || return 1
   # A failed check counts as skipped if one of the user's NetworkPolicies may explain the failure. The third argument says which policies
-  # may: $BLOCKING stands for those that can still block the test pods, and `dns` for those that select CoreDNS.
+  # may. BLOCKING, which let_probes_through has set, stands for those that can still block the test pods, and `dns` for those that select
+  # CoreDNS.
   check_or_skip_if_blocked podNetwork "whether pods reach each other" "$BLOCKING" check_pods_answer_pings "$1" || return 1
   check_or_skip_if_blocked dns "the cluster's DNS" "$BLOCKING|dns" check_cluster_dns || return 1
   [[ -z ${DUAL_STACK:-} ]] || check_dual_stack "$1" || return 1

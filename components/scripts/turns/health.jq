@@ -1,9 +1,10 @@
 # Decides whether a pod is healthy enough to keep its application up while another node is out of service (a "turn"), and whether waiting
 # for the pod helps (docs/develop/design.md#turns). The pods are those of survey.jq. These functions need $cluster and $rules of
-# `ask_survey`. A turn sees one state of the cluster and no history, so they use what a pod's status remembers. A fixed delay would slow
-# every healthy rollout.
+# `ask_survey`. They tell a stable pod from a crashing one by the times and restart counts in its status. Watching each pod for a fixed time
+# instead would slow every healthy rollout.
 
-# The seconds since a time of the API or of a record. A wrong clock may have written a date in the future, which must not stay recent.
+# The seconds since a time, which is a date or a number of seconds since 1970. The result is an absolute value, so that a date far in the
+# future, from a wrong clock, does not count as recent.
 def age: now - (if type == "string" then fromdate else . end) | fabs;
 
 # These functions take a container. $sandbox is the time since which its pod has its present sandbox. seconds_until_crash gives the length

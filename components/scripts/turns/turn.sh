@@ -17,7 +17,7 @@
 # This lock makes sure that turns which begin at the same time are checked one after the other.
 TURNS_LOCK=/run/kubeadm-ha/turns-lock
 
-# For this many seconds at the start of a drain, some pods get a head start, and the others are held back:
+# For this many seconds at the start of a drain, some pods are evicted first, and the others are held back:
 # - Pods whose PodDisruptionBudget allows no eviction go before single replicas, because such a replica may be the operator that moves them.
 #   The replicas must not wait forever: Longhorn's budget, for example, only allows an eviction when the pods that use its volumes are gone.
 # - Pods of a higher priority go before an application's replicas, because they may preempt its replicas on other nodes.
@@ -45,8 +45,9 @@ may_interrupt_advice() {
   fi
 }
 
-# describe_turn KIND NODE...: prints the JSON of a turn for judgement.jq. The caller may set KUBELET, which is what a new
-# KubeletConfiguration says about room and sysctls, and REBOOTS, which is true if the host may go down after a drain.
+# describe_turn KIND NODE...: prints the JSON that the functions below take as TURN. judgement.jq explains its fields. The caller may set:
+# - KUBELET: the JSON of the kubelet's new settings that decide which pods it accepts, by their resources and their sysctls.
+# - REBOOTS: `true` if the host may go down after a drain.
 describe_turn() {
   local before=''
   [[ $1 != pods ]] || before=$(pods_before)
@@ -54,7 +55,8 @@ describe_turn() {
     "$1" "$(json_list "$(printf '%s\n' "${@:2}")")" "${KUBELET:-null}" "${REBOOTS:-false}" "$before"
 }
 
-# pods_before: prints a time from the cluster's record, or nothing. Pods that started before that time may still depend on an old key.
+# pods_before: prints the cutoff time that a rotation of keys has left in the cluster's record, or nothing. Pods that started before that
+# time may still depend on an old key.
 pods_before() {
   cluster_record keys | jq -Rr 'fromjson? | .podsBefore // empty'
 }
@@ -154,10 +156,11 @@ interruption_advice() {
 #    interrupted), `pauses` (the texts for a warning) and `record` (turn-record.sh)
 # 7. and the following lines: why each application blocks
 judge_turn() {
-  # `judge` gives an object for each affected application. In it, `evict` has the pods to evict now, and `awaits` those that must be gone.
-  # `holds` means that the application depends on its pods here, so they cannot all go at once. If it is `excused`, it may be interrupted.
+  # survey reads these kinds of objects from the API, and ask_survey runs a jq program on them.
   wait_until 60 "the API" survey nodes pods volumes owners budgets ||
     cannot_check "which applications run on the nodes, so none was touched" "see that the API answers"
+  # `judge` gives an object for each affected application. In it, `evict` has the pods to evict now, and `awaits` those that must be gone.
+  # `holds` means that the application depends on its pods here, so they cannot all go at once. If it is `excused`, it may be interrupted.
   VERDICT=$(ask_survey 'judge($turn) as $all | ($all | map(select(.effect == "blocks"))) as $blocked
     | (($turn.dead | not) and any($all[]; .evict != [] or .holds or .awaits != [])) as $moves
     | if $blocked == [] then "clear" elif all($blocked[]; .mayClear) then "wait" else "stop" end,
@@ -211,7 +214,8 @@ return_moved_node() {
   patch_turn "$MOVED_NODE" "$RETURNED_FILTER"
 }
 
-# choose_pods: the function that evict_pods (drain.sh) calls in each round of a turn. It sets CHOSEN to a line for each remaining pod.
+# choose_pods: decides which pods evict_pods (drain.sh) may evict in its next round. It sets CHOSEN to a line for each remaining pod:
+# `STATE NAMESPACE NAME UID [REASON]`, where STATE is `evict`, `held` (it must stay for now) or `ending` (it is terminating).
 # Pods that appear after its first call are not awaited, because a pod that tolerates the cordon may come back again and again.
 choose_pods() {
   local answer

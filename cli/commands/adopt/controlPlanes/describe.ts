@@ -83,15 +83,15 @@ async function describeManifests(
     report,
   );
 
-  // Only a kubeadm of the cluster's version can tell the default image of a stacked etcd. An etcd with `etcdEndpoints` is not stacked.
-  const nodeWithSameVersion = nodes.find(
-    ({ defaultManifests }) => defaultManifests.kubeadmVersion === version,
-  );
   const certificateNames = certificateNameSettings(
     nodes,
     baseSettings,
     cluster.configuration,
     report,
+  );
+  // Only a kubeadm of the cluster's version can tell the default image of a stacked etcd. An etcd with `etcdEndpoints` is not stacked.
+  const nodeWithSameVersion = nodes.find(
+    ({ defaultManifests }) => defaultManifests.kubeadmVersion === version,
   );
   const images = imageSettings(
     running,
@@ -198,20 +198,20 @@ async function intendedChanges(
   files: StackFiles,
 ): Promise<readonly Change[]> {
   const changes: Change[] = [];
-  const sources: string[] = [];
+  const originalPaths: string[] = [];
+  const isEtcdStacked = baseSettings.etcdEndpoints === undefined;
   for (const manifest of running) {
     const defaultPod = defaultManifests.of(manifest.component);
-    // The third argument says whether etcd is stacked.
-    const intent = intentOf(manifest, defaultPod, baseSettings.etcdEndpoints === undefined, report);
-    // The files that the flags name are added to `files`, and the flags then name the stack's copies. `sources` has the original paths.
+    const intent = intentOf(manifest, defaultPod, isEtcdStacked, report);
+    // The files that the flags name are added to `files`, and the flags then name the stack's copies.
     const moved = await copyFilesIntoStack(host, intent, files, report);
-    sources.push(...moved.sources);
+    originalPaths.push(...moved.sources);
     changes.push({
       running: manifest,
       intent: withPortableVolumes(moved, manifest, defaultPod, report),
     });
   }
-  reportMovedFiles(sources, report);
+  reportMovedFiles(originalPaths, report);
   return changes;
 }
 

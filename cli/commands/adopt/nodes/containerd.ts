@@ -34,7 +34,7 @@ import {
 const configFile = "/etc/containerd/config.toml";
 const dropInDirectory = "/etc/containerd/conf.d";
 const systemdCgroupKey = "containerd.runtimes.runc.options.SystemdCgroup";
-const intoDropIn = `move them to a file in ${dropInDirectory} that begins with the same version line`;
+const moveToDropInFix = `move them to a file in ${dropInDirectory} that begins with the same version line`;
 
 /** The old way to configure registries. containerd refuses these sections beside `registry.config_path`, which we set. */
 const registrySections = ["mirrors", "configs", "auths"].map((key) => `registry.${key}`);
@@ -69,18 +69,18 @@ export function readContainerd(inventory: Inventory, cluster: FoundCluster): Con
     };
   }
 
-  // A setting is custom if it comes neither from containerd's defaults, nor from our own file, nor from a drop-in. `isAmong` compares keys
-  // and values, and `hasKeys` only keys.
+  // A setting is custom if it comes neither from containerd's defaults, nor from our own file, nor from a drop-in. `isAmong` looks for a
+  // leaf with the same keys and the same value.
   const fromDropIns = withDropIns
     ? [...nonDefault(withDropIns.cri, defaults.cri), ...nonDefaultOutsideCri(withDropIns, defaults)]
     : [];
   const ourSettings = readDump(containerdConfig({}))?.cri ?? [];
-  const withoutUserSettings = [
-    ...defaults.cri.filter((leaf) => !hasKeys(ourSettings, leaf)),
+  const ourSettingsOverDefaults = [
+    ...defaults.cri.filter((leaf) => !hasLeafAtSamePath(ourSettings, leaf)),
     ...ourSettings,
   ];
   const custom = now.cri.filter(
-    (leaf) => !isAmong(leaf, withoutUserSettings) && !isAmong(leaf, fromDropIns),
+    (leaf) => !isAmong(leaf, ourSettingsOverDefaults) && !isAmong(leaf, fromDropIns),
   );
 
   // Most custom settings are copied as they are. Registries, secrets and three further keys are handled separately.
@@ -141,7 +141,7 @@ export function sandboxImageOf({ leaves }: Containerd, cluster: FoundCluster): s
   return typeof image === "string" ? image : pauseImageOf(cluster);
 }
 
-function hasKeys(leaves: readonly Leaf[], { keys }: Leaf): boolean {
+function hasLeafAtSamePath(leaves: readonly Leaf[], { keys }: Leaf): boolean {
   return leaves.some((leaf) => isDeepStrictEqual(leaf.keys, keys));
 }
 
@@ -152,7 +152,8 @@ function valueIn(leaves: readonly Leaf[], path: string): unknown {
 /** The leaves that differ from the defaults. A key that the defaults lack only counts if its value is not a zero value, such as "". */
 function nonDefault(leaves: readonly Leaf[], defaults: readonly Leaf[]): Leaf[] {
   return leaves.filter(
-    (leaf) => !isAmong(leaf, defaults) && (hasKeys(defaults, leaf) || !isZero(leaf.value)),
+    (leaf) =>
+      !isAmong(leaf, defaults) && (hasLeafAtSamePath(defaults, leaf) || !isZero(leaf.value)),
   );
 }
 
@@ -195,19 +196,19 @@ function pauseImageSettingsOf(
 /**
  * Checks the directories in which containerd looks for the files of registries (`registry.config_path`).
  *
- * @param hasSections whether the node configures registries in the old way, with {@link registrySections}.
+ * @param hasOldSections whether the node configures registries in the old way, with {@link registrySections}.
  * @returns also `isOurs`: whether containerd in effect reads only kubeadm-ha's directory, `registryConfigPath`.
  */
 function registryDirectoryOf(
   inventory: Inventory,
   now: ContainerdDump,
-  hasSections: boolean,
+  hasOldSections: boolean,
 ): ProgramSettings & { readonly isOurs: boolean } {
   const docker = "/etc/docker/certs.d";
   const bothDirectories = `${registryConfigPath}:${docker}`;
   const given = valueIn(now.cri, "registry.config_path");
   // Without the setting, containerd 2 (`isSplit`) reads both directories, unless the older sections configure the registries.
-  const defaultPath = now.isSplit && !hasSections ? bothDirectories : "";
+  const defaultPath = now.isSplit && !hasOldSections ? bothDirectories : "";
   const path = typeof given === "string" ? given : defaultPath;
   const isOurs =
     path.replace(/\/$/, "") === registryConfigPath ||
@@ -295,24 +296,29 @@ function dropInRemarks(
 function remarksOutsideCri(inventory: Inventory, leaves: readonly Leaf[]): Finding[] {
   const root = tomlTree(inventory.files.get(configFile) ?? "")?.["root"];
   const isRoot = (leaf: Leaf): boolean => isAmong(leaf, [{ keys: ["root"], value: root }]);
-  // Debian's file has this setting. Only `ctr install` puts anything into that directory.
+  // Debian's config.toml has this setting. Only `ctr install` puts anything into that directory.
   const isDebians = (leaf: Leaf): boolean =>
     isAt(leaf, "plugins.io.containerd.internal.v1.opt") && leaf.value === "/var/lib/containerd/opt";
   // Without these settings, a restarted containerd would not find its running containers.
   const isVital = (leaf: Leaf): boolean =>
     ["root", "state", "grpc.address", "proxy_plugins"].some((path) => isAt(leaf, path)) ||
     /^plugins\.io\.containerd\.snapshotter\..*\.(root_path|pool_name)$/.test(leafPathOf(leaf));
-  // Losing this setting changes nothing, because `info` is the default level.
-  const isImplied = (leaf: Leaf): boolean => isAt(leaf, "debug.level") && leaf.value === "info";
-  const lost = leaves.filter((leaf) => !isRoot(leaf) && !isDebians(leaf) && !isImplied(leaf));
+  const isDefaultLogLevel = (leaf: Leaf): boolean =>
+    isAt(leaf, "debug.level") && leaf.value === "info";
+  const lost = leaves.filter(
+    (leaf) => !isRoot(leaf) && !isDebians(leaf) && !isDefaultLogLevel(leaf),
+  );
   return [
     ...findingIfAny(lost.filter(isVital).map(leafPathOf), (list) =>
-      obstacle(`containerd would lose ${list}, and with that its running containers`, intoDropIn),
+      obstacle(
+        `containerd would lose ${list}, and with that its running containers`,
+        moveToDropInFix,
+      ),
     ),
     ...findingIfAny(lost.filter((leaf) => !isVital(leaf)).map(leafPathOf), (list) =>
       loss(
         `these settings of containerd end, because containerd.settings cannot have them: ${list}`,
-        intoDropIn,
+        moveToDropInFix,
       ),
     ),
     ...findingIfAny(

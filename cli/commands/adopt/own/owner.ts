@@ -22,13 +22,13 @@ export function clusterIdOf(hosts: readonly HostIdentity[]): string | undefined 
  * turn can only join again after the rotation.
  */
 export function reinstalledFindings(hosts: readonly HostIdentity[]): Finding[] {
-  const recorded = [
+  const memberNames = [
     ...membersIn(hosts, "nodes").keys(),
     ...membersIn(hosts, "etcd-members").keys(),
   ];
   return hosts
     .filter(({ role }) => role === "etcd" || role === "control-plane")
-    .filter(({ host, marker }) => marker === undefined && recorded.includes(host.name))
+    .filter(({ host, marker }) => marker === undefined && memberNames.includes(host.name))
     .map(({ host }) => ({
       kind: "obstacle",
       hosts: [host.name],
@@ -63,9 +63,9 @@ function markerFindings(
   const obstacle = (what: string, fix: string): Finding[] => [
     { kind: "obstacle", hosts, what, fix },
   ];
-  const isNewOrReleased = marker === undefined || marker.cluster.startsWith("released-");
+  const isReleased = marker !== undefined && marker.cluster.startsWith("released-");
   // `adopt.hosts` lists the hosts that the next run takes over, so they need not have this cluster's marker yet.
-  if (isNewOrReleased && spec.adopt?.hosts[name] !== undefined) {
+  if ((marker === undefined || isReleased) && spec.adopt?.hosts[name] !== undefined) {
     return [{ kind: "note", hosts, what: "is still to be taken over, as `adopt.hosts` says" }];
   }
   if (marker === undefined && name === firstControlPlaneOf(spec).name) {
@@ -79,7 +79,7 @@ function markerFindings(
   }
   if (marker.cluster !== clusterId) {
     return obstacle(
-      isNewOrReleased
+      isReleased
         ? "was released to plain kubeadm"
         : `belongs to the cluster ${marker.cluster}, and the first control plane to ${clusterId}`,
       "correct the host's address, or remove its entry from the stack file",
@@ -99,17 +99,17 @@ function markerFindings(
 function memberFindings(
   { spec, lostHosts }: StackSettings,
   hosts: readonly HostIdentity[],
-  record: MemberRecord,
+  list: MemberList,
 ): Finding[] {
-  const kind = record === "nodes" ? "node" : "etcd member";
-  const recorded = membersIn(hosts, record);
-  if (recorded.size === 0) {
+  const kind = list === "nodes" ? "node" : "etcd member";
+  const members = membersIn(hosts, list);
+  if (members.size === 0) {
     const what = `the cluster's list of ${kind}s cannot be read; \`pulumi up\` removes every ${kind} that the stack file lacks`;
     return [note(what)];
   }
   // `lostHosts` are the entries with `gone: true`.
   const entries = [...hostEntriesOf(spec), ...lostHosts].map(({ host }) => host);
-  return [...recorded].flatMap(([name, { address, generation }]): Finding[] => {
+  return [...members].flatMap(([name, { address, generation }]): Finding[] => {
     const entry = entries.find((host) => host.name === name);
     const obstacle = (what: string, fix: string): Finding[] => [
       { kind: "obstacle", hosts: [name], what, fix },
@@ -129,14 +129,14 @@ function memberFindings(
 }
 
 /** The names of the sections with a member list. "nodes" comes from the cluster's record, and "etcd-members" from an external etcd. */
-type MemberRecord = "nodes" | "etcd-members";
+type MemberList = "nodes" | "etcd-members";
 
 /** The members in one of the two lists, by name. */
 function membersIn(
   hosts: readonly HostIdentity[],
-  record: MemberRecord,
+  list: MemberList,
 ): ReadonlyMap<string, { readonly address: string; readonly generation: number }> {
-  const lines = hosts.flatMap(({ sections }) => sections.get(record)?.split("\n") ?? []);
+  const lines = hosts.flatMap(({ sections }) => sections.get(list)?.split("\n") ?? []);
   return new Map(
     lines.flatMap((line) => {
       // A line is "NAME ADDRESS …/GENERATION …". The lists of version 0.1.0 have the role before the address, and no generation.

@@ -32,9 +32,8 @@ export function kubesprayHosts(inventory: Inventory, file: string): HostList {
   }
   const variables = inventory.variables();
   const directory = path.dirname(absolutePath(file));
-  // A `Section` has one host's variables. `text` and `address` return the first of the named variables that has a value, and count as
-  // reading. `peek` does not count. The variables that were never read are reported at the end as not imported.
-  const sections: Section[] = [];
+  // A `Section` has one host's variables, and tracks which of them were read, so that the others can be reported as not imported. Its
+  // methods `text` and `address` read the first of the named variables that has a value. `peek` leaves a variable marked as unread.
   const sectionOf = (name: string): Section => {
     const builtIn = { inventory_hostname: name, inventory_dir: directory };
     return new Section(withReferences(variables.get(name) ?? {}, builtIn), `${file}: ${name}`);
@@ -44,7 +43,7 @@ export function kubesprayHosts(inventory: Inventory, file: string): HostList {
   const isExternal = etcd.size > 0 && ![...etcd].some(isInCluster);
   const isStacked =
     etcd.size === controlPlanes.size && [...etcd].every((name) => controlPlanes.has(name));
-  const etcdMoves = etcd.size > 0 && !isExternal && !isStacked;
+  const becomesStacked = etcd.size > 0 && !isExternal && !isStacked;
   const importedNames = new Set([...controlPlanes, ...(isExternal ? etcd : []), ...nodes]);
   // kubespray's jump host is the first host in the group `bastion`, or the host with that name.
   const bastionName = [
@@ -54,9 +53,10 @@ export function kubesprayHosts(inventory: Inventory, file: string): HostList {
   const bastion =
     bastionName === undefined ? undefined : loginOf(bastionName, sectionOf(bastionName));
 
+  const importedSections: Section[] = [];
   const hosts = [...importedNames].map((name): WantedHost => {
     const host = sectionOf(name);
-    sections.push(host);
+    importedSections.push(host);
     // An `access_ip` that only repeats the address is marked as read, because nothing is lost without it.
     const address = host.address("ip", "access_ip");
     if (host.peek("access_ip") === address) host.markAsRead("access_ip");
@@ -88,12 +88,12 @@ export function kubesprayHosts(inventory: Inventory, file: string): HostList {
     warnings,
     notImported: [
       ...notImportedLine("hosts that are no nodes", skippedNames),
-      ...(etcdMoves
+      ...(becomesStacked
         ? [`the group etcd (${[...etcd].join(", ")}): etcd will run on the control planes`]
         : []),
       ...notImportedLine(
         "variables",
-        sections.flatMap(({ unreadKeys }) => unreadKeys),
+        importedSections.flatMap(({ unreadKeys }) => unreadKeys),
       ),
       ...notImportedLine("the directories beside it", variableDirectories),
     ],

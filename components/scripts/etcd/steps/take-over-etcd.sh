@@ -1,6 +1,7 @@
 # shellcheck disable=SC2034 # etcdctl.sh uses ETCD_HOSTS
-# Takes the place of init-etcd when a running external etcd is adopted: it takes a snapshot, and writes our record into etcd. It never
-# starts or stops a member; join-etcd takes each member over. MEMBERS has a line `NAME ADDRESS` for each wanted member.
+# Takes the place of init-etcd when a running external etcd is adopted. It takes a snapshot, and writes our record into etcd: the keys
+# kubeadm-ha/cluster, with the cluster id, and kubeadm-ha/members, which check-etcd-members fills later. It never starts or stops a member;
+# join-etcd takes each member over. MEMBERS has a line `NAME ADDRESS` for each wanted member.
 # Uses backup/snapshots.sh (snapshot_before_takeover).
 # Uses etcd/etcd-member.sh (die_without_majority, member_id, refuse_alarms, refuse_another_etcd, write_etcd_record).
 # Uses etcd/etcdctl.sh (etcd_members, etcd_record, find_healthy_member, peer_urls), host/adoptee.sh (is_former_id), lib/lib.sh (die, note).
@@ -16,7 +17,7 @@ main() {
   ETCD_HOSTS=$MEMBERS
   wait_until 90 "etcd's quorum" find_healthy_member || die_without_majority
   id=$(etcd_record cluster)
-  # A record that the first format of kubeadm-ha has written (host/adoptee.sh) identifies machines in another way, and is replaced.
+  # is_former_id recognizes the record of kubeadm-ha 0.1.0. That record identifies machines in another way, and so is replaced.
   if [[ -n $id ]] && ! is_former_id "$id"; then
     refuse_another_etcd
     note "already taken over: etcd has the record"

@@ -21,8 +21,8 @@ declare -A CONFIGS=([haproxy]=/etc/haproxy/haproxy.cfg [nginx]=/etc/nginx/nginx.
 
 main() {
   read -r _ INTERFACE _ < <(ip -4 -oneline address show to "$ADDRESS")
-  # ENDPOINT_CHANGES says whether this run changes the virtual IP or the port. The host that holds the virtual IP may get the change later
-  # than this host, so configure_virtual_ip must then not wait for an answer at the new endpoint.
+  # The endpoint changes if our keepalived is configured, but has another virtual IP, or if nothing listens on PORT here yet. The host that
+  # holds the virtual IP may get that change later than this host, so configure_virtual_ip must then not wait for the new endpoint.
   ENDPOINT_CHANGES=no
   if is_ours "$KEEPALIVED" && ! { has_virtual_ip && tcp_open 127.0.0.1 "$PORT"; }; then ENDPOINT_CHANGES=yes; fi
   # Only a host that has joined the cluster as a node has this file.
@@ -143,8 +143,8 @@ stop_other_kind() {
   done
 }
 
-# write_drop_in SERVICE [LINE...]: writes a drop-in with these further lines. It makes systemd restart the service without a limit, and
-# gives the service five times the CPU time of another one while the host is overloaded, because a late answer moves the virtual IP.
+# write_drop_in SERVICE [LINE...]: writes a systemd drop-in that restarts the service without a limit, and appends the LINEs. The drop-in
+# also gives the service five times the usual share of an overloaded CPU, because a late answer would move the virtual IP.
 write_drop_in() {
   local lines=("[Unit]" "StartLimitIntervalSec=0" "[Service]" "Restart=always" "RestartSec=100ms" "CPUWeight=500" "${@:2}")
   write_unit "/etc/systemd/system/$1.service.d/kubeadm-ha.conf" < <(printf '%s\n' "${lines[@]}")
