@@ -130,10 +130,7 @@ function withHostAccess(
  * A silent host may be the reason why the last run failed. A user who then reverts the stack file must not meet the same failure again.
  * Nothing is postponed in a preview, which contacts no host, or with a jump host, behind which the hosts cannot be tested directly.
  */
-async function partsToPostpone(
-  config: ClusterConfig,
-  { repeated }: Unfinished,
-): Promise<string[]> {
+async function partsToPostpone(config: ClusterConfig, { repeated }: Unfinished): Promise<string[]> {
   if (pulumi.runtime.isDryRun() || config.bastion !== undefined) return [];
   const { name: first } = firstControlPlaneOf(config.spec);
   // The steps of the cluster and of the add-ons run on the first control plane node. Any other part is a host's name.
