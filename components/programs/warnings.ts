@@ -9,7 +9,7 @@ export function warningsIn(printed: string): string[] {
 }
 
 /** Whether a step had to leave out a check, which it reports with `not_checked` of lib.sh. */
-export function isPartial(warnings: readonly string[]): boolean {
+export function hasSkippedChecks(warnings: readonly string[]): boolean {
   return warnings.some((text) => text.includes(": not checked: "));
 }
 

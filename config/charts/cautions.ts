@@ -2,7 +2,7 @@
 // it can give other objects if a chart uses `lookup`, `.Release.IsUpgrade` or `.Release.Revision`. This file renders such a chart again
 // as Helm would see it, and turns the differences into warnings ("cautions") for the plan.
 import { tokensOf, usesWord } from "./actions";
-import { ChartCopy, templatesOf, withRunningHooks, type ChartWithValues } from "./chartCopy";
+import { ChartCopy, templatesOf, withoutSkippedHooks, type ChartWithValues } from "./chartCopy";
 import { changesBetween, abbreviatedList, describePlace, type Change } from "./differences";
 import { renderingOf, titleOf, type Rendering } from "./documents";
 import { lookupsOf, type Lookup } from "./lookups";
@@ -163,7 +163,7 @@ function titlesRenderedFrom(
   const fileOf = (template: string): string => templateOriginOf(template, archive.files).file;
   const file = fileOf(source);
   const pathInSubchart = source.replace(/^(charts\/[^/]+\/)*/, "");
-  const documents = Object.values(withRunningHooks(shown, entry))
+  const documents = Object.values(withoutSkippedHooks(shown, entry))
     .flat()
     .filter(
       (document) => document.source.endsWith(pathInSubchart) && fileOf(document.source) === file,

@@ -30,7 +30,7 @@ export function templatesOf({ entry, archive, call }: ChartWithValues): string[]
 }
 
 /** Removes the uninstall hooks from a rendering, unless the setting `uninstallHooks` lets them run. */
-export function withRunningHooks(rendering: Rendering, { chart }: ChartEntry): Rendering {
+export function withoutSkippedHooks(rendering: Rendering, { chart }: ChartEntry): Rendering {
   return chart.uninstallHooks ? rendering : { ...rendering, "pre-delete": [], "post-delete": [] };
 }
 
@@ -71,7 +71,7 @@ export class ChartCopy {
     });
     // `renderingOf` takes Helm's output for an installation and for an upgrade. This one output serves as both.
     return (
-      error ?? withRunningHooks(renderingOf(stdout, stdout, entry.chart.uninstallHooks), entry)
+      error ?? withoutSkippedHooks(renderingOf(stdout, stdout, entry.chart.uninstallHooks), entry)
     );
   }
 

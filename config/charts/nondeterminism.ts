@@ -8,7 +8,7 @@ import { withValue } from "../common/tree";
 import { standIn } from "../sources/chartSecrets";
 import { usesWord } from "./actions";
 import { candidatesOf, type ValueGuess } from "./candidates";
-import { templatesOf, withRunningHooks, type ChartWithValues } from "./chartCopy";
+import { templatesOf, withoutSkippedHooks, type ChartWithValues } from "./chartCopy";
 import {
   differingDocuments,
   fieldsThatDiffer,
@@ -133,8 +133,8 @@ function objectsChangingWith(guess: Guess, subject: ChartWithValues): ChangingOb
   awaitNextSecond(subject);
   const second = render(secondZone);
   if (isHelmError(second)) return undefined;
-  // `withRunningHooks` drops the uninstall hooks that never run, because their differences do no harm.
-  return changingBetween(withRunningHooks(first, entry), withRunningHooks(second, entry));
+  // `withoutSkippedHooks` drops the uninstall hooks that never run, because their differences do no harm.
+  return changingBetween(withoutSkippedHooks(first, entry), withoutSkippedHooks(second, entry));
 }
 
 /** Whether a trial's rendering could be installed. A document's `faults` are the reasons why it cannot be applied. */

@@ -3,7 +3,7 @@ import { join } from "node:path";
 
 import {
   clusterProblems,
-  lastingProblems,
+  alertOnlyProblems,
   runbookOf,
 } from "../../cli/commands/status/clusterProblems";
 
@@ -12,7 +12,7 @@ const [, ...sections] = readFileSync(join(root, "docs/runbooks.md"), "utf8").spl
 
 it("docs/runbooks.md has a section for each problem, which begins with its meaning", () => {
   const found = sections.map((text) => text.split("\n\n").slice(0, 2));
-  expect(found).toEqual([...Object.entries(clusterProblems), ...Object.entries(lastingProblems)]);
+  expect(found).toEqual([...Object.entries(clusterProblems), ...Object.entries(alertOnlyProblems)]);
 });
 
 it("the link to a section is the one that Markdown gives its heading", () => {

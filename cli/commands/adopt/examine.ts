@@ -14,7 +14,7 @@ import { readCluster, type View } from "./readCluster";
 import { stackFileText } from "./stackFileText";
 
 /** The inputs of {@link examine}, besides the logins. */
-export interface Examiner {
+export interface ExamineOptions {
   /** Opens the SSH connections to the hosts. */
   readonly connections: Connections;
   /** The settings that the user has chosen with `--settings` and `--set`. */
@@ -44,7 +44,7 @@ export interface Examination {
 /** Reads a cluster, and checks the stack file that describes it. It changes and writes nothing. @throws Failure */
 export async function examine(
   logins: Logins,
-  { connections, overrides, stack, etcdCaKey, view }: Examiner,
+  { connections, overrides, stack, etcdCaKey, view }: ExamineOptions,
 ): Promise<Examination> {
   // `isDescribable` says whether a stack file can express the cluster's endpoint and its nodes.
   const { cluster, isDescribable, findings: nodeFindings } = await readCluster(logins, view);

@@ -23,10 +23,10 @@ export const moveWorkloads =
 const drain = "`kubectl drain NODE --ignore-daemonsets --delete-emptydir-data`";
 
 /** How to take a running node out of the cluster. On a control plane node, the reset also removes the etcd member. */
-export const removeNode = `run ${drain}, then \`kubeadm reset\` on the node, and \`kubectl delete node NODE\``;
+export const howToRemoveNode = `run ${drain}, then \`kubeadm reset\` on the node, and \`kubectl delete node NODE\``;
 
 /** How to join a machine as a control plane node. */
-export const joinControlPlane =
+export const howToJoinControlPlane =
   "run `kubeadm init phase upload-certs --upload-certs` and `kubeadm token create --print-join-command` on a control plane, and then that join command on the machine, with `--control-plane --certificate-key KEY`";
 
 /** How to change something that must not change under running pods. @param change what to do on the node. */
@@ -51,4 +51,4 @@ export function setKubeletArgument(name: string, value: string): string {
 }
 
 /** The command that edits kubeadm's ClusterConfiguration in the cluster. */
-export const editRecord = "`kubectl -n kube-system edit configmap kubeadm-config`";
+export const editKubeadmConfig = "`kubectl -n kube-system edit configmap kubeadm-config`";

@@ -14,9 +14,9 @@ import { obstacle } from "./findings";
 import {
   converting,
   installCommand,
-  joinControlPlane,
+  howToJoinControlPlane,
   moveWorkloads,
-  removeNode,
+  howToRemoveNode,
   setKubeletArgument,
   whileDrained,
   withEndpoint,
@@ -111,7 +111,7 @@ export function unfitNodeRefusals({
     );
   }
   if (system !== "linux")
-    return refusal(`runs ${system}, and kubeadm-ha only manages Linux`, removeNode);
+    return refusal(`runs ${system}, and kubeadm-ha only manages Linux`, howToRemoveNode);
   if (address === "") {
     return refusal(
       "the Node has no IPv4 address as its InternalIP",
@@ -121,7 +121,7 @@ export function unfitNodeRefusals({
   if (runtime.startsWith("containerd:")) return [];
   return refusal(
     `the container runtime is ${runtime.split(":")[0] ?? ""}, and kubeadm-ha only manages containerd`,
-    `${removeNode}; after the takeover, reinstall the machine and add it to the stack file, which gives it containerd`,
+    `${howToRemoveNode}; after the takeover, reinstall the machine and add it to the stack file, which gives it containerd`,
   );
 }
 
@@ -148,7 +148,7 @@ export function nodeRefusals(configuration: Tree, nodes: readonly NodeFacts[]): 
     ...misnamed.map(({ name }) =>
       obstacle(
         "a stack file takes no Node's name that is an IP address, or has more than 63 characters",
-        `a Node cannot be renamed, so ${removeNode}. Then join it again: a worker with what \`kubeadm token create --print-join-command\` prints; for a control plane, ${joinControlPlane}. Add \`--node-name NAME\` to the join command`,
+        `a Node cannot be renamed, so ${howToRemoveNode}. Then join it again: a worker with what \`kubeadm token create --print-join-command\` prints; for a control plane, ${howToJoinControlPlane}. Add \`--node-name NAME\` to the join command`,
         [name],
       ),
     ),
@@ -164,7 +164,7 @@ export function nodeRefusals(configuration: Tree, nodes: readonly NodeFacts[]): 
     refusals.push(
       obstacle(
         `the cluster has ${controlPlaneCount} control planes with stacked etcd, and kubeadm-ha needs an odd number`,
-        `to add one, ${joinControlPlane}; to remove one, ${removeNode}`,
+        `to add one, ${howToJoinControlPlane}; to remove one, ${howToRemoveNode}`,
       ),
     );
   }

@@ -6,7 +6,7 @@ import { jsonIn } from "../../../config/common/json";
 import { etcdPorts } from "../../../config/facts/ports";
 import type { Describer, Finding } from "./description";
 import { obstacle, unchecked } from "./findings";
-import { joinControlPlane, removeNode } from "./fixes";
+import { howToJoinControlPlane, howToRemoveNode } from "./fixes";
 import type { FoundHost } from "./foundCluster";
 import { isStacked } from "./record";
 
@@ -71,7 +71,7 @@ function memberFindings(host: FoundHost, member: Member | undefined, etcdctl: st
     return [
       hostObstacle(
         `etcd has no member with this name or the peer URL ${url}`,
-        `correct its member, if it has one; otherwise ${removeNode}; then ${joinControlPlane}`,
+        `correct its member, if it has one; otherwise ${howToRemoveNode}; then ${howToJoinControlPlane}`,
       ),
     ];
   }

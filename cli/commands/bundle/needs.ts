@@ -4,7 +4,7 @@ import { wantedEtcdRelease } from "../../../components/state/intermediateEtcd";
 import { intermediateBetween, type Architecture } from "../../../config/facts/etcdReleases";
 import { withVersionUpgraded } from "../../../config/facts/kubeadmImages";
 import { userPackagesOf } from "../../../config/facts/nodeNeeds";
-import { shownCharts } from "../../shared/downloads/charts";
+import { chartsWithoutSecrets } from "../../shared/downloads/charts";
 import { downloadsOf, type Downloads } from "../../shared/downloads/downloads";
 import type { BundleSettings } from "./source";
 
@@ -44,7 +44,7 @@ export function bundleNeedsOf(
     const etcdAfter = wantedEtcdRelease(current);
     // Some upgrades of etcd must pass through a late patch release of the old minor version. The bundle needs that release too.
     const intermediate = etcdBefore && etcdAfter && intermediateBetween(etcdBefore, etcdAfter);
-    const charts = withCharts ? shownCharts(current, stackFileName, passwords) : undefined;
+    const charts = withCharts ? chartsWithoutSecrets(current, stackFileName, passwords) : undefined;
     return downloadsOf(current, intermediate, charts);
   });
   // `planned` is only set for a future cluster, which has no stack file yet. `kubeadm-ha init` may still choose either pod network for it,

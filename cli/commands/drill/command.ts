@@ -15,7 +15,7 @@ import { withProgress } from "../../shared/terminal/progress";
 import { requireSmokeTest } from "../status/probe";
 import { waitForHealth } from "../status/waitForHealth";
 import { apiCredentialsOf, Client } from "./client";
-import { faults, planFault, faultSecondsOf, shortFault, type Fault } from "./faults";
+import { faults, planFault, faultSecondsOf, shortFaultSeconds, type Fault } from "./faults";
 import { NodeDrill } from "./nodeDrill";
 import { limits, runDrill } from "./runDrill";
 
@@ -30,7 +30,7 @@ export function createCommand(): Command {
 
 ${list.join("\n")}
 
-The fault \`node\` also shows what applications notice. It evicts the pods of that node, and lasts about a minute and a half with \`failover: fast\`, and otherwise seven minutes. The other faults last at most ${shortFault} s.
+The fault \`node\` also shows what applications notice. It evicts the pods of that node, and lasts about a minute and a half with \`failover: fast\`, and otherwise seven minutes. The other faults last at most ${shortFaultSeconds} s.
 
 In a terminal it names the cluster and asks first. A fault ends by itself, also if this command is interrupted.`,
     examples: [

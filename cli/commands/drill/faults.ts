@@ -26,7 +26,7 @@ export const faults = {
 } as const;
 
 /** The usual seconds of a fault: long enough for elections and health checks, and too short for Kubernetes to evict a pod. */
-export const shortFault = 30;
+export const shortFaultSeconds = 30;
 
 /** A step on a host is ended after an hour, so a fault must be shorter. */
 const longestFaultSeconds = 1800;
@@ -112,12 +112,12 @@ export function faultSecondsOf(fault: Fault, spec: Spec): number {
   const { leaderLease, grace, toleration } = timersOf(spec);
   if (fault === "node") {
     const untilEviction = Math.ceil(leaderLease + grace + toleration);
-    const forReplacementsToStart = shortFault;
+    const forReplacementsToStart = shortFaultSeconds;
     return Math.min(untilEviction + forReplacementsToStart, longestFaultSeconds);
   }
   // A node that returns needs up to 25 seconds to be Ready, and must keep its pods. With very short timers, a fault still lasts 10 seconds.
   const longestWithoutEviction = Math.floor(grace + toleration) - 25;
-  return Math.min(shortFault, Math.max(10, longestWithoutEviction));
+  return Math.min(shortFaultSeconds, Math.max(10, longestWithoutEviction));
 }
 
 type Action = PlannedFault["parameters"]["ACTION"];

@@ -3,7 +3,7 @@ import type { Command } from "commander";
 import { pendingIntermediate } from "../../../components/state/intermediateEtcd";
 import { ignoreFailure } from "../../../config/common/failure";
 import { jsonText } from "../../../config/common/json";
-import { shownCharts } from "../../shared/downloads/charts";
+import { chartsWithoutSecrets } from "../../shared/downloads/charts";
 import { downloadsOf, type Download, type Downloads } from "../../shared/downloads/downloads";
 import { readStack, type Stack, type StackOptions } from "../../shared/project/stack";
 import { appliedIn } from "../../shared/project/state";
@@ -32,7 +32,7 @@ async function run(options: StackOptions & { readonly json?: boolean }): Promise
     stack.settings.spec,
     await intermediateOf(stack),
     // The charts are rendered, without their secrets, to find the images in them. The second argument is only for error messages.
-    shownCharts(stack.settings.spec, `the stack ${stack.name}`, stack.registryPasswords),
+    chartsWithoutSecrets(stack.settings.spec, `the stack ${stack.name}`, stack.registryPasswords),
   );
   const json = jsonText(downloads);
   write(options.json === true ? json : textOf(downloads));

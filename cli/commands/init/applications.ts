@@ -7,7 +7,7 @@ import type { InitOptions } from "./options";
  * The part of `kubeadm-ha init` that offers the ingress controller and the local storage. Each is switched on if its option is given, or
  * if the user agrees in a terminal. The ingress controller is only offered with a load balancer that kubeadm-ha manages.
  */
-export async function offerSwitches(
+export async function offerBuiltInAddons(
   options: InitOptions,
   { questions, overrides }: Pick<SetupContext, "questions" | "overrides">,
 ): Promise<void> {

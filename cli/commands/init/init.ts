@@ -19,7 +19,7 @@ import { survey, type SetupContext, type Survey } from "../../shared/setup/surve
 import { parseTarget, type WantedHost } from "../../shared/setup/target";
 import { say } from "../../shared/terminal/print";
 import { withProgress } from "../../shared/terminal/progress";
-import { offerSwitches } from "./applications";
+import { offerBuiltInAddons } from "./applications";
 import { addOptions, chooseLoadBalancer, chooseRoles, chooseVersion } from "./choices";
 import { chooseDualStack } from "./dualStack";
 import { importHosts } from "./from/importHosts";
@@ -59,7 +59,7 @@ export async function init(addresses: readonly string[], options: InitOptions): 
   await chooseVersion(questions, overrides, surveyed.hosts);
   const isDualStack = await chooseDualStack(surveyed.hosts, context, options.dualStack === true);
   // The "switches" are two optional features: the ingress controller and the local storage.
-  await offerSwitches(options, context);
+  await offerBuiltInAddons(options, context);
   // `text` is the new stack file. `reservationComments` explain in that file the resources that are reserved on the nodes.
   const text = stackText(
     settingsOf(surveyed, overrides, isDualStack),

@@ -3,7 +3,7 @@
 import type { NamedSpec } from "../../../config/schema/spec";
 import {
   clusterProblems,
-  lastingProblems,
+  alertOnlyProblems,
   runbookOf,
   type AlertName,
 } from "../status/clusterProblems";
@@ -35,8 +35,11 @@ export function alertsOf(
     ...hostRules(spec),
     ...(source === "all" && { ...componentRules(spec), ...nodeAndPodRules(spec) }),
   };
-  // Both tables map a problem's name to its description. `lastingProblems` only show over time, so `status` cannot report them.
-  const meanings: Readonly<Record<AlertName, string>> = { ...clusterProblems, ...lastingProblems };
+  // Both tables map a problem's name to its description. `alertOnlyProblems` only show over time, so `status` cannot report them.
+  const meanings: Readonly<Record<AlertName, string>> = {
+    ...clusterProblems,
+    ...alertOnlyProblems,
+  };
   return (Object.keys(meanings) as AlertName[]).flatMap((name) => {
     const rule = rules[name];
     // A problem has no rule if it does not apply to this cluster or to this `source`.

@@ -62,7 +62,7 @@ export const clusterProblems = {
 } as const;
 
 /** Problems that only show over time. They have alerts, but `kubeadm-ha status` cannot find them, because it looks only once. */
-export const lastingProblems = {
+export const alertOnlyProblems = {
   ApiErrors: "More than 3 % of the requests to the Kubernetes API fail with a server error.",
   ApiSlow: "1 % of the requests to the Kubernetes API take longer than a second.",
   IngressErrors: "Traefik answers more than 5 % of the requests with 502, 503 or 504.",
@@ -76,7 +76,7 @@ export const lastingProblems = {
 export type ClusterProblem = keyof typeof clusterProblems;
 
 /** The name of an alert. Every problem has one. */
-export type AlertName = ClusterProblem | keyof typeof lastingProblems;
+export type AlertName = ClusterProblem | keyof typeof alertOnlyProblems;
 
 /** The path of the runbooks from the current directory. In a user's project, they are below node_modules. */
 export const runbooksFile: string = path.relative(

@@ -1,6 +1,6 @@
 // Draws the text that `kubeadm-ha status` shows in a terminal.
 import { holderText } from "../../../components/lock/holder";
-import { isPartial } from "../../../components/programs/warnings";
+import { hasSkippedChecks } from "../../../components/programs/warnings";
 import { duration } from "../../shared/terminal/duration";
 import { sizeText } from "../../shared/terminal/sizeText";
 import { behindLines } from "./behind";
@@ -53,9 +53,9 @@ export function picture(status: Status, now: Date, paint: Paint): string {
   return `${lines.join("\n")}\n`;
 }
 
-/** Returns the result of `--probe`, and its warnings. `isPartial` says whether the smoke test had to leave out a check. */
+/** Returns the result of `--probe`, and its warnings. `hasSkippedChecks` says whether the smoke test had to leave out a check. */
 function smokeTestLines({ host, failure, warnings }: SmokeTestResult, paint: Paint): string[] {
-  const passed = `passed ${isPartial(warnings) ? "only in part " : ""}on ${host}`;
+  const passed = `passed ${hasSkippedChecks(warnings) ? "only in part " : ""}on ${host}`;
   const result = failure === null ? passed : paint("red", `failed on ${host}`);
   return [result, ...warnings.flatMap((text) => `warning: ${text}`.split("\n"))];
 }

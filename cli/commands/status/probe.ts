@@ -1,6 +1,6 @@
 // Runs the smoke test from the command line: test pods on all nodes must start, and reach each other, a Service and DNS.
 // "Probe" is another name for this test, as in `kubeadm-ha status --probe` and in the step `probe`, which runs the test on a host.
-import { isPartial, warningsIn } from "../../../components/programs/warnings";
+import { hasSkippedChecks, warningsIn } from "../../../components/programs/warnings";
 import { smokeTestParameters } from "../../../components/render/kubernetes/smokeTest";
 import type { Values } from "../../../components/steps/steps";
 import { asFailure, Failure, splitFix } from "../../../config/common/failure";
@@ -85,8 +85,10 @@ export async function requireSmokeTest(
       throw new Failure(`the cluster does not work: ${problem}`, { fix });
     }
     // The test is partial if a warning says that a check was left out.
-    print(isPartial(warnings) ? "the probe has passed only in part" : "the probe has passed");
-    return !isPartial(warnings);
+    print(
+      hasSkippedChecks(warnings) ? "the probe has passed only in part" : "the probe has passed",
+    );
+    return !hasSkippedChecks(warnings);
   } catch (error) {
     const { code, message } = asFailure(error);
     if (code !== "older-scripts") throw error;

@@ -68,7 +68,7 @@ function hasProblem({ problems }: Status, problem: ClusterProblem): boolean {
 export const guardRecoveryTime = 3000;
 
 /** Returns the hosts whose guard blocks a server although that server works. It may just have recovered, so these hosts are asked again. */
-export function guardsInDoubt(cluster: Cluster, answers: Answers): readonly string[] {
+export function hostsWithGuardInDoubt(cluster: Cluster, answers: Answers): readonly string[] {
   const working = serversOutIn(answers, cluster).filter(({ server }) => isUp(server));
   return [...new Set(working.flatMap(({ reports }) => reports.map(({ name }) => name)))];
 }

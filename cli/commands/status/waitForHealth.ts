@@ -17,7 +17,7 @@ import { customNetworkDaemonsOf, type NetworkDaemon } from "./networkDaemons";
 import { newerPatchOf, observe, observeAgain, observePart } from "./observe";
 import { probe, type SmokeTestResult } from "./probe";
 import { readingsOf } from "./readings";
-import { guardsInDoubt, hostsInDoubt, guardRecoveryTime } from "./secondLook";
+import { hostsWithGuardInDoubt, hostsInDoubt, guardRecoveryTime } from "./secondLook";
 import { observationsOf, statusOf, type Status, type StatusInput } from "./status";
 import { waitingIn } from "./waiting";
 
@@ -130,7 +130,7 @@ async function askGuardsAgain(
   daemons: readonly NetworkDaemon[],
   input: StatusInput,
 ): Promise<StatusInput> {
-  const guardHosts = guardsInDoubt(clusterOf(input.spec, input.answers), input.answers);
+  const guardHosts = hostsWithGuardInDoubt(clusterOf(input.spec, input.answers), input.answers);
   if (guardHosts.length === 0) return input;
   await sleep(guardRecoveryTime);
   const answers = await observeAgain(input.spec, hosts, daemons, input.answers, guardHosts);

@@ -36,7 +36,7 @@ export interface UpgradeReport {
 }
 
 /** Whether the upgrade can begin: no download is missing, and no client uses an API that the route removes. */
-export function isClear(report: UpgradeReport): boolean {
+export function canBeginUpgrade(report: UpgradeReport): boolean {
   return !lacksDownloads(report) && report.removedApis.length === 0;
 }
 

@@ -18,7 +18,7 @@ export interface Runs {
 }
 
 /** Upgrades to one version after the other. @throws Failure at the first run that fails. The stack file keeps that run's version. */
-export async function runInTurn({ versions, file, up, print }: Runs): Promise<void> {
+export async function upgradeThroughVersions({ versions, file, up, print }: Runs): Promise<void> {
   for (const [i, version] of versions.entries()) {
     file.set(version);
     print(`\nRun ${i + 1} of ${versions.length}: Kubernetes ${version}\n`);

@@ -27,7 +27,7 @@ import { write as print } from "../../shared/terminal/print";
 import { withProgress } from "../../shared/terminal/progress";
 import { plansOf } from "../plan/command";
 import { hopsOf, remarksOn } from "./hops";
-import { isClear, reportText, type UpgradeReport } from "./report";
+import { canBeginUpgrade, reportText, type UpgradeReport } from "./report";
 import {
   minorOfTarget,
   minorsBetween,
@@ -36,7 +36,7 @@ import {
   versionsOnRoute,
   type Position,
 } from "./route";
-import { pulumiUp, runInTurn } from "./runs";
+import { pulumiUp, upgradeThroughVersions } from "./runs";
 import { UpgradeSurvey } from "./survey";
 import { VersionInFile } from "./versionInFile";
 
@@ -91,7 +91,7 @@ export async function upgrade(wanted: string, options: UpgradeOptions): Promise<
   let plans: Plan[] = [];
   try {
     // A route is clear if no download is missing, and no client uses an API that the route removes.
-    if (isClear(routeReport)) {
+    if (canBeginUpgrade(routeReport)) {
       const firstStackText = versionInFile.textWith(versions[0] ?? target);
       const preview = await withProgress(
         "running the preview",
@@ -104,7 +104,7 @@ export async function upgrade(wanted: string, options: UpgradeOptions): Promise<
     // The report is printed even if the preview fails.
     print(options.json ? jsonText(report) : reportText(report, spec));
   }
-  if (!isClear(report)) {
+  if (!canBeginUpgrade(report)) {
     throw new Failure("the route is not clear; nothing was changed", {
       fix: "provide or correct what is listed above, and run this command again",
     });
@@ -121,7 +121,7 @@ export async function upgrade(wanted: string, options: UpgradeOptions): Promise<
   const { configFile } = options;
   const flags = [...stackFlags, ...(configFile === undefined ? [] : ["--config-file", configFile])];
   const up = (): Promise<boolean> => lock.confirm().then(() => pulumiUp(flags, lock.holder));
-  await runInTurn({ versions, file: versionInFile, print, up });
+  await upgradeThroughVersions({ versions, file: versionInFile, print, up });
   print(`\n${doneText}`);
 }
 

@@ -9,7 +9,7 @@ import type { RegistryPasswords } from "../../../config/sources/registryPassword
  * @param fileName where the settings are, for messages.
  * @throws Failure
  */
-export function shownCharts(
+export function chartsWithoutSecrets(
   spec: Spec,
   fileName: string,
   passwords: RegistryPasswords,

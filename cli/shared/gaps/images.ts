@@ -24,7 +24,7 @@ import type { RequestCredentials, HttpAnswer, HostProbe } from "./hostProbe";
 /** Why a node cannot pull an image. */
 export interface ImageFinding extends DownloadFinding {
   /** The image exists, but only for other processor architectures. */
-  readonly isForOthers?: true;
+  readonly isForOtherArchitectures?: true;
   /** A server asks for a login that the stack file does not have. Pods may bring their own. */
   readonly needsLogin?: boolean;
   /** Whether the fault would stop `pulumi up` even if no image needs the server, because the run checks all configured servers. */
@@ -119,7 +119,9 @@ export class ImageCheck {
     );
     // The node's containerd gets the last word: the user may have given it a mirror or a login that the stack file lacks.
     const questions = failed
-      .filter(([image, { isForOthers }]) => !isForOthers && isValidImage(image))
+      .filter(
+        ([image, { isForOtherArchitectures }]) => !isForOtherArchitectures && isValidImage(image),
+      )
       .map(([image]) => this.questionForContainerd(image));
     // The node prints the names of the images that containerd finds.
     const pullable = questions.length === 0 ? [] : await this.host.ask("images", questions);
@@ -147,7 +149,7 @@ export class ImageCheck {
     for (const api of [...mirrorApisOf(registry, this.sources), `${originOf(registry)}/v2`]) {
       const finding = (await this.checkServerOnce(api)) ?? (await this.checkImageAt(api, image));
       // The first server that has the image decides, even if it has the image only for other processors.
-      if (finding === undefined || finding.isForOthers) return finding;
+      if (finding === undefined || finding.isForOtherArchitectures) return finding;
       findings.push(finding);
     }
     // If any server could not be checked, it may have the image.
@@ -198,7 +200,7 @@ export class ImageCheck {
     let answer = firstAnswer;
     if (manifests) {
       const matching = manifests.find(({ platform }) => platform?.architecture === architecture);
-      if (!matching) return { kind: "image", problem, isForOthers: true };
+      if (!matching) return { kind: "image", problem, isForOtherArchitectures: true };
       answer = await get(`manifests/${matching.digest}`);
       if (answer.status === 200) return undefined;
       // A copy of an index may have left out the images that it lists.
@@ -208,7 +210,9 @@ export class ImageCheck {
     }
     const actual = documentIn(answer).architecture;
     if (actual === undefined) return unchecked(`the architecture of ${image} (${answer.reason})`);
-    return actual === architecture ? undefined : { kind: "image", problem, isForOthers: true };
+    return actual === architecture
+      ? undefined
+      : { kind: "image", problem, isForOtherArchitectures: true };
   }
 
   /** Checks that a server answers and accepts the login. The promise is cached, so that all images share one request to each server. */

@@ -5,7 +5,7 @@ import { formatList } from "../../../components/plan/words";
 import { Failure, ignoreFailure } from "../../../config/common/failure";
 import { hostEntriesOf } from "../../../config/facts/topology";
 import { settingsIn } from "../../../config/settings/settingsRecord";
-import { shownCharts } from "../downloads/charts";
+import { chartsWithoutSecrets } from "../downloads/charts";
 import { downloadsOf } from "../downloads/downloads";
 import { StackHosts } from "../hosts/stackHosts";
 import { readStack, type Stack, type StackOptions } from "../project/stack";
@@ -72,9 +72,9 @@ export function passwordsFor(
     : registryPasswords;
 }
 
-/** Lists all images of the stack. `shownCharts` renders the Helm charts without their secret values, to find the images in them. */
+/** Lists all images of the stack. The Helm charts are rendered to find the images in them. */
 function imagesOf({ name, settings: { spec }, registryPasswords }: SettingsAndSecrets): string[] {
-  const charts = shownCharts(spec, `the stack ${name}`, registryPasswords);
+  const charts = chartsWithoutSecrets(spec, `the stack ${name}`, registryPasswords);
   return downloadsOf(spec, undefined, charts).images.map(({ source }) => source);
 }
 

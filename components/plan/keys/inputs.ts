@@ -66,23 +66,24 @@ export function loweredCounterRefusal(
 }
 
 /** A part of several fixes, which says where the user finds the cluster's keys. */
-export const whereToFind = "control planes have the cluster's files in /var/lib/kubeadm-ha/pki";
+export const keyLocationHint = "control planes have the cluster's files in /var/lib/kubeadm-ha/pki";
 /** A part of several fixes, which points to the right way to change a key. */
-export const toReplace = "to rotate the key, follow kubeadm-ha/docs/operate/replacing-keys.md";
+export const keyRotationHint =
+  "to rotate the key, follow kubeadm-ha/docs/operate/replacing-keys.md";
 
 /** What can be wrong with a key of the secret `pki` in a running cluster. The caller puts the key's path in `pki` before each `problem`. */
 export const keyMistakes = {
   added: {
     problem: "the cluster already has a generated key",
-    fix: `remove this one from pki, a CA with its certificate; ${toReplace}`,
+    fix: `remove this one from pki, a CA with its certificate; ${keyRotationHint}`,
   },
   changed: {
     problem: "is not the key that the cluster has",
-    fix: `set that one again (${whereToFind}); ${toReplace}`,
+    fix: `set that one again (${keyLocationHint}); ${keyRotationHint}`,
   },
   removed: {
     problem: "is missing, but the cluster has this key",
-    fix: `set it again, a CA with its certificate (${whereToFind}); ${toReplace}`,
+    fix: `set it again, a CA with its certificate (${keyLocationHint}); ${keyRotationHint}`,
   },
   unknown: {
     problem: "is not known in this preview, so it may differ from the cluster's",

@@ -29,7 +29,7 @@ export function rollbackRefusals(situation: Situation): Objection[] {
 }
 
 /** Returns the highest version on the control plane nodes, if its minor version is later than the stack file's. */
-export function newerVersion(situation: Situation): string | undefined {
+export function newerRunningVersion(situation: Situation): string | undefined {
   const highest = runningVersions(situation).kubernetes.sort(compare).at(-1);
   const { version } = situation.wanted.spec.kubernetes;
   return highest !== undefined && minor(highest) > minor(version) ? highest : undefined;
@@ -37,7 +37,7 @@ export function newerVersion(situation: Situation): string | undefined {
 
 function olderVersion(situation: Situation): Objection[] {
   const { version, rollback } = situation.wanted.spec.kubernetes;
-  const running = newerVersion(situation);
+  const running = newerRunningVersion(situation);
   if (running === undefined) return [];
   // In a restore the machines may have been reinstalled, so the state's versions prove nothing. The preflights check the real versions.
   if (situation.isRestoring && rollback === undefined) return [];
@@ -71,7 +71,7 @@ function unfinishedRestore(situation: Situation): Objection[] {
   const { state, stayingHosts, wanted, isRestoring, replacesEtcdData } = situation;
   const { kubernetes, restore } = wanted.spec;
   const isHalfRestored = isRestoring && !replacesEtcdData;
-  if (!kubernetes.rollback || !isHalfRestored || !newerVersion(situation)) return [];
+  if (!kubernetes.rollback || !isHalfRestored || !newerRunningVersion(situation)) return [];
   // If this restore has included the rollback from its beginning, it may go on.
   const isRolledBack = (name: string): boolean =>
     state.applied(`${name}-rollback-in-place`)?.RESTORED === restoreId(restore);

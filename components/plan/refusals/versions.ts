@@ -11,7 +11,7 @@ import { etcdVersionOf } from "../../../config/facts/topology";
 import { shellPath } from "../../../config/sources/shellPath";
 import { pendingIntermediate } from "../../state/intermediateEtcd";
 import { runningVersions, type Situation } from "../situation";
-import { newerVersion } from "./rollback";
+import { newerRunningVersion } from "./rollback";
 
 /**
  * Returns the reasons to refuse the versions in the stack file. A run that restores etcd is not checked here: its machines may have been
@@ -19,10 +19,10 @@ import { newerVersion } from "./rollback";
  */
 export function versionRefusals(situation: Situation): Objection[] {
   if (situation.isRestoring) return [];
-  // `newerVersion` is set if the control plane runs a later minor version than the stack file wants. Without the setting
+  // `newerRunningVersion` is set if the control plane runs a later minor version than the stack file wants. Without the setting
   // `kubernetes.rollback`, rollback.ts refuses that run. A further refusal about etcd would mislead, because that setting solves both.
   const isUnconfirmedRollback =
-    !situation.wanted.spec.kubernetes.rollback && newerVersion(situation) !== undefined;
+    !situation.wanted.spec.kubernetes.rollback && newerRunningVersion(situation) !== undefined;
   if (isUnconfirmedRollback) return [];
   return [
     ...kubernetesRefusals(situation),

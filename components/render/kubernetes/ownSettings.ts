@@ -47,7 +47,7 @@ export function podPatches(shared: Tree = {}, own: Tree = {}): Patches {
  * it registers the Node. The static pods only get the shared patches. The node's own patches follow in the step `update`, which can roll
  * them back if they fail.
  */
-export function firstPatches(spec: Spec, { name }: HostAddress): Patches {
+export function patchesAtJoin(spec: Spec, { name }: HostAddress): Patches {
   const isNamed = (node: Entry): boolean => node.name === name;
   const entry = nodesOf(spec).find(isNamed);
   return {

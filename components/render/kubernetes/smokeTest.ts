@@ -13,9 +13,9 @@ const dnsAddressIndex = 10;
  */
 export function smokeTestParameters(spec: Spec): Values<"probe"> {
   const { network } = spec;
-  const { isVerified, enforcesPolicies, help } = podNetworkOf(spec);
+  const { needsSmokeTest, enforcesPolicies, help } = podNetworkOf(spec);
   // POD_NETWORK says what is tested: nothing (`none`), the traffic between pods (`verify`), or also NetworkPolicies (`enforcing`).
-  const testWithoutPolicies = isVerified ? "verify" : "none";
+  const testWithoutPolicies = needsSmokeTest ? "verify" : "none";
   return {
     ENDPOINT: endpointText(spec),
     DNS_ADDRESS: addressIn(network.serviceSubnet, dnsAddressIndex),

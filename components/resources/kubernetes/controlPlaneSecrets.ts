@@ -8,7 +8,7 @@ import type { Rollout } from "../../plan/rollout";
 import { existingEtcdParameters } from "../../render/etcd/existingEtcd";
 import { shownFiles } from "../../render/kubernetes/controlPlaneFiles";
 import { firstAvailable, type Host } from "../hosts/host";
-import { kubeadmRenewal } from "../pki/certificates";
+import { kubeadmRenewalTime } from "../pki/certificates";
 import type { Cluster } from "./cluster";
 import type { ClusterContext } from "./clusterContext";
 import { afterMaintenance } from "./join";
@@ -30,7 +30,7 @@ export function installControlPlaneSecrets(
   const { name, spec, config, hosts, beforeJoins } = context;
   const secrets = secretsOf(context, backupSettings);
   // This is the time of the next renewal of the certificates that kubeadm issues. `beforeJoins` only groups resources in Pulumi's tree.
-  const certificatesUntil = kubeadmRenewal(name, spec.kubernetes.certificates, {
+  const certificatesUntil = kubeadmRenewalTime(name, spec.kubernetes.certificates, {
     parent: beforeJoins,
     after: hosts.ready,
   });

@@ -26,7 +26,7 @@ import { rolloutOrder } from "../../render/turns/order";
 import { mentionPattern, type EndpointMove } from "../../state/endpointMove";
 import type { Host } from "../hosts/host";
 import type { Cluster } from "./cluster";
-import { membershipOf, type ClusterMembers } from "./members";
+import { rerunTriggersOf, type ClusterMembers } from "./members";
 import { installStaticPods } from "./staticPods";
 
 /**
@@ -172,9 +172,9 @@ export function leaveEndpoint(
     publicOutput: true,
     runsAgainFor: {
       MOVE: String(move.count),
-      // KEPT tells the next run's plan that the stack file still had the former load balancer. `membershipOf` adds values that change
+      // KEPT tells the next run's plan that the stack file still had the former load balancer. `rerunTriggersOf` adds values that change
       // with each check of the members and each restore, so the step repeats after those while the former load balancer is kept.
-      ...(keptEndpoint !== undefined && { KEPT: "yes", ...membershipOf(cluster, members) }),
+      ...(keptEndpoint !== undefined && { KEPT: "yes", ...rerunTriggersOf(cluster, members) }),
     },
   });
 }

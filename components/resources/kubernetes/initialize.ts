@@ -7,7 +7,7 @@ import { existingEtcdParameters } from "../../render/etcd/existingEtcd";
 import { joinRbac } from "../../render/keys/accessRbac";
 import { fixedSettings } from "../../render/kubernetes/fixedSettings";
 import { initConfiguration } from "../../render/kubernetes/kubeadm";
-import { firstPatches, patchesParameter, withPatches } from "../../render/kubernetes/ownSettings";
+import { patchesAtJoin, patchesParameter, withPatches } from "../../render/kubernetes/ownSettings";
 import { yesIf } from "../../steps/definition";
 import type { Cluster } from "./cluster";
 
@@ -22,7 +22,7 @@ export function initializeCluster(cluster: Cluster): remote.Command {
   const { host, secretsInstalled } = cluster.first;
   const takenOver = takeClusterOver(cluster);
   // These are kubeadm's patches for the static pods and the kubelet.
-  const patches = firstPatches(spec, host);
+  const patches = patchesAtJoin(spec, host);
   // `forCluster` names the resource after the cluster instead of the host. So the step does not run again, and initialize a second cluster,
   // when another node becomes the first.
   return runStep(host.forCluster, "init", {

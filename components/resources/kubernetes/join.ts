@@ -9,7 +9,7 @@ import { digestOf } from "../../engine/placeholders";
 import { printedIdOf } from "../../engine/printed";
 import { clientEnvironmentLines } from "../../render/kubernetes/failover";
 import { joinConfiguration, kubeletArguments } from "../../render/kubernetes/kubeadm";
-import { firstPatches, patchesParameter, withPatches } from "../../render/kubernetes/ownSettings";
+import { patchesAtJoin, patchesParameter, withPatches } from "../../render/kubernetes/ownSettings";
 import type { Host, HostWithSecrets } from "../hosts/host";
 import type { ClusterContext } from "./clusterContext";
 
@@ -63,7 +63,7 @@ export function joinParameters(
 ): StepInputs<"join"> {
   const role = host.role === "control-plane" ? "control-plane" : "worker";
   // These are kubeadm's patches for the static pods and the kubelet.
-  const patches = firstPatches(cluster.spec, spec);
+  const patches = patchesAtJoin(cluster.spec, spec);
   const { kubernetes } = specWithOverrides(cluster.spec, spec);
   // A rollback of Kubernetes may restore a snapshot that lacks a worker's Node. That worker must join again with the older kubelet, for
   // which it needs the last three parameters below. `restoreId` is empty if the cluster has never been restored.

@@ -123,7 +123,7 @@ export interface ClusterMembers {
  * Returns the `runsAgainFor` that repeats a step whenever `check-members` has run, or etcd was restored. The step's parameters are not
  * enough: if a failed run has added or removed hosts, and the user then reverts the stack file, the parameters are the same as before.
  */
-export function membershipOf(
+export function rerunTriggersOf(
   { restoreId }: Cluster,
   { checked }: ClusterMembers,
 ): Record<"CHECKED" | "RESTORED", pulumi.Input<string>> {
@@ -165,7 +165,7 @@ export function reconcileMembers(cluster: Cluster, members: ClusterMembers): rem
     },
     parent: cluster.afterJoins,
     dependsOn: [...nodes.map(({ joined }) => joined), ...updated],
-    runsAgainFor: membershipOf(cluster, members),
+    runsAgainFor: rerunTriggersOf(cluster, members),
     publicOutput: true,
     showsProgress: true,
   });

@@ -3,7 +3,7 @@ import type { remote } from "@pulumi/command";
 import { runStep } from "../../engine/command";
 import { accessParameters } from "../../render/keys/parameters";
 import { initConfiguration } from "../../render/kubernetes/kubeadm";
-import { firstPatches, patchesParameter, withPatches } from "../../render/kubernetes/ownSettings";
+import { patchesAtJoin, patchesParameter, withPatches } from "../../render/kubernetes/ownSettings";
 import { prepareRestore } from "../etcd/restore";
 import { firstAvailable } from "../hosts/host";
 import type { Cluster } from "./cluster";
@@ -39,7 +39,7 @@ export function restoreCluster(
   // the cluster's keys there.
   const { host, secretsInstalled } = stackedRestore?.member ?? firstAvailable(controlPlanes);
   // The node gets the same kubeadm patches as when it joins.
-  const patches = firstPatches(spec, host);
+  const patches = patchesAtJoin(spec, host);
   // These steps make a stacked etcd ready for the restore, or bring an external etcd back.
   const etcdReady = [...(stackedRestore?.prepared ?? []), ...(etcd?.joined ?? [])];
   // With `host.forCluster`, the step is named after the cluster, and not after the host on which it runs.

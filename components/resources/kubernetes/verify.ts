@@ -18,7 +18,7 @@ import { heldKubeletsParameter } from "../../render/kubernetes/versions";
 import { yesIf } from "../../steps/definition";
 import { joinedNodeLines } from "../../text/records";
 import type { Cluster } from "./cluster";
-import { membershipOf, type ClusterMembers } from "./members";
+import { rerunTriggersOf, type ClusterMembers } from "./members";
 
 /**
  * Registers the smoke test, which fails the run if the cluster does not work. `parseHealth` turns its output into the stack's `health`.
@@ -49,10 +49,10 @@ export function verifyCluster(
       EXISTING_ETCD: yesIf(spec.etcd.topology === "existing"),
     },
     parent: cluster.afterJoins,
-    // The script reads none of these values, but a change runs the test again. `membershipOf` changes with each run of `check-members`
+    // The script reads none of these values, but a change runs the test again. `rerunTriggersOf` changes with each run of `check-members`
     // and with each restore, and `keysParameters` with the cluster's keys.
     runsAgainFor: {
-      ...membershipOf(cluster, members),
+      ...rerunTriggersOf(cluster, members),
       ...keysParameters(cluster.pki.keys),
       CONFIGURATION: configurationDigest(cluster),
     },

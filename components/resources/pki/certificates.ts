@@ -169,7 +169,7 @@ export class Certificates {
  * @param name the prefix of the logical names.
  * @returns the time of the next renewal, in ISO 8601. The nodes renew each certificate that would expire before that time.
  */
-export function kubeadmRenewal(
+export function kubeadmRenewalTime(
   name: string,
   { validityHours, earlyRenewalHours }: Spec["kubernetes"]["certificates"],
   { parent, after }: { readonly parent: pulumi.Resource; readonly after: pulumi.Resource },

@@ -18,7 +18,7 @@ import {
   type OwnKeyName,
 } from "../../../config/sources/ownKeys";
 import { runError } from "../../engine/plainError";
-import { keyMistakes, toReplace, whereToFind } from "../../plan/keys/inputs";
+import { keyMistakes, keyRotationHint, keyLocationHint } from "../../plan/keys/inputs";
 import { certificateDigest, publicKeyDigest } from "../../plan/keys/keyDigests";
 import { generatedNames } from "../../state/keyState";
 import type { StackState } from "../../state/state";
@@ -28,7 +28,7 @@ export type KeyDigests = Readonly<Record<string, string>>;
 
 const otherCertificate: Objection = {
   problem: "is another certificate for the cluster's key",
-  fix: `set the previous one again (${whereToFind})`,
+  fix: `set the previous one again (${keyLocationHint})`,
 };
 
 /**
@@ -100,7 +100,7 @@ export function refuseOtherEncryptionKey(state: StackState, given?: GivenEncrypt
   const message =
     recordedDigest === undefined
       ? "can only be given to a stack that has no cluster yet; remove it from pki"
-      : `must stay the key with which the cluster encrypts its Secrets; set it again (the value of \`secret\` in /etc/kubernetes/files/kubeadm-ha-encryption.yaml on a control plane); ${toReplace}`;
+      : `must stay the key with which the cluster encrypts its Secrets; set it again (the value of \`secret\` in /etc/kubernetes/files/kubeadm-ha-encryption.yaml on a control plane); ${keyRotationHint}`;
   const problems = [{ path: pkiPathOf(encryptionKeyFile), message }];
   throw new pulumi.RunError(problemsText("The secret pki", problems));
 }

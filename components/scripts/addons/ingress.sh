@@ -11,7 +11,7 @@
 # - `nginx`: only there if Traefik also serves the IngressClass of ingress-nginx. It has that `className`, and separate `annotations`.
 #   If `needsClass` is true, the IngressClass must exist already. Otherwise our add-on creates the class, with the given `controller`.
 # Uses addons/manifests.sh (apply_manifest), cluster/cluster.sh (nodes_down), cluster/readings.sh (read_lists).
-# Uses lib/commands.sh (run_logged), lib/lib.sh (die), lib/words.sh (last_words), node/node.sh (kube).
+# Uses lib/commands.sh (run_logged), lib/lib.sh (die), lib/words.sh (last_error_line), node/node.sh (kube).
 
 # This jq program takes one list of all Ingresses and IngressClasses, and gives a list of sentences about faults. An admission policy could
 # not replace it, because admission never looks at the objects that exist already. Its last line joins four checks:
@@ -117,7 +117,7 @@ crashing_traefik() {
 refuse_crashing_traefik() {
   local said
   said=$(kube -n kube-system logs "${1% *}" --tail 1 2>&1) || true
-  die "Traefik does not start on ${1#* } with its new settings, so the other nodes keep their pods: $(last_words "$said")" \
+  die "Traefik does not start on ${1#* } with its new settings, so the other nodes keep their pods: $(last_error_line "$said")" \
     "correct ingress.extraArgs, ingress.resources or ingress.image, then $RUN_AGAIN"
 }
 

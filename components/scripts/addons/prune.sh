@@ -6,9 +6,10 @@
 # - An ENTRY is a line of the record, such as `Deployment apps shop web`: kind, API group, namespace and name, with `-` for none.
 # - A TITLE is how messages and MAY_DELETE name an object, such as `PersistentVolumeClaim/shop/data`.
 # - FOUND is a line of find_object, which describes the object as the cluster has it.
-# Uses addons/manifests.sh (installed_objects, object_lines, recorded_objects), addons/uninstall.sh (records_among, run_uninstall_hooks).
-# Uses cluster/cluster.sh (write_cluster_record), lib/commands.sh (run_or_die), lib/lib.sh (die, note, warn).
-# Uses lib/records.sh (among, except, pick), lib/wait.sh (wait_until), node/node.sh (kube).
+# Uses addons/manifests.sh (installed_objects, object_lines, recorded_objects).
+# Uses addons/uninstall.sh (release_secrets_among, run_uninstall_hooks), cluster/cluster.sh (write_cluster_record).
+# Uses lib/commands.sh (run_or_die), lib/lib.sh (die, note, warn), lib/records.sh (among, except, pick), lib/wait.sh (wait_until).
+# Uses node/node.sh (kube).
 
 # Objects of these kinds take data with them. They go last, in this order, and only if MAY_DELETE names them.
 DATA_KINDS='PersistentVolumeClaim PersistentVolume CustomResourceDefinition Namespace'
@@ -50,13 +51,13 @@ prune_objects() {
   leaving=$(without_lines "$WANTED" <<<"$recorded" | tac)
   run_uninstall_hooks "$OWNER" "$leaving" pre-delete
   leaving=$(grep -E "${3:-.}" <<<"$leaving") || return 0
-  records=$(records_among <<<"$leaving")
-  DEPENDENTS=$(data_with_owners)
-  GOING=$(going_with_contents "$leaving") || exit
+  records=$(release_secrets_among <<<"$leaving")
+  DEPENDENTS=$(data_objects_with_owner_uids)
+  GOING=$(leaving_namespaces_and_crds "$leaving") || exit
   # `except` selects the leaving objects whose kind is not in DATA_KINDS. Below, `pick` selects the others, one kind after the other.
   prune_each < <(except object kind "$DATA_KINDS" <<<"$leaving" | without_lines "$records")
   run_uninstall_hooks "$OWNER" "$records" post-delete
-  prune_each < <(records_among <<<"$records" && for entry in $DATA_KINDS; do pick object line kind="$entry" <<<"$leaving"; done)
+  prune_each < <(release_secrets_among <<<"$records" && for entry in $DATA_KINDS; do pick object line kind="$entry" <<<"$leaving"; done)
   rest=$(without_lines "$DONE" <<<"$recorded")
   [[ $rest == "$recorded" ]] || write_cluster_record "objects.$OWNER" "$rest"
   warn_of_kept
@@ -73,10 +74,10 @@ without_lines() {
   grep -vxFf <(printf '%s\n' "$1") || true
 }
 
-# data_with_owners: prints a line `TITLE UID...` for each object of DATA_KINDS in the cluster. Deleting any object with one of these UIDs
-# makes Kubernetes delete the data too. The UIDs come from the object's ownerReferences, then from those of its owners, and so on. A pod's
-# ephemeral volume is not meant to last, so the search ends at a pod.
-data_with_owners() {
+# data_objects_with_owner_uids: prints a line `TITLE UID...` for each object of DATA_KINDS in the cluster. Deleting any object with one of
+# these UIDs makes Kubernetes delete the data too. The UIDs come from the object's ownerReferences, then from those of its owners, and so
+# on. A pod's ephemeral volume is not meant to last, so the search ends at a pod.
+data_objects_with_owner_uids() {
   local data level owners='' depth
   data=$(kube get "${DATA_KINDS// /,}" -A -o json | jq -c '.items[] | {kind, metadata}') || return 1
   level=$data
@@ -94,10 +95,10 @@ data_with_owners() {
     inputs | "\([.kind, .metadata.namespace, .metadata.name | values] | join("/")) \([.metadata | uids($levels)] | join(" "))"' <<<"$data"
 }
 
-# going_with_contents ENTRIES: prints `Namespace/NAME` for each Namespace among the entries that will be deleted, and `KIND.GROUP` for each
-# such CRD. The permission for a Namespace covers the objects in it, and that for a CRD covers its custom resources. Those contents are
-# still deleted first, one by one, while their controllers run.
-going_with_contents() {
+# leaving_namespaces_and_crds ENTRIES: prints `Namespace/NAME` for each Namespace among the entries that will be deleted, and `KIND.GROUP`
+# for each such CRD. The permission for a Namespace covers the objects in it, and that for a CRD covers its custom resources. Those contents
+# are still deleted first, one by one, while their controllers run.
+leaving_namespaces_and_crds() {
   local entry found owner kind group namespace name retained
   while read -r entry; do
     read -r kind _ _ name <<<"$entry"

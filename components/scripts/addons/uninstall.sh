@@ -19,8 +19,9 @@ uninstall_data() {
   done | jq -cs 'add // {}'
 }
 
-# records_among < ENTRIES: prints the entries that are charts' records. An entry is a line `KIND GROUP NAMESPACE NAME`, with `-` for none.
-records_among() {
+# release_secrets_among < ENTRIES: prints the entries that are charts' records. An entry is a line `KIND GROUP NAMESPACE NAME`, with `-` for
+# none.
+release_secrets_among() {
   grep "^Secret - [^ ]* $RECORD_PREFIX" || true
 }
 
@@ -40,7 +41,7 @@ run_uninstall_hooks() {
     LIMIT=$(time_limit "$addon")
     run_hooks "$1" "the release ${name#"$RECORD_PREFIX"}" "$addon" "$3" </dev/null
     forget_hooks "$namespace" "$name" "$3" </dev/null
-  done < <(records_among <<<"$2")
+  done < <(release_secrets_among <<<"$2")
 }
 
 # forget_hooks NAMESPACE RECORD EVENT: removes the event's hooks from the record, unless a hook has deleted the record.

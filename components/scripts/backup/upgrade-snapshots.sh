@@ -17,9 +17,9 @@ snapshot_before_version() {
   mark_done "$folder/taken" "$SNAPSHOT"
 }
 
-# settle_upgrade_snapshots: deletes the snapshots of earlier upgrades, once the cluster has passed its smoke test. For an upgrade that was
+# clean_up_upgrade_snapshots: deletes the snapshots of earlier upgrades, once the cluster has passed its smoke test. For an upgrade that was
 # given up, it only deletes `taken`, so that the next attempt adds a fresh snapshot. The first one may be months old by then.
-settle_upgrade_snapshots() {
+clean_up_upgrade_snapshots() {
   local version folder
   compgen -G "$SNAPSHOTS/before-1.*" >/dev/null || return 0
   # An etcd host has no API server, and reads the version of Kubernetes from our record in etcd.

@@ -1,7 +1,7 @@
 # The cluster's lock, which admits one disruptive operation at a time (docs/develop/design.md#the-clusters-lock). The lock is the Lease
 # kube-system/kubeadm-ha. These functions also run on control plane nodes that no stack has prepared, so they use only kubectl and kubeadm's
 # own credential. They read JSON without jq. HOLDER is the text that identifies a caller in the Lease.
-# Uses lib/lib.sh (as_number), lib/words.sh (last_words).
+# Uses lib/lib.sh (as_number), lib/words.sh (last_error_line).
 
 LEASES=/apis/coordination.k8s.io/v1/namespaces/kube-system/leases
 LEASE_CREDENTIAL=/etc/kubernetes/admin.conf
@@ -30,9 +30,9 @@ lease_field() {
   [[ ! $LEASE =~ $pattern ]] || printf '%s' "${BASH_REMATCH[2]}${BASH_REMATCH[3]}"
 }
 
-# lease_holds: succeeds if LEASE has not expired. A renewal that is more than the Lease's duration in the future also counts as expired,
-# because it comes from a wrong clock, and must not lock everybody out.
-lease_holds() {
+# lease_is_unexpired: succeeds if LEASE has not expired. A renewal that is more than the Lease's duration in the future also counts as
+# expired, because it comes from a wrong clock, and must not lock everybody out.
+lease_is_unexpired() {
   local renewed seconds age
   renewed=$(lease_field renewTime) seconds=$(lease_field leaseDurationSeconds | as_number)
   age=$(($(date +%s) - $(date -d "${renewed:-@0}" +%s)))
@@ -66,7 +66,7 @@ take_cluster_lock() {
       said=$LEASE
       break
     fi
-    if [[ $(lease_field holderIdentity) != "$1" ]] && lease_holds; then
+    if [[ $(lease_field holderIdentity) != "$1" ]] && lease_is_unexpired; then
       describe_lease held
       return
     fi
@@ -76,7 +76,7 @@ take_cluster_lock() {
     fi
     [[ $said == *'('@(Conflict|AlreadyExists|NotFound)')'* ]] || break
   done
-  printf 'unavailable\t%s\n' "$(last_words "$said")"
+  printf 'unavailable\t%s\n' "$(last_error_line "$said")"
 }
 
 describe_lease() {

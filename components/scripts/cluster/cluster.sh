@@ -117,13 +117,13 @@ other_control_planes() {
 
 # require_api_server ADDRESSES: ends the step unless one of these API servers becomes ready. Call it before this host's API server stops.
 require_api_server() {
-  wait_until 120 "another API server" one_answers "$1" ||
+  wait_until 120 "another API server" any_api_server_is_ready "$1" ||
     die "no other control plane has an API server that is ready" "bring another one back, then $RUN_AGAIN; nothing was restarted.\
  If they are permanently lost, first remove them with \`gone: true\` in a run that changes no setting"
 }
 
-# one_answers ADDRESSES: succeeds if one of these API servers is ready.
-one_answers() {
+# any_api_server_is_ready ADDRESSES: succeeds if one of these API servers is ready.
+any_api_server_is_ready() {
   local address
   for address in $1; do
     if api_answers "$address:6443" /readyz; then return; fi

@@ -3,24 +3,24 @@
 # With these copies, an update can also undo manual edits that have broken the API.
 # Uses cluster/cluster.sh (cluster_record, key_copies), control-plane/control-plane-files.sh (reads_changed_files).
 # Uses control-plane/static-pods.sh (add_wanted_files_to_rendered, replace_static_pods, static_pods, without_kubelet, works).
-# Uses keys/control-plane-keys.sh (is_as_installed), lib/baseline.sh (diff_from, to_baseline), lib/commands.sh (run_logged).
+# Uses keys/control-plane-keys.sh (is_as_installed), lib/baseline.sh (add_to_baseline, diff_from), lib/commands.sh (run_logged).
 # Uses lib/files.sh (set_access, write_file), lib/lib.sh (die, note), lib/wait.sh (wait_until).
-# Uses node/node-baseline.sh (refresh_baseline_copies, settings_to_baseline), node/node.sh (mode_of_copy).
+# Uses node/node-baseline.sh (add_settings_to_baseline, refresh_baseline_copies), node/node.sh (mode_of_copy).
 
 # This directory has the baseline's copies of the manifests.
 BASELINE_MANIFESTS=$BASELINE_COPIES$MANIFESTS
 
-# control_plane_to_baseline: records the manifests, the files that the static pods read, and the keys. It also repairs kubeadm's keys.
-control_plane_to_baseline() {
+# add_control_plane_to_baseline: records the manifests, the files that the static pods read, and the keys. It also repairs kubeadm's keys.
+add_control_plane_to_baseline() {
   local name wanted used original copy
-  for name in $(static_pods); do settings_to_baseline "$MANIFESTS/$name.yaml"; done
+  for name in $(static_pods); do add_settings_to_baseline "$MANIFESTS/$name.yaml"; done
   # The stack file can supply files for the static pods, such as an audit policy. The directory WANTED_FILES has them as supplied, and
-  # USED_FILES has the copies that the pods read. `to_baseline copy A B` records that the file A must equal the file B.
+  # USED_FILES has the copies that the pods read. `add_to_baseline copy A B` records that the file A must equal the file B.
   for wanted in "$WANTED_FILES"/*; do
     used=$USED_FILES/${wanted##*/}
     [[ -f $used ]] || continue
     set_access 0600 "$used"
-    to_baseline copy "$used" "$wanted"
+    add_to_baseline copy "$used" "$wanted"
   done
   # Each key has an original in our directory, and a copy in kubeadm's. The copy is written again, unless somebody has changed the original.
   while read -r original copy; do
@@ -28,7 +28,7 @@ control_plane_to_baseline() {
       # DRAFT is the baseline that is being written. It is emptied for this call, so that only the entry `copy` below records the file.
       DRAFT='' write_file "$copy" "$(mode_of_copy "$copy")" <"$original" || true
     fi
-    to_baseline copy "$copy" "$original"
+    add_to_baseline copy "$copy" "$original"
   done < <(key_copies)
 }
 

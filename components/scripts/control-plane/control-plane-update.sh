@@ -5,7 +5,7 @@
 # Uses control-plane/kubeadm-certificates.sh (renew_kubelet_certificate), control-plane/running-pods.sh (refuse_second_manifests).
 # Uses control-plane/static-pod-rollback.sh (failing_static_pod, replace_with_former_manifests, wait_for_static_pods).
 # Uses etcd/etcdctl.sh (can_restart, release_member), etcd/existing-etcd.sh (revive_with_new_etcd_ca), host/adoption.sh (was_adopted).
-# Uses host/hardened-files.sh (follow_profile), lib/commands.sh (run_logged), lib/lib.sh (die, note), lib/wait.sh (wait_until).
+# Uses host/hardened-files.sh (apply_or_undo_hardening), lib/commands.sh (run_logged), lib/lib.sh (die, note), lib/wait.sh (wait_until).
 # Uses network/pod-range.sh (follow_pod_range), node/kubelet.sh (kubelet_version), node/node-baseline.sh (undo_kubelet_edits).
 # Uses node/node.sh (is_set_up, joined_before, kube), node/update-node.sh (start_node, update_node).
 
@@ -18,7 +18,7 @@ repair_before_change() {
   # This puts back the kubelet's files if somebody has edited or deleted them by hand.
   undo_kubelet_edits
   # This hardens the node's files, or undoes that, as the setting `profile` says.
-  follow_profile
+  apply_or_undo_hardening
   if ! has_joined; then
     leave_to_join "not a member yet"
     return
@@ -55,11 +55,11 @@ has_joined() {
 # leave_to_join WHY: logs why this step skips the host. The step `join` will set the host up, and record its baseline.
 leave_to_join() {
   note "$1"
-  save_no_baseline
+  keep_present_baseline
 }
 
-# save_no_baseline: keeps this step from replacing the host's baseline (lib/baseline.sh) when the step ends.
-save_no_baseline() {
+# keep_present_baseline: keeps this step from replacing the host's baseline (lib/baseline.sh) when the step ends.
+keep_present_baseline() {
   unset BASELINE
 }
 

@@ -105,7 +105,7 @@ renew_certificates() {
 # itself when the certificate expires. An older API server is restarted in two cases: its serving certificate is being renewed, or its
 # loopback certificate expires within 30 days.
 api_server_must_restart() {
-  { api_server_is_before_1_36 && grep -qsE '^apiserver( |$)' "$RENEWING_FILE"; } || loopback_certificate_ends 30
+  { api_server_is_before_1_36 && grep -qsE '^apiserver( |$)' "$RENEWING_FILE"; } || loopback_certificate_expires_within 30
 }
 
 # api_server_is_before_1_36: succeeds if this host's API server is older than 1.36.
@@ -113,8 +113,8 @@ api_server_is_before_1_36() {
   grep -qs 'kube-apiserver:v1\.3[0-5]\.' "$MANIFESTS/kube-apiserver.yaml"
 }
 
-# loopback_certificate_ends DAYS: succeeds if the loopback certificate of an API server before 1.36 ends within so many days.
-loopback_certificate_ends() {
+# loopback_certificate_expires_within DAYS: succeeds if the loopback certificate of an API server before 1.36 ends within so many days.
+loopback_certificate_expires_within() {
   local server
   api_server_is_before_1_36 || return 1
   server=$(own_api_server)

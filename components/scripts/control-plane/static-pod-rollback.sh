@@ -5,9 +5,9 @@
 # Uses lib/flush.sh (end_work, flush_to_disk), lib/lib.sh (die, note), lib/versions.sh (later_minor), lib/wait.sh (wait_until).
 # Uses node/node-baseline.sh (refresh_baseline_copies).
 
-# keep_former_manifests NAME...: copies the manifests of these pods, and USED_FILES. Copies from an interrupted run are not overwritten,
+# save_former_manifests NAME...: copies the manifests of these pods, and USED_FILES. Copies from an interrupted run are not overwritten,
 # because they are the last that worked.
-keep_former_manifests() {
+save_former_manifests() {
   local name
   install -d -m 0700 "$FORMER_MANIFESTS" "$USED_FILES"
   [[ -d $FORMER_MANIFESTS/files ]] || run_logged cp -a "$USED_FILES" "$FORMER_MANIFESTS/files"

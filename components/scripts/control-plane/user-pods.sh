@@ -146,8 +146,8 @@ remove_pod_file() {
   fi
 }
 
-# holding_pods: prints the names of the pods whose virtual IP this host has now.
-holding_pods() {
+# pods_holding_virtual_ip: prints the names of the pods whose virtual IP this host has now.
+pods_holding_virtual_ip() {
   local name address
   for name in $(pods_in "$PRESENT_PODS" address); do
     for address in $(parts_in "$PRESENT_PODS" address "$name"); do
@@ -160,7 +160,7 @@ holding_pods() {
 # first, even if they are not in NAMES, because one of the named pods may be the proxy that answers at that address.
 end_user_pods() {
   local name container address
-  for name in $(holding_pods) $1; do
+  for name in $(pods_holding_virtual_ip) $1; do
     for container in $(parts_in "$PRESENT_PODS" container "$name"); do end_containers "$container"; done
     for address in $(parts_in "$PRESENT_PODS" address "$name"); do drop_address "$address"; done
   done

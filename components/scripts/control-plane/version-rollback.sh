@@ -4,15 +4,16 @@
 # - ROLLBACK=in-place calls roll_back_in_place during the restore of a snapshot, while there is no API.
 # KUBERNETES_VERSION is the older version. render_manifests lets kubeadm write the static pods of that version into the directory RENDERED.
 # Uses cluster/check-upgrade.sh (kubeadm_configmap_version, write_kubeadm_configmap), cluster/cluster.sh (find_stacked_etcd).
-# Uses control-plane/control-plane-update.sh (repair_before_change, save_no_baseline, update_node_and_kubelet_configmap, upload_configmap).
-# Uses control-plane/kubeadm-certificates.sh (issue_component_certificate).
+# Uses control-plane/control-plane-update.sh (keep_present_baseline, repair_before_change, update_node_and_kubelet_configmap).
+# Uses control-plane/control-plane-update.sh (upload_configmap), control-plane/kubeadm-certificates.sh (issue_component_certificate).
 # Uses control-plane/render-static-pods.sh (delete_rendered_files, render_manifests).
 # Uses control-plane/running-pods.sh (refuse_second_manifests).
 # Uses control-plane/static-pod-rollback.sh (failing_static_pod, wait_for_static_pods).
 # Uses control-plane/static-pods.sh (add_wanted_files_to_rendered, replace_static_pods, static_pods, without_kubelet, works).
-# Uses etcd/voters.sh (can_lose_voters, refuse_lost_voters, secure_checkpoint), failover/failover-server.sh (point_controller_manager_here).
-# Uses lib/files.sh (write_file), lib/flush.sh (end_work), lib/lib.sh (die, note), lib/versions.sh (later_minor), lib/wait.sh (wait_until).
-# Uses lib/words.sh (in_one_line), node/kubelet.sh (kubelet_version), node/node.sh (is_set_up, joined_before, kube).
+# Uses etcd/voters.sh (can_lose_voters, correct_checkpoint, refuse_lost_voters).
+# Uses failover/failover-server.sh (point_controller_manager_here), lib/files.sh (write_file), lib/flush.sh (end_work).
+# Uses lib/lib.sh (die, note), lib/versions.sh (later_minor), lib/wait.sh (wait_until), lib/words.sh (in_one_line).
+# Uses node/kubelet.sh (kubelet_version), node/node.sh (is_set_up, joined_before, kube).
 # Uses node/rejoin.sh (rejoin_control_plane, replace_kubelet_in_place), os/debian.sh (has_downloads).
 
 # roll_back_kubelet: takes only the kubelet back, and leaves the static pods to the normal update. It also rewrites the ConfigMaps
@@ -20,7 +21,7 @@
 roll_back_kubelet() {
   local cluster_version running_kubelet
   # The host's baseline, with which `kubeadm-ha drift` compares it, stays as it is in this step.
-  save_no_baseline
+  keep_present_baseline
   # This makes sure that the kubelet, the API and etcd work. It sets HOST_HAS_JOINED to `no` on a host that has yet to join.
   repair_before_change
   [[ $HOST_HAS_JOINED == yes ]] || return 0
@@ -51,7 +52,7 @@ roll_back_kubelet() {
 protect_etcd_voters() {
   if [[ $ETCD_TOPOLOGY == stacked ]] && can_lose_voters; then
     find_stacked_etcd
-    secure_checkpoint
+    correct_checkpoint
     refuse_lost_voters
   fi
 }
@@ -59,7 +60,7 @@ protect_etcd_voters() {
 # roll_back_in_place: gives the kubelet and the static pods the older version before a restore starts them. It runs no smoke test, because
 # there is no API yet.
 roll_back_in_place() {
-  save_no_baseline
+  keep_present_baseline
   # A new or reinstalled machine has nothing to roll back.
   is_set_up && joined_before || return 0
   if is_rolled_back_in_place; then

@@ -4,7 +4,7 @@
 # The step provides HOST_NAME and ADDRESS of this host, and ETCD_HOSTS: a line `NAME ADDRESS` for each host that may have a member.
 # `pick LAYOUT COLUMNS CONDITION...` prints columns of the matching lines of a list. The layout `host` names the columns of ETCD_HOSTS, and
 # `etcd` those of etcd_members. `among` keeps the lines that have one of some words in a column, and `except` drops them (lib/records.sh).
-# Uses backup/snapshots.sh (snapshot_before), etcd/voters.sh (refuse_lost_voters, secure_checkpoint), lib/commands.sh (attempt).
+# Uses backup/snapshots.sh (snapshot_before), etcd/voters.sh (correct_checkpoint, refuse_lost_voters), lib/commands.sh (attempt).
 # Uses lib/lib.sh (die, note), lib/ports.sh (tcp_open), lib/records.sh (among, except, pick), lib/wait.sh (wait_until).
 
 ETCD_DATA=/var/lib/etcd
@@ -124,14 +124,14 @@ majority_without() {
 }
 
 # refuse_majority_loss ID...: ends the step if etcd would have no quorum without these voters.
-# The caller sets IN_TURN if the members leave one after the other, and no machine is replaced. The quorum then shrinks with each removal,
-# so more members can leave. For example, a user can go back to one member after a failed attempt to grow to three.
+# The caller sets ONE_AT_A_TIME if the members leave one after the other, and no machine is replaced. The quorum then shrinks with each
+# removal, so more members can leave. For example, a user can go back to one member after a failed attempt to grow to three.
 refuse_majority_loss() {
   local names advice
   if (($# == 0)) || majority_without "$@"; then return; fi
   ((VOTERS > 0)) || die "the etcd member at $HEALTHY_MEMBER stopped answering" "$RUN_AGAIN"
-  # With IN_TURN it is enough that at least one voter stays, and that all serve now.
-  if [[ -n ${IN_TURN:-} ]] && ((VOTERS > $#)) && all_serve; then return; fi
+  # With ONE_AT_A_TIME it is enough that at least one voter stays, and that all serve now.
+  if [[ -n ${ONE_AT_A_TIME:-} ]] && ((VOTERS > $#)) && all_serve; then return; fi
   names=$(etcd_members | among etcd id "$*" | pick etcd name | paste -sd,)
   if ((VOTERS - $# >= NEEDED)); then
     # Enough members would stay, but some of them are down.
@@ -198,7 +198,7 @@ remove_members_at() {
 # 1. It waits until CONDITION, a function that gets the member's id, succeeds. The default demands quorum without this member. An update
 #    passes a weaker condition, such as can_restart.
 # 2. It guards against "lost voters": etcd 3.6 can save a checkpoint that lacks a voter, and ignore that voter after a restart (voters.sh).
-#    secure_checkpoint tries to get a correct checkpoint. If that fails, the step ends, unless the second argument is given.
+#    correct_checkpoint tries to get a correct checkpoint. If that fails, the step ends, unless the second argument is given.
 # 3. If this member leads, it hands the leadership to another.
 release_member() {
   local id peer peers condition=${1:-majority_without} despite_lost_voters=${2:-}
@@ -206,7 +206,7 @@ release_member() {
   wait_until 120 "etcd's other members" "$condition" "$id" ||
     die "etcd has $VOTERS voting members and needs $NEEDED; while $HOST_NAME restarts only $LEFT would be healthy" \
       "bring the others back, as \`kubeadm-ha status\` says, then $RUN_AGAIN; nothing was restarted"
-  secure_checkpoint
+  correct_checkpoint
   [[ -n $despite_lost_voters ]] || refuse_lost_voters
   leads "$ADDRESS" || return 0
   peers=$(etcd_members | pick etcd peer id!="$id")

@@ -1,5 +1,5 @@
 # Replaces the user's own ("former") etcd service with ours when an etcd host is adopted, and puts the user's service back if ours fails.
-# The step prepare-etcd calls remember_former_etcd. The step join-etcd calls keep_former_files and replace_former_files, and then
+# The step prepare-etcd calls remember_former_etcd. The step join-etcd calls save_former_files and replace_former_files, and then
 # forget_former_etcd, or return_former_files after a failure. Each function can run again after an interruption anywhere in this file
 # (docs/develop/design.md#taking-over-an-external-etcd). UNITS is /etc/systemd/system, and ETCD_DATA is our data directory, /var/lib/etcd.
 # Uses etcd/etcd-member.sh (configure_member, install_certificates), inspection/etcd-service.sh (etcd_data_folder, find_etcd_service).
@@ -35,8 +35,8 @@ read_former_etcd() {
   read -r FORMER_UNIT FORMER_OWNER FORMER_DATA <"$FORMER_ETCD/service"
 }
 
-# former_units: prints the user's unit, and ours if that has another name.
-former_units() {
+# former_and_our_units: prints the user's unit, and ours if that has another name.
+former_and_our_units() {
   printf '%s\n' "$FORMER_UNIT" etcd.service | uniq
 }
 
@@ -45,7 +45,7 @@ former_units() {
 files_in_the_way() {
   printf '%s\n' "$ETCD_SETTINGS" "$ETCD_PKI"/{ca.crt,{server,peer,client}.{crt,key}} /usr/local/bin/{etcd,etcdctl,etcdutl} \
     {/etc,/run,/lib}/systemd/system/etcd.service.d {/etc,/run}/systemd/system.control/etcd.service.d
-  former_units | sed "s|^|$UNITS/multi-user.target.wants/|"
+  former_and_our_units | sed "s|^|$UNITS/multi-user.target.wants/|"
 }
 
 # is_being_replaced: succeeds once the user's files are saved. From then on, the host may have a mixture of the user's files and ours.
@@ -53,15 +53,15 @@ is_being_replaced() {
   [[ -d $FORMER_ETCD/files ]]
 }
 
-# keep_former_files: saves copies of the user's files, and the modes in /etc/etcd. It changes nothing else.
-keep_former_files() {
+# save_former_files: saves copies of the user's files, and the modes in /etc/etcd. It changes nothing else.
+save_former_files() {
   local path new=$FORMER_ETCD/new
   rm -rf "$new"
   mkdir "$new"
   while read -r path; do
     # With an absolute path, `cp -a --parents` of coreutils 9.1 fails unless it runs in /.
     [[ ! -e $path && ! -L $path ]] || run_logged env -C / cp -a --parents "$path" "$new"
-  done < <(files_in_the_way && former_units | sed "s|^|$UNITS/|")
+  done < <(files_in_the_way && former_and_our_units | sed "s|^|$UNITS/|")
   { [[ ! -d /etc/etcd ]] || find /etc/etcd ! -type l -printf '%m %p\0'; } >"$FORMER_ETCD/modes"
   flush_to_disk "$new"
   mv -T "$new" "$FORMER_ETCD/files"
@@ -72,7 +72,7 @@ keep_former_files() {
 # unit may create a new, empty cluster.
 mask_both_units() {
   local unit
-  for unit in $(former_units); do
+  for unit in $(former_and_our_units); do
     # This fails for a unit that does not exist.
     systemctl stop "$unit" >>"$LOG" 2>&1 || true
     [[ $(systemctl show -p MainPID --value "$unit") == 0 ]] || die "$unit does not stop" "journalctl -u $unit"
@@ -136,7 +136,7 @@ return_former_files() {
   while read -rd '' mode path; do
     [[ ! -e $path || -L $path ]] || chmod "$mode" "$path"
   done <"$FORMER_ETCD/modes"
-  for unit in $(former_units); do return_former_file "$UNITS/$unit"; done
+  for unit in $(former_and_our_units); do return_former_file "$UNITS/$unit"; done
   sync "$UNITS"
   run_logged systemctl daemon-reload
   start_former_etcd

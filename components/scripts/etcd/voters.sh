@@ -6,10 +6,10 @@
 # Uses etcd/etcdctl.sh (etcd_members, etcdctl_at, host_of, status_field), lib/commands.sh (cannot_check), lib/lib.sh (die, note).
 # Uses lib/records.sh (pick), lib/wait.sh (wait_until, waited).
 
-# secure_checkpoint: makes the member save a new checkpoint if its newest one has wrong voters. That helps because a running member knows
+# correct_checkpoint: makes the member save a new checkpoint if its newest one has wrong voters. That helps because a running member knows
 # the right voters, unless it has started from a wrong checkpoint. If it takes too long, this gives up silently, and lost_voters still finds
 # the fault. The caller must have set HEALTHY_MEMBER to the address of a member that answers.
-secure_checkpoint() {
+correct_checkpoint() {
   local former begin=$SECONDS
   can_lose_voters || return 0
   # A young cluster has no checkpoint yet. This writes empty entries until it has one.

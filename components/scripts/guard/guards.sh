@@ -4,7 +4,7 @@
 # - `api` watches the API servers, for a load balancer whose own health checks are missing (nginx) or too slow (HAProxy, in some setups).
 # - `nodes` watches the nodes behind a load balancer's forwarded ports (node-guard.sh).
 # LIBRARY is the directory of kubeadm-ha's programs, and UNITS that of systemd's units.
-# Uses lib/baseline.sh (service_to_baseline), lib/commands.sh (attempt, run_logged, unmask), lib/files.sh (write_file).
+# Uses lib/baseline.sh (add_service_to_baseline), lib/commands.sh (attempt, run_logged, unmask), lib/files.sh (write_file).
 # Uses lib/reload.sh (need_reload, reload_if_needed, write_unit).
 
 GUARDS=(etcd api nodes)
@@ -23,7 +23,7 @@ install_guard() {
   systemctl is-enabled -q "$service" || run_logged systemctl enable "$service"
   systemctl is-active -q "$service" || need_reload "$service"
   reload_if_needed "$service" systemctl restart "$service"
-  service_to_baseline "$service"
+  add_service_to_baseline "$service"
 }
 
 # guard_unit GUARD: prints the unit. A guard's nftables rule resets the connections to a sick server, but must let the guard's own health

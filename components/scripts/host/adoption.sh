@@ -13,7 +13,7 @@ adopt_host() {
   install -d -m 0700 "$BEFORE_ADOPTION"
   case $ROLE in
     control-plane | worker)
-      keep_former_configuration etc/{kubernetes,containerd,default/kubelet} var/lib/kubelet/{config.yaml,kubeadm-flags.env}
+      save_former_configuration etc/{kubernetes,containerd,default/kubelet} var/lib/kubelet/{config.yaml,kubeadm-flags.env}
       write_if_changed "$JOINED_FILE" 0600 "$CLUSTER_ID"
       ;;
   esac
@@ -27,8 +27,8 @@ adopt_host() {
   if has_first_format; then convert_first_format; fi
 }
 
-# keep_former_configuration PATH...: saves those of the paths that exist in a tar archive. The paths have no leading slash.
-keep_former_configuration() {
+# save_former_configuration PATH...: saves those of the paths that exist in a tar archive. The paths have no leading slash.
+save_former_configuration() {
   local archive=$BEFORE_ADOPTION/configuration.tar
   install -m 0600 /dev/null "$archive.new"
   run_logged tar -C / -cf "$archive.new" --ignore-failed-read --exclude=etc/kubernetes/tmp "$@"

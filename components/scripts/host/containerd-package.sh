@@ -2,7 +2,7 @@
 # installed side by side. The preparation only downloads the wanted package. The node's update installs it, and goes back if the node fails.
 # CONTAINERD_PACKAGE is the wanted package. FAULT is a global variable with the reason why the last check or installation has failed.
 # Uses host/containerd-version.sh (containerd_version), host/containerd.sh (restart_containerd).
-# Uses lib/baseline.sh (drop_from_baseline, to_baseline), lib/commands.sh (error_lines, run_logged, unmask).
+# Uses lib/baseline.sh (add_to_baseline, drop_from_baseline), lib/commands.sh (error_lines, run_logged, unmask).
 # Uses lib/files.sh (write_if_changed), lib/flush.sh (end_work, flush_to_disk), lib/lib.sh (die), lib/versions.sh (older).
 # Uses node/node-smoke-test.sh (fault), node/node.sh (joined_before).
 # Uses os/debian.sh (download_replacement, downloaded_names, missing_packages, packages_replaced_by, purge_removed, replace_with_downloads).
@@ -30,10 +30,10 @@ prepare_containerd_change() {
   may_roll_containerd_back "$present" || rm -rf "$RUNTIME_DOWNLOADS"
   if [[ $present == "$CONTAINERD_PACKAGE" ]]; then return 0; fi
   drop_from_baseline package "$present"
-  to_baseline package "$CONTAINERD_PACKAGE"
+  add_to_baseline package "$CONTAINERD_PACKAGE"
   download_containerd
   if joined_before; then return; fi
-  use_containerd new || die "$FAULT"
+  install_downloaded_containerd new || die "$FAULT"
   end_containerd_change
 }
 
@@ -57,13 +57,14 @@ download_containerd() {
   : >"$RUNTIME_DOWNLOADS/for-$CONTAINERD_PACKAGE"
 }
 
-# changes_containerd: succeeds if this node has yet to get the wanted package, or to pass its smoke test with that package.
-changes_containerd() {
+# containerd_change_is_pending: succeeds if this node has yet to get the wanted package, or to pass its smoke test with that package.
+containerd_change_is_pending() {
   [[ -e $RUNTIME_DOWNLOADS/for-$CONTAINERD_PACKAGE ]]
 }
 
-# use_containerd new|former: installs the downloads, or sets FAULT and fails. Containers keep running, and the caller restarts containerd.
-use_containerd() {
+# install_downloaded_containerd new|former: installs the downloads, or sets FAULT and fails. Containers keep running, and the caller
+# restarts containerd.
+install_downloaded_containerd() {
   local text
   if ! replace_with_downloads "$RUNTIME_DOWNLOADS/$1" >>"$LOG" 2>&1; then
     # `fault` sets FAULT, and always fails.
@@ -81,9 +82,9 @@ use_containerd() {
 
 # resume_containerd_change: finishes a change that was interrupted after the old package was removed, and before the new one was installed.
 resume_containerd_change() {
-  changes_containerd || return 0
+  containerd_change_is_pending || return 0
   [[ -n $(missing_packages "$(present_containerd)") ]] || return 0
-  use_containerd new || die "$FAULT"
+  install_downloaded_containerd new || die "$FAULT"
   restart_containerd
 }
 
@@ -101,7 +102,7 @@ end_containerd_change() {
 refuse_old_containerd() {
   local version
   version=$(containerd_version)
-  if [[ -z $LOWEST_CONTAINERD ]] || changes_containerd; then return 0; fi
+  if [[ -z $LOWEST_CONTAINERD ]] || containerd_change_is_pending; then return 0; fi
   older "$version" "$LOWEST_CONTAINERD" || return 0
   die "Kubernetes $KUBERNETES_VERSION needs containerd $LOWEST_CONTAINERD or later, and the package $CONTAINERD_PACKAGE has $version" \
     "use a package source with a newer one, such as that of containerd.package: containerd.io, or set an older kubernetes.version"

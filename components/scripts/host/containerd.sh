@@ -6,8 +6,8 @@
 # There are two kinds of drop-ins: containerd's own in the directory DROP_INS, and those of its systemd unit.
 # Uses host/containerd-service.sh (configure_containerd_service, configure_containerd_start, limit_open_files).
 # Uses host/containerd-version.sh (config_in_version, config_version, toml_keys, toml_settings, versions_of).
-# Uses host/drop-ins.sh (drop_in_problem), host/registry-files.sh (is_of_registries).
-# Uses lib/baseline.sh (service_to_baseline, text_to_baseline, to_baseline), lib/commands.sh (run_logged, unmask).
+# Uses host/drop-ins.sh (drop_in_problem), host/registry-files.sh (is_our_registry_file).
+# Uses lib/baseline.sh (add_service_to_baseline, add_text_to_baseline, add_to_baseline), lib/commands.sh (run_logged, unmask).
 # Uses lib/files.sh (is_ours, keep_original, write_file, write_if_changed), lib/flush.sh (end_work), lib/lib.sh (die).
 # Uses lib/wait.sh (wait_until), node/node-smoke-test.sh (containerd_error), node/node.sh (joined_before, kubeadm_images).
 
@@ -19,12 +19,12 @@ WANTED_CONTAINERD_TOML=$STATE/containerd-wanted.toml
 OUR_KEYS=$STATE/containerd-keys
 
 # write_registry_mirror: writes the default hosts.toml for `mirror.images`, or removes it when that setting is gone. The setting
-# `registries` can write the same file, which then stays (is_of_registries).
+# `registries` can write the same file, which then stays (is_our_registry_file).
 write_registry_mirror() {
   local file=$CERTS_D/_default/hosts.toml
   if [[ -n $REGISTRY_MIRROR ]]; then
     write_if_changed "$file" 0644 "$REGISTRY_MIRROR"
-  elif is_ours "$file" && ! is_of_registries "$file"; then
+  elif is_ours "$file" && ! is_our_registry_file "$file"; then
     rm -f "$file"
   fi
 }
@@ -43,12 +43,12 @@ configure_containerd() {
   keep_original "$config"
   # The baseline has the wanted text, even if the file only gets it with this node's update. The next two entries make `kubeadm-ha drift`
   # look for keys that somebody else has added, and at the drop-ins.
-  text_to_baseline "$config" <<<"$text"
-  to_baseline containerd_keys "$config"
-  to_baseline drop_ins "$DROP_INS"
+  add_text_to_baseline "$config" <<<"$text"
+  add_to_baseline containerd_keys "$config"
+  add_to_baseline drop_ins "$DROP_INS"
   rm -f "$WANTED_CONTAINERD_TOML"
   # If a working node of the cluster has other settings than the wanted ones, the new text is saved for its update, and the file stays.
-  if joined_before && ! has_settings "$versions"/?.toml && [[ -f $config ]] && has_cri; then
+  if joined_before && ! config_has_settings_of "$versions"/?.toml && [[ -f $config ]] && has_cri; then
     write_if_changed "$WANTED_CONTAINERD_TOML" 0600 "$text"
     text=$(<"$config")
   fi
@@ -56,7 +56,7 @@ configure_containerd() {
   if [[ -f $restart_marker ]]; then must_restart=yes; fi
   run_logged touch "$restart_marker"
   # New settings need a restart, unless they wait for the update.
-  if [[ ! -f $WANTED_CONTAINERD_TOML ]] && ! has_settings "$versions"/?.toml; then must_restart=yes; fi
+  if [[ ! -f $WANTED_CONTAINERD_TOML ]] && ! config_has_settings_of "$versions"/?.toml; then must_restart=yes; fi
   # The new keys are recorded before the file has them, so that the run after an interruption does not take them for the user's.
   if [[ $must_restart == yes ]]; then keys_in_all_versions >>"$OUR_KEYS"; fi
   # write_file calls keep_former_config just before it replaces the file. It returns 1 if the file has the text already, which is no error.
@@ -72,7 +72,7 @@ configure_containerd() {
   unmask containerd.service
   # This also reloads systemd, even if the unit is enabled already.
   run_logged systemctl enable containerd
-  service_to_baseline containerd
+  add_service_to_baseline containerd
   if [[ $must_restart == yes ]] || ! systemctl is-active -q containerd; then restart_containerd; fi
   if wait_until 30 containerd ctr --connect-timeout 2s version && has_cri; then
     # containerd works. The TOML keys that we have written are recorded, and end_work deletes the former configuration and the marker.
@@ -123,9 +123,9 @@ keys_in_all_versions() {
   for file in "$CONFIG_VERSIONS"/*/?.toml; do [[ ! -f $file ]] || toml_keys <"$file"; done | sort -u
 }
 
-# has_settings FILE...: succeeds if config.toml has the settings of one of these files, so that containerd needs no restart for them. `root`
-# and `imports` are not compared: we never change `root`, and whoever adds a drop-in for `imports` restarts containerd.
-has_settings() {
+# config_has_settings_of FILE...: succeeds if config.toml has the settings of one of these files, so that containerd needs no restart for
+# them. `root` and `imports` are not compared: we never change `root`, and whoever adds a drop-in for `imports` restarts containerd.
+config_has_settings_of() {
   local file ignored='/^(imports|root)=/d'
   [[ -f $CONTAINERD_TOML ]] || return 1
   for file; do

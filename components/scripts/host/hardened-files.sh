@@ -1,6 +1,6 @@
 # Gives a node's files the strict modes and owners of `profile: hardened`, and undoes that when the profile is gone. The files are the
 # kubelet's systemd units, the pod network's settings in /etc/cni/net.d, and the data directory of a stacked etcd (ETCD_DATA).
-# Uses etcd/etcd-user.sh (create_etcd_user, remove_etcd_user), lib/baseline.sh (service_to_baseline, to_baseline).
+# Uses etcd/etcd-user.sh (create_etcd_user, remove_etcd_user), lib/baseline.sh (add_service_to_baseline, add_to_baseline).
 # Uses lib/commands.sh (attempt, run_logged), lib/files.sh (write_file).
 # Uses os/debian.sh (forget_mode, has_overridden_mode, override_mode, unit_files_of).
 
@@ -9,8 +9,8 @@ CNI_MODES=kubeadm-ha-cni-modes
 # This file lists the packages' files whose mode we have overridden. It exists while the node has the profile.
 HARDENED_FILES=$STATE/hardened-files
 
-# follow_profile: hardens the node's files, or undoes the hardening, as PROFILE says.
-follow_profile() {
+# apply_or_undo_hardening: hardens the node's files, or undoes the hardening, as PROFILE says.
+apply_or_undo_hardening() {
   if [[ $PROFILE == hardened ]]; then harden_files; else unharden_files; fi
 }
 
@@ -82,12 +82,12 @@ unharden_files() {
   rm -f "$HARDENED_FILES"
 }
 
-# hardened_files_to_baseline: records the modes and units in the baseline, with which `kubeadm-ha drift` later compares the host.
-hardened_files_to_baseline() {
+# add_hardened_files_to_baseline: records the modes and units in the baseline, with which `kubeadm-ha drift` later compares the host.
+add_hardened_files_to_baseline() {
   local file
   [[ -f $HARDENED_FILES ]] || return 0
-  for file in $(<"$HARDENED_FILES"); do to_baseline mode "$file" "600 root:root"; done
-  for file in "$UNITS/$CNI_MODES".{path,service}; do to_baseline file "$file"; done
-  service_to_baseline "$CNI_MODES.path"
-  [[ ${ROLE:-} == worker || ${ETCD_TOPOLOGY:-} != stacked ]] || to_baseline mode "$ETCD_DATA" "700 etcd:etcd"
+  for file in $(<"$HARDENED_FILES"); do add_to_baseline mode "$file" "600 root:root"; done
+  for file in "$UNITS/$CNI_MODES".{path,service}; do add_to_baseline file "$file"; done
+  add_service_to_baseline "$CNI_MODES.path"
+  [[ ${ROLE:-} == worker || ${ETCD_TOPOLOGY:-} != stacked ]] || add_to_baseline mode "$ETCD_DATA" "700 etcd:etcd"
 }

@@ -1,5 +1,5 @@
 # Keeps the names of `network.hostsEntries` in a marked block of /etc/hosts. The preparation writes the block, and the teardown removes it.
-# Uses lib/baseline.sh (text_to_baseline, to_baseline).
+# Uses lib/baseline.sh (add_text_to_baseline, add_to_baseline).
 
 # write_hosts_entries TEXT: keeps the lines in one marked block. An empty text removes the block.
 write_hosts_entries() {
@@ -26,8 +26,8 @@ write_block() {
   if [[ -n $2 ]]; then
     block=$'# begin kubeadm-ha\n'"${2%$'\n'}"$'\n# end kubeadm-ha'
     text+=$'\n'$block
-    to_baseline block "$1"
-    text_to_baseline "$1" <<<"$block"
+    add_to_baseline block "$1"
+    add_text_to_baseline "$1" <<<"$block"
   fi
   # The file is written in place: in a container /etc/hosts is a mount point, which a rename cannot replace.
   [[ $text == "$(cat "$1")" ]] || printf '%s\n' "$text" >"$1"

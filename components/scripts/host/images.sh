@@ -1,6 +1,6 @@
 # Pulls a node's images during its preparation. That saves time: all hosts are prepared at once, but control plane nodes join one by one.
 # Uses host/containerd-service.sh (containerd_root), host/containerd-version.sh (containerd_version).
-# Uses host/registry-client.sh (ask_registry, token_in_answer, token_service), host/registry-files.sh (is_of_registries).
+# Uses host/registry-client.sh (ask_registry, token_in_answer, token_service), host/registry-files.sh (is_our_registry_file).
 # Uses lib/commands.sh (run_or_die), lib/flush.sh (flush_to_disk), node/node.sh (kubeadm_images).
 
 # pull_images: pulls each wanted image that containerd does not have yet.
@@ -48,8 +48,9 @@ pull_with() {
 # the registry's hosts.toml.
 pull_with_token() {
   local registry=${1%%/*} path=${1#*/} copy=/run/kubeadm-ha/certs.d folder login ca hosts service token code=0
-  # KUBELET_LOGINS is the kubelet's file of registry logins. is_of_registries checks that we have written it, for the setting `registries`.
-  is_of_registries "$KUBELET_LOGINS" || return 1
+  # KUBELET_LOGINS is the kubelet's file of registry logins. is_our_registry_file checks that we have written it, for the setting
+  # `registries`.
+  is_our_registry_file "$KUBELET_LOGINS" || return 1
   login=$(jq -er --arg registry "$registry" '.auths[$registry].auth' "$KUBELET_LOGINS") || return 1
   # containerd's directory for `host:5000` is called `host_5000_`.
   folder=$CERTS_D/$(sed -E 's/:(.*)/_\1_/' <<<"$registry")

@@ -1,7 +1,7 @@
 # Turns IPv6 forwarding on when a node of a dual-stack cluster is prepared, and restores the previous settings at its teardown.
 # IPV6_ADDRESS is the node's IPv6 address, or empty without dual stack. The sysctl accept_ra says whether the kernel accepts router
 # advertisements on an interface: 0 is never, 1 is only while it does not forward, and 2 is always.
-# Uses host/adoption.sh (was_adopted), lib/baseline.sh (to_baseline), lib/commands.sh (attempt, run_logged).
+# Uses host/adoption.sh (was_adopted), lib/baseline.sh (add_to_baseline), lib/commands.sh (attempt, run_logged).
 # Uses lib/files.sh (write_if_changed).
 
 IPV6_SYSCTLS=/etc/sysctl.d/99-zz-kubeadm-ha-ipv6.conf
@@ -23,7 +23,7 @@ forward_ipv6() {
   settings+=(net.ipv6.conf.{all,default}.forwarding=1)
   write_if_changed "$IPV6_SYSCTLS" 0644 "$(printf '%s\n' "# Written by kubeadm-ha." "${settings[@]}")"
   run_logged sysctl -w "${settings[@]}"
-  for key in "${settings[@]}"; do to_baseline sysctl "${key%=*}" "${key#*=}"; done
+  for key in "${settings[@]}"; do add_to_baseline sysctl "${key%=*}" "${key#*=}"; done
 }
 
 # ipv6_originals: prints the present values of the sysctls that forward_ipv6 changes. An interface is only included if the kernel accepts

@@ -1,6 +1,6 @@
 # Gives a node's kernel what Kubernetes needs, during the step `prepare`: modules, sysctls, and no swap.
-# `to_baseline KIND NAME [VALUE]` records each of these, so that `kubeadm-ha drift` can report later changes.
-# Uses host/inotify.sh (raise_inotify_limits), lib/baseline.sh (to_baseline), lib/commands.sh (attempt, run_logged, run_or_die).
+# `add_to_baseline KIND NAME [VALUE]` records each of these, so that `kubeadm-ha drift` can report later changes.
+# Uses host/inotify.sh (raise_inotify_limits), lib/baseline.sh (add_to_baseline), lib/commands.sh (attempt, run_logged, run_or_die).
 # Uses lib/files.sh (write_if_changed), lib/lib.sh (as_number, die).
 
 MODULES=(overlay br_netfilter)
@@ -13,7 +13,7 @@ load_modules() {
     # The last check is for a modprobe that fails although the feature is there.
     feature_present "$module" || modprobe "$module" 2>>"$LOG" || feature_present "$module" ||
       die "the kernel has no $module" "install the kernel's modules package"
-    to_baseline module "$module"
+    add_to_baseline module "$module"
   done
 }
 
@@ -45,21 +45,21 @@ set_sysctls() {
   # Only the network's values above must succeed. The others are only attempted, because they may be read-only if the host is a container.
   attempt sysctl -p "$SYSCTLS"
   attempt raise_inotify_limits
-  sysctls_to_baseline
+  add_sysctls_to_baseline
 }
 
-# sysctls_to_baseline: records the sysctls for `kubeadm-ha drift`, except for the values that this host does not let us set.
-sysctls_to_baseline() {
+# add_sysctls_to_baseline: records the sysctls for `kubeadm-ha drift`, except for the values that this host does not let us set.
+add_sysctls_to_baseline() {
   local setting now
   # A setting reads NAME=VALUE. It is recorded if the kernel has exactly this value.
   for setting in $(<"$SYSCTLS"); do
     now=$(sysctl -n "${setting%=*}" 2>>"$LOG") || continue
-    [[ $now != "${setting#*=}" ]] || to_baseline sysctl "${setting%=*}" "$now"
+    [[ $now != "${setting#*=}" ]] || add_to_baseline sysctl "${setting%=*}" "$now"
   done
   # INOTIFY_LIMITS has the same form, but its values are minimums. A limit is recorded if the kernel has at least this value.
   for setting in "${INOTIFY_LIMITS[@]}"; do
     now=$(sysctl -n "${setting%=*}" 2>>"$LOG") || continue
-    (($(as_number "${now:-0}") < $(as_number "${setting#*=}"))) || to_baseline limit "${setting%=*}" "${setting#*=}"
+    (($(as_number "${now:-0}") < $(as_number "${setting#*=}"))) || add_to_baseline limit "${setting%=*}" "${setting#*=}"
   done
 }
 
@@ -73,5 +73,5 @@ turn_swap_off() {
   fi
   # /proc/swaps has a heading, and then a line for each swap area in use. The empty argument selects run_or_die's default message.
   [[ $(wc -l </proc/swaps) -le 1 ]] || run_or_die "" "free some memory: the contents of the swap must fit into it" swapoff -a
-  to_baseline swap swap.target
+  add_to_baseline swap swap.target
 }

@@ -10,13 +10,13 @@ IN_MAINTENANCE=$STATE/maintenance
 REBOOT_ASKED=/run/kubeadm-ha/reboot-asked
 REBOOTING=/run/kubeadm-ha/rebooting
 
-# going_down: prints `rebooting` if this host is about to reboot, and fails otherwise.
-going_down() {
+# report_if_rebooting: prints `rebooting` if this host is about to reboot, and fails otherwise.
+report_if_rebooting() {
   [[ -e $REBOOTING ]] && printf 'rebooting\n'
 }
 
-# step_runs: succeeds if a step holds one of the host's locks. flock tests each lock by trying to take it.
-step_runs() {
+# is_step_running: succeeds if a step holds one of the host's locks. flock tests each lock by trying to take it.
+is_step_running() {
   local file
   for file in /run/kubeadm-ha/*lock; do
     [[ ! -e $file ]] || flock --nonblock --shared "$file" true || return 0

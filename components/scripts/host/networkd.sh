@@ -10,14 +10,14 @@ NETWORKD_CONF=/etc/systemd/networkd.conf.d/kubeadm-ha.conf
 # This file has the id of the networkd process that was running when its files changed.
 NETWORKD_OUTDATED=/run/kubeadm-ha/networkd-outdated
 
-# fit_networkd: writes our settings for networkd. It only restarts networkd on a host that serves no cluster yet. On other hosts the
+# configure_networkd: writes our settings for networkd. It only restarts networkd on a host that serves no cluster yet. On other hosts the
 # restart is left to `kubeadm-ha maintenance`. If something else restarts networkd first, no harm is done: a starting networkd reads our
 # settings before it deletes anything.
-fit_networkd() {
+configure_networkd() {
   local file
   if [[ $ROLE != load-balancer ]]; then keep_networkd_from_pods; fi
   for file in $(networkd_files); do keep_addresses "$file"; done
-  networkd_has_former_settings || return 0
+  networkd_is_outdated || return 0
   # is-active succeeds if any of these services runs, which means that the host serves a cluster.
   systemctl is-active -q kubelet haproxy nginx keepalived || restart_networkd
 }
@@ -66,17 +66,17 @@ has_network_root() {
 
 # write_networkd_file PATH TEXT: writes the file. If that is a change, it records that the running networkd is outdated.
 write_networkd_file() {
-  # write_file calls remember_networkd just before it replaces the file. It returns 1 if the text is the same, which is no error here.
-  write_file "$1" 0644 remember_networkd <<<"# Written by kubeadm-ha.
+  # write_file calls mark_networkd_outdated just before it replaces the file. It returns 1 if the text is the same, which is no error here.
+  write_file "$1" 0644 mark_networkd_outdated <<<"# Written by kubeadm-ha.
 $2" || true
 }
 
-remember_networkd() {
+mark_networkd_outdated() {
   main_pid_of systemd-networkd >"$NETWORKD_OUTDATED"
 }
 
-# networkd_has_former_settings: succeeds if networkd runs, and has not started since its files changed.
-networkd_has_former_settings() {
+# networkd_is_outdated: succeeds if networkd runs, and has not started since its files changed.
+networkd_is_outdated() {
   # The pattern [1-9]* excludes the id 0, which was recorded if networkd did not run.
   [[ -f $NETWORKD_OUTDATED && $(<"$NETWORKD_OUTDATED") == [1-9]* && $(<"$NETWORKD_OUTDATED") == "$(main_pid_of systemd-networkd)" ]]
 }

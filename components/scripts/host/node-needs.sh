@@ -1,7 +1,7 @@
 # Gives a node, during its preparation, the packages, kernel modules and sysctls that the user has listed in `nodes` or in the node's pool.
 # NODE_PACKAGES and NODE_MODULES have names, separated by spaces. NODE_SYSCTLS has a line `NAME=VALUE` for each sysctl.
-# `to_baseline` records each of them, so that `kubeadm-ha drift` notices a later change.
-# Uses host/kernel.sh (feature_present, read_sysctl), lib/baseline.sh (to_baseline), lib/commands.sh (run_or_die).
+# `add_to_baseline` records each of them, so that `kubeadm-ha drift` notices a later change.
+# Uses host/kernel.sh (feature_present, read_sysctl), lib/baseline.sh (add_to_baseline), lib/commands.sh (run_or_die).
 # Uses lib/files.sh (write_if_changed), lib/lib.sh (die), os/debian.sh (install_by_exact_names, missing_packages).
 
 NODE_MODULES_FILE=/etc/modules-load.d/kubeadm-ha-nodes.conf
@@ -35,7 +35,7 @@ install_node_packages() {
     # apt also accepts a name that another package only provides. No package of that name is installed then, so it still counts as missing.
     [[ -z $(missing_packages "$package") ]] ||
       die "$package is only another name of a package" "find the real name in $LOG on the host, and $CORRECT_NEEDS"
-    to_baseline package "$package"
+    add_to_baseline package "$package"
   done
 }
 
@@ -47,7 +47,7 @@ load_node_module() {
   # modprobe also succeeds if it has skipped a disabled module, so the result is checked.
   feature_present "$1" || die "the kernel module $1 is disabled on this host" \
     "remove its \`blacklist\` or \`install\` line, which \`modprobe --showconfig\` prints, then $RUN_AGAIN"
-  to_baseline module "$1"
+  add_to_baseline module "$1"
 }
 
 # set_node_sysctl NAME VALUE: sets the sysctl and records it in the baseline, or ends the step.
@@ -60,7 +60,7 @@ set_node_sysctl() {
     # The kernel may round a value, or spell it differently.
     now=$(read_sysctl "$1")
   fi
-  to_baseline sysctl "$1" "$now"
+  add_to_baseline sysctl "$1" "$now"
 }
 
 # keep_for_boot FILE LINES: writes the lines into a file that each boot reads, or removes the file if there are no lines.

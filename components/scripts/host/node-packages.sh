@@ -1,7 +1,7 @@
 # Installs the packages of Kubernetes and containerd when a node is prepared.
 # A worker is "held back" if its pool in the stack file keeps it at an older version than the cluster. kubeadm supports kubelets that are up
 # to three minor versions older.
-# Uses host/containerd-package.sh (prepare_containerd_change, present_containerd, refuse_old_containerd), lib/baseline.sh (to_baseline).
+# Uses host/containerd-package.sh (prepare_containerd_change, present_containerd, refuse_old_containerd), lib/baseline.sh (add_to_baseline).
 # Uses node/node.sh (joined_before), os/debian-repositories.sh (add_repositories).
 # Uses os/debian.sh (download_packages, has_downloads, hold_packages, keep_dependencies, missing_packages, unhold_packages).
 # Uses os/packages.sh (install_without_start).
@@ -52,7 +52,7 @@ install_kubernetes() {
   if has_downloads "$KUBELET_PACKAGES"; then keep_dependencies kubelet $PACKAGES; fi
   hold_packages "${KUBERNETES_PACKAGES[@]}"
   for package in "${final_packages[@]}"; do
-    to_baseline package "${package%=*}" "${package#*=}"
-    to_baseline hold "${package%=*}"
+    add_to_baseline package "${package%=*}" "${package#*=}"
+    add_to_baseline hold "${package%=*}"
   done
 }

@@ -12,7 +12,7 @@ report_firewall() {
     kind=ufw
   elif [[ $(firewall-cmd --state 2>&1) == running ]]; then
     kind=firewalld
-  elif refuses_the_rest; then
+  elif denies_by_default; then
     kind=rules
   else
     # FIREWALL is empty if the stack file has no section `firewall`. A user who has written that section has decided, and gets no warning.
@@ -22,9 +22,9 @@ report_firewall() {
   [[ -f $MARKER ]] || printf 'firewall %s\n' "$kind"
 }
 
-# refuses_the_rest: succeeds if the host denies by default: it refuses all incoming or forwarded packets that no rule has accepted. A chain
+# denies_by_default: succeeds if the host denies by default: it refuses all incoming or forwarded packets that no rule has accepted. A chain
 # does that by its policy, or by a rule without a condition.
-refuses_the_rest() {
+denies_by_default() {
   local rules
   if ! rules=$(nft list ruleset 2>/dev/null); then
     # nft is missing or fails, so iptables is asked. A host with neither program has no rules.

@@ -1,6 +1,6 @@
 # The part of the preflight that checks a node's IPv6 address and routes in a dual-stack cluster. `finding` records a problem that fails the
 # preflight, and `warn` only prints a warning. The host's name is put in front of both texts.
-# Uses host/peers.sh (own_interface), host/steps/preflight.sh (finding, has_its_role), lib/lib.sh (warn).
+# Uses host/peers.sh (own_interface), host/steps/preflight.sh (finding, is_prepared_or_adoptee), lib/lib.sh (warn).
 
 # check_ipv6_address: reports if the node lacks IPV6_ADDRESS, or cannot rely on it.
 check_ipv6_address() {
@@ -25,10 +25,10 @@ check_ipv6_address() {
 }
 
 # warn_of_ipv6: warns of IPv6 routes that clash with the cluster's networks, or are missing. A node that is prepared already or is being
-# adopted (has_its_role) is skipped, because its routes to pods would look like clashes.
+# adopted (is_prepared_or_adoptee) is skipped, because its routes to pods would look like clashes.
 warn_of_ipv6() {
   local subnet route
-  ! has_its_role || return 0
+  ! is_prepared_or_adoptee || return 0
   for subnet in $IPV6_POD_SUBNET $IPV6_SERVICE_SUBNET; do
     # `root` lists the routes inside the subnet, and awk prints the first. It skips a route to exactly the Services' subnet, because the
     # warning below asks the user to add that route.

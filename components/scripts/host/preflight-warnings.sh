@@ -1,14 +1,15 @@
 # The preflight's warnings about routes, name servers, the clock and containerd. Each of these may be intended, so none refuses the host.
-# `warn PROBLEM FIX` prints a warning. `has_its_role` succeeds on a host that is already prepared, or is being taken over. The variables in
-# capitals are parameters of the step `preflight`, except for MARKER, the file that says to which cluster the host belongs.
-# Uses host/peers.sh (in_container), host/steps/preflight.sh (has_its_role), lib/lib.sh (not_checked, warn), os/debian.sh (is_as_packaged).
+# `warn PROBLEM FIX` prints a warning. `is_prepared_or_adoptee` succeeds on a host that is already prepared, or is being taken over. The
+# variables in capitals are parameters of the step `preflight`, except for MARKER, the file that says to which cluster the host belongs.
+# Uses host/peers.sh (in_container), host/steps/preflight.sh (is_prepared_or_adoptee), lib/lib.sh (not_checked, warn).
+# Uses os/debian.sh (is_as_packaged).
 
 # warn_of_networks: warns if the pod or Service network hides a network that this host has a route to. This is only a warning, because an
 # existing cluster cannot change its networks.
 warn_of_networks() {
   local subnet route
   # A host that already has its role in the cluster has routes to pods, which are no conflict.
-  ! has_its_role || return 0
+  ! is_prepared_or_adoptee || return 0
   for subnet in $POD_SUBNET $SERVICE_SUBNET; do
     # ip lists the routes within the subnet, and awk prints the first. awk skips a route to exactly the Service network, because a host
     # without a default route needs that route (docs/start/topologies.md).
@@ -45,7 +46,7 @@ warn_of_clock() {
 warn_of_containerd() {
   local file=/etc/containerd/config.toml keys
   # Only a new node that already has a config.toml is checked. CONTAINERD_PACKAGE is empty unless the host is a node.
-  [[ -n $CONTAINERD_PACKAGE && -f $file ]] && ! has_its_role || return 0
+  [[ -n $CONTAINERD_PACKAGE && -f $file ]] && ! is_prepared_or_adoptee || return 0
   ! is_as_packaged $file "$CONTAINERD_PACKAGE" || return 0
   # grep prints each [table] and each key, except for `version` and for `root`, whose value we keep. If grep finds none, nothing is lost.
   keys=$(grep -oP '^\s*\K(\[.*\]|(?!(root|version)\b)\w+(?=\s*=))' $file | paste -sd ' ' | cut -c 1-600) || return 0

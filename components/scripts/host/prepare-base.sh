@@ -3,7 +3,7 @@
 # data directory on the host.
 # Uses host/adoptee.sh (advice_for_changed_host, has_changed_since_adopt, is_adoptee), host/adoption.sh (adopt_host).
 # Uses host/firewall.sh (remove_firewall), host/hosts-file.sh (write_hosts_entries), host/install-scripts.sh (install_scripts).
-# Uses host/service-updates.sh (reserve_service_updates), lib/baseline.sh (digest_of, to_baseline), lib/flush.sh (mark_done).
+# Uses host/service-updates.sh (reserve_service_updates), lib/baseline.sh (add_to_baseline, digest_of), lib/flush.sh (mark_done).
 # Uses lib/lib.sh (die, owner), lib/proxy.sh (use_proxy), lib/wait.sh (waited), os/debian-repositories.sh (trust_mirror).
 
 prepare_base() {
@@ -15,7 +15,7 @@ prepare_base() {
   # The scripts come before the marker, because the teardown of a host with a marker needs them.
   install_scripts
   # The baseline gets the scripts' digest, so that `kubeadm-ha drift` notices a changed script.
-  to_baseline folder "$SCRIPTS" "$(digest_of "$SCRIPTS")"
+  add_to_baseline folder "$SCRIPTS" "$(digest_of "$SCRIPTS")"
   install -d -m 0700 "$STATE"
   # On a host that the stack takes over, this saves the previous configuration, and records that the host has joined.
   if is_adoptee; then adopt_host; fi

@@ -4,8 +4,8 @@
 CERTS_D=/etc/containerd/certs.d
 KUBELET_LOGINS=/.docker/config.json
 
-# is_of_registries FILE: succeeds if the file exists and configure-registries has written it.
-is_of_registries() {
+# is_our_registry_file FILE: succeeds if the file exists and configure-registries has written it.
+is_our_registry_file() {
   grep -qsF 'kubeadm-ha for the setting registries.' "$1"
 }
 
@@ -15,7 +15,7 @@ is_of_registries() {
 remove_registry_files() {
   local file
   for file in "$KUBELET_LOGINS" "$CERTS_D"/*/hosts.toml "$CERTS_D"/*/kubeadm-ha-ca.crt; do
-    if [[ " $* " == *" $file "* ]] || ! is_of_registries "$file"; then continue; fi
+    if [[ " $* " == *" $file "* ]] || ! is_our_registry_file "$file"; then continue; fi
     return_original "$file"
     rmdir "${file%/*}" 2>/dev/null || true
   done

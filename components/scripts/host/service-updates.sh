@@ -1,7 +1,7 @@
 # shellcheck disable=SC2034,SC2153 # steps use what seems unused here, and SERVICES is a parameter
 # Keeps automatic updates away from the cluster's services on this host, so that only `kubeadm-ha maintenance` updates and restarts them.
 # It also finds the updates and restarts that are waiting for that command.
-# Uses host/networkd.sh (main_pid_of, networkd_has_former_settings, restart_networkd), lib/commands.sh (run_or_die).
+# Uses host/networkd.sh (main_pid_of, networkd_is_outdated, restart_networkd), lib/commands.sh (run_or_die).
 # Uses lib/files.sh (write_if_changed), lib/lib.sh (die, note).
 # Uses os/debian-updates.sh (allow_automatic_updates, exempt_from_automatic_updates, exempted_updates).
 
@@ -38,7 +38,7 @@ outdated_services() {
     [[ $pid == [1-9]* ]] || continue
     # The pattern matches executable memory that is mapped from a deleted system file. An update deletes a file when it replaces it.
     if grep -qsE '^\S+ ..x. .* /(usr|lib|lib64|bin|sbin|opt)/.* \(deleted\)$' "/proc/$pid/maps" ||
-      { [[ $service == systemd-networkd ]] && networkd_has_former_settings; }; then
+      { [[ $service == systemd-networkd ]] && networkd_is_outdated; }; then
       printf '%s\n' "$service"
     fi
   done <"$CLUSTER_SERVICES"

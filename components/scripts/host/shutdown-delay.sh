@@ -15,7 +15,7 @@ allow_shutdown_delay() {
     return
   fi
   # `own` is the limit that the host has without our file and the kubelet's, and `file` is the file that sets it.
-  read -r file own <<<"$(own_shutdown_delay)"
+  read -r file own <<<"$(host_shutdown_delay)"
   if lasts_at_least "$own" "$delay"; then
     delay=$own
   elif [[ $file == *.d/* && ${file##*/} > ${SHUTDOWN_DELAY##*/} ]]; then
@@ -31,8 +31,8 @@ InhibitDelayMaxSec=$delay" || true
   reload_logind
 }
 
-# own_shutdown_delay: prints `FILE LIMIT` for the host's own InhibitDelayMaxSec, ignoring our file and the kubelet's; or prints nothing.
-own_shutdown_delay() {
+# host_shutdown_delay: prints `FILE LIMIT` for the host's own InhibitDelayMaxSec, ignoring our file and the kubelet's; or prints nothing.
+host_shutdown_delay() {
   # cat-config prints the files in the order in which logind reads them, each after a line `# PATH`. awk remembers the current file, and
   # prints the last setting, which is the one that wins.
   systemd-analyze cat-config systemd/logind.conf 2>>"$LOG" | awk -v ours="$SHUTDOWN_DELAY" -v kubelets="$KUBELET_SHUTDOWN_DELAY" '

@@ -60,13 +60,13 @@ empty_in_time() {
   local folder
   for folder; do
     # `within SECONDS WHAT COMMAND...` gives the command up after that time, and then sets TIMED_OUT.
-    within 60 "the files in $folder" touch_file_system "$folder"
+    within 60 "the files in $folder" query_file_system "$folder"
     [[ $TIMED_OUT == yes ]] || within 600 "the files in $folder" empty "$folder"
   done
 }
 
-# touch_file_system DIRECTORY: queries the directory's file system, and changes nothing. It always succeeds: only a hang matters.
-touch_file_system() {
+# query_file_system DIRECTORY: queries the directory's file system, and changes nothing. It always succeeds: only a hang matters.
+query_file_system() {
   [[ ! -d $1 ]] || stat -f "$1" &>/dev/null || true
 }
 

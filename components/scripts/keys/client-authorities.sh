@@ -12,7 +12,7 @@ publish_client_authorities() {
   local error='' action=read refusal what FINAL_ERRORS=$ADMISSION_REFUSES
   # This waits, because a webhook may not answer for a while after the API servers have restarted. The wait also ends with success if
   # admission refuses the change. Only an empty `error` shows that the ConfigMap is right.
-  if wait_until 120 "the ConfigMap of the clients' CAs" client_authorities_answered && [[ -z $error ]]; then return; fi
+  if wait_until 120 "the ConfigMap of the clients' CAs" try_publishing_authorities && [[ -z $error ]]; then return; fi
   # refusal_in prints the part of the error that begins with this pattern. It fails if the error has another cause than admission.
   refusal=$(refusal_in "$error" "$ADMISSION_REFUSES|failed calling webhook") ||
     die "cannot $action the ConfigMap $CLIENT_AUTHORITIES in kube-system: $error" "see what \`kubeadm-ha status\` reports, then $RUN_AGAIN"
@@ -24,9 +24,9 @@ publish_client_authorities() {
   die "$what: $refusal" "let that policy or webhook leave this ConfigMap out, because the API servers must write it too, then $RUN_AGAIN"
 }
 
-# client_authorities_answered: makes one attempt, and succeeds if there is no point in another: the ConfigMap is right, or admission has
+# try_publishing_authorities: makes one attempt, and succeeds if there is no point in another: the ConfigMap is right, or admission has
 # refused the change. It sets the caller's `action` to read, create or update, and the caller's `error` to kubectl's error, if any.
-client_authorities_answered() {
+try_publishing_authorities() {
   local found patch clients
   clients=$(authority_file client-ca-file ca.crt)
   action="read"

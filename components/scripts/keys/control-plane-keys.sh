@@ -19,10 +19,10 @@ etcd-server pki/etcd/server.crt etcd/ca
 etcd-peer pki/etcd/peer.crt etcd/ca
 etcd-healthcheck-client pki/etcd/healthcheck-client.crt etcd/ca'
 
-# follow_keys: installs the keys for the present phase of a rotation, and updates the CAs that kubeadm's kubeconfigs trust. It then marks
-# for renewal the certificates that the current CA has not signed. A server uses its renewed certificate at once. That is safe, because all
-# its clients have trusted the current CA since the previous phase.
-follow_keys() {
+# apply_key_rotation_phase: installs the keys for the present phase of a rotation, and updates the CAs that kubeadm's kubeconfigs trust. It
+# then marks for renewal the certificates that the current CA has not signed. A server uses its renewed certificate at once. That is safe,
+# because all its clients have trusted the current CA since the previous phase.
+apply_key_rotation_phase() {
   local names
   install_keys
   trust_in_kubeconfigs

@@ -3,7 +3,7 @@
 # PKI is kubeadm-ha's directory, which already has the new CA. KUBEADM_PKI is /etc/kubernetes/pki, where the kubelet reads the CA.
 # Uses keys/key-files.sh (is_signed_by, trust_in_kubeconfigs), lib/files.sh (contains, write_file, write_if_changed).
 # Uses lib/flush.sh (end_work, mark_done), lib/lib.sh (die, note), lib/wait.sh (wait_until), node/node.sh (kube).
-# Uses node/restart-kubelet.sh (remember_access, restart_with_new_access), node/serving-requests.sh (missing_certificate).
+# Uses node/restart-kubelet.sh (remember_access, restart_with_new_access), node/serving-requests.sh (pending_certificate_hint).
 
 KUBELET_SERVING_CERTIFICATE=/var/lib/kubelet/pki/kubelet-server-current.pem
 # This file says that the kubelet has to get a new serving certificate.
@@ -93,7 +93,7 @@ forget_serving_certificate() {
 await_serving_certificate() {
   [[ -f $AWAITS_SERVING_CERTIFICATE ]] || return 0
   wait_until 180 "the kubelet's serving certificate" test -f "$KUBELET_SERVING_CERTIFICATE" ||
-    die "the kubelet gets no new serving certificate$(missing_certificate "$HOST_NAME")" \
+    die "the kubelet gets no new serving certificate$(pending_certificate_hint "$HOST_NAME")" \
       "approve its request (\`kubectl get csr\`), then $RUN_AGAIN; the next nodes were not changed"
   end_work "$AWAITS_SERVING_CERTIFICATE"
 }

@@ -14,9 +14,9 @@ begin_baseline() {
   : >"$DRAFT/list"
 }
 
-# to_baseline KIND NAME [VALUE]: adds an entry to the draft. Each kind has a function compare_KIND in steps/drift.sh. A `file` needs no
+# add_to_baseline KIND NAME [VALUE]: adds an entry to the draft. Each kind has a function compare_KIND in steps/drift.sh. A `file` needs no
 # VALUE: save_baseline fills it in at the end of the step.
-to_baseline() {
+add_to_baseline() {
   [[ -z $DRAFT ]] || printf '%s\t%s\t%s\n' "$1" "$2" "${3:-}" >>"$DRAFT/list"
 }
 
@@ -28,28 +28,28 @@ drop_from_baseline() {
   printf '%s\n' "$rest" >"$DRAFT/list"
 }
 
-# written_to_baseline PATH: adds a file that a step has written, unless the file only holds the steps' own bookkeeping.
-written_to_baseline() {
+# add_written_file_to_baseline PATH: adds a file that a step has written, unless the file only holds the steps' own bookkeeping.
+add_written_file_to_baseline() {
   # STATE is kubeadm-ha's own directory. Most of its files are bookkeeping. The first branch has the exceptions: keys, and files that come
   # from the stack file.
   case $1 in
     "$PKI"/* | "$STATE"/files/* | "$STATE"/scheduled/* | "$STATE"/admin.conf | "$STATE"/*.env) ;;
     "$STATE"/* | /run/*) return 0 ;;
   esac
-  to_baseline file "$1"
+  add_to_baseline file "$1"
 }
 
-# text_to_baseline PATH < TEXT: stores the text that the file must have, so that drift can show a diff. The text must not be secret.
-text_to_baseline() {
+# add_text_to_baseline PATH < TEXT: stores the text that the file must have, so that drift can show a diff. The text must not be secret.
+add_text_to_baseline() {
   [[ -n $DRAFT ]] || return 0
   mkdir -p "$DRAFT/texts${1%/*}"
   cat >"$DRAFT/texts$1"
 }
 
-# service_to_baseline UNIT: records that a service or a timer must be enabled and running.
-service_to_baseline() {
-  to_baseline enabled "$1"
-  to_baseline active "$1"
+# add_service_to_baseline UNIT: records that a service or a timer must be enabled and running.
+add_service_to_baseline() {
+  add_to_baseline enabled "$1"
+  add_to_baseline active "$1"
 }
 
 # save_baseline NAME: makes the draft the baseline of this name. The stored directory is left alone if nothing has changed.

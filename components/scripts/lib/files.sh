@@ -1,12 +1,12 @@
 # Writes files atomically, and keeps the files that the host had before, so that the teardown can put them back.
-# Uses lib/baseline.sh (written_to_baseline), lib/lib.sh (die).
+# Uses lib/baseline.sh (add_written_file_to_baseline), lib/lib.sh (die).
 
 # write_file PATH MODE [COMMAND...] < TEXT: replaces the file as a whole or not at all, even if the power fails. It returns 1 if the file
 # already had this text. Otherwise the optional COMMAND, such as flush_to_disk, runs just before the file is replaced. In both cases, the
 # file is added to the step's baseline (baseline.sh).
 write_file() {
   local path=$1 mode=$2 temporary
-  written_to_baseline "$path"
+  add_written_file_to_baseline "$path"
   mkdir -p "${path%/*}"
   # Callers test the exit code, which disables `set -e` here, so each failure is handled explicitly.
   if ! { temporary=$(mktemp "$path.XXXXXX") && cat >"$temporary" && chmod "$mode" "$temporary"; }; then

@@ -19,9 +19,9 @@ declare -gA LAYOUTS=(
   ['etcd-report']='id name mode'                    # report_etcd_members
   ['node-state']='name ready'                       # node_states
   ['node-version']='name version'                   # node_versions
-  ['own-pod']='phase name uid reason'               # own_pods
+  ['own-pod']='phase name uid reason'               # pods_on_this_node
   ['test-pod']='node state address pod obstacle...' # read_probes
-  ['daemon-pod']='namespace pod condition...'       # own_daemons
+  ['daemon-pod']='namespace pod condition...'       # daemon_pods_on_this_node
   ['object']='kind group namespace name...'         # object_lines
   ['copy']='name bytes id owner'                    # read_copies
 )

@@ -1,6 +1,6 @@
 # Installs and removes the systemd timers that run steps without Pulumi, such as the backups and the renewal of certificates.
 # STATE is the directory of kubeadm-ha's data on this host, and SCRIPTS that of the installed scripts. `$SCRIPTS/run STEP` runs a step.
-# Uses lib/baseline.sh (service_to_baseline), lib/commands.sh (run_logged), lib/files.sh (write_file, write_if_changed).
+# Uses lib/baseline.sh (add_service_to_baseline), lib/commands.sh (run_logged), lib/files.sh (write_file, write_if_changed).
 # Uses lib/lib.sh (as_number, note), lib/wait.sh (wait_until).
 
 UNITS=/etc/systemd/system
@@ -44,7 +44,7 @@ WantedBy=timers.target
 EOF
   # `systemctl enable` also reloads systemd, so no daemon-reload is needed.
   run_logged systemctl enable --now "$name.timer"
-  service_to_baseline "$name.timer"
+  add_service_to_baseline "$name.timer"
 }
 
 # unschedule STEP: removes the step's timer, and ends the step if it is running.

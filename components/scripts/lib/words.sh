@@ -1,7 +1,7 @@
 # Shortens the output of other programs, and long lists, to the size of a message.
 
-# last_words TEXT: prints the text's last line, without kubectl's prefix.
-last_words() {
+# last_error_line TEXT: prints the text's last line, without kubectl's prefix.
+last_error_line() {
   local line=${1##*$'\n'}
   line=${line#Error from server*: }
   printf '%s' "${line:0:400}"

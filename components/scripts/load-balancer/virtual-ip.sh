@@ -23,9 +23,9 @@ vrrp_peers() {
   done <<<"$VRRP_HOSTS"
 }
 
-# link_address ADDRESS: prints the MAC address of another machine that answers for this address on INTERFACE, if there is one. It fails
+# mac_address_of ADDRESS: prints the MAC address of another machine that answers for this address on INTERFACE, if there is one. It fails
 # if it cannot ask.
-link_address() {
+mac_address_of() {
   # This host's neighbour cache may be out of date.
   ip -4 neighbour flush to "$1" dev "$INTERFACE" >/dev/null || return 1
   # The connection only serves to make the kernel ask by ARP.

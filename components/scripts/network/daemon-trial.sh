@@ -1,7 +1,7 @@
 # Tries new settings of kube-proxy or the pod network on this node as a canary, before the other nodes get them. Kubernetes alone would roll
 # a DaemonSet out from node to node as soon as a pod has started, even if that pod breaks the network.
 # An argument OBJECTS has Kubernetes objects in JSON, a line each. HAS_SECRETS is `yes` if they come from a chart with secret values.
-# `fault TEXT` stores the text in FAULT, and fails. `pick daemon-pod COLUMNS CONDITION` selects from the lines of own_daemons.
+# `fault TEXT` stores the text in FAULT, and fails. `pick daemon-pod COLUMNS CONDITION` selects from the lines of daemon_pods_on_this_node.
 # Uses addons/fields.sh (apply_fields), addons/manifests.sh (censor_chart_errors, manifest_fails, parse_manifest).
 # Uses lib/commands.sh (attempt, run_logged), lib/files.sh (write_if_changed), lib/lib.sh (die, not_checked, note), lib/records.sh (pick).
 # Uses lib/wait.sh (wait_until), node/node-smoke-test.sh (fault), node/node.sh (kube).
@@ -91,7 +91,7 @@ restart_daemons() {
 end_daemons() {
   local pods namespace pod
   ENDED_DAEMONS=0
-  pods=$(own_daemons "$1") || return 1
+  pods=$(daemon_pods_on_this_node "$1") || return 1
   # The loop reads the namespace and name of each pod in `pods`.
   while read -r namespace pod; do
     [[ -n $pod ]] || continue
@@ -100,9 +100,9 @@ end_daemons() {
   done <<<"$(pick daemon-pod 'namespace pod' <<<"$pods")"
 }
 
-# own_daemons OBJECTS: prints `NAMESPACE POD CONDITION` for each of the DaemonSets' pods on this node. The condition is `ready`, or says why
-# the pod is not. A pod that had to be started again does not count as ready.
-own_daemons() {
+# daemon_pods_on_this_node OBJECTS: prints `NAMESPACE POD CONDITION` for each of the DaemonSets' pods on this node. The condition is
+# `ready`, or says why the pod is not. A pod that had to be started again does not count as ready.
+daemon_pods_on_this_node() {
   kube get pods -A --field-selector "spec.nodeName=$HOST_NAME" -o json |
     jq -r --arg daemons "$(jq -r 'select(.kind == "DaemonSet") | "\(.metadata.namespace)/\(.metadata.name)"' <<<"$1")" "$JQ_COLUMNS"'.items[]
     | select("\(.metadata.namespace)/\(.metadata.ownerReferences[0].name)" | IN($daemons | splits("\n")))
@@ -115,21 +115,21 @@ own_daemons() {
 
 # daemons_have_started OBJECTS: succeeds when the new pods run, or when one of them has crashed.
 daemons_have_started() {
-  daemons_run "$1" || [[ $(own_daemons "$1") == *"does not stay up"* ]]
+  daemons_run "$1" || [[ $(daemon_pods_on_this_node "$1") == *"does not stay up"* ]]
 }
 
 # daemons_run OBJECTS: succeeds if the DaemonSets' pods on this node are all ready, and are at least as many as end_daemons has deleted.
 # That number may be 0, because a DaemonSet may be for other nodes only.
 daemons_run() {
   local pods
-  pods=$(own_daemons "$1") && [[ -z $(pick daemon-pod pod condition!=ready <<<"$pods") ]] &&
+  pods=$(daemon_pods_on_this_node "$1") && [[ -z $(pick daemon-pod pod condition!=ready <<<"$pods") ]] &&
     (($(pick daemon-pod pod <<<"$pods" | wc -l) >= ENDED_DAEMONS))
 }
 
 # daemon_error OBJECTS: describes the first pod that does not work, or else any of them, with the last error in its log.
 daemon_error() {
   local pods namespace pod condition said
-  pods=$(own_daemons "$1" 2>>"$LOG") || true
+  pods=$(daemon_pods_on_this_node "$1" 2>>"$LOG") || true
   # The pods that are not ready are listed before all pods, and `read` takes the first line.
   read -r namespace pod condition <<<"$({ pick daemon-pod line condition!=ready <<<"$pods" && echo "$pods"; } |
     pick daemon-pod 'namespace pod condition')"

@@ -57,9 +57,9 @@ remove_old_kubelet_flag() {
     run_logged sed -i -E 's/ ?--pod-infra-container-image=[^ "]*//' "$KUBEADM_FLAGS_FILE"
 }
 
-# announce_cri_socket: after a rollback from Kubernetes 1.34 or later to an older version, annotates the Node with containerd's socket.
+# annotate_cri_socket: after a rollback from Kubernetes 1.34 or later to an older version, annotates the Node with containerd's socket.
 # kubeadm up to 1.33 reads the socket from that annotation, while later versions use the file instance-config.yaml.
-announce_cri_socket() {
+annotate_cri_socket() {
   # The file shows that the node has had kubeadm 1.34 or later. Together with an older wanted version, that means a rollback.
   [[ -f /var/lib/kubelet/instance-config.yaml ]] && older "${CLUSTER_VERSION:-$KUBERNETES_VERSION}" 1.34.0 || return 0
   run_logged kube annotate node "$HOST_NAME" --overwrite kubeadm.alpha.kubernetes.io/cri-socket=unix:///run/containerd/containerd.sock

@@ -16,10 +16,10 @@ lease_was_renewed() {
   [[ -n $now && $now != "$2" ]]
 }
 
-# renews_lease NODE LEASE: waits until lease_was_renewed succeeds, and fails if no renewal comes. A kubelet renews its lease four times
-# within the lease's duration, so half of the duration is long enough to wait. A kubelet may pause for seven seconds after a failure. The
-# wait is that much longer if the duration is below the default of 40 s.
-renews_lease() {
+# wait_for_lease_renewal NODE LEASE: waits until lease_was_renewed succeeds, and fails if no renewal comes. A kubelet renews its lease four
+# times within the lease's duration, so half of the duration is long enough to wait. A kubelet may pause for seven seconds after a failure.
+# The wait is that much longer if the duration is below the default of 40 s.
+wait_for_lease_renewal() {
   local seconds
   [[ -n $2 ]] && seconds=$(as_number "${2#* }") || return 1
   wait_until $((seconds / 2 + (seconds < 40 ? 7 : 0))) "$1 to renew its lease" lease_was_renewed "$1" "$2"
@@ -32,12 +32,12 @@ renew_own_lease() {
     -H 'Content-Type: application/merge-patch+json' --data-raw "{\"spec\":{\"renewTime\":\"$(date -u +%FT%T).000000Z\"}}" >/dev/null || true
 }
 
-# kubelet_runs NODE LEASE: works like renews_lease, but tells a dead kubelet from an API that does not answer. If no renewal comes, it reads
-# the lease once more, and ends the step if that request fails.
+# kubelet_runs NODE LEASE: works like wait_for_lease_renewal, but tells a dead kubelet from an API that does not answer. If no renewal
+# comes, it reads the lease once more, and ends the step if that request fails.
 kubelet_runs() {
   local now
   [[ -n $2 ]] || return 1
-  if renews_lease "$1" "$2"; then return; fi
+  if wait_for_lease_renewal "$1" "$2"; then return; fi
   now=$(lease_of "$1") || cannot_check "whether the kubelet of $1 runs" "see that the API answers"
   [[ -n $now && $now != "$2" ]]
 }

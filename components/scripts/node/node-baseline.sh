@@ -1,36 +1,36 @@
 # Adds the kubelet's files to the baseline `update`: the record of what the last update or join has written (lib/baseline.sh).
 # write_file records a file by itself, but kubeadm writes most of the kubelet's files, so they are recorded here.
 # The baseline also keeps copies of the files, with which the next update undoes manual edits.
-# Uses host/hardened-files.sh (hardened_files_to_baseline), lib/baseline.sh (text_to_baseline, to_baseline).
-# Uses lib/files.sh (is_ours, set_access, write_file), lib/lib.sh (note), node/node-rollback.sh (keep_node_files).
+# Uses host/hardened-files.sh (add_hardened_files_to_baseline), lib/baseline.sh (add_text_to_baseline, add_to_baseline).
+# Uses lib/files.sh (is_ours, set_access, write_file), lib/lib.sh (note), node/node-rollback.sh (save_former_node_files).
 
 # This directory has copies of the files with which the last update or join has succeeded, each under its whole path.
 BASELINE_COPIES=$BASELINES/update/texts
 # A node that lacks one of these paths has to join again.
 KUBELET_CREDENTIALS=(/etc/kubernetes/kubelet.conf /var/lib/kubelet/pki)
 
-# kubelet_to_baseline: records the kubelet's files, and that the kubelet runs. `to_baseline KIND NAME` adds one entry to the new baseline,
-# which is stored when the step succeeds. is_ours succeeds if kubeadm-ha has written the file.
-kubelet_to_baseline() {
+# add_kubelet_to_baseline: records the kubelet's files, and that the kubelet runs. `add_to_baseline KIND NAME` adds one entry to the new
+# baseline, which is stored when the step succeeds. is_ours succeeds if kubeadm-ha has written the file.
+add_kubelet_to_baseline() {
   local path
-  settings_to_baseline "$KUBELET_CONFIG_FILE"
-  if is_ours "$KUBELET_ARGUMENTS_FILE"; then to_baseline file "$KUBELET_ARGUMENTS_FILE"; fi
-  if is_ours "$CONTAINERD_LIMITS"; then to_baseline file "$CONTAINERD_LIMITS"; fi
+  add_settings_to_baseline "$KUBELET_CONFIG_FILE"
+  if is_ours "$KUBELET_ARGUMENTS_FILE"; then add_to_baseline file "$KUBELET_ARGUMENTS_FILE"; fi
+  if is_ours "$CONTAINERD_LIMITS"; then add_to_baseline file "$CONTAINERD_LIMITS"; fi
   for path in "${KUBELET_CREDENTIALS[@]}"; do
-    [[ ! -e $path ]] || to_baseline credential "$path"
+    [[ ! -e $path ]] || add_to_baseline credential "$path"
   done
-  to_baseline active kubelet
-  hardened_files_to_baseline
+  add_to_baseline active kubelet
+  add_hardened_files_to_baseline
 }
 
-# settings_to_baseline FILE: records a file that kubeadm has written, and a copy of its text. The mode is set here, because kubeadm keeps
-# whatever mode an existing file has.
-settings_to_baseline() {
+# add_settings_to_baseline FILE: records a file that kubeadm has written, and a copy of its text. The mode is set here, because kubeadm
+# keeps whatever mode an existing file has.
+add_settings_to_baseline() {
   [[ -f $1 ]] || return 0
   set_access 0600 "$1"
-  to_baseline file "$1"
+  add_to_baseline file "$1"
   # shellcheck disable=SC2094 # the copy goes elsewhere
-  text_to_baseline "$1" <"$1"
+  add_text_to_baseline "$1" <"$1"
 }
 
 # refresh_baseline_copies FILE...: replaces the stored baseline's copies with these files, which have passed the smoke test. This does not
@@ -57,7 +57,7 @@ undo_kubelet_edits() {
   ((${#edited[@]} > 0)) || return 0
   note "undoing manual changes of ${edited[*]}"
   # This saves the edited files in FORMER_NODE_FILES. update_node later sees that the files differ from those, and restarts the kubelet.
-  keep_node_files
-  # DRAFT='' keeps write_file from adding the file to the new baseline. kubelet_to_baseline adds it later.
+  save_former_node_files
+  # DRAFT='' keeps write_file from adding the file to the new baseline. add_kubelet_to_baseline adds it later.
   for file in "${edited[@]}"; do DRAFT='' write_file "$file" 0600 <"$BASELINE_COPIES$file" || true; done
 }

@@ -16,8 +16,8 @@ node_files() {
   printf '%s\n' "$KUBELET_CONFIG_FILE" "$KUBELET_ARGUMENTS_FILE" "$KUBEADM_FLAGS_FILE" "$CONTAINERD_TOML" "$CONTAINERD_LIMITS"
 }
 
-# keep_node_files: copies the files of node_files into FORMER_NODE_FILES, which appears only when it is complete.
-keep_node_files() {
+# save_former_node_files: copies the files of node_files into FORMER_NODE_FILES, which appears only when it is complete.
+save_former_node_files() {
   local file
   rm -rf "$FORMER_NODE_FILES.new"
   install -d -m 0700 "$FORMER_NODE_FILES.new"
@@ -31,8 +31,8 @@ keep_node_files() {
   run_logged mv "$FORMER_NODE_FILES.new" "$FORMER_NODE_FILES"
 }
 
-# keep_former_kubelet: copies the kubelet's binary. A copy from an interrupted or failed upgrade stays, since it is the version that worked.
-keep_former_kubelet() {
+# save_former_kubelet: copies the kubelet's binary. A copy from an interrupted or failed upgrade stays, since it is the version that worked.
+save_former_kubelet() {
   [[ ! -f $FORMER_KUBELET ]] || return 0
   run_logged install -D -m 0755 "$(command -v kubelet)" "$FORMER_KUBELET.new"
   run_logged sync "$FORMER_KUBELET.new"
@@ -49,8 +49,8 @@ differs_from_former() {
   return 1
 }
 
-# restore_previous_node_files: puts the copies back, and makes systemd use the former kubelet. The caller restarts the services.
-restore_previous_node_files() {
+# restore_former_node_files: puts the copies back, and makes systemd use the former kubelet. The caller restarts the services.
+restore_former_node_files() {
   local file
   for file in $(node_files); do
     if differs_from_former "$file"; then run_logged cp -p "$FORMER_NODE_FILES/${file##*/}" "$file"; fi
@@ -68,7 +68,7 @@ run_installed_kubelet() {
   run_logged systemctl daemon-reload
 }
 
-# delete_previous_node_files: deletes the copies of the settings and of the binary, once no rollback needs them.
-delete_previous_node_files() {
+# delete_former_node_files: deletes the copies of the settings and of the binary, once no rollback needs them.
+delete_former_node_files() {
   end_work "$FORMER_NODE_FILES" "${FORMER_KUBELET%/*}"
 }

@@ -6,7 +6,7 @@
 # mean the test pod. A node's "room" is the number of pods that it can have. `kube` is kubectl.
 # Uses host/containerd-version.sh (toml_settings), lib/commands.sh (run_logged), lib/files.sh (is_ours, write_if_changed).
 # Uses lib/lib.sh (as_number, not_checked, note), lib/ports.sh (is_silent), lib/records.sh (among, pick), lib/wait.sh (wait_until).
-# Uses node/leases.sh (node_ready, own_lease, wait_for_own_lease), node/node.sh (kube), node/serving-requests.sh (missing_certificate).
+# Uses node/leases.sh (node_ready, own_lease, wait_for_own_lease), node/node.sh (kube), node/serving-requests.sh (pending_certificate_hint).
 # Uses smoke-test/test-objects.sh (probe_labels, probe_pod, refusal_in), turns/turn-record.sh (read_turn).
 
 NODE_PROBE=kubeadm-ha-probe
@@ -33,7 +33,7 @@ fault() {
 # remember_pods: notes the node's pods before a change, so that the smoke test does not blame the change for pods that had already failed.
 remember_pods() {
   local room
-  PODS_BEFORE=$(own_pods) || true
+  PODS_BEFORE=$(pods_on_this_node) || true
   if room=$(room_for_pods) && is_full "$PODS_BEFORE" "$room"; then WAS_FULL=yes; fi
 }
 
@@ -61,8 +61,8 @@ kubelet_has_fast_failover() {
 # has_kept_pods: sets PODS_NOW, and fails if the kubelet has ended a pod that was running when remember_pods was called.
 has_kept_pods() {
   local ran_before ended
-  PODS_NOW=$(own_pods 2>>"$LOG") || fault "the API does not list the node's pods" || return 1
-  # `pick` and `among` filter the lines of own_pods by their columns. This selects the UIDs of the pods that were running.
+  PODS_NOW=$(pods_on_this_node 2>>"$LOG") || fault "the API does not list the node's pods" || return 1
+  # `pick` and `among` filter the lines of pods_on_this_node by their columns. This selects the UIDs of the pods that were running.
   ran_before=$(pick own-pod uid phase=Running <<<"$PODS_BEFORE")
   # This finds the first of those pods that has failed with a reason. A failed pod only has a reason if the kubelet has ended it. A pod that
   # has reached its own deadline does not count.
@@ -181,7 +181,7 @@ check_new_pod() {
     becomes_ready || return 1
   fi
   wait_until 60 "an API server to reach the kubelet" probe_logs ||
-    fault "an API server does not reach the kubelet: $(probe_logs 2>&1 | tail -n 1 | cut -c 1-400)$(missing_certificate "$HOST_NAME")"
+    fault "an API server does not reach the kubelet: $(probe_logs 2>&1 | tail -n 1 | cut -c 1-400)$(pending_certificate_hint "$HOST_NAME")"
 }
 
 # check_refused_pod_runs: handles a test pod that the API does not show. An admission policy or a broken webhook may keep the pod out of the
@@ -255,8 +255,8 @@ sandbox_image() {
   toml_settings <"$file" | sed -nE 's/^[^=]*\b(sandbox_image|pinned_images\.sandbox)="([^"]*)".*/\2/p'
 }
 
-# own_pods: prints a line `PHASE NAMESPACE/NAME UID REASON` for each pod of this node. lib/records.sh calls this layout `own-pod`.
-own_pods() {
+# pods_on_this_node: prints a line `PHASE NAMESPACE/NAME UID REASON` for each pod of this node. lib/records.sh calls this layout `own-pod`.
+pods_on_this_node() {
   kube get pods -A --field-selector "spec.nodeName=$HOST_NAME" \
     -o 'jsonpath={range .items[*]}{.status.phase} {.metadata.namespace}/{.metadata.name} {.metadata.uid} {.status.reason}{"\n"}{end}'
 }
@@ -265,7 +265,8 @@ room_for_pods() {
   kube get node "$HOST_NAME" -o 'jsonpath={.status.allocatable.pods}' 2>>"$LOG"
 }
 
-# is_full PODS ROOM: succeeds if the Running and Pending pods among these lines of own_pods fill the node's room. A test pod does not count.
+# is_full PODS ROOM: succeeds if the Running and Pending pods among these lines of pods_on_this_node fill the node's room. A test pod does
+# not count.
 is_full() {
   local room=$2 used
   used=$(grep -v "/$NODE_PROBE-" <<<"$1" | grep -cE '^(Running|Pending) ') || true

@@ -119,7 +119,7 @@ reset_kubeadm() {
   refuse_leftovers
   # Without the administrator's kubeconfigs, `kubeadm reset` neither removes an etcd member nor waits for one.
   rm -f /etc/kubernetes/admin.conf /etc/kubernetes/super-admin.conf
-  within 300 "what \`kubeadm reset\` removes, which has not ended in five minutes" reset_with run_logged
+  within 300 "what \`kubeadm reset\` removes, which has not ended in five minutes" run_kubeadm_reset run_logged
   refuse_leftovers
   if [[ -d /var/lib/etcd && ! -f $USERS_ETCD ]]; then find -H /var/lib/etcd -mindepth 1 -delete; fi
   # The next Node may get another pod range, but a bridge would keep its old address, and no pod would start.
@@ -137,9 +137,9 @@ refuse_leftovers() {
     die "this host cannot be reset, because this stays:$(printf '\n    %s' "${LEFTOVERS[@]}")" "reboot the host, then $RUN_AGAIN"
 }
 
-# reset_with run_logged|attempt: runs `kubeadm reset`. With run_logged a failure ends the step, and with attempt it is only noted. If the
-# user runs etcd, the phase remove-etcd-member is skipped, because it empties /var/lib/etcd when it cannot read the cluster's settings.
-reset_with() {
+# run_kubeadm_reset run_logged|attempt: runs `kubeadm reset`. With run_logged a failure ends the step, and with attempt it is only noted. If
+# the user runs etcd, the phase remove-etcd-member is skipped, because it empties /var/lib/etcd when it cannot read the cluster's settings.
+run_kubeadm_reset() {
   local skipped=()
   [[ ! -f $USERS_ETCD ]] || skipped=(--skip-phases=remove-etcd-member)
   "$1" kubeadm reset --force --cri-socket unix:///run/containerd/containerd.sock "${skipped[@]}"

@@ -2,7 +2,7 @@
 # containers and their volumes alone.
 # Uses lib/commands.sh (error_lines, run_logged), lib/files.sh (write_file, write_if_changed), lib/flush.sh (end_work), lib/lib.sh (die).
 # Uses lib/wait.sh (wait_until), node/kubelet.sh (delete_checkpoints, write_kubelet_arguments).
-# Uses node/node-baseline.sh (refresh_baseline_copies), node/node-rollback.sh (delete_previous_node_files, run_installed_kubelet).
+# Uses node/node-baseline.sh (refresh_baseline_copies), node/node-rollback.sh (delete_former_node_files, run_installed_kubelet).
 # Uses os/debian.sh (has_downloads, hold_packages, install_downloads).
 
 # rejoin_worker JOIN-CONFIGURATION: lets kubeadm write the kubelet's files and start the kubelet. kubeadm needs the join credential for
@@ -33,6 +33,6 @@ replace_kubelet_in_place() {
   "$1" "$2"
   # The baseline gets the new files, or the next update would take them for manual changes.
   refresh_baseline_copies "$KUBELET_CONFIG_FILE" "$KUBELET_ARGUMENTS_FILE"
-  delete_previous_node_files
+  delete_former_node_files
   end_work "$KUBELET_PACKAGES"
 }

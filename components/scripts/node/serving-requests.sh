@@ -15,8 +15,9 @@ waiting_requests() {
   kube get --raw "$SERVING_REQUESTS" | TZ=UTC jq -c ".items[] | $STILL_WAITING"
 }
 
-# missing_certificate NODE: prints an addition for the error "the kubelet is not reached", if that kubelet still waits for its certificate.
-missing_certificate() {
+# pending_certificate_hint NODE: prints an addition for the error "the kubelet is not reached", if that kubelet still waits for its
+# certificate.
+pending_certificate_hint() {
   # Without this setting, kubelets sign their serving certificates themselves, and request none. All nodes are taken to have this host's
   # setting.
   grep -qs '^serverTLSBootstrap: true' "$KUBELET_CONFIG_FILE" || return 0

@@ -5,8 +5,8 @@
 # Uses host/adoption.sh (was_adopted), host/hardened-files.sh (unharden_files), host/ipv6.sh (restore_ipv6).
 # Uses host/registry-files.sh (remove_registry_files), host/shutdown-delay.sh (remove_shutdown_delay).
 # Uses host/teardown-folders.sh (empty_in_time, has_mounts_below, mounts_below, unmount_below), host/teardown-limits.sh (within).
-# Uses lib/commands.sh (attempt), lib/files.sh (return_original), network/pod-networks.sh (remove_network), node/node.sh (reset_with).
-# Uses os/packages.sh (installed_by_us), turns/served-ports.sh (open_served_ports).
+# Uses lib/commands.sh (attempt), lib/files.sh (return_original), network/pod-networks.sh (remove_network).
+# Uses node/node.sh (run_kubeadm_reset), os/packages.sh (installed_by_us), turns/served-ports.sh (open_served_ports).
 
 clean_node() {
   local ours=(/etc/kubernetes /var/lib/{kubelet,cni/results} /var/log/{pods,containers})
@@ -72,7 +72,7 @@ list_mounted_volumes() {
 # reset_if_possible: runs `kubeadm reset`, unless a volume is still mounted in the kubelet's directory, which kubeadm would empty.
 reset_if_possible() {
   rm -f /etc/kubernetes/admin.conf /etc/kubernetes/super-admin.conf
-  if command -v kubeadm >/dev/null && ! in_kubelet_directory has_mounts_below; then reset_with attempt; fi
+  if command -v kubeadm >/dev/null && ! in_kubelet_directory has_mounts_below; then run_kubeadm_reset attempt; fi
 }
 
 # remove_node_settings: removes our settings for the kubelet and the kernel. return_original puts back the file that the host had before

@@ -3,19 +3,20 @@
 #
 # - Every update copies the node's files to the directory FORMER_NODE_FILES before it writes any. A copy left over marks an unfinished run.
 # - The step `prepare` has already downloaded new packages, and has put a new configuration of containerd into WANTED_CONTAINERD_TOML.
-# - changes_containerd is only about the package: it succeeds while the node has yet to switch to CONTAINERD_PACKAGE.
+# - containerd_change_is_pending is only about the package: it succeeds while the node has yet to switch to CONTAINERD_PACKAGE.
 # - A check that fails leaves its reason in FAULT. `fault TEXT` sets that variable, and fails.
 # - `DRAFT=''` before a command keeps the file that the command writes out of this step's baseline (lib/baseline.sh).
 # Uses endpoint/servers.sh (server_in, set_server).
-# Uses host/containerd-package.sh (changes_containerd, end_containerd_change, resume_containerd_change, use_containerd).
-# Uses host/containerd-service.sh (limit_open_files), host/containerd.sh (has_cri, has_loaded_containers, restart_containerd).
-# Uses lib/commands.sh (run_logged), lib/files.sh (write_if_changed), lib/flush.sh (end_work), lib/lib.sh (die, note).
-# Uses lib/versions.sh (later_minor), lib/wait.sh (wait_until).
-# Uses node/kubelet.sh (announce_cri_socket, delete_checkpoints, has_other_packages, install_kubelet, kubelet_version).
+# Uses host/containerd-package.sh (containerd_change_is_pending, end_containerd_change, install_downloaded_containerd).
+# Uses host/containerd-package.sh (resume_containerd_change), host/containerd-service.sh (limit_open_files).
+# Uses host/containerd.sh (has_cri, has_loaded_containers, restart_containerd), lib/commands.sh (run_logged).
+# Uses lib/files.sh (write_if_changed), lib/flush.sh (end_work), lib/lib.sh (die, note), lib/versions.sh (later_minor).
+# Uses lib/wait.sh (wait_until).
+# Uses node/kubelet.sh (annotate_cri_socket, delete_checkpoints, has_other_packages, install_kubelet, kubelet_version).
 # Uses node/kubelet.sh (remove_old_kubelet_flag, write_kubelet_arguments), node/leases.sh (renew_own_lease).
-# Uses node/node-baseline.sh (kubelet_to_baseline, refresh_baseline_copies).
-# Uses node/node-rollback.sh (delete_previous_node_files, differs_from_former, keep_former_kubelet, keep_node_files).
-# Uses node/node-rollback.sh (restore_previous_node_files, run_installed_kubelet).
+# Uses node/node-baseline.sh (add_kubelet_to_baseline, refresh_baseline_copies).
+# Uses node/node-rollback.sh (delete_former_node_files, differs_from_former, restore_former_node_files, run_installed_kubelet).
+# Uses node/node-rollback.sh (save_former_kubelet, save_former_node_files).
 # Uses node/node-smoke-test.sh (containerd_error, fault, smoke_test_node), node/patches.sh (has_kubelet_patch).
 # Uses node/restart-kubelet.sh (change_kubelet, restart_kubelet), turns/drain.sh (drain_this_node, is_drained).
 # Uses turns/served-ports.sh (close_served_ports, open_served_ports), turns/turn-record.sh (patch_turn, return_this_node).
@@ -47,7 +48,7 @@ update_node() {
   # begin_upgrade sets UPGRADE if the kubelet's package changes, and IS_DOWNGRADE if it changes to an older minor version.
   UPGRADE=no IS_DOWNGRADE=no
   # Kubernetes requires that a node is drained before it gets another minor version.
-  if changes_containerd || [[ ${version%.*} != "${KUBERNETES_VERSION%.*}" ]]; then
+  if containerd_change_is_pending || [[ ${version%.*} != "${KUBERNETES_VERSION%.*}" ]]; then
     drain_this_node
     # The load balancers' forwarded ports are closed here too, so that new connections go to other nodes.
     close_served_ports
@@ -57,17 +58,17 @@ update_node() {
   if [[ $version != "$KUBERNETES_VERSION" || -f $FORMER_KUBELET_UNIT ]] || has_other_packages; then begin_upgrade "$version"; fi
   write_node_settings
   # Nothing restarts unless a program or a file has changed, in this run or in an interrupted one.
-  if [[ $UPGRADE == yes || $INTERRUPTED == yes ]] || changes_containerd ||
+  if [[ $UPGRADE == yes || $INTERRUPTED == yes ]] || containerd_change_is_pending ||
     differs_from_former "$KUBELET_CONFIG_FILE" "$KUBELET_ARGUMENTS_FILE" "$CONTAINERD_TOML" "$CONTAINERD_LIMITS"; then
     change_node
     refresh_baseline_copies "$KUBELET_CONFIG_FILE" "$KUBELET_ARGUMENTS_FILE"
   fi
-  if changes_containerd; then end_containerd_change; fi
-  delete_previous_node_files
+  if containerd_change_is_pending; then end_containerd_change; fi
+  delete_former_node_files
   rm -f "$WANTED_CONTAINERD_TOML"
   [[ $UPGRADE == no ]] || rm -rf "$KUBELET_PACKAGES"
   return_this_node
-  kubelet_to_baseline
+  add_kubelet_to_baseline
 }
 
 # begin_upgrade PRESENT-VERSION: keeps a copy of the present kubelet, and installs the wanted one, which may be older. Nothing restarts yet.
@@ -79,7 +80,7 @@ begin_upgrade() {
   else
     note "upgrading the kubelet from $1 to $KUBERNETES_VERSION"
   fi
-  keep_former_kubelet
+  save_former_kubelet
   install_kubelet
 }
 
@@ -89,13 +90,13 @@ write_node_settings() {
   local skipped=preflight,control-plane patches=() server
   if has_kubelet_patch; then patches=(--patches "$PATCHES_FOLDER"); fi
   INTERRUPTED=no
-  if [[ -d $FORMER_NODE_FILES ]]; then INTERRUPTED=yes; else keep_node_files; fi
+  if [[ -d $FORMER_NODE_FILES ]]; then INTERRUPTED=yes; else save_former_node_files; fi
   write_kubelet_arguments
   # limit_open_files succeeds if it has changed containerd's drop-in.
   if limit_open_files || [[ $INTERRUPTED == yes ]]; then run_logged systemctl daemon-reload; fi
   # containerd's configuration belongs to the baseline of the step `prepare`, and so stays out of this step's baseline.
   [[ ! -f $WANTED_CONTAINERD_TOML ]] || DRAFT='' write_if_changed "$CONTAINERD_TOML" 0644 "$(<"$WANTED_CONTAINERD_TOML")"
-  announce_cri_socket
+  annotate_cri_socket
   if [[ $UPGRADE == yes ]]; then
     # The phase `preflight` is skipped because it would create a Job, and `control-plane` because our own steps do its work. The phase
     # `addon`, which would replace CoreDNS, is skipped too, but only newer releases of kubeadm have it.
@@ -120,11 +121,11 @@ change_node() {
   local advice="kubernetes.kubelet, kubernetes.kubeletArguments or containerd.settings" what="the new settings"
   # If restart_node fails, change_kubelet calls undo_update, which sets IS_ROLLED_BACK, and then restart_node a second time.
   WITH_CONTAINERD=no IS_ROLLED_BACK=no
-  if [[ -f $WANTED_CONTAINERD_TOML ]] || changes_containerd || differs_from_former "$CONTAINERD_TOML" "$CONTAINERD_LIMITS"; then
+  if [[ -f $WANTED_CONTAINERD_TOML ]] || containerd_change_is_pending || differs_from_former "$CONTAINERD_TOML" "$CONTAINERD_LIMITS"; then
     WITH_CONTAINERD=yes
   fi
   if [[ $UPGRADE == yes ]]; then what="the kubelet $KUBERNETES_VERSION" advice="kubernetes.version, $advice"; fi
-  if changes_containerd; then what+=" and the package $CONTAINERD_PACKAGE" advice="containerd.package, $advice"; fi
+  if containerd_change_is_pending; then what+=" and the package $CONTAINERD_PACKAGE" advice="containerd.package, $advice"; fi
   note "restarting the kubelet with new settings; containerd too: $WITH_CONTAINERD"
   change_kubelet "$what" "correct $advice in the stack file, or this node's own settings or its pool's" restart_node undo_update
 }
@@ -132,11 +133,11 @@ change_node() {
 # undo_update WHY: gives the node its previous containerd package and its previous files back.
 undo_update() {
   IS_ROLLED_BACK=yes
-  if changes_containerd && ! use_containerd former; then
+  if containerd_change_is_pending && ! install_downloaded_containerd former; then
     die "the node does not work with the package $CONTAINERD_PACKAGE: $1"$'\n'"    and it cannot roll back to the previous package: $FAULT" \
       "install the packages of $RUNTIME_DOWNLOADS/former on this host, then $RUN_AGAIN; the next nodes were not changed"
   fi
-  restore_previous_node_files
+  restore_former_node_files
 }
 
 # restart_node: restarts the services, and succeeds if the node works afterwards. After a successful rollback, it deletes the copies of the
@@ -149,14 +150,14 @@ restart_node() {
 # restart_and_smoke_test: restarts the services, and runs the smoke test. If the kubelet refuses its checkpoints, the function drains the
 # node, deletes the checkpoints, and tries again. After undo_update, it skips the drain.
 restart_and_smoke_test() {
-  if [[ $IS_ROLLED_BACK == no ]] && changes_containerd; then use_containerd new || return 1; fi
+  if [[ $IS_ROLLED_BACK == no ]] && containerd_change_is_pending; then install_downloaded_containerd new || return 1; fi
   # An older kubelet cannot read the checkpoints of a later minor version.
   [[ $IS_DOWNGRADE == no ]] || delete_checkpoints /var/lib/kubelet/*_state
   if restart_services && smoke_test_node; then return; fi
   [[ $FAULT =~ $CHECKPOINT_ERROR ]] || return 1
   if [[ $IS_ROLLED_BACK == no ]] && ! is_drained; then
     # The checkpoints can only be deleted on a drained node. A drain needs a running kubelet, so the previous settings return first.
-    restore_previous_node_files
+    restore_former_node_files
     restart_services || true
     drain_this_node
     write_node_settings

@@ -4,10 +4,10 @@
 # Uses host/containerd-package.sh (present_containerd), os/debian-repositories.sh (apt_docker_repository, apt_write_sources).
 # Uses os/debian.sh (missing_packages).
 
-# open_sources DIRECTORY ENTRIES [own]: downloads the package lists of ENTRIES, which are lines `deb …`. With `own` it adds the host's
-# own sources, as the step `prepare` does. It prints each of apt's errors as a line `source MESSAGE`. It sets APT_TRIAL to the options that
-# make apt use the downloaded lists.
-open_sources() {
+# download_trial_lists DIRECTORY ENTRIES [own]: downloads the package lists of ENTRIES, which are lines `deb …`. With `own` it adds the
+# host's own sources, as the step `prepare` does. It prints each of apt's errors as a line `source MESSAGE`. It sets APT_TRIAL to the
+# options that make apt use the downloaded lists.
+download_trial_lists() {
   local folder=$1 entries=$2 adds_host_sources=${3:-}
   # apt_write_sources writes the lines in OUR_APT_ENTRIES into the directory OUR_APT_DIRECTORY.
   local OUR_APT_DIRECTORY=$folder/sources OUR_APT_ENTRIES
@@ -36,16 +36,16 @@ needs_docker_repository() {
   [[ -z $APT_SOURCE && -n $CONTAINERD_PACKAGE && "$CONTAINERD_PACKAGE $(present_containerd)" == *containerd.io* ]]
 }
 
-# offered_packages NAME...: prints `name version` for each version in the lists of open_sources. The package's revision is cut off, so
-# 1.34.1-1.1 becomes 1.34.1.
+# offered_packages NAME...: prints `name version` for each version in the lists of download_trial_lists. The package's revision is cut off,
+# so 1.34.1-1.1 becomes 1.34.1.
 offered_packages() {
   { apt-cache "${APT_TRIAL[@]}" madison "$@" 2>/dev/null || true; } | awk -F ' *[|] *' '{ sub(/^ */, ""); sub(/-.*/, "", $2); print $1, $2 }'
 }
 
-# try_installation REMOVABLE PACKAGE...: simulates installing the packages, each NAME or NAME=VERSION, from the lists of open_sources. It
-# prints `lacks PACKAGE` for each one that the sources lack. For the others it prints `file URL SIZE` per download, or `refused REASON`.
-# REMOVABLE is a regular expression for the packages that apt may remove, and may be empty. The sources must have those packages too,
-# because the step `prepare` downloads them for a rollback (containerd-package.sh).
+# try_installation REMOVABLE PACKAGE...: simulates installing the packages, each NAME or NAME=VERSION, from the lists of
+# download_trial_lists. It prints `lacks PACKAGE` for each one that the sources lack. For the others it prints `file URL SIZE` per download,
+# or `refused REASON`. REMOVABLE is a regular expression for the packages that apt may remove, and may be empty. The sources must have those
+# packages too, because the step `prepare` downloads them for a rollback (containerd-package.sh).
 try_installation() {
   local removable=$1 package offered said found=() options=(--no-install-recommends --allow-downgrades --allow-change-held-packages)
   [[ -n $removable ]] || options+=(--no-remove)

@@ -1,5 +1,5 @@
 # The handling of packages that is the same on every family of Linux. The family's own file, debian.sh, does the installing.
-# Uses lib/baseline.sh (to_baseline), lib/commands.sh (run_logged), os/debian.sh (install_packages, missing_packages).
+# Uses lib/baseline.sh (add_to_baseline), lib/commands.sh (run_logged), os/debian.sh (install_packages, missing_packages).
 
 # This file lists the packages that our steps have installed, one a line. The teardown removes them.
 OUR_PACKAGES=$STATE/packages
@@ -18,6 +18,6 @@ install_without_start() {
     [[ -z $(missing_packages "$service") ]] || run_logged systemctl mask --runtime "$service"
   done
   install_packages "${@:2}"
-  for package in "${@:2}"; do to_baseline package "${package%%=*}"; done
+  for package in "${@:2}"; do add_to_baseline package "${package%%=*}"; done
   [[ -z $1 ]] || run_logged systemctl unmask --runtime "${services[@]}"
 }

@@ -121,7 +121,7 @@ damaged_checkpoints() {
 examine_node() {
   local answer ready pressure tries=0
   # An API server that is starting rejects every credential. So a rejection only counts after five attempts, and any other error at once.
-  until answer=$(own_node 2>&1); do
+  until answer=$(own_node_conditions 2>&1); do
     if [[ ! $answer =~ Unauthorized|"must be logged in"|Forbidden ]] || ((++tries == 5)); then
       report_unreadable_node "$answer"
       return
@@ -149,8 +149,9 @@ report_unreadable_node() {
   esac
 }
 
-# own_node: prints a line `TYPE STATUS MESSAGE` for each condition of this host's Node. It reads the Node with the kubelet's credential.
-own_node() {
+# own_node_conditions: prints a line `TYPE STATUS MESSAGE` for each condition of this host's Node. It reads the Node with the kubelet's
+# credential.
+own_node_conditions() {
   timeout 10 kubectl --kubeconfig "$KUBELET_CONF" --request-timeout=4s get --raw "/api/v1/nodes/$HOST_NAME" |
     jq -r '.status.conditions[]? | "\(.type) \(.status) \(.message)"'
 }

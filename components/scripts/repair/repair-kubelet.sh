@@ -8,7 +8,7 @@
 # Uses lib/flush.sh (end_work), lib/lib.sh (die, note), lib/wait.sh (wait_until), network/pod-range.sh (follow_pod_range).
 # Uses node/node.sh (api_answers, embedded, kube), node/patches.sh (write_patches), node/rejoin.sh (rejoin_control_plane, rejoin_worker).
 # Uses repair/aside.sh (put_aside, refuse_mounts), repair/diagnose-control-plane.sh (broken_certificates).
-# Uses repair/diagnose-node.sh (credential_problem, damaged_checkpoints, lacks_kubelet_files, own_node).
+# Uses repair/diagnose-node.sh (credential_problem, damaged_checkpoints, lacks_kubelet_files, own_node_conditions).
 # Uses repair/findings.sh (best_error_line, service_log), repair/steps/repair.sh (restart_service).
 
 # repair_checkpoints: puts the kubelet's damaged state files aside, so that it starts without them.
@@ -80,11 +80,11 @@ has_credential() {
 }
 
 # repair_registration: brings back a deleted Node. The kubelet is restarted, because it only registers its Node when it starts. So is the
-# pod network's pod, because it only writes its addresses into the Node when it starts. own_node succeeds if the Node exists.
+# pod network's pod, because it only writes its addresses into the Node when it starts. own_node_conditions succeeds if the Node exists.
 repair_registration() {
   local created
-  own_node &>/dev/null || restart_service kubelet
-  wait_until 90 "the kubelet to register its Node" own_node ||
+  own_node_conditions &>/dev/null || restart_service kubelet
+  wait_until 90 "the kubelet to register its Node" own_node_conditions ||
     die "the kubelet does not register its Node: $(service_log kubelet | best_error_line)" "see journalctl -u kubelet, then $RUN_AGAIN"
   [[ $ROLE == worker ]] || mark_control_plane
   created=$(kube get node "$HOST_NAME" -o 'jsonpath={.metadata.creationTimestamp}')

@@ -1,6 +1,6 @@
 # The part of the cluster's smoke test (cluster-smoke-test.sh) that checks that API servers reach kubelets, as `kubectl logs` and `kubectl
 # exec` need it.
-# Uses cluster/cluster.sh (apply_objects, cluster_record), lib/records.sh (pick), node/serving-requests.sh (missing_certificate).
+# Uses cluster/cluster.sh (apply_objects, cluster_record), lib/records.sh (pick), node/serving-requests.sh (pending_certificate_hint).
 # Uses smoke-test/cluster-smoke-test.sh (all_pass, fail_check, kube_at_tested_server).
 
 # check_kubelets_answer NAMES: checks that an API server reaches the kubelets of these nodes. Nodes that are down are left out.
@@ -9,7 +9,7 @@ check_kubelets_answer() {
   # If the wait fails, STILL_FAILING has the nodes that were not reached. The first is asked once more, to get its error.
   all_pass "an API server to reach the kubelets" kubelet_answers "$1" && return
   node=${STILL_FAILING%%$'\n'*}
-  why="$(kubelet_answers "$node" 2>&1 | tail -n 1 | cut -c 1-400 || true)$(missing_certificate "$node")"
+  why="$(kubelet_answers "$node" 2>&1 | tail -n 1 | cut -c 1-400 || true)$(pending_certificate_hint "$node")"
   fail_check "an API server does not reach the kubelet on ${STILL_FAILING//$'\n'/ }: $why" \
     "journalctl -u kubelet on $node; control planes must reach its port 10250. With serverTLSBootstrap, its request must be approved: kubectl get csr"
 }

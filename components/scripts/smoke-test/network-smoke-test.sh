@@ -78,13 +78,13 @@ reach_probes() {
       "the network between the hosts has a smaller MTU than their interfaces: correct that, or set network.cni.mtu"
   else
     fail_check "the pod $address on $node cannot be reached from $HOST_NAME (ping)" \
-      "restart the pod network on $node, which restores its routes$(restart_command "$node"); if that does not help, do the same on $HOST_NAME, and then $POD_NETWORK_HELP"
+      "restart the pod network on $node, which restores its routes$(restart_network_advice "$node"); if that does not help, do the same on $HOST_NAME, and then $POD_NETWORK_HELP"
   fi
 }
 
-# restart_command NODE: prints, for the advice in a message, a colon and the command that deletes the pod network's pod on that node.
+# restart_network_advice NODE: prints, for the advice in a message, a colon and the command that deletes the pod network's pod on that node.
 # It prints nothing if kubeadm-ha does not know the pod network.
-restart_command() {
+restart_network_advice() {
   local i daemon selector
   for i in "${!NETWORK_DAEMONS[@]}"; do
     # For each known pod network, NETWORK_DAEMONS has NAMESPACE/DAEMONSET. NETWORK_POD_LISTS has, at the same index, an API path that ends

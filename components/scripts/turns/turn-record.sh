@@ -10,7 +10,7 @@
 #   emergency    true if a restart has skipped the checks of the applications; the smoke test then accepts that the kubelet ends pods
 #   undrainable  only for a restart: the applications that an unplanned drain would interrupt, or that would block it
 # A kubelet can write its Node's annotations, so no field may reach the shell unchecked.
-# Uses lib/lib.sh (die), lib/wait.sh (awaiting), lib/words.sh (last_words), node/api-requests.sh (api_get, patch_node).
+# Uses lib/lib.sh (die), lib/wait.sh (awaiting), lib/words.sh (last_error_line), node/api-requests.sh (api_get, patch_node).
 # Uses turns/served-ports.sh (open_served_ports).
 TURN=kubeadm-ha/turn
 
@@ -46,9 +46,9 @@ change_turn() {
   until said=$(patch_turn "$@" 2>&1); do
     # A Node that is gone needs no record.
     [[ $said != *'(NotFound)'*'nodes "'* ]] || return 0
-    ((SECONDS - begin < 180)) || die "the API refuses a change of the Node $1: $(last_words "$said")" \
+    ((SECONDS - begin < 180)) || die "the API refuses a change of the Node $1: $(last_error_line "$said")" \
       "repair what refuses it, such as an admission webhook, then $RUN_AGAIN"
-    awaiting "the API to accept a change of the Node $1: $(last_words "$said")"
+    awaiting "the API to accept a change of the Node $1: $(last_error_line "$said")"
     sleep 2
   done
 }

@@ -50,14 +50,14 @@ may_interrupt_advice() {
 # - REBOOTS: `true` if the host may go down after a drain.
 describe_turn() {
   local before=''
-  [[ $1 != pods ]] || before=$(pods_before)
+  [[ $1 != pods ]] || before=$(old_key_cutoff_time)
   printf '{"kind":"%s","nodes":%s,"kubelet":%s,"reboots":%s,"podsBefore":"%s"}' \
     "$1" "$(json_list "$(printf '%s\n' "${@:2}")")" "${KUBELET:-null}" "${REBOOTS:-false}" "$before"
 }
 
-# pods_before: prints the cutoff time that a rotation of keys has left in the cluster's record, or nothing. Pods that started before that
-# time may still depend on an old key.
-pods_before() {
+# old_key_cutoff_time: prints the cutoff time that a rotation of keys has left in the cluster's record, or nothing. Pods that started before
+# that time may still depend on an old key.
+old_key_cutoff_time() {
   cluster_record keys | jq -Rr 'fromjson? | .podsBefore // empty'
 }
 

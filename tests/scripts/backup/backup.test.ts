@@ -434,7 +434,7 @@ describe("the snapshot from before a minor upgrade", () => {
       "/etc/kubernetes/manifests/kube-apiserver.yaml",
       "    image: registry.k8s.io/kube-apiserver:v1.35.1\n",
     );
-    expect(machine.bash("STEP=test; settle_upgrade_snapshots")).toMatchObject({
+    expect(machine.bash("STEP=test; clean_up_upgrade_snapshots")).toMatchObject({
       code: 0,
       stderr: "",
     });

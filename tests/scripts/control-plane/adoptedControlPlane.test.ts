@@ -38,7 +38,7 @@ describe("the first update", () => {
   });
 
   it("leaves etcd's CA readable for an etcd of the user on the same host", () => {
-    const record = `main() { for file in "$PKI"/{,etcd/}ca.crt; do to_baseline file "$file"; done; }`;
+    const record = `main() { for file in "$PKI"/{,etcd/}ca.crt; do add_to_baseline file "$file"; done; }`;
     expect(host.bash(`HOST_NAME=cp1 BASELINE=certificates; ${record}; run_step test`).code).toBe(0);
     host.write(`${state}/existing-etcd`, "");
     expect(host.update()).toEqual(succeeded);

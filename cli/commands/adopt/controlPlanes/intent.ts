@@ -5,7 +5,7 @@ import { isDeepStrictEqual } from "node:util";
 import { merge } from "../../../../components/text/merge";
 import type { Tree } from "../../../../config/common/tree";
 import type { Report } from "../findings";
-import { editRecord, joinControlPlane, removeNode } from "../fixes";
+import { editKubeadmConfig, howToJoinControlPlane, howToRemoveNode } from "../fixes";
 import {
   containerOf,
   flagOf,
@@ -157,7 +157,7 @@ function fixOf(component: Component, flag: string): string {
   if (flag === "force-new-cluster")
     return "remove it, because it drops all other members at each restart: `cd /etc/kubernetes && sed /--force-new-cluster/d manifests/etcd.yaml >etcd.new && mv etcd.new manifests/etcd.yaml`";
   if (flag === "name" || flag === "initial-advertise-peer-urls") {
-    return `let this control plane join again with its Node's name and address: ${removeNode}; then ${joinControlPlane}`;
+    return `let this control plane join again with its Node's name and address: ${howToRemoveNode}; then ${howToJoinControlPlane}`;
   }
   return flag.endsWith("-dir")
     ? moveDataFix
@@ -187,7 +187,7 @@ function reportOtherEtcd(running: StaticPod, defaultPod: StaticPod, report: Repo
   report(
     "obstacle",
     "kube-apiserver does not use the etcd on its host, although the ConfigMap kubeadm-config has a stacked etcd",
-    `add ${usual} to --etcd-servers, or describe your etcd as etcd.external with ${editRecord}`,
+    `add ${usual} to --etcd-servers, or describe your etcd as etcd.external with ${editKubeadmConfig}`,
   );
 }
 

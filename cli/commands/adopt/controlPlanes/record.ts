@@ -9,7 +9,7 @@ import { secondsOf } from "../../../../config/schema/fragments/scalars";
 import { kubernetes as kubernetesSchema } from "../../../../config/schema/kubernetes";
 import type { Spec } from "../../../../config/schema/spec";
 import type { Report } from "../findings";
-import { editRecord } from "../fixes";
+import { editKubeadmConfig } from "../fixes";
 import type { FoundCluster } from "../foundCluster";
 import { containerOf, hostMountsOf, treeAt, type StaticPod } from "./staticPod";
 
@@ -24,7 +24,7 @@ export function recordedSettings({ version, configuration }: FoundCluster, repor
     report(
       "obstacle",
       what,
-      `remove it with ${editRecord}, and run \`kubeadm upgrade node\` on each control plane`,
+      `remove it with ${editKubeadmConfig}, and run \`kubeadm upgrade node\` on each control plane`,
     );
   }
   // A record without an algorithm means RSA. The stack file must say so, because our default is ECDSA, which old clients may not accept.

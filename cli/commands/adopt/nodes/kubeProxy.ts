@@ -7,7 +7,7 @@ import { kubeadmImages } from "../../../../config/facts/kubeadmImages";
 import { apiServerPort } from "../../../../config/facts/ports";
 import type { Description, Finding } from "../description";
 import { loss, findingIfAny, obstacle, restart } from "../findings";
-import { editRecord } from "../fixes";
+import { editKubeadmConfig } from "../fixes";
 import type { FoundCluster } from "../foundCluster";
 import { textAt } from "../record";
 import { describeAbsent } from "./absentAddon";
@@ -27,11 +27,11 @@ const keysWithMeaningfulZero =
 export async function describeKubeProxy(cluster: FoundCluster): Promise<Description> {
   const daemonSet = await cluster.get("/apis/apps/v1/namespaces/kube-system/daemonsets/kube-proxy");
   if (daemonSet === undefined) return describeAbsent("proxy", cluster);
-  // `cluster.configuration` is kubeadm's ClusterConfiguration, and `editRecord` is the kubectl command that edits it.
+  // `cluster.configuration` is kubeadm's ClusterConfiguration, and `editKubeadmConfig` is the kubectl command that edits it.
   if (valueAt(cluster.configuration, "proxy.disabled") === true) {
     const disabled = obstacle(
       "kube-proxy runs, although the ConfigMap kubeadm-config has proxy.disabled",
-      `if it is kubeadm's, remove that key with ${editRecord}; otherwise give your DaemonSet another name`,
+      `if it is kubeadm's, remove that key with ${editKubeadmConfig}; otherwise give your DaemonSet another name`,
     );
     return { settings: {}, findings: [disabled] };
   }

@@ -50,7 +50,7 @@ main() {
   refuse_other_classes "${due[@]}"
 
   mark_as_stale
-  hand_over_objects "$of_bootstraps" "$of_ordinary"
+  unrecord_bootstrap_objects "$of_bootstraps" "$of_ordinary"
   # The pattern limits this first pruning to removed webhooks and policies, because a broken one could refuse all that follows.
   prune_objects addons "$wanted" '^(Validating|Mutating)(WebhookConfiguration|AdmissionPolicyBinding) '
   # If metrics-server is turned off, this call removes it.
@@ -71,7 +71,7 @@ main() {
   # The check of metrics-server comes this late, because its pods need the pod network, which an add-on may have installed.
   [[ -z $metrics ]] || require_metrics
   end_takeovers
-  complete_record "$metrics_mark"
+  write_final_marks "$metrics_mark"
 }
 
 # is_metrics_server_unchanged: succeeds if metrics-server is turned on, and is not due.
@@ -187,7 +187,7 @@ of_metrics_server() {
 
 # mark_as_stale: marks each add-on that this run may change or prune. After a failure the next run then applies it, even if the stack file
 # was reverted. A failed write is ignored, because a broken webhook may refuse it until one of the add-ons repairs that webhook. Only the
-# writes of complete_record must succeed.
+# writes of write_final_marks must succeed.
 mark_as_stale() {
   local name value=stale
   for name in "${!marks[@]}"; do is_in_this_run "$name" || marks[$name]=stale; done
@@ -208,13 +208,13 @@ end_takeovers() {
   local at
   ((${#takeovers[@]} > 0)) || return 0
   for ((at = 0; at < ${#takeovers[@]}; at += 5)); do end_takeover "${takeovers[@]:at:5}"; done
-  hand_over_objects "$of_bootstraps" "$of_ordinary"
+  unrecord_bootstrap_objects "$of_bootstraps" "$of_ordinary"
   prune_objects addons "$wanted"
 }
 
-# hand_over_objects OF-BOOTSTRAPS OF-ORDINARY: takes the objects of the bootstraps out of the record, so that no run prunes them.
+# unrecord_bootstrap_objects OF-BOOTSTRAPS OF-ORDINARY: takes the objects of the bootstraps out of the record, so that no run prunes them.
 # An object that an ordinary add-on has too stays in the record.
-hand_over_objects() {
+unrecord_bootstrap_objects() {
   local leaving recorded rest
   leaving=$(object_lines "$1" | without_lines "$(object_lines "$2")")
   [[ -n $leaving ]] || return 0
@@ -230,10 +230,10 @@ mark() {
   for name in "${!marks[@]}"; do [[ -z ${marks[$name]} ]] || echo "$name ${marks[$name]}"; done | write_marks
 }
 
-# complete_record METRICS-MARK: writes the final marks. Each ordinary add-on gets its digest, and bootstraps and removed add-ons lose their
-# marks. An add-on whose mark was not its digest yet also has its manifest stored in the cluster, for `kubeadm-ha drift`. That includes an
-# unchanged add-on that was renamed, or that an earlier release of kubeadm-ha has applied.
-complete_record() {
+# write_final_marks METRICS-MARK: writes the final marks. Each ordinary add-on gets its digest, and bootstraps and removed add-ons lose
+# their marks. An add-on whose mark was not its digest yet also has its manifest stored in the cluster, for `kubeadm-ha drift`. That
+# includes an unchanged add-on that was renamed, or that an earlier release of kubeadm-ha has applied.
+write_final_marks() {
   local name
   for name in "${!marks[@]}"; do [[ " ${ordinary[*]} " == *" $name "* ]] || marks[$name]=''; done
   for name in "${ordinary[@]}"; do

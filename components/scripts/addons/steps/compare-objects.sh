@@ -23,14 +23,14 @@ ANSWER_FUNCTIONS=$OBJECT_FUNCTIONS'
 main() {
   # SOURCE is a manifest's position in APPLIED_MANIFESTS, and MANAGER its field manager. The functions below read both.
   local SOURCE MANAGER source manifest objects
-  require_answer
+  require_working_api
   for SOURCE in $(jq 'keys[]' <<<"$APPLIED_MANIFESTS"); do
     source=$(jq -c ".[$SOURCE]" <<<"$APPLIED_MANIFESTS")
     MANAGER=$(jq -r .manager <<<"$source")
     manifest=$(jq -r '.manifest // ""' <<<"$source")
     if [[ -z $manifest ]] && ! manifest=$(stored_manifest "$(jq -r .addon <<<"$source")"); then
       # The manifest only counts as lost if the API still answers.
-      require_answer
+      require_working_api
       printf 'unknown\t%s\n' "$SOURCE"
       continue
     fi
@@ -39,8 +39,8 @@ main() {
   done
 }
 
-# require_answer: ends the step if the Kubernetes API is down, so that an outage is not reported as drift.
-require_answer() {
+# require_working_api: ends the step if the Kubernetes API is down, so that an outage is not reported as drift.
+require_working_api() {
   local said
   said=$(kube get --raw /api/v1/namespaces/kube-system 2>&1 >/dev/null) ||
     die "the Kubernetes API does not answer: ${said##*$'\n'}" "repair what \`kubeadm-ha status\` reports, then try again"
@@ -62,7 +62,7 @@ compare_objects() {
   local said half reason=failed
   # The redirections put only the errors into `said`, and let the answers through to standard output.
   if { said=$(dry_run_answers "$1" 2>&1 >&3); } 3>&1; then return; fi
-  require_answer
+  require_working_api
   half=$(($(wc -l <<<"$1") / 2))
   if ((half > 0)); then
     compare_objects "$(sed -n "1,${half}p" <<<"$1")"

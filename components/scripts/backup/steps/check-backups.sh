@@ -1,7 +1,7 @@
 # shellcheck disable=SC2034 # etcdctl.sh uses what seems unused here
 # Warns if the newest backup of etcd is three times INTERVAL_HOURS old or older, and repeats the warnings of this host's last backup. It
 # runs after the cluster has passed its smoke test. MEMBERS has a line `NAME ADDRESS` for each host with an etcd member.
-# Uses backup/snapshots.sh (backup_records, newest_record), backup/upgrade-snapshots.sh (settle_upgrade_snapshots).
+# Uses backup/snapshots.sh (backup_records, newest_record), backup/upgrade-snapshots.sh (clean_up_upgrade_snapshots).
 # Uses etcd/etcdctl.sh (find_healthy_member), lib/lib.sh (as_number, not_checked, warn).
 : "${HOST_NAME:?}" "${MEMBERS:?}" "${INTERVAL_HOURS:?}"
 
@@ -17,7 +17,7 @@ main() {
   fi
   # Each minor upgrade takes a snapshot first, which is not deleted with the old backups. Now that the cluster works, this deletes this
   # host's snapshots from upgrades before the one to the running version.
-  settle_upgrade_snapshots
+  clean_up_upgrade_snapshots
   # Each member records its last backup in etcd. `newest` gets `SECONDS NAME` of the newest record that is not dated in the future.
   records=$(backup_records "$HEALTHY_MEMBER")
   newest=$(newest_record <<<"$records")

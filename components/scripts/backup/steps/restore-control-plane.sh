@@ -19,7 +19,7 @@
 : "${CLUSTER_ID:=}" "${SETTINGS:=}" "${JOIN_RBAC:=}"
 
 # This file exists while `kubeadm init` runs, so that the next run notices an interruption.
-KUBEADM_RUNS=$STATE/kubeadm-restore
+INIT_UNFINISHED=$STATE/kubeadm-restore
 
 main() {
   # The restore is skipped if this host's file LAST_RESTORE has the id already (took_part), or if the cluster's record has it.
@@ -49,12 +49,12 @@ read_restored_cluster() {
 
 # restore_control_plane: cleans up the node if necessary, starts it on the restored data, and brings the cluster's objects up to date.
 restore_control_plane() {
-  if [[ -e $KUBEADM_RUNS ]]; then
+  if [[ -e $INIT_UNFINISHED ]]; then
     note "kubeadm was interrupted here: starting again"
     end_all_user_pods
     reset_kubeadm
     # end_work flushes the disk, and removes the marker.
-    end_work "$KUBEADM_RUNS"
+    end_work "$INIT_UNFINISHED"
   elif [[ -f $JOINED_FILE && ! -e /etc/kubernetes/kubelet.conf ]]; then
     # JOINED_FILE says that this host has been a member.
     reset_former_member
@@ -121,9 +121,9 @@ start_control_plane() {
   install_pki
   write_if_changed "$STATE/kubeadm-init.yaml" 0600 "$KUBEADM_CONFIG"
   write_patches "$PATCHES"
-  : >"$KUBEADM_RUNS"
+  : >"$INIT_UNFINISHED"
   run_logged kubeadm init --config "$STATE/kubeadm-init.yaml" --skip-phases=bootstrap-token,addon,show-join-command
-  end_work "$KUBEADM_RUNS"
+  end_work "$INIT_UNFINISHED"
   # kubeadm has just tainted the node, whatever the stack file says. The trailing `-` removes our annotation, which makes the step
   # reconcile-members apply the stack file's choice again.
   run_logged kube annotate node "$HOST_NAME" kubeadm-ha/control-plane-

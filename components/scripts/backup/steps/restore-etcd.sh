@@ -40,7 +40,7 @@ $(last_errors)" "journalctl -u etcd"
   HEALTHY_MEMBER=$ADDRESS
   # The snapshot may bring an alarm CORRUPT with it, with which etcd would refuse all writes.
   disarm_former_alarm etcdctl_at "$ADDRESS"
-  [[ -z $ADOPTED ]] || record_older_snapshot
+  [[ -z $ADOPTED ]] || write_record_after_adoption
   # This ends the step if the snapshot's record names another cluster.
   refuse_another_etcd
   # This file says whose data the host holds: the cluster's id and the member's id.
@@ -56,9 +56,9 @@ $(last_errors)" "journalctl -u etcd"
   write_etcd_record restored "$RESTORE"
 }
 
-# record_older_snapshot: writes the record into a restored etcd if its snapshot is older than the cluster's adoption. Such a snapshot has no
-# cluster id, or the id that the cluster had under kubeadm-ha 0.1.0 (is_former_id). Any other snapshot is left as it is.
-record_older_snapshot() {
+# write_record_after_adoption: writes the record into a restored etcd if its snapshot is older than the cluster's adoption. Such a snapshot
+# has no cluster id, or the id that the cluster had under kubeadm-ha 0.1.0 (is_former_id). Any other snapshot is left as it is.
+write_record_after_adoption() {
   local id
   id=$(etcd_record cluster)
   if [[ -n $id ]] && ! is_former_id "$id"; then return 0; fi

@@ -52,9 +52,9 @@ main() {
   # An external etcd's members are checked on its own hosts (check-etcd-members).
   if [[ $ETCD_TOPOLOGY == stacked ]]; then
     # If no machine is replaced, etcd's members can leave one after the other, which needs fewer healthy members than all at once.
-    # IN_TURN tells that to refuse_majority_loss. It has nothing to do with a node's turn.
+    # ONE_AT_A_TIME tells that to refuse_majority_loss.
     # shellcheck disable=SC2034 # refuse_majority_loss reads it
-    [[ -n $replaced ]] || local IN_TURN=yes
+    [[ -n $replaced ]] || local ONE_AT_A_TIME=yes
     # shellcheck disable=SC2046 # a list of addresses
     check_stacked_etcd $(addresses_of_leaving "$recorded" "$leaving")
   elif [[ -n $ETCD_ENDPOINTS ]]; then

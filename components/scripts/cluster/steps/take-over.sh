@@ -32,7 +32,7 @@ main() {
       "go on with that stack, or run \`kubeadm-ha release\` there first"
   # CREDENTIALS is the number `keys.credentials`. If the cluster has a higher number, it has revoked this stack's credentials.
   [[ -z $CREDENTIALS ]] || refuse_revoked_credentials "$CREDENTIALS"
-  [[ $ETCD_TOPOLOGY != stacked ]] || snapshot_first "$id"
+  [[ $ETCD_TOPOLOGY != stacked ]] || snapshot_stacked_etcd "$id"
   # ETCD_ENDPOINTS is only given for an etcd that the user runs, and only with backups enabled. was_adopted succeeds if the step `prepare`
   # has adopted this host, and so created the directory BEFORE_ADOPTION. It fails on a host that kubeadm-ha itself has set up.
   if [[ -n $ETCD_ENDPOINTS ]] && was_adopted; then save_existing_etcd "$BEFORE_ADOPTION/etcd.db"; fi
@@ -53,10 +53,10 @@ refuse_other_keys() {
   done < <(key_copies)
 }
 
-# snapshot_first RECORDED-ID: takes a snapshot of the stacked etcd, unless backups are disabled. At a cluster's first adoption,
+# snapshot_stacked_etcd RECORDED-ID: takes a snapshot of the stacked etcd, unless backups are disabled. At a cluster's first adoption,
 # snapshot_before_takeover also keeps that snapshot as BEFORE_ADOPTION/etcd.db. A cluster that has our id already only gets an ordinary
 # snapshot, so that this file is not overwritten.
-snapshot_first() {
+snapshot_stacked_etcd() {
   serves "$ADDRESS" || die "the etcd member on this host does not serve; the cluster was not changed" "repair it, then $RUN_AGAIN"
   # shellcheck disable=SC2034 # snapshot_before takes the snapshot from the member at this address
   HEALTHY_MEMBER=$ADDRESS

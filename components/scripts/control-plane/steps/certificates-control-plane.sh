@@ -28,7 +28,7 @@ main() {
   install -d -m 0700 "$PKI" "$PKI/etcd"
   write_cluster_ca "$CA_CERTIFICATE"
   write_if_changed "$PKI/ca.key" 0600 "$CA_KEY"
-  write_replacement_files
+  write_ca_rotation_files
   write_if_changed "$PKI/front-proxy-ca.crt" 0600 "$FRONT_PROXY_CA_CERTIFICATE"
   write_if_changed "$PKI/front-proxy-ca.key" 0600 "$FRONT_PROXY_CA_KEY"
   write_if_changed "$PKI/etcd/ca.crt" 0600 "$ETCD_CA_CERTIFICATE"
@@ -50,10 +50,10 @@ main() {
   [[ -n $ETCD_CA_KEY ]] || use_etcd_access
 }
 
-# write_replacement_files: writes the files that only exist while the cluster's CA is rotated, and otherwise removes them.
+# write_ca_rotation_files: writes the files that only exist while the cluster's CA is rotated, and otherwise removes them.
 # - During a rotation CA_CERTIFICATE has two certificates. The first is that of the CA that signs, and goes into signer.crt.
 # - The directory NEXT_CA has the new CA for as long as the old CA still signs.
-write_replacement_files() {
+write_ca_rotation_files() {
   local signer=''
   if (($(grep -c 'BEGIN CERTIFICATE' <<<"$CA_CERTIFICATE") > 1)); then signer=$(openssl x509 <<<"$CA_CERTIFICATE"); fi
   write_or_remove "$PKI/signer.crt" "$signer"

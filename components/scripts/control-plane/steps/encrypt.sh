@@ -18,26 +18,26 @@ main() {
   grep -qsF "$ONLY_READING" {"$WANTED_FILES","$USED_FILES"}/"$ENCRYPTION_FILE" || return 0
   # A host whose Node was deleted has had no update, so its API server does not use the file, and needs no restart before it joins again.
   if ! grep -qsF "$ENCRYPTION_FILE" "$MANIFESTS/kube-apiserver.yaml"; then
-    allow_writing
+    allow_encrypting
     return
   fi
   others=$(other_control_planes)
   [[ -z $others ]] || require_api_server "$others"
   note "restarting the API server, which now encrypts Secrets"
   # The kubelet is stopped meanwhile, or it could start the API server again before the file has changed.
-  without_kubelet end_api_server_and_allow_writing
+  without_kubelet end_api_server_and_allow_encrypting
   wait_for_static_pods || die "$(failing_static_pod) does not work after the API server's restart" \
     "see /var/log/pods on this host, then $RUN_AGAIN; the next control planes were not changed"
 }
 
-# end_api_server_and_allow_writing: ends the API server first, so that after an interruption it does not run on with an outdated file.
-end_api_server_and_allow_writing() {
+# end_api_server_and_allow_encrypting: ends the API server first, so that after an interruption it does not run on with an outdated file.
+end_api_server_and_allow_encrypting() {
   end_containers kube-apiserver
-  allow_writing
+  allow_encrypting
 }
 
-# allow_writing: deletes the line with the provider `identity`, in both copies of the configuration.
-allow_writing() {
+# allow_encrypting: deletes the line with the provider `identity`, in both copies of the configuration.
+allow_encrypting() {
   local text file
   text=$(grep -vF "$ONLY_READING" "$WANTED_FILES/$ENCRYPTION_FILE")
   for file in {"$USED_FILES","$WANTED_FILES"}/"$ENCRYPTION_FILE"; do write_if_changed "$file" 0600 "$text"; done

@@ -4,8 +4,8 @@
 # safety net for a cluster on which nobody runs `pulumi up`, which would renew the certificates earlier.
 # Uses cluster/cluster-lock.sh (end_cluster_lock, take_cluster_lock), cluster/cluster.sh (other_control_planes).
 # Uses control-plane/certificate-dates.sh (kubelet_certificate_invalid, stale_components).
-# Uses control-plane/kubeadm-certificates.sh (api_server_must_restart, certificates_due, loopback_certificate_ends, renew_certificates).
-# Uses control-plane/kubeadm-certificates.sh (renew_kubelet_certificate, restart_with_renewed_certificates).
+# Uses control-plane/kubeadm-certificates.sh (api_server_must_restart, certificates_due, loopback_certificate_expires_within).
+# Uses control-plane/kubeadm-certificates.sh (renew_certificates, renew_kubelet_certificate, restart_with_renewed_certificates).
 # Uses control-plane/static-pods.sh (end_containers), lib/lib.sh (as_number, note), lib/lock.sh (take_lock).
 # Uses lib/schedule.sh (await_synchronized_clock), lib/wait.sh (wait_until), node/node.sh (api_answers).
 : "${HOST_NAME:?}"
@@ -43,7 +43,8 @@ main() {
 # is_due_within DAYS: succeeds if a certificate must be renewed within so many days. The loopback certificate is the one that an API server
 # creates for itself at its start, so only a restart renews it.
 is_due_within() {
-  [[ -n $(certificates_due $(($(date +%s) + $(as_number "$1") * 24 * 3600))) ]] || kubelet_certificate_invalid || loopback_certificate_ends "$1"
+  [[ -n $(certificates_due $(($(date +%s) + $(as_number "$1") * 24 * 3600))) ]] || kubelet_certificate_invalid ||
+    loopback_certificate_expires_within "$1"
 }
 
 # may_renew: tries once to take the cluster's lock, and succeeds if the renewal may begin:

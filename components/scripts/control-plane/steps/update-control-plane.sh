@@ -4,22 +4,23 @@
 # the kubelet, in a running cluster. `in-place` also downgrades the static pods, during a restore of etcd.
 # Uses backup/upgrade-snapshots.sh (snapshot_before_version), cluster/check-upgrade.sh (etcd_release_changes, kubeadm_configmap_version).
 # Uses cluster/cluster.sh (find_stacked_etcd, login_user_kubeconfig, other_control_planes, require_api_server).
-# Uses control-plane/control-plane-baseline.sh (control_plane_to_baseline, refresh_baseline_manifests).
+# Uses control-plane/control-plane-baseline.sh (add_control_plane_to_baseline, refresh_baseline_manifests).
 # Uses control-plane/control-plane-files.sh (install_files, reads_changed_files).
-# Uses control-plane/control-plane-smoke-test.sh (remember_control_plane, smoke_test_control_plane).
-# Uses control-plane/control-plane-update.sh (repair_before_change, save_no_baseline, update_node_and_kubelet_configmap, upload_configmap).
+# Uses control-plane/control-plane-smoke-test.sh (check_control_plane_before_change, smoke_test_control_plane).
+# Uses control-plane/control-plane-update.sh (keep_present_baseline, repair_before_change, update_node_and_kubelet_configmap).
+# Uses control-plane/control-plane-update.sh (upload_configmap).
 # Uses control-plane/kubeadm-certificates.sh (add_certificate_names, api_server_must_restart, renew_certificates).
 # Uses control-plane/kubeadm-certificates.sh (restart_with_renewed_certificates).
 # Uses control-plane/kubeadm-upgrade.sh (update_kubeadm_rbac, use_own_api_server).
 # Uses control-plane/render-static-pods.sh (delete_rendered_files, render_manifests, verifies_kubelets).
 # Uses control-plane/running-pods.sh (require_running_as_written).
-# Uses control-plane/static-pod-rollback.sh (failing_static_pod, keep_former_manifests, roll_back_manifests_and_die, wait_for_static_pods).
+# Uses control-plane/static-pod-rollback.sh (failing_static_pod, roll_back_manifests_and_die, save_former_manifests, wait_for_static_pods).
 # Uses control-plane/static-pods.sh (add_wanted_files_to_rendered, static_pods, without_kubelet).
 # Uses control-plane/teardown-control-plane.sh (remove_login_kubeconfig).
 # Uses control-plane/version-rollback.sh (await_former_kube_proxy, roll_back_in_place, roll_back_kubelet).
 # Uses etcd/etcdctl.sh (can_restart, release_member).
 # Uses failover/failover-server.sh (replace_pods_and_set_server, return_to_chosen_server, server_for_update, uses_server).
-# Uses keys/control-plane-keys.sh (follow_keys, install_keys), lib/flush.sh (end_work), lib/lib.sh (die, note).
+# Uses keys/control-plane-keys.sh (apply_key_rotation_phase, install_keys), lib/flush.sh (end_work), lib/lib.sh (die, note).
 # Uses node/kubelet.sh (kubelet_version), node/update-node.sh (uncordon_unless_half_changed).
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${CLUSTER_ID:?}" "${KUBERNETES_VERSION:?}" "${KUBEADM_CONFIG:?}" "${CERTIFICATE_NAMES:?}"
 : "${CERTIFICATES_UNTIL:?}" "${KUBECONFIG_USER?}" "${ETCD_TOPOLOGY:?}" "${KUBELET_ARGUMENTS?}" "${DRAIN_SECONDS:?}"
@@ -44,7 +45,7 @@ update_control_plane() {
   # does that already, nothing is left to do. The exception is an interrupted update, which has left its SETTINGS_FILE behind.
   if [[ $VERIFY_KUBELETS == now && ! -f $SETTINGS_FILE ]] && verifies_kubelets "$MANIFESTS"; then
     note "the API server verifies kubelets already"
-    save_no_baseline
+    keep_present_baseline
     return
   fi
   # This makes sure that the kubelet, the API and the etcd member work, and sets HOST_HAS_JOINED. A new host is left to the step `join`.
@@ -53,9 +54,10 @@ update_control_plane() {
   # kubeadm's configuration goes into SETTINGS_FILE, and the wanted manifests go into the directory RENDERED.
   render_manifests
   update_kubeadm_rbac
-  # KEYS_STAGE is empty unless the cluster's keys are being rotated, or have been. follow_keys installs the keys of the current phase.
+  # KEYS_STAGE is empty unless the cluster's keys are being rotated, or have been. apply_key_rotation_phase installs the keys of the current
+  # phase.
   if [[ -n $KEYS_STAGE ]]; then
-    follow_keys
+    apply_key_rotation_phase
   elif [[ -d $BASELINES/update ]]; then
     # install_keys puts the stack's keys back if somebody has changed them by hand. The condition skips the first update, which has no
     # baseline yet, because an adopted host may have the same keys in another format.
@@ -85,7 +87,7 @@ update_control_plane() {
   # A new kubelet may restart all containers, as the kubelet 1.31 does.
   [[ $running_kubelet == "$KUBERNETES_VERSION" ]] || wait_for_static_pods ||
     die "$(failing_static_pod) does not work with the new kubelet" "see /var/log/pods on this host, then $RUN_AGAIN"
-  control_plane_to_baseline
+  add_control_plane_to_baseline
   delete_rendered_files
 }
 
@@ -115,10 +117,10 @@ update_static_pods() {
       changed+=(kube-controller-manager)
     fi
     # This tests the control plane before the change. The smoke test afterwards only demands what has worked now.
-    remember_control_plane
+    check_control_plane_before_change
     prepare_restart "${changed[@]}"
     note "restarting with new settings: ${changed[*]}"
-    keep_former_manifests "${changed[@]}"
+    save_former_manifests "${changed[@]}"
     without_kubelet replace_pods_and_set_server "$server" "${changed[@]}"
     RESTARTED=("${changed[@]}")
     # The restart is done, so this deletes the two markers that ask for one: after a change of etcd's CA, and of the cluster's keys.

@@ -3,9 +3,9 @@
 # because these pods, such as kube-vip, may be what serves the API's endpoint.
 # Uses control-plane/running-pods.sh (refuse_second_manifests).
 # Uses control-plane/user-pods-smoke-test.sh (endpoint_still_answers, keep_former_pods, return_to_former_pods, user_pods_work).
-# Uses control-plane/user-pods.sh (changed_user_pods, install_user_pods, wanted_pod_files), lib/baseline.sh (text_to_baseline, to_baseline).
-# Uses lib/files.sh (write_if_changed), lib/flush.sh (end_work), lib/lib.sh (die, note), node/node.sh (is_set_up, joined_before).
-# Uses node/update-node.sh (uncordon_unless_half_changed).
+# Uses control-plane/user-pods.sh (changed_user_pods, install_user_pods, wanted_pod_files).
+# Uses lib/baseline.sh (add_text_to_baseline, add_to_baseline), lib/files.sh (write_if_changed), lib/flush.sh (end_work).
+# Uses lib/lib.sh (die, note), node/node.sh (is_set_up, joined_before), node/update-node.sh (uncordon_unless_half_changed).
 : "${HOST_NAME:?}" "${CLUSTER_ID:?}" "${ENDPOINT:?}" "${PODS?}"
 
 # If the step fails, `die` calls this function. An earlier step may have cordoned the node, and after a failure no later step uncordons it.
@@ -17,7 +17,7 @@ main() {
   install -d -m 0700 "$USER_PODS"
   # The functions of user-pods.sh read the pods from this file, here and in the join.
   write_if_changed "$WANTED_PODS" 0600 "$PODS"
-  user_pods_to_baseline
+  add_user_pods_to_baseline
   # A pod may hold the virtual IP, which must not go to a host without an API server. So no pod is started if the host has not joined yet,
   # or if its API server's manifest has been moved away to stop it.
   if ! { is_set_up && joined_before; } || [[ -f $STOPPED_MANIFESTS/kube-apiserver.yaml ]]; then
@@ -45,14 +45,14 @@ undo() {
  this control plane node has its previous static pods back, and the next ones were not changed"
 }
 
-# user_pods_to_baseline: records the pods' files for `kubeadm-ha drift`. It records what the files should be, and not what is on the disk,
-# because on a new node only the join writes them. An entry's value is `MODE OWNER SHA256`.
-user_pods_to_baseline() {
+# add_user_pods_to_baseline: records the pods' files for `kubeadm-ha drift`. It records what the files should be, and not what is on the
+# disk, because on a new node only the join writes them. An entry's value is `MODE OWNER SHA256`.
+add_user_pods_to_baseline() {
   local path mode secrecy text sum
   while read -r _ path mode secrecy text; do
     sum=$(base64 -d <<<"$text" | sha256sum)
-    to_baseline wanted_file "$path" "${mode#0} root:root ${sum%% *}"
+    add_to_baseline wanted_file "$path" "${mode#0} root:root ${sum%% *}"
     # The text is kept so that `drift` can show a difference, which it must not do for a secret.
-    [[ $secrecy == secret ]] || text_to_baseline "$path" < <(base64 -d <<<"$text")
+    [[ $secrecy == secret ]] || add_text_to_baseline "$path" < <(base64 -d <<<"$text")
   done < <(wanted_pod_files)
 }

@@ -19,8 +19,8 @@
 
 main() {
   require_majority
-  refuse_another_release
-  keep_snapshot_of_version
+  refuse_unsafe_etcd_version
+  snapshot_before_kubernetes_change
   # `recorded` is our record, and `members` is etcd's own list. `replaced` names the members whose machine differs from the recorded one,
   # and `removed` the members that the stack file has dropped. `leaving` is etcd's list without the members that stay.
   local recorded members leaving replaced removed
@@ -33,15 +33,15 @@ main() {
   # The members that stay are taken out by name, because one of them may have the address of a member that leaves.
   leaving=$(except etcd name "$(staying_members "$recorded")" <<<"$members")
   refuse_running_machines "$replaced" "$recorded" "$leaving"
-  # refuse_majority_loss gets the ids of all voters that will leave. If no machine is replaced, they leave one at a time (IN_TURN). The
-  # quorum then shrinks with each removal, so more of them may go.
+  # refuse_majority_loss gets the ids of all voters that will leave. If no machine is replaced, they leave one at a time (ONE_AT_A_TIME).
+  # The quorum then shrinks with each removal, so more of them may go.
   # shellcheck disable=SC2034 # refuse_majority_loss reads it
-  [[ -n $replaced ]] || local IN_TURN=yes
+  [[ -n $replaced ]] || local ONE_AT_A_TIME=yes
   # shellcheck disable=SC2046 # a list of ids
-  refuse_majority_loss $(entries_of "$replaced $removed" "$recorded" "$(pick etcd line learner=false <<<"$leaving")")
+  refuse_majority_loss $(etcd_ids_of "$replaced $removed" "$recorded" "$(pick etcd line learner=false <<<"$leaving")")
   remove_learners "$members"
-  remove_entries "$replaced" "$recorded" "$leaving"
-  remove_entries "$(not_serving "$removed" "$recorded")" "$recorded" "$leaving"
+  remove_named_members "$replaced" "$recorded" "$leaving"
+  remove_named_members "$(not_serving "$removed" "$recorded")" "$recorded" "$leaving"
   record_etcd_members "$recorded"
   # Before some upgrades, etcd must save a checkpoint, so that the new version does not replay old log entries.
   make_etcd_ready_for "$ETCD_VERSION"
@@ -50,18 +50,18 @@ main() {
   printf '%(%s)T%s' -1 "${removed:+ ${removed//$'\n'/ }}"
 }
 
-# entries_of NAMES RECORD ETCD-MEMBERS: prints the ids in etcd that belong to these recorded names. They are found by their peer URL,
+# etcd_ids_of NAMES RECORD ETCD-MEMBERS: prints the ids in etcd that belong to these recorded names. They are found by their peer URL,
 # because a member that has never started has no name.
-entries_of() {
+etcd_ids_of() {
   local name
   for name in $1; do
     pick etcd id peer="https://$(recorded_address "$name" "$2"):2380" <<<"$3"
   done
 }
 
-# refuse_another_release: ends the step if etcd cannot change to ETCD_VERSION. etcd can neither be downgraded nor skip a minor version, and
-# some releases only upgrade from a late patch release.
-refuse_another_release() {
+# refuse_unsafe_etcd_version: ends the step if etcd cannot change to ETCD_VERSION. etcd can neither be downgraded nor skip a minor version,
+# and some releases only upgrade from a late patch release.
+refuse_unsafe_etcd_version() {
   local running lowest highest
   running=$(running_versions)
   [[ -n $running ]] || cannot_check "whether etcd can change to $ETCD_VERSION, because no member reports its version" \
@@ -84,8 +84,9 @@ refuse_another_release() {
   fi
 }
 
-# keep_snapshot_of_version: takes a snapshot before Kubernetes changes its version. With an external etcd, that is a job for an etcd host.
-keep_snapshot_of_version() {
+# snapshot_before_kubernetes_change: takes a snapshot before Kubernetes changes its version. With an external etcd, that is a job for an
+# etcd host.
+snapshot_before_kubernetes_change() {
   local recorded
   recorded=$(etcd_record version)
   [[ $recorded != "$KUBERNETES_VERSION" ]] || return 0
@@ -122,11 +123,11 @@ not_serving() {
   for name in $1; do serves "$(recorded_address "$name" "$2")" || printf '%s\n' "$name"; done
 }
 
-# remove_entries NAMES RECORD ETCD-MEMBERS: removes the etcd members that belong to these recorded names.
-remove_entries() {
+# remove_named_members NAMES RECORD ETCD-MEMBERS: removes the etcd members that belong to these recorded names.
+remove_named_members() {
   local name id members
   for name in $1; do
-    for id in $(entries_of "$name" "$2" "$3"); do
+    for id in $(etcd_ids_of "$name" "$2" "$3"); do
       # The list is read again, because remove_learners may already have removed this member.
       members=$(etcd_members)
       if [[ -n $(pick etcd id id="$id" <<<"$members") ]]; then remove_etcd_member "$id" "$name"; fi

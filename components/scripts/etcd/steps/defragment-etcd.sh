@@ -26,14 +26,14 @@ main() {
   case $ACTION in
     begin)
       if [[ -n $alarms ]]; then compact_history; fi
-      list_turns
+      list_members_in_order
       ;;
     member) defragment_in_turn ;;
     end) if [[ -n $alarms ]]; then disarm_if_room; fi ;;
   esac
 }
 
-list_turns() {
+list_members_in_order() {
   local members id peer name
   members=$(leader_last)
   while read -r id peer name; do

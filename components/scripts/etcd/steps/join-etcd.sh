@@ -10,9 +10,9 @@
 # Uses etcd/etcd-release.sh (install_release).
 # Uses etcd/etcdctl.sh (can_restart, etcd_members, etcdctl_at, find_healthy_member, has_data, initial_cluster, learner_started, member_ids).
 # Uses etcd/etcdctl.sh (own_membership, promote, release_member, remove_members_at, serves).
-# Uses etcd/former-etcd.sh (awaits_takeover, forget_former_etcd, is_being_replaced, keep_former_files, read_former_etcd).
-# Uses etcd/former-etcd.sh (remember_former_etcd, replace_former_files, return_former_files, start_former_etcd).
-# Uses host/first-format.sh (convert_etcd_member), lib/baseline.sh (service_to_baseline, to_baseline).
+# Uses etcd/former-etcd.sh (awaits_takeover, forget_former_etcd, is_being_replaced, read_former_etcd, remember_former_etcd).
+# Uses etcd/former-etcd.sh (replace_former_files, return_former_files, save_former_files, start_former_etcd).
+# Uses host/first-format.sh (convert_etcd_member), lib/baseline.sh (add_service_to_baseline, add_to_baseline).
 # Uses lib/commands.sh (cannot_check, repair_advice, run_logged), lib/dates.sh (epoch_seconds), lib/files.sh (contains, write_if_changed).
 # Uses lib/lib.sh (as_number, die, note), lib/proxy.sh (use_proxy), lib/records.sh (pick), lib/versions.sh (older).
 # Uses lib/wait.sh (wait_until).
@@ -58,7 +58,7 @@ $(last_errors)" "$DAMAGED"
   run_logged systemctl enable etcd
   verify_certificates
   remove_old_releases
-  member_to_baseline
+  add_member_to_baseline
   member_id
 }
 
@@ -110,7 +110,7 @@ take_over_member() {
     release_member can_restart
   fi
   # This saves the user's files for a rollback, unless an interrupted run has saved them, and may have replaced some since.
-  is_being_replaced || keep_former_files
+  is_being_replaced || save_former_files
   note "taking the member over from $FORMER_UNIT"
   # This is a background job, because bash would ignore `set -e` inside `if ! (replace_former_files)`.
   replace_former_files &
@@ -134,12 +134,12 @@ $said" "see journalctl -u etcd, correct etcd in the stack file, then $RUN_AGAIN;
   forget_former_etcd
 }
 
-# member_to_baseline: records the member's files for `kubeadm-ha drift`. Writing a file would record it too, but this step may write none,
-# for example if it only promotes a learner.
-member_to_baseline() {
+# add_member_to_baseline: records the member's files for `kubeadm-ha drift`. Writing a file would record it too, but this step may write
+# none, for example if it only promotes a learner.
+add_member_to_baseline() {
   local file
-  for file in "$ETCD_SETTINGS" "$ETCD_SERVICE" "$ETCD_PKI"/{ca.crt,{server,peer,client}.{crt,key}}; do to_baseline file "$file"; done
-  service_to_baseline etcd
+  for file in "$ETCD_SETTINGS" "$ETCD_SERVICE" "$ETCD_PKI"/{ca.crt,{server,peer,client}.{crt,key}}; do add_to_baseline file "$file"; done
+  add_service_to_baseline etcd
 }
 
 remove_old_releases() {
@@ -161,12 +161,13 @@ start_if_down() {
 wait_for_etcd() {
   local restarts
   restarts=$(count_restarts)
-  # has_outcome also ends the wait after crashes, so the command runs once more for the result.
-  wait_until 300 "$1" has_outcome "$restarts" "${@:2}" && "${@:2}" >>"$LOG" 2>&1
+  # succeeds_or_keeps_crashing also ends the wait after crashes, so the command runs once more for the result.
+  wait_until 300 "$1" succeeds_or_keeps_crashing "$restarts" "${@:2}" && "${@:2}" >>"$LOG" 2>&1
 }
 
-# has_outcome RESTARTS COMMAND...: succeeds if the command does, or after three crashes of etcd. RESTARTS is the count before the wait.
-has_outcome() {
+# succeeds_or_keeps_crashing RESTARTS COMMAND...: succeeds if the command does, or after three crashes of etcd. RESTARTS is the count before
+# the wait.
+succeeds_or_keeps_crashing() {
   "${@:2}" || (($(count_restarts) >= $(as_number "$1") + 3))
 }
 

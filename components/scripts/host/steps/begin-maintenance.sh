@@ -10,7 +10,7 @@
 # - DRAIN_SECONDS limits the drain. SERVED_PORTS are the ports that are closed after the drain, so that their clients use other nodes.
 # Uses cluster/cluster.sh (other_control_planes, require_api_server), control-plane/static-pods.sh (end_containers).
 # Uses control-plane/user-pods.sh (end_all_user_pods), etcd/etcdctl.sh (find_healthy_member, release_member).
-# Uses etcd/existing-members.sh (require_existing_majority), host/maintenance.sh (going_down).
+# Uses etcd/existing-members.sh (require_existing_majority), host/maintenance.sh (report_if_rebooting).
 # Uses host/service-updates.sh (find_held_updates, find_outdated_services, restart_one_by_one), lib/commands.sh (run_logged).
 # Uses lib/files.sh (write_if_changed), lib/flush.sh (flush_to_disk), lib/lib.sh (die), lib/ports.sh (tcp_open), lib/wait.sh (wait_until).
 # Uses os/debian-updates.sh (finish_interrupted_updates, install_updates, install_updates_of, reboot_needed).
@@ -26,8 +26,8 @@ main() {
   # Normally a step flushes the disks when it ends. Here the reboot could cut the connection meanwhile, so this step flushes earlier.
   FLUSH_AT_END=no
   # An interrupted `kubeadm-ha maintenance` may have left its step running. That step may have begun the reboot while this one waited for
-  # the host's lock. going_down prints `rebooting` in that case, and fails otherwise.
-  if going_down; then return 0; fi
+  # the host's lock. report_if_rebooting prints `rebooting` in that case, and fails otherwise.
+  if report_if_rebooting; then return 0; fi
   require_host_dispensable
   # This file says that the host is out of service.
   write_if_changed "$IN_MAINTENANCE" 0600 "reboot=$REBOOT"
@@ -102,5 +102,5 @@ reboot_host() {
     bash -c 'until systemctl reboot; do sleep 5; done'
   : >"$REBOOTING"
   # Now that the file REBOOTING exists, this prints `rebooting`.
-  going_down
+  report_if_rebooting
 }

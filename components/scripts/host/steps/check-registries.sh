@@ -9,16 +9,16 @@
 export WITHOUT_LOCK=yes
 
 main() {
-  local name api company login ca
+  local name api mirroring login ca
   use_proxy
-  while read -r name api company login ca; do
+  while read -r name api mirroring login ca; do
     [[ -n $name ]] || continue
     if [[ $ca == - ]]; then ca=''; else ca=$(base64 -d <<<"$ca"); fi
     if [[ $login == - ]]; then check_without_login; else check_login; fi
   done <<<"$SERVERS"
 }
 
-# The functions below read main's variables name, api, company (the column MIRRORING), login and ca. Each request sets STATUS to its HTTP
+# The functions below read main's variables name, api, mirroring, login and ca. Each request sets STATUS to its HTTP
 # status, which is empty if no server has answered, and ANSWER to the whole response or to openssl's error.
 # A registry may send clients to a "token service", which exchanges a login for a token. token_service prints its URL from the last ANSWER.
 
@@ -26,7 +26,7 @@ main() {
 check_without_login() {
   is_answered "$api/" || return 0
   # A 401 that names a token service proves nothing, because public registries give tokens to anonymous users too.
-  if [[ $company == mirrors && $STATUS == 401 && -z $(token_service) ]]; then
+  if [[ $mirroring == mirrors && $STATUS == 401 && -z $(token_service) ]]; then
     warn "the registry $name asks for a login, and has none" "unless pods bring their own, give it an entry with a username in registries"
   fi
 }
@@ -81,7 +81,7 @@ warn_of_unused_login() {
   version=$(containerd --version 2>/dev/null | grep -oE '[0-9]+\.[0-9]+' | head -n 1) || true
   # 201 stands for the version 2.1.
   if [[ -n $version ]] && (($(as_number "${version%.*}") * 100 + $(as_number "${version#*.}") >= 201)); then return; fi
-  if [[ $company == mirrors ]]; then
+  if [[ $mirroring == mirrors ]]; then
     warn "the registry $name only takes tokens, and is a mirror or has one: containerd before 2.1 pulls from it without the login" \
       "use a newer containerd (containerd.package), or name the registry in the images, and give it \`mirrors: []\`"
   elif [[ -f /var/lib/kubelet/config.json ]]; then

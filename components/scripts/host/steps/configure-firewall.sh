@@ -3,7 +3,7 @@
 #
 # A host that is being removed is no longer in HOSTS, but must stay admitted until it is drained. So the step runs twice. The first time,
 # such a "leaving" host stays admitted. The second time, at the end of the run, DISMISS is set, and the admission ends after GRACE.
-# Uses host/nftables.sh (keep_loaded), lib/baseline.sh (to_baseline), lib/commands.sh (run_logged, run_or_die).
+# Uses host/nftables.sh (keep_loaded), lib/baseline.sh (add_to_baseline), lib/commands.sh (run_logged, run_or_die).
 # Uses lib/files.sh (write_if_changed), lib/reload.sh (write_unit).
 : "${HOST_NAME:?}" "${RULES:?}" "${HOSTS?}" "${DISMISS:=}"
 
@@ -30,11 +30,11 @@ include \"${FIREWALL_LEAVING%.nft}*.nft\""
   # Debian's nftables service drops all rules when it starts, reloads or stops. keep_loaded makes it load ours again.
   keep_loaded "$FIREWALL_RULES"
   systemctl is-enabled -q "$FIREWALL_SERVICE" || run_logged systemctl enable --now "$FIREWALL_SERVICE"
-  # to_baseline records what `kubeadm-ha drift` must find on this host: here the enabled service, and below the loaded table.
-  to_baseline enabled "$FIREWALL_SERVICE"
+  # add_to_baseline records what `kubeadm-ha drift` must find on this host: here the enabled service, and below the loaded table.
+  add_to_baseline enabled "$FIREWALL_SERVICE"
   run_or_die "nftables does not load the firewall's rules" "" nft -f - <<<"include \"$FIREWALL_RULES\"
 $leaving"
-  to_baseline nftables "$FIREWALL_TABLE"
+  add_to_baseline nftables "$FIREWALL_TABLE"
 }
 
 # admissions: prints an nftables statement for each of the HOSTS, which adds the address to the set of admitted hosts.

@@ -1,7 +1,7 @@
 # Sets up the setting `monitoring` on a host: starts an exporter for Prometheus, and keeps everybody else from the ports with metrics. The
 # nftables rules come first, because later steps open such ports.
 # METRICS_RULES is the text of the nftables rules, and EXPORTER_UNIT the text of the exporter's unit. monitoring.sh names their files.
-# Uses host/nftables.sh (keep_loaded), lib/baseline.sh (service_to_baseline, to_baseline), lib/commands.sh (run_logged, run_or_die).
+# Uses host/nftables.sh (keep_loaded), lib/baseline.sh (add_service_to_baseline, add_to_baseline), lib/commands.sh (run_logged, run_or_die).
 # Uses lib/files.sh (write_if_changed), lib/lib.sh (die), lib/reload.sh (reload_if_needed, write_unit), lib/schedule.sh (schedule).
 # Uses lib/wait.sh (wait_until), os/packages.sh (installed_by_us).
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${EXPORTER_PORT:?}" "${METRICS_RULES:?}" "${EXPORTER_UNIT:?}"
@@ -10,7 +10,7 @@ main() {
   if [[ ! -f $EXPORTER_UNIT_FILE ]]; then stop_packaged_exporter; fi
   write_if_changed "$METRICS_RULES_FILE" 0644 "$METRICS_RULES"
   run_or_die "nftables rejects the rules for metrics" "" nft -f "$METRICS_RULES_FILE"
-  to_baseline nftables "inet kubeadm-ha-metrics"
+  add_to_baseline nftables "inet kubeadm-ha-metrics"
   keep_loaded "$METRICS_RULES_FILE"
   # A timer runs the step write-metrics every two minutes, with these parameters. Its first run begins at once.
   schedule write-metrics '*:0/2' "HOST_NAME=$HOST_NAME
@@ -21,7 +21,7 @@ ADDRESS=$ADDRESS"
   reload_if_needed "$EXPORTER" systemctl restart "$EXPORTER"
   systemctl is-enabled -q "$EXPORTER" || run_logged systemctl enable "$EXPORTER"
   run_logged systemctl start "$EXPORTER"
-  service_to_baseline "$EXPORTER"
+  add_service_to_baseline "$EXPORTER"
   wait_until 20 "the exporter" exporter_answers ||
     die "the exporter of this host's metrics does not answer at $ADDRESS:$EXPORTER_PORT" \
       "journalctl -u $EXPORTER; if another program has the port, move that one"

@@ -8,9 +8,10 @@
 # ADDRESS is for remove_etcd_records. With APT_SOURCE and KUBERNETES_REPOSITORY, leave_host gives the host its own source of Kubernetes'
 # packages. ADOPT is only set for a host that the stack file lists under `adopt`.
 # Uses cluster/hand-over-records.sh (check_own_cluster, refuse_open_turns, remove_cluster_records, remove_etcd_records).
-# Uses host/adoptee.sh (is_unowned), host/adoption.sh (was_adopted), host/hand-over-files.sh (leave_host), host/maintenance.sh (step_runs).
-# Uses host/unfinished-work.sh (how_to_finish, unfinished_work), lib/files.sh (write_if_changed), lib/flush.sh (mark_done).
-# Uses lib/lib.sh (die, owner), lib/schedule.sh (unschedule), node/node-rollback.sh (differs_from_former, node_files).
+# Uses host/adoptee.sh (is_unowned), host/adoption.sh (was_adopted), host/hand-over-files.sh (leave_host).
+# Uses host/maintenance.sh (is_step_running), host/unfinished-work.sh (how_to_finish, unfinished_work), lib/files.sh (write_if_changed).
+# Uses lib/flush.sh (mark_done), lib/lib.sh (die, owner), lib/schedule.sh (unschedule).
+# Uses node/node-rollback.sh (differs_from_former, node_files).
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${ROLE:?}" "${CLUSTER_ID:?}" "${ACTION:?}" "${APT_SOURCE?}" "${KUBERNETES_REPOSITORY?}" "${ADOPT:=}"
 
 # The advice in error messages ends with these words.
@@ -57,7 +58,7 @@ main() {
 # kubeadm-ha's files say how to finish such work, and the release removes them.
 refuse_work_under_way() {
   local file finisher meaning
-  ! step_runs || die "a run of Pulumi, a backup or another command is at work here" "wait until it has ended, then $RUN_AGAIN"
+  ! is_step_running || die "a run of Pulumi, a backup or another command is at work here" "wait until it has ended, then $RUN_AGAIN"
   # This timer is active while `kubeadm-ha drill` keeps up a deliberate fault on this host. The timer ends that fault.
   ! systemctl is-active -q kubeadm-ha-end-drill.timer || die "a drill is under way" "wait until it has ended, then $RUN_AGAIN"
   # unfinished_work prints a line for each marker of unfinished work. `finisher` is the command that finishes the work.

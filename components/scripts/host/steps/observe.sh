@@ -16,7 +16,7 @@
 # Uses etcd/etcdctl.sh (etcdctl_at, host_of), etcd/voters.sh (lost_voters), guard/guards.sh (stopped_guards, taken_out).
 # Uses host/drop-ins.sh (drop_in_problem), host/firewall.sh (firewall_is_missing).
 # Uses host/host-readings.sh (keepalived_in_fault, read_certificate_dates, read_disks, read_time).
-# Uses host/local-volumes.sh (read_largest_volumes, read_volume_disk), host/maintenance.sh (json_list, step_runs).
+# Uses host/local-volumes.sh (read_largest_volumes, read_volume_disk), host/maintenance.sh (is_step_running, json_list).
 # Uses host/service-updates.sh (outdated_services), lib/lib.sh (as_number, owner), lib/ports.sh (has_address, tcp_open).
 # Uses load-balancer/backends.sh (server_states), load-balancer/forwarded-ports.sh (read_ports), network/pod-paths.sh (read_pod_paths).
 # Uses node/node.sh (api_answers), os/debian-updates.sh (exempted_updates, reboot_needed).
@@ -45,7 +45,7 @@ main() {
     <(for_part etcd etcd_member) <(for_part etcd backups) \
     <(for_part control-plane api_server) <(for_part control-plane read_nodes) <(for_part control-plane kubernetes) \
     <(for_part control-plane duplicate_manifests) <(for_part control-plane stale_certificates) \
-    <(for_part existing-etcd apart_from_etcd) \
+    <(for_part existing-etcd api_ready_without_etcd) \
     <(for_part key-replacement read_key_replacement) \
     <(for_part waiting waiting 0) <(for_part waiting wrong_drop_ins) \
     <(for_part forwarded-ports read_ports) \
@@ -97,7 +97,7 @@ slow() {
 
 # changes: reports whether a run, a backup, a maintenance or a deliberate fault of `kubeadm-ha drill` is under way on this host.
 changes() {
-  if step_runs || [[ -e $IN_MAINTENANCE ]] || systemctl is-active -q kubeadm-ha-end-drill.timer; then
+  if is_step_running || [[ -e $IN_MAINTENANCE ]] || systemctl is-active -q kubeadm-ha-end-drill.timer; then
     printf '{"changing":true}\n'
   fi
 }
@@ -173,9 +173,9 @@ api_server() {
   if ((status == 28)); then slow apiServerReady; else printf '{"apiServerReady":%s}\n' "$ready"; fi
 }
 
-# apart_from_etcd: reports if this host's API server is ready when its checks of etcd are left out. That tells a fault of etcd from a fault
-# of the API server.
-apart_from_etcd() {
+# api_ready_without_etcd: reports if this host's API server is ready when its checks of etcd are left out. That tells a fault of etcd from a
+# fault of the API server.
+api_ready_without_etcd() {
   if api_answers "$ADDRESS:6443" '/readyz?exclude=etcd&exclude=etcd-readiness'; then printf '{"readyApartFromEtcd":true}\n'; fi
 }
 

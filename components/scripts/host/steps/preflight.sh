@@ -77,9 +77,9 @@ finding() {
   FINDINGS+=("$*")
 }
 
-# has_its_role: succeeds if the host is not new: it is prepared, or belongs to the cluster that is being taken over, whether or not it has
-# changed since `kubeadm-ha adopt`. Such a host rightly has what a new host must not have, such as ports in use.
-has_its_role() {
+# is_prepared_or_adoptee: succeeds if the host is not new: it is prepared, or belongs to the cluster that is being taken over, whether or
+# not it has changed since `kubeadm-ha adopt`. Such a host rightly has what a new host must not have, such as ports in use.
+is_prepared_or_adoptee() {
   [[ -f $MARKER ]] || is_adoptee || has_changed_since_adopt
 }
 
@@ -123,7 +123,7 @@ check_own_disk() {
 check_disk() {
   local disk
   # Only a new host is checked. On any other host, the role already uses some of the space.
-  ! has_its_role || return 0
+  ! is_prepared_or_adoptee || return 0
   disk=$(df --output=avail -B1M "$1" | tail -n 1 | as_number)
   ((disk >= $(as_number "$2"))) || finding "has $((disk)) MiB free in $1; its role, $ROLE, needs $2"
 }
@@ -191,7 +191,7 @@ has_files() {
 # check_ports: reports the role's ports that are in use on a new host.
 check_ports() {
   local port listening program
-  ! has_its_role || return 0
+  ! is_prepared_or_adoptee || return 0
   for port in $PORTS; do
     listening=$(ss -Hltnp "sport = :$port")
     [[ -n $listening ]] || continue
@@ -261,7 +261,7 @@ check_kernel() {
 # Checks that the kubelet of a node that has joined can change to the wanted version. A host that has not joined simply gets that version.
 check_kubelet() {
   local version program=kubelet setting=kubernetes.version former=$LIBRARY/former-kubelet/kubelet
-  [[ -n $KUBERNETES_VERSION && -e /etc/kubernetes/kubelet.conf ]] && has_its_role || return 0
+  [[ -n $KUBERNETES_VERSION && -e /etc/kubernetes/kubelet.conf ]] && is_prepared_or_adoptee || return 0
   if [[ $ROLE == worker ]]; then
     setting="kubernetes.version, and its pool's kubeletVersion if it has one,"
     # After a failed upgrade, a systemd drop-in runs a copy of the previous kubelet (node-rollback.sh). The copy's version then counts,

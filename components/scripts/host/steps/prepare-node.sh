@@ -4,10 +4,10 @@
 # Uses etcd/etcd-programs.sh (install_etcd_programs), host/adopted-node.sh (fit_adopted_node).
 # Uses host/containerd.sh (configure_containerd, refuse_lost_settings, write_registry_mirror), host/images.sh (pull_images).
 # Uses host/ipv6.sh (forward_ipv6), host/kernel.sh (load_modules, set_sysctls, turn_swap_off).
-# Uses host/local-volumes.sh (close_volumes, mark_below_disk), host/networkd.sh (fit_networkd), host/node-needs.sh (provide_node_needs).
-# Uses host/node-network.sh (provide_resolv_conf), host/node-packages.sh (install_kubernetes), host/prepare-base.sh (prepare_base).
-# Uses host/shutdown-delay.sh (allow_shutdown_delay), lib/baseline.sh (to_baseline), lib/commands.sh (attempt, run_logged, unmask).
-# Uses lib/files.sh (write_if_changed), lib/schedule.sh (schedule, unschedule).
+# Uses host/local-volumes.sh (close_volumes, mark_below_disk), host/networkd.sh (configure_networkd).
+# Uses host/node-needs.sh (provide_node_needs), host/node-network.sh (provide_resolv_conf), host/node-packages.sh (install_kubernetes).
+# Uses host/prepare-base.sh (prepare_base), host/shutdown-delay.sh (allow_shutdown_delay), lib/baseline.sh (add_to_baseline).
+# Uses lib/commands.sh (attempt, run_logged, unmask), lib/files.sh (write_if_changed), lib/schedule.sh (schedule, unschedule).
 # Uses load-balancer/teardown-load-balancer.sh (give_up_load_balancer), node/kubelet.sh (write_kubelet_arguments).
 # Uses node/node.sh (joined_before, remember_images), os/debian-repositories.sh (record_containerd_source).
 : "${KUBERNETES_VERSION:?}" "${KUBERNETES_REPOSITORY?}" "${PACKAGES:?}" "${SERVICES?}" "${CONTAINERD_PACKAGE:?}"
@@ -30,11 +30,11 @@ main() {
   set_sysctls
   forward_ipv6
   # This keeps systemd-networkd from deleting the cluster's addresses and routes.
-  fit_networkd
+  configure_networkd
   provide_resolv_conf
   turn_swap_off
   allow_shutdown_delay "$SHUTDOWN_SECONDS"
-  wait_for_disks
+  write_kubelet_drop_in
   # etcd's directory may be a mounted disk. kubeadm only sets the mode of a directory that it creates itself.
   if [[ $HAS_ETCD == yes && -d /var/lib/etcd ]]; then chmod 0700 /var/lib/etcd; fi
   # VOLUMES_DIRECTORY holds the node's local volumes. close_volumes denies the host's other accounts access to it. mark_below_disk puts a
@@ -53,7 +53,7 @@ main() {
   unmask kubelet.service
   run_logged systemctl enable --no-reload kubelet
   # This records in the baseline that the kubelet is enabled, for `kubeadm-ha drift`.
-  to_baseline enabled kubelet
+  add_to_baseline enabled kubelet
   write_registry_mirror
   # configure_containerd also reloads systemd, which applies the above changes of the kubelet's unit.
   configure_containerd
@@ -65,11 +65,11 @@ main() {
   if [[ $HAS_ETCD == yes || (-n $EXISTING_ETCD && $ROLE == control-plane) ]]; then install_etcd_programs; fi
 }
 
-# wait_for_disks: writes a drop-in for the kubelet's unit, which does three things before each start of the kubelet:
+# write_kubelet_drop_in: writes a drop-in for the kubelet's unit, which does three things before each start of the kubelet:
 # - It waits for the disks of etcd and the kubelet. A boot does not wait for a disk that has `nofail` in /etc/fstab.
 # - It raises the limits of inotify.
 # - With local volumes, it runs mark_below_disk, in case a disk for the volumes has been added since this step.
-wait_for_disks() {
+write_kubelet_drop_in() {
   local volumes="
 ExecStartPre=-/usr/bin/timeout 10 /bin/bash -c 'source $SCRIPTS/shared/local-volumes.sh && mark_below_disk $VOLUMES_DIRECTORY'"
   write_if_changed "$KUBELET_MOUNTS" 0644 "# Written by kubeadm-ha.

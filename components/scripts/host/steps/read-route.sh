@@ -11,7 +11,7 @@
 # apt's sources are lines `deb …`: either APT_SOURCE for a mirror, whose key is APT_KEY, or SOURCES for the repositories of Kubernetes.
 # Uses cluster/check-upgrade.sh (removed_apis), cluster/cluster.sh (cluster_record), host/containerd-package.sh (present_containerd).
 # Uses host/containerd-version.sh (containerd_version), host/registry-client.sh (add_proxy_options, ask_registry), lib/lib.sh (die).
-# Uses lib/proxy.sh (use_proxy), os/debian-trial.sh (offered_packages, open_sources, try_installation).
+# Uses lib/proxy.sh (use_proxy), os/debian-trial.sh (download_trial_lists, offered_packages, try_installation).
 # Uses os/debian-updates.sh (unfinished_updates), os/debian.sh (is_installed, missing_packages).
 : "${HOST_NAME:?}" "${QUESTION:?}" "${ITEMS?}" "${PROXY_EXCEPTIONS:?}"
 : "${APT_SOURCE:=}" "${APT_KEY:=}" "${SOURCES:=}" "${CONTAINERD_PACKAGE:=}"
@@ -26,7 +26,7 @@ main() {
   # shellcheck disable=SC2086 # a list of names
   case $QUESTION in
     host) describe_installed && try_packages ;;
-    packages) open_sources "$SCRATCH" "$APT_SOURCE$SOURCES" && offered_packages $ITEMS ;;
+    packages) download_trial_lists "$SCRATCH" "$APT_SOURCE$SOURCES" && offered_packages $ITEMS ;;
     http) for_each_item answer_of ;;
     images) for_each_item found_by_containerd ;;
     apis) used_apis ;;
@@ -55,8 +55,8 @@ try_packages() {
   elif [[ -z $APT_SOURCE && -n $SOURCES ]] && ! is_installed ca-certificates; then
     echo "unchecked the run first installs ca-certificates there"
   elif [[ -n $APT_SOURCE || -n $(missing_packages $ITEMS $CONTAINERD_PACKAGE) ]]; then
-    # open_sources downloads the package lists into SCRATCH. With `own`, it adds the host's own sources.
-    open_sources "$SCRATCH" "$APT_SOURCE$SOURCES" own
+    # download_trial_lists downloads the package lists into SCRATCH. With `own`, it adds the host's own sources.
+    download_trial_lists "$SCRATCH" "$APT_SOURCE$SOURCES" own
     # The first argument matches the packages that apt may remove. Only a switch to another package of containerd may remove any.
     try_installation '' $ITEMS $runtime
     [[ $runtime == "$CONTAINERD_PACKAGE" ]] || try_installation 'containerd(\.io)?|runc' "$CONTAINERD_PACKAGE"

@@ -1,14 +1,14 @@
 # Follows begin-maintenance, and waits until this host's part of the cluster works again. Prints `rebooting` if the host has yet to go down.
 # MEMBERS lists etcd's members, and is empty unless this host is one. VIRTUAL_IP is empty unless this host is a load balancer that could
 # hand that address over to another one. The step verify-load-balancer checks the load balancers.
-# Uses control-plane/static-pods.sh (works), etcd/etcdctl.sh (serves), host/maintenance.sh (going_down), lib/commands.sh (run_logged).
-# Uses lib/lib.sh (die), lib/wait.sh (wait_until), node/leases.sh (lease_of, node_ready, renews_lease).
-# Uses node/node-smoke-test.sh (check_restarted_kubelet, smoke_test_node).
+# Uses control-plane/static-pods.sh (works), etcd/etcdctl.sh (serves), host/maintenance.sh (report_if_rebooting).
+# Uses lib/commands.sh (run_logged), lib/lib.sh (die), lib/wait.sh (wait_until).
+# Uses node/leases.sh (lease_of, node_ready, wait_for_lease_renewal), node/node-smoke-test.sh (check_restarted_kubelet, smoke_test_node).
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${ROLE:?}" "${MEMBERS?}" "${VIRTUAL_IP?}"
 
 main() {
   local name
-  if going_down; then return 0; fi
+  if report_if_rebooting; then return 0; fi
   # begin-maintenance may have stopped these services, and without a reboot nothing has started them again.
   if [[ -n $VIRTUAL_IP ]]; then run_logged systemctl start keepalived; fi
   if [[ $ROLE == control-plane || $ROLE == worker ]]; then run_logged systemctl start kubelet; fi
@@ -37,5 +37,5 @@ require() {
 # node_reports: succeeds if the kubelet renews its Lease and the node is Ready. After a short reboot the API still has the old Ready.
 node_reports() {
   local lease
-  lease=$(lease_of "$HOST_NAME") && renews_lease "$HOST_NAME" "$lease" && node_ready "$HOST_NAME"
+  lease=$(lease_of "$HOST_NAME") && wait_for_lease_renewal "$HOST_NAME" "$lease" && node_ready "$HOST_NAME"
 }

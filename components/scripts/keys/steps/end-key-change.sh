@@ -7,17 +7,18 @@
 # running pods may still use: `ca`, `sa` (service accounts), or empty.
 # Uses cluster/cluster.sh (cluster_record, write_cluster_record), lib/commands.sh (run_logged), lib/lib.sh (die, not_checked, note, warn).
 # Uses lib/wait.sh (wait_until), lib/words.sh (in_one_line), network/pod-networks.sh (network_daemons), node/node.sh (kube).
-# Uses turns/survey.sh (ask_survey, survey), turns/turn.sh (pods_before).
+# Uses turns/survey.sh (ask_survey, survey), turns/turn.sh (old_key_cutoff_time).
 : "${HOST_NAME:?}" "${KEYS_STAGE:?}" "${PHASE:?}" "${REPLACED?}" "${PODS_DEPEND_ON?}"
 
 main() {
   local networks='' network before
   if [[ $PODS_DEPEND_ON == sa && $PHASE == switch ]]; then warn_of_token_secrets; fi
   [[ -z $PODS_DEPEND_ON ]] || networks=$(cni_daemons)
-  # The restart happens once in a phase, also if the step is repeated. Its time is in the cluster's record, where pods_before reads it.
+  # The restart happens once in a phase, also if the step is repeated. Its time is in the cluster's record, where old_key_cutoff_time reads
+  # it.
   if ! is_recorded; then restart_and_record "$networks"; fi
   [[ -n $networks ]] || return 0
-  before=$(pods_before)
+  before=$(old_key_cutoff_time)
   for network in $networks; do require_new_pods "$network" "$before"; done
 }
 
@@ -30,18 +31,19 @@ cni_daemons() {
 
 # require_new_pods NAMESPACE/DAEMONSET TIME: waits until none of its pods is older than TIME. The time limit starts again with each new pod.
 require_new_pods() {
-  # has_fewer_old_keys sets both: `left` is the number of old pods, which begins higher than any real number, and `old` has their nodes.
+  # has_fewer_pods_with_old_keys sets both: `left` is the number of old pods, which begins higher than any real number, and `old` has their
+  # nodes.
   local left=1000000 old=''
   while ((left > 0)); do
-    wait_until 180 "new pods of ${1#*/}" has_fewer_old_keys "$1" "$2" ||
+    wait_until 180 "new pods of ${1#*/}" has_fewer_pods_with_old_keys "$1" "$2" ||
       die "the pod network $1 may still have an old key on these nodes, where no pod would start after the next phase: $(in_one_line "${old:-unknown}" 10)" \
         "run \`kubeadm-ha restart-pods\`, or delete its pods there one at a time; then $RUN_AGAIN with the phase $PHASE"
   done
 }
 
-# has_fewer_old_keys NAMESPACE/DAEMONSET TIME: sets the caller's `old` to the Ready nodes whose pod is older than TIME. If they are fewer
-# than the caller's `left`, it lowers `left` and succeeds.
-has_fewer_old_keys() {
+# has_fewer_pods_with_old_keys NAMESPACE/DAEMONSET TIME: sets the caller's `old` to the Ready nodes whose pod is older than TIME. If they
+# are fewer than the caller's `left`, it lowers `left` and succeeds.
+has_fewer_pods_with_old_keys() {
   local count
   # `survey` reads the nodes and pods, and ask_survey runs a jq filter on them as $cluster. A pod's `tokenSince` is the start of its oldest
   # container, or null if it has no token for the API. `ending` means that it is being deleted.
@@ -64,7 +66,7 @@ restart_and_record() {
   local before=''
   if [[ $PHASE == switch && " $REPLACED " == *" ca "* ]]; then
     # The record still has the time at which the previous phase, `trust`, has restarted the pods.
-    before=$(pods_before)
+    before=$(old_key_cutoff_time)
     warn_of_cut_off_pods "$before"
   fi
   if [[ -n $PODS_DEPEND_ON ]]; then
@@ -96,7 +98,7 @@ warn_of_cut_off_pods() {
 restart_workloads() {
   local workloads workload
   # `workloads` gets a line `NAMESPACE KIND/NAME` for each. The loops skip the lines that lack a word, which come from empty lists.
-  workloads=$({ network_daemons && echo "$1"; } | sort -u | sed 's|/| daemonset/|')$'\n'$(own_workloads | sed 's/^/kube-system /')
+  workloads=$({ network_daemons && echo "$1"; } | sort -u | sed 's|/| daemonset/|')$'\n'$(kubeadm_ha_workloads | sed 's/^/kube-system /')
   note "restarting the pod network and the cluster's own pods"
   while read -r -a workload; do
     ((${#workload[@]} == 2)) || continue
@@ -109,9 +111,9 @@ restart_workloads() {
   done <<<"$workloads"
 }
 
-# own_workloads: prints KIND/NAME of what kubeadm-ha has installed in kube-system: the Deployments of CoreDNS, metrics-server and the pod
-# network, and CoreDNS's DaemonSet if there is one.
-own_workloads() {
+# kubeadm_ha_workloads: prints KIND/NAME of what kubeadm-ha has installed in kube-system: the Deployments of CoreDNS, metrics-server and the
+# pod network, and CoreDNS's DaemonSet if there is one.
+kubeadm_ha_workloads() {
   kube -n kube-system get deployments -o json | jq -r --arg owner "$OWNER_ANNOTATION" '.items[].metadata
     | select(.name == "coredns" or (.annotations[$owner] | IN("metrics-server", "pod-network"))) | "deployment/\(.name)"'
   # CHOSEN_SERVER_FILE exists with `failover: fast`, which may put a CoreDNS pod on each node.

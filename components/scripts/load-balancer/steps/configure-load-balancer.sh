@@ -5,10 +5,11 @@
 # - GUARD_PROGRAM and NODE_GUARD_PROGRAM are the guards that reset connections to sick API servers and nodes; empty for no guard.
 # - VRRP_HOSTS and TAKEOVER_SECONDS are read by virtual-ip.sh.
 # Uses guard/guards.sh (install_guard, remove_guard), keys/key-digests.sh (refuse_dropped_keys).
-# Uses lib/baseline.sh (service_to_baseline, to_baseline), lib/commands.sh (cannot_check, run_logged, unmask).
+# Uses lib/baseline.sh (add_service_to_baseline, add_to_baseline), lib/commands.sh (cannot_check, run_logged, unmask).
 # Uses lib/files.sh (contains, is_ours, keep_original, return_original, set_access, write_if_changed), lib/lib.sh (die, note, owner).
 # Uses lib/ports.sh (tcp_open), lib/reload.sh (need_reload, reload_if_needed, write_cluster_ca, write_unit), lib/wait.sh (wait_until).
-# Uses load-balancer/backends.sh (any_ready, backends_in, ready), load-balancer/virtual-ip.sh (link_address, start_keepalived, vrrp_peers).
+# Uses load-balancer/backends.sh (any_ready, backends_in, ready).
+# Uses load-balancer/virtual-ip.sh (mac_address_of, start_keepalived, vrrp_peers).
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${KIND:?}" "${PORT:?}" "${CA_CERTIFICATE:?}" "${BALANCER_CONFIG:?}" "${DROPPED_KEYS:=}"
 : "${BALANCER_CHECK:?}" "${VIRTUAL_IP?}" "${VRRP_HOSTS?}" "${TAKEOVER_SECONDS?}" "${KEEPALIVED_CONFIG?}" "${FORWARDED_PORTS:=}"
 : "${GUARD_PROGRAM:=}" "${NODE_GUARD_PROGRAM:=}"
@@ -24,7 +25,7 @@ main() {
   # The endpoint changes if our keepalived is configured, but has another virtual IP, or if nothing listens on PORT here yet. The host that
   # holds the virtual IP may get that change later than this host, so configure_virtual_ip must then not wait for the new endpoint.
   ENDPOINT_CHANGES=no
-  if is_ours "$KEEPALIVED" && ! { has_virtual_ip && tcp_open 127.0.0.1 "$PORT"; }; then ENDPOINT_CHANGES=yes; fi
+  if is_ours "$KEEPALIVED" && ! { virtual_ip_is_configured && tcp_open 127.0.0.1 "$PORT"; }; then ENDPOINT_CHANGES=yes; fi
   # Only a host that has joined the cluster as a node has this file.
   if [[ -f $STATE/joined ]]; then refuse_other_load_balancer; fi
   # `owner` prints the host's marker, which ends with its role. On a control plane node, the file OWN_LOAD_BALANCER tells a later run that
@@ -34,12 +35,12 @@ main() {
   configure_balancer
   if [[ -n $GUARD_PROGRAM ]]; then install_guard api "$GUARD_PROGRAM"; else remove_guard api; fi
   if [[ -n $NODE_GUARD_PROGRAM ]]; then install_guard nodes "$NODE_GUARD_PROGRAM"; else remove_guard nodes; fi
-  if [[ -n $VIRTUAL_IP ]] && ! has_virtual_ip; then refuse_taken_address; fi
+  if [[ -n $VIRTUAL_IP ]] && ! virtual_ip_is_configured; then refuse_taken_address; fi
   if [[ -n $VIRTUAL_IP ]]; then configure_virtual_ip; else remove_virtual_ip; fi
 }
 
-# has_virtual_ip: succeeds if keepalived's configuration has this virtual IP, whichever host holds the address now.
-has_virtual_ip() {
+# virtual_ip_is_configured: succeeds if keepalived's configuration has this virtual IP, whichever host holds the address now.
+virtual_ip_is_configured() {
   grep -qsF " $VIRTUAL_IP/32 " "$KEEPALIVED"
 }
 
@@ -162,7 +163,7 @@ load() {
 
 # activate FILE: replaces the file with FILE.new, if they differ. A file that kubeadm-ha has not written is saved for the teardown first.
 activate() {
-  to_baseline file "$1"
+  add_to_baseline file "$1"
   if cmp -s "$1.new" "$1"; then
     set_access 0644 "$1"
     rm -f "$1.new"
@@ -176,18 +177,18 @@ activate() {
 enable() {
   unmask "$1.service"
   systemctl is-enabled -q "$1" || run_logged systemctl enable "$1"
-  service_to_baseline "$1"
+  add_service_to_baseline "$1"
 }
 
 # refuse_taken_address: ends the step unless a new virtual IP is free, or is held by another load balancer of this cluster.
 refuse_taken_address() {
   local holder peer
-  # link_address prints the MAC address of the machine that answers for an IP address, or nothing if none does.
-  holder=$(link_address "$VIRTUAL_IP") ||
+  # mac_address_of prints the MAC address of the machine that answers for an IP address, or nothing if none does.
+  holder=$(mac_address_of "$VIRTUAL_IP") ||
     cannot_check "whether loadBalancer.virtualIp $VIRTUAL_IP is free" "make \`ip neighbour\` work on this host"
   [[ -n $holder ]] || return 0
   while read -r peer; do
-    if [[ $(link_address "$peer") == "$holder" ]]; then return 0; fi
+    if [[ $(mac_address_of "$peer") == "$holder" ]]; then return 0; fi
     # The holder may also be a load balancer that this run removes later, and that is therefore not among the peers. `ready` recognizes
     # it, because an API server of this cluster answers at the virtual IP.
     if { ready "$peer" "$PORT" && ready "$VIRTUAL_IP" "$PORT"; } 2>>"$LOG"; then return 0; fi
@@ -241,7 +242,7 @@ table ip kubeadm-ha-vrrp {
   }
 }"
   run_logged nft -f "$VRRP_RULES"
-  to_baseline nftables "ip kubeadm-ha-vrrp"
+  add_to_baseline nftables "ip kubeadm-ha-vrrp"
 }
 
 # check_keepalived FILE: ends the step if keepalived rejects the file. Only the output counts, because Debian's keepalived ends with a

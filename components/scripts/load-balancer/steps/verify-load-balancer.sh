@@ -5,7 +5,7 @@
 # Only virtual-ip.sh reads VRRP_HOSTS, the load balancers that share the virtual IP, and TAKEOVER_SECONDS, keepalived's time to fail over.
 # Uses host/first-format.sh (remove_former_check), lib/commands.sh (cannot_check), lib/lib.sh (die, warn), lib/ports.sh (is_silent).
 # Uses lib/wait.sh (wait_until), load-balancer/backends.sh (ready, server_states).
-# Uses load-balancer/virtual-ip.sh (claims_virtual_ip, link_address, start_keepalived, vrrp_peers).
+# Uses load-balancer/virtual-ip.sh (claims_virtual_ip, mac_address_of, start_keepalived, vrrp_peers).
 : "${HOST_NAME:?}" "${KIND:?}" "${PORT:?}" "${BACKEND:?}" "${SERVERS:?}" "${VIRTUAL_IP?}"
 : "${VRRP_HOSTS?}" "${TAKEOVER_SECONDS?}"
 
@@ -60,7 +60,7 @@ holds_alone() {
   read -r _ INTERFACE _ <<<"$own"
   for peer in $(vrrp_peers); do
     # `link` is the peer's MAC address. claims_virtual_ip asks that MAC address by ARP whether it has the virtual IP.
-    link=$(link_address "$peer") || return 1
+    link=$(mac_address_of "$peer") || return 1
     # A peer that is down has no MAC address.
     [[ -n $link ]] || continue
     claims=$(claims_virtual_ip "$link") || return 1

@@ -1,14 +1,14 @@
 # Runs `kubeadm join` on a worker or a control plane node, unless the host is a member of the cluster already, and prints the Node's UID.
 # With ONLY_RETURN, the step only brings a control plane node back after a restore. ROLLBACK_FROM is set during a rollback of Kubernetes.
 # Two tests recur: `is_set_up` succeeds if kubeadm has configured the kubelet, and `joined_before` if a join to this cluster has completed.
-# Uses cluster/cluster.sh (install_pki, login_user_kubeconfig), control-plane/control-plane-baseline.sh (control_plane_to_baseline).
+# Uses cluster/cluster.sh (install_pki, login_user_kubeconfig), control-plane/control-plane-baseline.sh (add_control_plane_to_baseline).
 # Uses control-plane/join-control-plane.sh (clear_learners, is_complete_control_plane, mark_control_plane, require_another_control_plane).
 # Uses control-plane/join-control-plane.sh (return_after_restore, return_to_etcd).
 # Uses control-plane/user-pods-smoke-test.sh (has_user_pods, start_user_pods).
 # Uses control-plane/user-pods.sh (end_all_user_pods, install_user_pods), lib/baseline.sh (begin_baseline, save_baseline).
 # Uses lib/commands.sh (repair_advice, run_logged), lib/files.sh (write_if_changed), lib/flush.sh (mark_done).
 # Uses lib/lib.sh (as_number, die, note), lib/wait.sh (wait_until), network/pod-range.sh (follow_pod_range).
-# Uses node/node-baseline.sh (kubelet_to_baseline).
+# Uses node/node-baseline.sh (add_kubelet_to_baseline).
 # Uses node/node.sh (api_answers, delete_node, is_set_up, joined_before, kubelet_certificate_expired, reset_kubeadm, retry_api).
 # Uses node/patches.sh (write_patches), node/rejoin.sh (rejoin_worker, replace_kubelet_in_place), os/debian.sh (has_downloads).
 : "${HOST_NAME:?}" "${ROLE:?}" "${ADDRESS:?}" "${CLUSTER_ID:?}" "${ENDPOINT:?}" "${KUBEADM_CONFIG:?}"
@@ -31,12 +31,12 @@ main() {
     [[ $ROLE == worker ]] || mark_control_plane
     follow_pod_range
     # A join that was interrupted near its end has not written its baseline yet.
-    joined_before || save_joined_node
+    joined_before || save_baseline_after_join
   else
     # Without the API, kubeadm would wait without a message.
     reach_api 60 /readyz
     join_cluster $SECONDS
-    save_joined_node
+    save_baseline_after_join
   fi
   # This marker says that etcd's data on this host belong to a member that has joined.
   [[ $ETCD_TOPOLOGY != stacked || $ROLE == worker ]] || : >"$COMPLETE_DATA"
@@ -69,12 +69,12 @@ read_node_uid() {
   NODE_UID=$(own_node_uid)
 }
 
-# save_joined_node: records the files that kubeadm has just written, for `kubeadm-ha drift`. They go into the baseline of the step
+# save_baseline_after_join: records the files that kubeadm has just written, for `kubeadm-ha drift`. They go into the baseline of the step
 # `update`, because that step can write them again, and the join cannot.
-save_joined_node() {
+save_baseline_after_join() {
   begin_baseline
-  kubelet_to_baseline
-  [[ $ROLE == worker ]] || control_plane_to_baseline
+  add_kubelet_to_baseline
+  [[ $ROLE == worker ]] || add_control_plane_to_baseline
   save_baseline update
 }
 

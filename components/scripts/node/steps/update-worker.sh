@@ -1,8 +1,8 @@
 # Brings a worker to the Kubernetes version and the settings of the stack file, after all control plane nodes. The kubelet's settings come
 # from kubeadm's ConfigMap, and the step prepare-node has put containerd's settings on the host.
-# Uses host/hardened-files.sh (follow_profile), keys/kubelet-certificates.sh (follow_kubelet_keys), lib/commands.sh (repair_advice).
-# Uses lib/lib.sh (die), node/node-baseline.sh (undo_kubelet_edits), node/node.sh (kube), node/patches.sh (write_patches).
-# Uses node/update-node.sh (start_node, uncordon_unless_half_changed, update_node).
+# Uses host/hardened-files.sh (apply_or_undo_hardening), keys/kubelet-certificates.sh (follow_kubelet_keys).
+# Uses lib/commands.sh (repair_advice), lib/lib.sh (die), node/node-baseline.sh (undo_kubelet_edits), node/node.sh (kube).
+# Uses node/patches.sh (write_patches), node/update-node.sh (start_node, uncordon_unless_half_changed, update_node).
 : "${HOST_NAME:?}" "${KUBERNETES_VERSION:?}" "${KUBELET_ARGUMENTS?}" "${DRAIN_SECONDS:?}" "${CONTAINERD_PACKAGE:?}" "${OPEN_FILES:?}"
 : "${PROFILE:=}" "${PATCHES:=}" "${KEYS_STAGE:=}" "${NEW_TOKENS:=}" "${CLUSTER_VERSION:=}" "${SERVED_PORTS:=}"
 : "${CLIENT_ENVIRONMENT:=}"
@@ -14,7 +14,7 @@ AFTER_FAILURE=uncordon_unless_half_changed
 main() {
   undo_kubelet_edits
   # This hardens the node's files, or undoes that, as PROFILE says.
-  follow_profile
+  apply_or_undo_hardening
   start_node
   require_own_node
   # After a change of the cluster's keys, the kubelet gets the present CAs and a certificate from them. KEYS_STAGE counts these changes, and

@@ -1,7 +1,7 @@
 # Predicts what it would do to the running cluster's applications and volumes if nodes were drained or restarted (their "turns"). The step
 # changes nothing, and needs no installed scripts. QUESTION is `TurnQuestion` of cli/shared/turns/preview.ts in JSON, and the answer is
 # `TurnPreview`.
-# Uses lib/lib.sh (die), turns/survey.sh (ask_survey, survey), turns/turn.sh (pods_before).
+# Uses lib/lib.sh (die), turns/survey.sh (ask_survey, survey), turns/turn.sh (old_key_cutoff_time).
 : "${HOST_NAME:?}" "${QUESTION:?}" "${RULES:=}"
 
 export WITHOUT_LOCK=yes
@@ -10,8 +10,9 @@ main() {
   local before lists=(nodes pods volumes owners budgets)
   # A question without turns only asks which turns have not ended.
   [[ $QUESTION != '{"turns":[]}' ]] || lists=(nodes)
-  # `survey` reads these lists from the API. pods_before prints the time before which a pod may have started with an old key, or nothing.
-  { survey "${lists[@]}" && before=$(pods_before); } ||
+  # `survey` reads these lists from the API. old_key_cutoff_time prints the time before which a pod may have started with an old key, or
+  # nothing.
+  { survey "${lists[@]}" && before=$(old_key_cutoff_time); } ||
     die "the Kubernetes API does not list the cluster's pods" "see \`kubeadm-ha status\`, repair the cluster, then try again"
   # The question is too long for an argument in a large cluster, so it becomes an entry of the survey, which jq reads from standard input.
   # Nodes that are about to join are added as Ready nodes, because they can take pods.

@@ -7,7 +7,7 @@
 # `survey_list PATH FILTER` applies a filter to each item of one list. Its PATH ends in `?` or `&`, because a query is appended.
 # shellcheck disable=SC2016 # These variables are jq's.
 # Uses lib/commands.sh (attempt, cannot_check, run_logged), lib/lib.sh (as_number, die, warn), lib/wait.sh (awaiting, wait_until).
-# Uses lib/words.sh (last_words), node/api-requests.sh (api_get), node/node.sh (kube), turns/drain.sh (drain_advice, evict_pods).
+# Uses lib/words.sh (last_error_line), node/api-requests.sh (api_get), node/node.sh (kube), turns/drain.sh (drain_advice, evict_pods).
 # Uses turns/survey.sh (ask_survey, survey, survey_list), turns/turn.sh (rule).
 : "${HOST_NAME:?}" "${ACTION:?}" "${REQUEST:?}" "${DRAIN_SECONDS:?}" "${RULES:=}"
 
@@ -64,7 +64,7 @@ claims_record() {
   local said
   # The trial objects get another name, because the old volumes still exist.
   said=$(requested '{apiVersion: "v1", kind: "List", items: [.volumes[] | .metadata.name += "-trial"]}' | kube create --dry-run=server -f - 2>&1) ||
-    die "the API would refuse the PersistentVolume for the target, so nothing was changed: $(last_words "$said")" \
+    die "the API would refuse the PersistentVolume for the target, so nothing was changed: $(last_error_line "$said")" \
       "let the admission policy or the webhook accept it, then $RUN_AGAIN"
   requested '{apiVersion: "v1", kind: "ConfigMap", metadata: {namespace: "kube-system", name, labels: {"kubeadm-ha/volume-move": ""}},
     data: {move: (.move | tojson)}}' | kube create -f - >/dev/null
