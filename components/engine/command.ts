@@ -138,7 +138,7 @@ export function command(
   // A Command without `create` is registered, but runs nothing now. Examples are the teardown, and the steps of a host in maintenance.
   const connects = create !== undefined && !target.isOutOfReach;
   const hasDelete = inputs.delete !== undefined;
-  // `runParameters` adds BASELINE, which makes a step record what it has set up, and REPEATED, which is the number from `repeats`.
+  // `runParameters` may add BASELINE, which makes a step record what it has set up, and REPEATED, which is the number from `repeats`.
   // The Command `host-key` is not a step. It only reads the host's SSH key from a file, and gets neither parameter.
   const runValues =
     step === "host-key" ? {} : runParameters(step, target.host.name, target.repeats);

@@ -196,9 +196,9 @@ function maintenanceRefusals({ wanted }: Situation): Objection[] {
 }
 
 /**
- * Refuses a move if the API servers' argument `service-account-issuer` names the present endpoint. Every token names its issuer, and is
- * only valid while the argument lists that issuer. So the move is only allowed if the argument keeps each issuer at the present endpoint,
- * and also has an issuer at another address.
+ * Checks a move if the API servers' argument `service-account-issuer` names the present endpoint. Every token names its issuer, and is only
+ * valid while the argument lists that issuer. So the move is refused unless the argument keeps each issuer at the present endpoint, and
+ * also has an issuer at another address.
  */
 function issuerRefusals({ state, wanted }: Situation, present: string): Objection[] {
   const pattern = new RegExp(mentionPattern(present, wanted.kubeadm.endpoint));

@@ -44,8 +44,8 @@ export function standardInputStep(step: Step, user: string): string {
  * Returns the command and the standard input that run a step outside Pulumi. If the step's definition has `program`, its script is sent on
  * standard input, and so works whichever release of kubeadm-ha has prepared the host.
  *
- * A script that is sent first marks the beginning of its output with a line of white space. `ownOutput` cuts off what the login shell has
- * printed before that line. With `isMarked: false` the line is left out, for output that goes straight to the user.
+ * Such a script marks the beginning of its output with a line of white space. `ownOutput` cuts off what the login shell has printed before
+ * that line. With `isMarked: false` the line is left out, for output that goes straight to the user.
  */
 export function stepCall<S extends Step>(
   host: { readonly name: string; readonly user: string },

@@ -90,7 +90,7 @@ export async function upgrade(wanted: string, options: UpgradeOptions): Promise<
   let report = routeReport;
   let plans: Plan[] = [];
   try {
-    // A route is clear if no download is missing, and no client uses an API that the route removes.
+    // The upgrade can begin if no download is missing, and no client uses an API that the route removes.
     if (canBeginUpgrade(routeReport)) {
       const firstStackText = versionInFile.textWith(versions[0] ?? target);
       const preview = await withProgress(

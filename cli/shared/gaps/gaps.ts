@@ -201,8 +201,7 @@ class GapSearch {
 
   /** A pod's image gets the benefit of the doubt: the pod may avoid these nodes, or bring its own login. */
   private addForPodImage(image: string, finding: ImageFinding, hosts: readonly string[]): void {
-    // `isForOtherArchitectures` means that the image only exists for other architectures. `run` decides about such images when all nodes
-    // are checked.
+    // `run` decides about an image for other architectures when all nodes are checked.
     if (finding.isForOtherArchitectures) {
       const earlier = this.architectureGaps.get(image) ?? [];
       const { kind, problem } = finding;

@@ -154,7 +154,7 @@ function goSyntaxFault(text: string): SyntaxFault | undefined {
       const what = "a value inside [ ] or { } that has a `?`, or begins with `:`";
       return { offset, what, fix: "put it in quotes" };
     }
-    // Go refuses a tab at the start of a line, except inside brackets, or after a line that is only a comment.
+    // Go refuses a tab at the start of a line, except inside brackets, or between lines that are only comments.
     const beginsWithTab = type === "space" && text[offset - 1] === "\n" && token.startsWith("\t");
     if (beginsWithTab && bracketDepth === 0 && !followsCommentLine) {
       return { offset, what: "a line that begins with a tab", fix: "remove the tab" };

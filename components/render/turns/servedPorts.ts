@@ -5,9 +5,9 @@ import type { Spec } from "../../../config/schema/spec";
 const mostPeers = 3;
 
 /**
- * Builds SERVED_PORTS for the node `name`. Before its turn, a node closes the ports that the load balancers forward to it, so that new
- * connections go to other nodes. The parameter has a line for each port, such as `10.0.0.21 30080 10.0.0.22 10.0.0.23`: the node's address,
- * the port, and the addresses of some other nodes that serve the same port.
+ * Builds SERVED_PORTS for the node `name`. Before it is disturbed, a node closes the ports that the load balancers forward to it, so that
+ * new connections go to other nodes. The parameter has a line for each port, such as `10.0.0.21 30080 10.0.0.22 10.0.0.23`: the node's
+ * address, the port, and the addresses of some other nodes that serve the same port.
  */
 export function servedPortsParameter(spec: Spec, name: string): { readonly SERVED_PORTS?: string } {
   const lines = forwardedPortsOf(spec).flatMap(({ nodes, nodePort }) => {

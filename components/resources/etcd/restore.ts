@@ -3,7 +3,8 @@
 //
 // 1. `inspect-etcd-data` reports which data each of the other members has.
 // 2. `fetch-snapshot` gets the source of the data (`restore.from`, usually a snapshot) on the member that is to be restored. It checks that
-//    the source is intact, and that the reports show no newer data. If the step succeeds, the source is "accepted".
+//    the source is intact. Unless the user has chosen to go back in time, it also checks that the reports show no newer data. If the step
+//    succeeds, the source is "accepted".
 // 3. `stop-etcd` stops the other members.
 import type { remote } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
