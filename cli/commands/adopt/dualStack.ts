@@ -1,6 +1,6 @@
 // Reads the IPv4 and IPv6 networks of a cluster for `kubeadm-ha adopt`. The parameter `configuration` is kubeadm's ClusterConfiguration,
-// from the ConfigMap kubeadm-config. It lists both networks in one value, such as "10.244.0.0/16,fd00:10:244::/56".
-// A stack file has the IPv6 networks in a section of their own.
+// from the ConfigMap kubeadm-config. It lists both networks in one value, such as "10.244.0.0/16,fd00:10:244::/56". A stack file has the
+// IPv6 networks in a section of their own.
 import { isIPv6 } from "node:net";
 
 import { merge } from "../../../components/text/merge";

@@ -34,7 +34,8 @@ export async function convert(
 ): Promise<void> {
   if (options.dryRun !== true) await cluster.lock();
   // `onFirst` runs steps on the host that the user has named. If that host's conversion was interrupted, the API may be down, so the
-  // conversion is finished before the planning. `layoutOf` asks the host what is left to convert, and needs no API.
+  // conversion is finished before the planning. `layoutOf` asks the host what is left to convert, and needs no API. Only the API
+  // could tell the directory of the keys, so that argument stays empty.
   const unknownKeysDirectory = "";
   const { interruptedNode } = await layoutOf(cluster.onFirst(), unknownKeysDirectory);
   if (interruptedNode !== undefined) {

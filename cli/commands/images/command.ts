@@ -31,7 +31,7 @@ async function run(options: StackOptions & { readonly json?: boolean }): Promise
   const downloads = downloadsOf(
     stack.settings.spec,
     await intermediateOf(stack),
-    // The charts are rendered, without their secrets, to find the images in them. The second argument is only for error messages.
+    // The charts are rendered to find the images in them. The second argument is only for error messages.
     chartsWithoutSecrets(stack.settings.spec, `the stack ${stack.name}`, stack.registryPasswords),
   );
   const json = jsonText(downloads);

@@ -58,7 +58,6 @@ export async function init(addresses: readonly string[], options: InitOptions): 
   // If no version is chosen yet, this asks for one. It comes after the survey, because the proposal depends on the hosts' kernels.
   await chooseVersion(questions, overrides, surveyed.hosts);
   const isDualStack = await chooseDualStack(surveyed.hosts, context, options.dualStack === true);
-  // The "switches" are two optional features: the ingress controller and the local storage.
   await offerBuiltInAddons(options, context);
   // `text` is the new stack file. `reservationComments` explain in that file the resources that are reserved on the nodes.
   const text = stackText(

@@ -48,7 +48,8 @@ export async function previewMaintenance(
     needs: await askNeeds(hosts, host, { PACKAGES, REBOOT: "needed" }),
   }));
   // `--reboot always` (`options.always`) reboots every host. After an interruption, it only reboots the hosts that it has not reached yet.
-  // For that it first marks all hosts, and each reports `needs.asked` until it has rebooted. The last host is marked and rebooted last.
+  // For that it first marks all hosts, and each reports `needs.asked` until it has rebooted. The last host is marked and rebooted last,
+  // so an earlier call was interrupted if that host still has its mark.
   const continuesEarlierCall = answers.at(-1)?.needs.asked === true;
   const hostsWithWork = answers
     .map(({ host, needs }) => {

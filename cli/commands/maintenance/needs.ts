@@ -27,7 +27,8 @@ export async function askNeeds(
 }
 
 /**
- * Whether the maintenance may reboot a host. Any update counts, because only its installation shows whether it needs a reboot.
+ * Whether the maintenance may reboot a host. With `--packages`, any update counts, because only its installation shows whether it needs a
+ * reboot.
  *
  * @param options whether the command has the flags `--reboot always` and `--packages`.
  */

@@ -200,8 +200,9 @@ function virtualIpRules(spec: NamedSpec, virtualIp: string): Rules {
 /** A guard is our service on a host that keeps requests away from a server that hangs: it "takes the server out". */
 function guardRules(series: SeriesOf): Rules {
   const takenOut = (matcher: string): string => series("kubeadm_ha_server_taken_out", matcher);
-  // `ServerTakenOut` ignores servers that are down. A host only writes its metrics every two minutes, so it may still list a server that
-  // has come back as taken out. Therefore a server counts as down if it was down at any time in the last three minutes.
+  // `ServerTakenOut` ignores servers that are down, unless the reason is `no-etcd`. A host only writes its metrics every two minutes, so it
+  // may still list a server as taken out after that server has come back. Therefore a server counts as down if it was down at any time in
+  // the last three minutes.
   const wasZero = (health: string): string => `min_over_time(${health}[3m]) == 0`;
   const scraped = series("up", `job=~"${jobs.host}|${jobs.apiServer}|${jobs.etcd}"`);
   const downHosts = `${wasZero(scraped)} or ${wasZero(series("etcd_server_has_leader"))}`;

@@ -53,7 +53,7 @@ export function picture(status: Status, now: Date, paint: Paint): string {
   return `${lines.join("\n")}\n`;
 }
 
-/** Returns the result of `--probe`, and its warnings. `hasSkippedChecks` says whether the smoke test had to leave out a check. */
+/** Returns the result of `--probe`, and its warnings. */
 function smokeTestLines({ host, failure, warnings }: SmokeTestResult, paint: Paint): string[] {
   const passed = `passed ${hasSkippedChecks(warnings) ? "only in part " : ""}on ${host}`;
   const result = failure === null ? passed : paint("red", `failed on ${host}`);

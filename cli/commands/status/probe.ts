@@ -84,7 +84,6 @@ export async function requireSmokeTest(
       const { problem, fix } = splitFix(failure);
       throw new Failure(`the cluster does not work: ${problem}`, { fix });
     }
-    // The test is partial if a warning says that a check was left out.
     print(
       hasSkippedChecks(warnings) ? "the probe has passed only in part" : "the probe has passed",
     );

@@ -1,6 +1,6 @@
 // For `kubeadm-ha status`, each control plane node reads Nodes, pods, leases and more from its own API server. This file combines these
-// readings into one, and lists what nobody could read. ./facts.ts describes each reading.
-// A host's fact `slow` names the readings that have timed out on that host.
+// readings into one, and lists what nobody could read. ./facts.ts describes each reading. A host's fact `slow` names the readings that have
+// timed out on that host.
 import type { Spec } from "../../../config/schema/spec";
 import { factsOf, isUp, type Cluster } from "./cluster";
 import { usesLease, type Leader } from "./expected";

@@ -41,7 +41,7 @@ export async function report(
     probe: options.probe === true,
     // The hosts are also asked for the updates and reboots that are waiting for `kubeadm-ha maintenance`.
     waiting: { allWorkers: options.allWorkers === true },
-    // Hosts on which something is down are asked for the cause. That needs --all-workers, and the stack to name in the repair commands.
+    // Hosts on which something is down are asked for the cause. The options say how many workers to ask, and which stack the advice names.
     causes: options,
   });
   // Without --wait and --probe, nothing goes to standard error, because scheduled jobs report whatever is written there.

@@ -27,7 +27,7 @@ const keysWithMeaningfulZero =
 export async function describeKubeProxy(cluster: FoundCluster): Promise<Description> {
   const daemonSet = await cluster.get("/apis/apps/v1/namespaces/kube-system/daemonsets/kube-proxy");
   if (daemonSet === undefined) return describeAbsent("proxy", cluster);
-  // `cluster.configuration` is kubeadm's ClusterConfiguration, and `editKubeadmConfig` is the kubectl command that edits it.
+  // `cluster.configuration` is kubeadm's ClusterConfiguration.
   if (valueAt(cluster.configuration, "proxy.disabled") === true) {
     const disabled = obstacle(
       "kube-proxy runs, although the ConfigMap kubeadm-config has proxy.disabled",
