@@ -48,8 +48,7 @@ pull_with() {
 # the registry's hosts.toml.
 pull_with_token() {
   local registry=${1%%/*} path=${1#*/} copy=/run/kubeadm-ha/certs.d folder login ca hosts service token code=0
-  # KUBELET_LOGINS is the kubelet's file of registry logins. is_our_registry_file checks that we have written it, for the setting
-  # `registries`.
+  # KUBELET_LOGINS is the kubelet's file of registry logins. It only counts if we have written it, for the setting `registries`.
   is_our_registry_file "$KUBELET_LOGINS" || return 1
   login=$(jq -er --arg registry "$registry" '.auths[$registry].auth' "$KUBELET_LOGINS") || return 1
   # containerd's directory for `host:5000` is called `host_5000_`.

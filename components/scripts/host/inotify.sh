@@ -1,5 +1,5 @@
 # Raises the kernel's limits for watching files, in the step `prepare` and again before each start of the kubelet. The kubelet's service
-# loads no other script, so this file must not use their functions.
+# loads this file alone in a new shell, so it must not use the functions of other scripts.
 
 INOTIFY_LIMITS=(fs.inotify.max_user_{instances=8192,watches=524288})
 

@@ -22,8 +22,8 @@ report_firewall() {
   [[ -f $MARKER ]] || printf 'firewall %s\n' "$kind"
 }
 
-# denies_by_default: succeeds if the host denies by default: it refuses all incoming or forwarded packets that no rule has accepted. A chain
-# does that by its policy, or by a rule without a condition.
+# denies_by_default: succeeds if the host refuses all incoming or forwarded packets that no rule has accepted. A chain does that by its
+# policy, or by a rule without a condition.
 denies_by_default() {
   local rules
   if ! rules=$(nft list ruleset 2>/dev/null); then

@@ -25,7 +25,7 @@ check_ipv6_address() {
 }
 
 # warn_of_ipv6: warns of IPv6 routes that clash with the cluster's networks, or are missing. A node that is prepared already or is being
-# adopted (is_prepared_or_adoptee) is skipped, because its routes to pods would look like clashes.
+# adopted is skipped, because its routes to pods would look like clashes.
 warn_of_ipv6() {
   local subnet route
   ! is_prepared_or_adoptee || return 0

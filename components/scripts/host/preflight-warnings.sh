@@ -1,6 +1,6 @@
 # The preflight's warnings about routes, name servers, the clock and containerd. Each of these may be intended, so none refuses the host.
-# `warn PROBLEM FIX` prints a warning. `is_prepared_or_adoptee` succeeds on a host that is already prepared, or is being taken over. The
-# variables in capitals are parameters of the step `preflight`, except for MARKER, the file that says to which cluster the host belongs.
+# `warn PROBLEM FIX` prints a warning. An adoptee is a host that is being taken over. The variables in capitals are parameters of the step
+# `preflight`, except for MARKER, the file that says to which cluster the host belongs.
 # Uses host/peers.sh (in_container), host/steps/preflight.sh (is_prepared_or_adoptee), lib/lib.sh (not_checked, warn).
 # Uses os/debian.sh (is_as_packaged).
 

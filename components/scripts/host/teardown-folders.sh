@@ -65,7 +65,7 @@ empty_in_time() {
   done
 }
 
-# query_file_system DIRECTORY: queries the directory's file system, and changes nothing. It always succeeds: only a hang matters.
+# query_file_system DIRECTORY: changes nothing, and always succeeds, because only a hang matters.
 query_file_system() {
   [[ ! -d $1 ]] || stat -f "$1" &>/dev/null || true
 }

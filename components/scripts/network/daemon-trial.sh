@@ -26,8 +26,8 @@ try_on_this_node() {
   applied=$(installed_settings "$objects")
   if [[ $(parts_for_pods <<<"$applied") != "$(parts_for_pods <<<"$former")" ]]; then
     note "trying the new settings of $1 on this node"
-    # A first smoke test from this node shows whether the network works with the old pods. If not, the new pods need not pass the test
-    # either: the change may be meant to repair the network, and one repaired node is not enough to pass.
+    # A first smoke test, limited to this node, shows whether the network works with the old pods. If not, the new pods need not pass the
+    # test either: the change may be meant to repair the network, and one repaired node is not enough to pass.
     CHECK_SECONDS=30 smoke_test_cluster "$HOST_NAME" "$HOST_NAME" || worked_before=no
     skipped_before=$(skipped_checks)
     restart_daemons "$applied" || roll_back_daemons_and_die "$1" "$2" "$former" "$file"

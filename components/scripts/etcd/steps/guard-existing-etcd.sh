@@ -1,6 +1,6 @@
 # Protects an etcd that the user runs while a command takes the host GUARDED_NAME out of service. The step may run on another host, because
 # only control plane nodes can log in to etcd. ACTION is one of these:
-# - `restart`: fails unless etcd keeps its quorum while that host restarts. A healthy etcd of one or two members passes anyway.
+# - `restart`: fails unless etcd keeps its quorum while that host restarts. A healthy etcd of one or two members passes, though it pauses.
 # - `fault`: is like `restart`, but makes no exception for a small etcd.
 # - `return`: waits until the member on that host serves again.
 # Each succeeds at once if that host has no member.

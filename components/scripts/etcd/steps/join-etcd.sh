@@ -165,8 +165,8 @@ wait_for_etcd() {
   wait_until 300 "$1" succeeds_or_keeps_crashing "$restarts" "${@:2}" && "${@:2}" >>"$LOG" 2>&1
 }
 
-# succeeds_or_keeps_crashing RESTARTS COMMAND...: succeeds if the command does, or after three crashes of etcd. RESTARTS is the count before
-# the wait.
+# succeeds_or_keeps_crashing RESTARTS COMMAND...: succeeds if the command does, or after three more crashes of etcd.
+# RESTARTS is the number of times that etcd had restarted before the wait.
 succeeds_or_keeps_crashing() {
   "${@:2}" || (($(count_restarts) >= $(as_number "$1") + 3))
 }

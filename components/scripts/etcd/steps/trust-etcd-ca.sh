@@ -41,9 +41,9 @@ main() {
   end_work "$RESTART_NEEDED"
 }
 
-# trust FILE CERTIFICATES: creates RESTART_NEEDED, and writes these CAs into kubeadm-ha's own copy in PKI and into FILE. FILE comes last,
-# because a repeated step skips this function once FILE has the CAs. An API server needs no restart to drop a CA: it only uses the CAs to
-# check etcd's members, and no member has a certificate of the dropped CA any more.
+# trust FILE CERTIFICATES: writes these CAs into kubeadm-ha's own copy in PKI and into FILE. FILE comes last, because a repeated step skips
+# this function once FILE has the CAs. The function first creates RESTART_NEEDED, except when an API server drops a CA: the API server only
+# uses the CAs to check etcd's members, and no member has a certificate of the dropped CA any more.
 trust() {
   if [[ $ROLE == etcd || $FORMER != drop ]]; then write_if_changed "$RESTART_NEEDED" 0600 "$FORMER"; fi
   write_if_changed "$PKI/etcd/ca.crt" 0600 "$2"

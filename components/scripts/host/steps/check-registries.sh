@@ -18,8 +18,8 @@ main() {
   done <<<"$SERVERS"
 }
 
-# The functions below read main's variables name, api, mirroring, login and ca. Each request sets STATUS to its HTTP
-# status, which is empty if no server has answered, and ANSWER to the whole response or to openssl's error.
+# The functions below read main's variables name, api, mirroring, login and ca. Each request sets STATUS to its HTTP status, which is empty
+# if no server has answered, and ANSWER to the whole response or to openssl's error.
 # A registry may send clients to a "token service", which exchanges a login for a token. token_service prints its URL from the last ANSWER.
 
 # check_without_login: warns if a mirror, or a registry with mirrors, demands a login although its entry has none.

@@ -14,8 +14,7 @@ main() {
   local networks='' network before
   if [[ $PODS_DEPEND_ON == sa && $PHASE == switch ]]; then warn_of_token_secrets; fi
   [[ -z $PODS_DEPEND_ON ]] || networks=$(cni_daemons)
-  # The restart happens once in a phase, also if the step is repeated. Its time is in the cluster's record, where old_key_cutoff_time reads
-  # it.
+  # A step that is repeated in the same phase restarts nothing. Either way, old_key_cutoff_time reads the restart's time from the record.
   if ! is_recorded; then restart_and_record "$networks"; fi
   [[ -n $networks ]] || return 0
   before=$(old_key_cutoff_time)
@@ -31,8 +30,7 @@ cni_daemons() {
 
 # require_new_pods NAMESPACE/DAEMONSET TIME: waits until none of its pods is older than TIME. The time limit starts again with each new pod.
 require_new_pods() {
-  # has_fewer_pods_with_old_keys sets both: `left` is the number of old pods, which begins higher than any real number, and `old` has their
-  # nodes.
+  # has_fewer_pods_with_old_keys sets `left` to the number of old pods, and `old` to their nodes. `left` begins higher than any real number.
   local left=1000000 old=''
   while ((left > 0)); do
     wait_until 180 "new pods of ${1#*/}" has_fewer_pods_with_old_keys "$1" "$2" ||
