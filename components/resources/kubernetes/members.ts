@@ -4,7 +4,7 @@
 // `runStep` registers a Command that runs a script with `parameters`. The script does not read `runsAgainFor`, but runs again when one of
 // those values changes.
 //
-// A restore brings the control plane back first. Meanwhile the workers "wait": none of their steps is registered, not even the preflight.
+// A restore brings the control plane back first. Meanwhile the workers may "wait": none of their steps is registered, not even a preflight.
 import type { remote } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 

@@ -44,7 +44,7 @@ prune_objects() {
   # DEPENDENTS lists the cluster's objects with data, each with the UIDs of the objects whose deletion would also delete it.
   # GOING lists the Namespaces and CRDs that will be deleted, and whose contents therefore need no permission of their own.
   local DEPENDENTS GOING
-  # These titles are for the warnings at the end: the objects in STAYING, what MAY_DELETE lacks, and the objects without an OWNER.
+  # These titles are for the warnings at the end: the objects in STAYING, what MAY_DELETE lacks, and the objects without any owner.
   local KEPT_TITLES='' UNPERMITTED_TITLES='' UNOWNED_TITLES=''
   WANTED=$(object_lines "$2")
   recorded=$(recorded_objects "$OWNER")

@@ -19,8 +19,8 @@ uninstall_data() {
   done | jq -cs 'add // {}'
 }
 
-# release_secrets_among < ENTRIES: prints the entries that are charts' records. An entry is a line `KIND GROUP NAMESPACE NAME`, with `-` for
-# none.
+# release_secrets_among < ENTRIES: prints the entries that are charts' records.
+# An entry is a line `KIND GROUP NAMESPACE NAME`, with `-` for none.
 release_secrets_among() {
   grep "^Secret - [^ ]* $RECORD_PREFIX" || true
 }

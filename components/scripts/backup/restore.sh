@@ -18,8 +18,8 @@ RESTORED_DATA=$STATE/restored-data
 # This file has the highest revision of etcd that this host has seen in a restore.
 HIGHEST_REVISION=$STATE/highest-revision
 # The revision shows which data are the newest. But a restore raises the revision, so even data from an old snapshot would seem the newest.
-# This file in the member's directory therefore has the line `RAISED-REVISION SOURCE-REVISION`. As long as etcd has not written to the
-# restored data, etcd-data.sh takes the source's revision for theirs.
+# This file in the member's directory therefore has the line `FIRST-REVISION SOURCE-REVISION`: the raised revision with which the restored
+# data begin, and that of their source. Until etcd writes to the data, etcd-data.sh takes the source's revision for theirs.
 RESTORED_FROM='restored-from'
 OTHER_SNAPSHOT_ADVICE="choose another one for restore.from: \`kubeadm-ha backup list\` shows them"
 # read_copies sets this to a line `NAME BYTES RESTIC-ID OWNER` for each snapshot in the repository. OWNER is `own` for a copy that is tagged

@@ -5,7 +5,7 @@
 # Uses lib/lib.sh (as_number, die, note, warn).
 
 SNAPSHOTS=$STATE/snapshots
-# This file has the backups' settings, and is missing if backups are disabled. It has passwords, so the step `certificates` installs it.
+# This file has the backups' settings, and is missing if backups are disabled. It has passwords, so the steps for certificates install it.
 BACKUP_SETTINGS_FILE=$STATE/backup.env
 # This file has the warnings of the last backup on this host, which check-backups shows.
 BACKUP_WARNINGS=$STATE/backup-warnings

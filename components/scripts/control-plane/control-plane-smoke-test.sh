@@ -13,8 +13,7 @@ PLACED_PODS_BEFORE=yes
 # Whether the API's admission control accepted the test pods before the change. If it did, a refusal afterwards comes from the new settings.
 ADMITTED_BEFORE=no
 
-# check_control_plane_before_change: tests the control plane before the change, and sets PLACED_PODS_BEFORE and ADMITTED_BEFORE from the
-# result.
+# check_control_plane_before_change: sets PLACED_PODS_BEFORE and ADMITTED_BEFORE.
 check_control_plane_before_change() {
   # `works` runs a static pod's health check. CHECK_SECONDS limits each wait. A check sets REFUSAL if admission has refused the test pods.
   if ! { works kube-apiserver && CHECK_SECONDS=30 control_plane_places_pods; }; then PLACED_PODS_BEFORE=no; fi

@@ -113,7 +113,7 @@ api_server_is_before_1_36() {
   grep -qs 'kube-apiserver:v1\.3[0-5]\.' "$MANIFESTS/kube-apiserver.yaml"
 }
 
-# loopback_certificate_expires_within DAYS: succeeds if the loopback certificate of an API server before 1.36 ends within so many days.
+# loopback_certificate_expires_within DAYS: can only succeed for an API server before 1.36.
 loopback_certificate_expires_within() {
   local server
   api_server_is_before_1_36 || return 1

@@ -230,9 +230,9 @@ mark() {
   for name in "${!marks[@]}"; do [[ -z ${marks[$name]} ]] || echo "$name ${marks[$name]}"; done | write_marks
 }
 
-# write_final_marks METRICS-MARK: writes the final marks. Each ordinary add-on gets its digest, and bootstraps and removed add-ons lose
-# their marks. An add-on whose mark was not its digest yet also has its manifest stored in the cluster, for `kubeadm-ha drift`. That
-# includes an unchanged add-on that was renamed, or that an earlier release of kubeadm-ha has applied.
+# write_final_marks METRICS-MARK: marks each ordinary add-on with its digest, and deletes the marks of bootstraps and removed add-ons. An
+# add-on whose mark was not its digest yet also has its manifest stored in the cluster, for `kubeadm-ha drift`. That includes an unchanged
+# add-on that was renamed, or that an earlier release of kubeadm-ha has applied.
 write_final_marks() {
   local name
   for name in "${!marks[@]}"; do [[ " ${ordinary[*]} " == *" $name "* ]] || marks[$name]=''; done

@@ -15,8 +15,8 @@ main() {
     not_checked "the age of etcd's newest backup, because no member answers" "\`kubeadm-ha status\` shows etcd and its backups"
     return
   fi
-  # Each minor upgrade takes a snapshot first, which is not deleted with the old backups. Now that the cluster works, this deletes this
-  # host's snapshots from upgrades before the one to the running version.
+  # Each minor upgrade takes a snapshot first, which is not deleted with the old backups. Now that the cluster works, this host's
+  # snapshots of upgrades to versions older than the running one are deleted.
   clean_up_upgrade_snapshots
   # Each member records its last backup in etcd. `newest` gets `SECONDS NAME` of the newest record that is not dated in the future.
   records=$(backup_records "$HEALTHY_MEMBER")

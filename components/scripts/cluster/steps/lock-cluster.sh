@@ -17,8 +17,7 @@ main() {
 }
 
 look_for_work() {
-  # The host is busy if a step holds the host's own lock (LOCK), if the host is about to reboot, or if a fault of `kubeadm-ha drill` has yet
-  # to end.
+  # The host is busy if a step holds the host's lock, if a reboot is pending, or if a fault of `kubeadm-ha drill` has yet to end.
   if { [[ -e $LOCK ]] && ! flock --nonblock --shared "$LOCK" true; } || [[ -e $REBOOTING ]] ||
     systemctl is-active -q kubeadm-ha-end-drill.timer; then echo busy; fi
   [[ ! -e $IN_MAINTENANCE ]] || printf 'out\t%s\tkubeadm-ha maintenance\n' "$HOST_NAME"

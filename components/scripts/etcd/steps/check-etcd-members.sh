@@ -84,8 +84,7 @@ refuse_unsafe_etcd_version() {
   fi
 }
 
-# snapshot_before_kubernetes_change: takes a snapshot before Kubernetes changes its version. With an external etcd, that is a job for an
-# etcd host.
+# snapshot_before_kubernetes_change: runs in this step because, with an external etcd, an etcd host must take that snapshot.
 snapshot_before_kubernetes_change() {
   local recorded
   recorded=$(etcd_record version)
