@@ -14,6 +14,7 @@ import type { StackTag } from "./sources/yamlTags";
 /**
  * Reads the settings of the stack file (`Pulumi.<stack>.yaml`) inside a Pulumi program. The values are those that Pulumi passes to the
  * program, with keys such as `PROJECT:workers`. The file itself is only read for line numbers and mistakes that the values do not show.
+ * No other code reads Pulumi's configuration.
  */
 export function readStackFile(): StackFile {
   requireNodeVersion();

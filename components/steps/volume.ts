@@ -29,8 +29,8 @@ export const volumeSteps = defineSteps({
     disturbs: true,
     parameters: {
       /**
-       * `list` prints the claims and volumes. A move calls the other actions in this order. `judge` reports what the move would do to
-       * applications, `record` stores the move in a ConfigMap, and `forget` deletes that. volume-claims.sh explains the rest.
+       * `list` prints the claims and volumes. A move calls the other actions in the order below. `judge` reports what the move would
+       * do to applications, `record` stores the move in a ConfigMap, and `forget` deletes that. volume-claims.sh explains the rest.
        */
       ACTION: required<
         "list" | "judge" | "record" | "stop" | "bind" | "restart" | "await" | "forget"

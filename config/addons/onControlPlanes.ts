@@ -2,7 +2,7 @@
 // nobody can steal their token from a worker (SECURITY.md#tokens-on-a-worker).
 import type { Spec } from "../schema/spec";
 
-/** The `affinity` of such a pod. A worker cannot give itself the role's label. Any value counts, because adopted clusters have others. */
+/** The `affinity` of such a pod. No kubelet can give its Node this label. Any value counts, because adopted clusters use other values. */
 export const controlPlaneAffinity = {
   nodeAffinity: {
     requiredDuringSchedulingIgnoredDuringExecution: {

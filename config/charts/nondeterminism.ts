@@ -133,7 +133,7 @@ function objectsChangingWith(guess: Guess, subject: ChartWithValues): ChangingOb
   awaitNextSecond(subject);
   const second = render(secondZone);
   if (isHelmError(second)) return undefined;
-  // `withoutSkippedHooks` drops the uninstall hooks that never run, because their differences do no harm.
+  // Differences in uninstall hooks that never run do no harm.
   return changingBetween(withoutSkippedHooks(first, entry), withoutSkippedHooks(second, entry));
 }
 

@@ -68,8 +68,8 @@ export function clientEnvironmentOf(
 ): readonly { readonly name: string; readonly value: string }[] {
   if (!hasFastFailover(spec)) return [];
   return [
-    // A client pings the API after 3 seconds of silence, and waits 4 seconds for the answer. When the virtual IP moves, idle watches and
-    // all clients on the host that had the address only learn from this ping that their connections are dead.
+    // A client pings the API after 3 seconds of silence instead of 30, and waits 4 seconds for the answer. When the virtual IP moves, idle
+    // watches and all clients on the host that had the address only learn from this ping that their connections are dead.
     { name: "HTTP2_READ_IDLE_TIMEOUT_SECONDS", value: "3" },
     { name: "HTTP2_PING_TIMEOUT_SECONDS", value: "4" },
   ];

@@ -15,8 +15,7 @@ waiting_requests() {
   kube get --raw "$SERVING_REQUESTS" | TZ=UTC jq -c ".items[] | $STILL_WAITING"
 }
 
-# pending_certificate_hint NODE: prints an addition for the error "the kubelet is not reached", if that kubelet still waits for its
-# certificate.
+# pending_certificate_hint NODE: prints an addition for the error "the kubelet is not reached", if it still waits for its certificate.
 pending_certificate_hint() {
   # Without this setting, kubelets sign their serving certificates themselves, and request none. All nodes are taken to have this host's
   # setting.

@@ -7,7 +7,7 @@
 # Uses lib/ports.sh (tcp_open), repair/diagnose-control-plane.sh (static_pod_finding), repair/diagnose-node.sh (certificate_problem).
 # Uses repair/findings.sh (best_error_line, pod_log, report_cause, service_finding, service_log, service_state).
 
-# etcd logs these words if it cannot start with its data. The panics include that of a member whose VM was reset to an older snapshot.
+# etcd logs these words if it cannot start with its data. A member whose VM was reset to an older snapshot panics (`tocommit`).
 DAMAGED_MEMBER='^panic: |^unexpected fault address|"level":"panic"|wal: |walpb: |snap: |crc mismatch|invalid database|checksum error'
 DAMAGED_MEMBER+='|failed to (recover|open|read|find) (v3 backend|database|WAL)|already been bootstrapped|unexpected EOF'
 
@@ -66,7 +66,7 @@ member_damage() {
     # The other members have answered, and their list lacks this host, or has it as a learner.
     echo "this host is no voting member of etcd"
   elif [[ $ROLE == control-plane && ! -f $COMPLETE_DATA ]]; then
-    # A stacked member gets the file COMPLETE_DATA in its data directory when it has joined. Without it, etcd has started on an empty disk.
+    # A stacked member gets the file COMPLETE_DATA in its data directory when it has joined. Data without that file are a fresh start.
     echo "the etcd member has lost its data, and has started with new ones"
   fi
 }

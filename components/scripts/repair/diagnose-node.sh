@@ -149,8 +149,7 @@ report_unreadable_node() {
   esac
 }
 
-# own_node_conditions: prints a line `TYPE STATUS MESSAGE` for each condition of this host's Node. It reads the Node with the kubelet's
-# credential.
+# own_node_conditions: prints a line `TYPE STATUS MESSAGE` for each condition of this host's Node, read with the kubelet's credential.
 own_node_conditions() {
   timeout 10 kubectl --kubeconfig "$KUBELET_CONF" --request-timeout=4s get --raw "/api/v1/nodes/$HOST_NAME" |
     jq -r '.status.conditions[]? | "\(.type) \(.status) \(.message)"'

@@ -91,8 +91,7 @@ smoke_test_cluster() {
   # The checks below run their commands in the network of this node's test pod, if the node has one.
   find_own_probe || return 1
   # A failed check counts as skipped if one of the user's NetworkPolicies may explain the failure. The third argument says which policies
-  # may. BLOCKING, which let_probes_through has set, stands for those that can still block the test pods, and `dns` for those that select
-  # CoreDNS.
+  # may: BLOCKING (from let_probes_through) stands for those that can still block the test pods, and `dns` for those that select CoreDNS.
   check_or_skip_if_blocked podNetwork "whether pods reach each other" "$BLOCKING" check_pods_answer_pings "$1" || return 1
   check_or_skip_if_blocked dns "the cluster's DNS" "$BLOCKING|dns" check_cluster_dns || return 1
   [[ -z ${DUAL_STACK:-} ]] || check_dual_stack "$1" || return 1

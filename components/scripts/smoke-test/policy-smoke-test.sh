@@ -12,7 +12,7 @@
 check_policy_is_enforced() {
   local pods allowing unenforced
   # SKIPPED_CHECKS has the earlier checks that a user's policy has prevented, by name. If the check `pods` is among them, there are no test
-  # pods, and the user has been warned already.
+  # pods, and the warning about that is enough.
   [[ -z ${SKIPPED_CHECKS[pods]:-} ]] || return 0
   if [[ -n ${SKIPPED_CHECKS[podNetwork]:-}${SKIPPED_CHECKS[dns]:-} ]]; then
     skip_check networkPolicy "whether a NetworkPolicy is enforced, because the test pods are blocked without it" "see the other warnings"

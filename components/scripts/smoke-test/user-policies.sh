@@ -6,7 +6,7 @@
 # Uses lib/lib.sh (not_checked, note), network/pod-networks.sh (network_daemons), node/node.sh (kube).
 # Uses smoke-test/policy-smoke-test.sh (apply_probe_policy), smoke-test/test-objects.sh (probe_labels, refusal_in).
 
-# The warning and the fix for each check that was left out, by the check's name, such as `dns` or `podNetwork`.
+# The warning and the fix for each check that was left out, by the check's name in the stack's output `health`, such as `dns`.
 declare -gA SKIPPED_CHECKS=() SKIPPED_CHECK_FIXES=()
 # What admission has answered, if it has refused the last test object.
 REFUSAL=''
@@ -35,8 +35,7 @@ warn_of_skipped_checks() {
 }
 
 # admission_fault WHAT ANSWER: looks at ANSWER, the error with which the API has rejected the test object WHAT. If admission control has
-# caused that error, the function sets FAULT and FIX, and succeeds.
-# It also sets REFUSAL if the check may be left out, which is so in two cases:
+# caused that error, the function sets FAULT and FIX, and succeeds. In two cases the check may be left out, and it also sets REFUSAL:
 # - A policy has refused the object.
 # - A webhook does not answer, but belongs to an add-on, which this run may still repair or remove.
 # Any other webhook that does not answer is a fault of the cluster.

@@ -10,8 +10,7 @@ main() {
   local before lists=(nodes pods volumes owners budgets)
   # A question without turns only asks which turns have not ended.
   [[ $QUESTION != '{"turns":[]}' ]] || lists=(nodes)
-  # `survey` reads these lists from the API. old_key_cutoff_time prints the time before which a pod may have started with an old key, or
-  # nothing.
+  # `survey` reads these lists from the API. A pod that started before the cutoff time, if there is one, may have an old key.
   { survey "${lists[@]}" && before=$(old_key_cutoff_time); } ||
     die "the Kubernetes API does not list the cluster's pods" "see \`kubeadm-ha status\`, repair the cluster, then try again"
   # The question is too long for an argument in a large cluster, so it becomes an entry of the survey, which jq reads from standard input.
