@@ -66,15 +66,16 @@ export async function configOfArgs(
   return {
     ...config,
     ...unreadSecretsAsOutputs(args, config, secrets.unread),
-    // No stack file has these settings, so they are passed on to be recorded in the state.
+    // These are the awaited arguments, without the secrets. The state stores them, because no stack file has them.
     args: values,
+    // For each host, these are the user's resources that create its machine, such as a cloud's VM.
     createdBy: resourcesByHost(settled, hostNames),
   };
 }
 
 /**
- * Returns the parts of the configuration that come from unread secrets, as Outputs. In a preview the values are unknown, so Pulumi skips
- * the functions in `apply`. Those functions only run in tests with mocks, which is why some of them return the text "mocked".
+ * Returns the parts of the configuration that come from unread secrets, as Outputs. No host ever gets their values: a real run has no
+ * unread secrets, and a preview skips `apply` for an unknown value. So the placeholder "mocked" below is only meant for unit tests.
  */
 function unreadSecretsAsOutputs(
   args: HighlyAvailableClusterArgs,

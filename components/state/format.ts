@@ -1,9 +1,10 @@
 // Keeps an older kubeadm-ha from working on a state that a newer release has written. The CLI checks that too, so this file must not load
 // Pulumi's library.
 //
-// Releases up to 0.9.0 have no such check. When they run on a newer state, Pulumi at once drops the outputs that they do not know, which
-// hold our records. The newer resources stay until a run succeeds, so other files rebuild the records from them. Only the record of a key
-// rotation is not rebuilt: the state may have several generations of a key, and no copy of a key that the user has given.
+// Releases up to 0.9.0 have no such check. If one runs on a newer state, Pulumi drops the outputs that it does not know, such as the list
+// of machines (the component `settings`) and the record of the keys (the component `pki`). The steps and the generated keys stay in the
+// state, so a later run rebuilds both from them. After a rotation or an extension of keys, resources/pki/keyRecord.ts refuses the run
+// instead: the state may then have several generations of a key, and no copy of a key that the user has given.
 import { failureText } from "../../config/common/failure";
 
 /**

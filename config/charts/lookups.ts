@@ -38,8 +38,9 @@ const stubName = "kubeadm-ha.lookup";
 const maxTemplates = 12;
 
 /**
- * Searches a chart for calls of `lookup`. The stub reports a call by failing, because it cannot note the call anywhere: a helper template
- * may have no access to the chart's context. If one template hands a call's result to another, only the first template is reported.
+ * Searches a chart for calls of `lookup`. The stub reports a call by failing. It cannot collect the calls in the chart's context (`$`),
+ * because a helper template only sees the argument that it was given. A call is reported for the template in whose rendering it runs. If
+ * that template passes the result on, as through `.Values`, the templates that use the result are not reported.
  *
  * @param subject the chart's archive, its entry in the stack file, and its values.
  * @param ordinaryRendering the rendering of the unchanged chart, which tells which Secrets and ConfigMaps are the chart's own.
@@ -176,6 +177,10 @@ function lookupReportedIn(error: string): Lookup | undefined {
 /**
  * Makes the stub return an empty result in one template. The template's text moves into a helper file. The original file then redefines
  * the stub, and includes the helper. It does both inside `tpl`, so that the new definition does not reach other templates.
+ *
+ *     before:  a.yaml        TEXT
+ *     after:   _STUB.a.yaml  TEXT
+ *              a.yaml        {{ tpl `{{ define "STUB" }}{}{{ end }}{{ include "_STUB.a.yaml" . }}` . }}
  */
 function silenceStubIn(
   source: string,

@@ -37,7 +37,7 @@ export function hasEtcdMember({ values }: Patient): boolean {
 }
 
 /** Looks a host up in Pulumi's state. @throws Failure if the host is in maintenance, or has never joined. */
-export function patientOf({ name, maintenance }: HostSpec, state: ClusterState): Patient {
+export function patientOf({ name, maintenance }: HostSpec, cluster: ClusterState): Patient {
   if (maintenance) {
     const fix = "remove `maintenance: true` from its entry, and then repair it before `pulumi up`";
     throw new Failure("is in maintenance by the stack file, so nothing may contact it", {
@@ -45,9 +45,9 @@ export function patientOf({ name, maintenance }: HostSpec, state: ClusterState):
       fix,
     });
   }
-  const applied = appliedIn(state);
-  const host = applied.hosts.find((known) => known.name === name);
-  const clusterId = applied.applied(`${name}-prepare`)?.CLUSTER_ID;
+  const state = appliedIn(cluster);
+  const host = state.hosts.find((known) => known.name === name);
+  const clusterId = state.applied(`${name}-prepare`)?.CLUSTER_ID;
   const address = host?.machine?.address;
   if (host === undefined || clusterId === undefined || address === undefined) {
     throw new Failure("has not joined the cluster yet, so there is nothing to repair", {
@@ -55,7 +55,7 @@ export function patientOf({ name, maintenance }: HostSpec, state: ClusterState):
       fix: "run `pulumi up`",
     });
   }
-  const members = applied.hosts.flatMap((known) => etcdMemberIn(applied, known) ?? []);
+  const members = state.hosts.flatMap((known) => etcdMemberIn(state, known) ?? []);
   const hasMember = members.some((member) => member.name === name);
   return {
     name,
@@ -63,9 +63,9 @@ export function patientOf({ name, maintenance }: HostSpec, state: ClusterState):
     clusterId,
     values: { ROLE: host.role, ADDRESS: address, MEMBERS: hasMember ? hostLines(members) : "" },
     members,
-    applied,
-    callOf: (step) => callIn(state, name, step),
-    unfinished: unfinishedWorkOf(applied, name),
+    applied: state,
+    callOf: (step) => callIn(cluster, name, step),
+    unfinished: unfinishedWorkOf(state, name),
   };
 }
 
@@ -97,9 +97,10 @@ function callIn(
 }
 
 function unfinishedWorkOf(state: StackState, name: string): Patient["unfinished"] {
-  // `unfinishedParts` has what a failed run was to change: the names of hosts, and also "parts" for the whole cluster and for the add-ons.
-  // The second argument stands for the wanted settings. A repair wants no new settings, so it passes those of the latest run.
-  const { parts: unfinishedParts } = unfinishedOf(state.runs, state.runs.begun?.asked ?? {});
+  // `unfinishedOf` needs digests of the wanted settings. A repair wants no new settings, so it passes those of the latest run.
+  const digestsOfLastRun = state.runs.begun?.asked ?? {};
+  // `unfinishedParts` names what a failed run was to change, such as "cp1", "w1", "the cluster" and "the add-ons".
+  const { parts: unfinishedParts } = unfinishedOf(state.runs, digestsOfLastRun);
   if (unfinishedParts.size > 0 && hasUnverifiedRestore(state)) return "restore";
   // The run may have failed on another host after it had finished this one. So the host itself must also lag behind.
   const lagsBehind = (): boolean => hasOldKeys(state, name) || hasOldSoftware(state, name);

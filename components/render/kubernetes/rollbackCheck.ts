@@ -11,8 +11,9 @@ import type { Values } from "../../steps/steps";
 export function rollbackCheckParameters(state: StackState, spec: Spec): Values<"check-rollback"> {
   const { version, rollback } = spec.kubernetes;
   const inMaintenance = nodesOf(spec).flatMap(({ name, maintenance }) => (maintenance ? name : []));
-  // These are the hosts that the run rolls back or removes. They come from the state, because a leaving host is not in the stack file.
-  const hostsInRun = state.hosts
+  // The run rolls back or removes its "own" nodes, and the step reports any other Node with a newer kubelet. The names come from the state,
+  // because a leaving host is not in the stack file.
+  const ownNodes = state.hosts
     .map(({ name }) => name)
     .filter((name) => !inMaintenance.includes(name));
   return {
@@ -21,7 +22,8 @@ export function rollbackCheckParameters(state: StackState, spec: Spec): Values<"
     // These are the kinds that the older version serves. The check assumes that objects of any other built-in kind would be lost, so an API
     // that kubeadm-ha does not know stops the run instead of passing.
     SERVED_KINDS: servedKinds(version).join(" "),
-    OWN_NODES: hostsInRun.sort().join(" "),
+    OWN_NODES: ownNodes.sort().join(" "),
+    // These objects or whole kinds do not stop the rollback, such as "DeviceClass/gpu ResourceSlice".
     ACCEPTED: rollback?.accept.join(" "),
   };
 }

@@ -14,7 +14,8 @@ const dnsAddressIndex = 10;
 export function smokeTestParameters(spec: Spec): Values<"probe"> {
   const { network } = spec;
   const { needsSmokeTest, enforcesPolicies, help } = podNetworkOf(spec);
-  // POD_NETWORK says what is tested: nothing (`none`), the traffic between pods (`verify`), or also NetworkPolicies (`enforcing`).
+  // With the POD_NETWORK `none`, the test only checks that pods are scheduled and that kubelets answer. `verify` starts the pods and tests
+  // their traffic, and `enforcing` also tests that a NetworkPolicy is enforced.
   const testWithoutPolicies = needsSmokeTest ? "verify" : "none";
   return {
     ENDPOINT: endpointText(spec),

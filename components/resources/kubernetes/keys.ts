@@ -1,4 +1,5 @@
 // Registers the steps that a change of the cluster's keys needs besides the updates of the nodes (docs/develop/design.md#replacing-keys).
+// A change is either one phase of a rotation (`keys.replacement`), the end of a rotation that is called off, or a new certificate for a CA.
 // Each change raises the counter `keys.stage`. A cluster that still has its first keys is at stage 0, and has none of these steps.
 // A rotation takes three runs, its phases. In `trust`, hosts accept both keys. In `switch`, the new key signs. `drop` removes the old key.
 // `runStep` returns a Command, the Pulumi resource of a step. The step runs again whenever a value in `runsAgainFor` changes.
@@ -59,6 +60,7 @@ export function endKeyChange(
   return runStep(first.host.forCluster, "end-key-change", {
     parameters: {
       KEYS_STAGE: String(keys.stage),
+      // The phase is `none` if the last rotation was called off, or if the cluster has only had new certificates for its CAs.
       PHASE: rotation?.phase ?? "none",
       REPLACED: rotation?.keys.join(" ") ?? "",
       PODS_DEPEND_ON: oldKeyThatPodsMayUse(keys) ?? "",
@@ -71,16 +73,17 @@ export function endKeyChange(
 }
 
 /**
- * Returns which old key running pods may still depend on: the CA, or `sa`, the key that signs the tokens of service accounts. The step
- * `end-key-change` looks for such pods.
+ * Returns the key of which running pods may still use an outdated version: the CA, or `sa`, the key that signs the tokens of service
+ * accounts. The step `end-key-change` looks for such pods.
  */
 function oldKeyThatPodsMayUse(keys: KeyState): "ca" | "sa" | undefined {
   const { replacement: rotation } = keys;
   if (!isRotationUnderWay(rotation)) return undefined;
-  // The new `sa` key has signed tokens in the phase `switch`, and also if the user has gone back from there to `trust`.
+  // Pods read the CAs only when they start, and some never reread their token. The phase decides which key is at risk:
+  // - `trust`: the CA, because a pod that knows only the old CA would fail in `switch`.
+  // - `switch`: `sa`, because a token of the old key would fail in `drop`.
+  // - `trust` after going back from `switch`, if `sa` is rotated (`hasNewTokens`): `sa`, because pods may have tokens of the new key.
   const hasNewTokens = tokenParameters(keys).NEW_TOKENS !== undefined;
-  // Before a new key signs, the risk is a pod that trusts only the old CA, because pods read the CAs when they start. After that, the risk
-  // is a pod that keeps a token of the old `sa` key, because some pods never reread their token.
   const key = rotation.phase === "trust" && !hasNewTokens ? "ca" : "sa";
   return rotation.keys.includes(key) ? key : undefined;
 }

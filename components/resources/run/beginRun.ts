@@ -41,7 +41,7 @@ export interface Run {
   readonly config: ClusterConfig;
   /** What Pulumi's state says about the earlier runs. */
   readonly state: StackState;
-  /** The plan that was printed. `plan.begun` is the record that the state gets when this run begins to change hosts. */
+  /** The plan that was printed. `plan.begun` has digests of the run's settings, which the state gets before any host is changed. */
   readonly plan: AnnouncedPlan;
   /** The lock that keeps other runs and commands away from the cluster, if this run takes one. */
   readonly lock: Awaited<ReturnType<typeof lockForRun>>;
@@ -92,13 +92,13 @@ export async function beginRun(
     // format, it stays so, because a changed key would make all steps run again.
     shortensKey: !state.hasOpenSshKey,
   };
-  // These two components only store records in the state: the state's format, and the list of machines.
+  // These two components only store data in the state: the state's format, and the list of machines.
   new FormatMark(name, { parent });
   new StoredSettings(name, "settings", runConfig, { parent });
   const config = await trustNewHostKeys(state, runConfig, parent);
   const lock = await lockForRun(parent, state, config, plan.hasWork);
-  // Once the state records new keys, that cannot be undone. So a run that changes keys fails here if Pulumi would skip the steps that
-  // bring the keys to the hosts, as with `--target`.
+  // Once the state has new keys, that cannot be undone. So a run that changes keys first creates a dummy resource, the "gate". If Pulumi
+  // skips it, as with `--target`, it would also skip the steps that bring the keys to the hosts, and the run fails here.
   await passKeyGate(state, keys, parent);
   return {
     name,
@@ -190,16 +190,16 @@ export function refuseRenamedCluster(state: StackState, settings: StackSettings)
   const isNewCluster = state.identity === undefined;
   const takesHostsOver = settings.spec.adopt !== undefined;
   if (!isNewCluster || takesHostsOver) return;
-  const newRecord = recordOf(settings);
-  for (const { cluster: otherCluster, hosts, settings: otherRecord } of state.otherClusters()) {
+  const newSettings = recordOf(settings);
+  for (const { cluster: otherCluster, hosts, settings: otherSettings } of state.otherClusters()) {
     // Behind different jump hosts, the same address is another machine's.
-    if (otherRecord === undefined || otherRecord.bastion?.host !== newRecord.bastion?.host)
+    if (otherSettings === undefined || otherSettings.bastion?.host !== newSettings.bastion?.host)
       continue;
-    // The other cluster's record lists every machine of its settings. Only those in `hosts` are really its own, and would be erased.
-    const owned = otherRecord.machines.filter(({ name }) =>
+    // The other cluster's stored settings list all its machines. Only those in `hosts` are really its own, and would be erased.
+    const owned = otherSettings.machines.filter(({ name }) =>
       hosts.some((host) => host.name === name),
     );
-    const sharedMachine = newRecord.machines.find((machine) =>
+    const sharedMachine = newSettings.machines.find((machine) =>
       owned.some((ownedMachine) => isSameMachine(ownedMachine, machine)),
     );
     if (sharedMachine === undefined) continue;
@@ -211,7 +211,7 @@ export function refuseRenamedCluster(state: StackState, settings: StackSettings)
   }
 }
 
-/** Whether two records have the same address and SSH server, and neither `generation` nor `machineId` says that the machine is new. */
+/** Whether two machines have the same address and SSH server, and neither `generation` nor `machineId` says that the machine is new. */
 function isSameMachine(before: RecordedMachine, now: RecordedMachine): boolean {
   const place = ({ address, login }: RecordedMachine): string =>
     `${address} ${login.host} ${login.port}`;

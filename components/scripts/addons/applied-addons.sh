@@ -1,8 +1,8 @@
 # Records which add-ons have been applied, for the step apply-manifests. The record is in Secrets of kube-system, so that every control
 # plane node has it, and a restore of etcd rolls it back together with the objects. It has two parts:
 # - An add-on's mark is the digest of what was applied last, or `stale` while a run may change its objects. An add-on is applied again if
-#   its mark differs from its wanted digest. A missing mark does not count as a difference, because the add-on may only have been renamed,
-#   or have been applied by an earlier release of kubeadm-ha.
+#   its mark differs from its wanted digest. An add-on without a mark is only applied if the Pulumi program asks for that, as it does for a
+#   new one. Otherwise it just gets its mark, because it was only renamed, or was applied by an earlier release of kubeadm-ha.
 # - The manifests are kept for `kubeadm-ha drift`, and may have secrets. An argument PACKED is a manifest after gzip and base64.
 # A function that writes the record leaves the reason of a failure in the file $ANSWER, where until_written reads it.
 # Uses addons/manifests.sh (censor_secret_errors), lib/commands.sh (run_logged), lib/lib.sh (die), node/node.sh (kube).
@@ -44,7 +44,7 @@ stored_manifest() {
     jq -j '.items | sort_by(.metadata.name | split(".")[-1] | tonumber)[].data.manifest' | unpacked 2>/dev/null
 }
 
-# forget_manifests NAME...: deletes the stored manifests of all add-ons except these.
+# forget_manifests KEPT-NAME...: keeps the stored manifests of these add-ons, and deletes all others.
 forget_manifests() {
   local IFS=,
   # IFS joins the names with commas, as in `notin (a,b)`. Without names, the selector matches every stored manifest.
@@ -72,6 +72,7 @@ until_written() {
     said=$(<"$ANSWER")
     [[ $said != *"database space exceeded"* ]] || die "the record of the add-ons cannot be written" "$ETCD_IS_FULL"
     # TRANSIENT_ERRORS matches the errors that may go away, and APPLY_SECONDS is how long to keep trying (both in manifests.sh).
+    # The message cuts the reason off at its semicolon, after which censor_secret_errors gives advice that does not fit here.
     [[ $said =~ $TRANSIENT_ERRORS && $((SECONDS - begin)) -lt $APPLY_SECONDS ]] ||
       die "the add-ons were applied, but their record cannot be written: ${said%%;*}" \
         "see that no webhook or policy refuses Secrets in kube-system, then $RUN_AGAIN"

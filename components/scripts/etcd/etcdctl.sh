@@ -1,6 +1,8 @@
 # Reads and changes the membership of a stacked or an external etcd, without costing it its quorum. etcdctl talks to the members directly,
 # so this works while the API server is down, and from a host that is not a member yet.
 # A "voter" is a full member, and a "learner" a new member without a vote. A member "serves" if it answers a read that needs quorum.
+# majority_without is the basic test of the quorum. Three rules build on it: refuse_majority_loss checks all removals of a run in advance,
+# `removable` checks one removal just before it happens, and can_restart checks a restart.
 # The step provides HOST_NAME and ADDRESS of this host, and ETCD_HOSTS: a line `NAME ADDRESS` for each host that may have a member.
 # `pick LAYOUT COLUMNS CONDITION...` prints columns of the matching lines of a list. The layout `host` names the columns of ETCD_HOSTS, and
 # `etcd` those of etcd_members. `among` keeps the lines that have one of some words in a column, and `except` drops them (lib/records.sh).
@@ -124,8 +126,8 @@ majority_without() {
 }
 
 # refuse_majority_loss ID...: ends the step if etcd would have no quorum without these voters.
-# The caller sets ONE_AT_A_TIME if the members leave one after the other, and no machine is replaced. The quorum then shrinks with each
-# removal, so more members can leave. For example, a user can go back to one member after a failed attempt to grow to three.
+# The caller sets ONE_AT_A_TIME if the members can keep serving until each is removed. The quorum then shrinks with each removal, so more
+# members can leave: a user can go back from three members to one. A replaced machine rules that out, because its member may be down.
 refuse_majority_loss() {
   local names advice
   if (($# == 0)) || majority_without "$@"; then return; fi
@@ -197,8 +199,9 @@ remove_members_at() {
 # release_member [CONDITION [despite-lost-voters]]: makes it safe to stop the member on this host; every planned stop begins here.
 # 1. It waits until CONDITION, a function that gets the member's id, succeeds. The default demands quorum without this member. An update
 #    passes a weaker condition, such as can_restart.
-# 2. It guards against "lost voters": etcd 3.6 can save a checkpoint that lacks a voter, and ignore that voter after a restart (voters.sh).
-#    correct_checkpoint tries to get a correct checkpoint. If that fails, the step ends, unless the second argument is given.
+# 2. It guards against "lost voters" (voters.sh). A member starts from its checkpoint, raft's snapshot file, which lists the voters. etcd
+#    3.6 can save a checkpoint that lacks a voter, and then ignores that voter after a restart. correct_checkpoint tries to get a correct
+#    checkpoint. If that fails, the step ends, unless the second argument is given.
 # 3. If this member leads, it hands the leadership to another.
 release_member() {
   local id peer peers condition=${1:-majority_without} despite_lost_voters=${2:-}
@@ -211,8 +214,8 @@ release_member() {
   leads "$ADDRESS" || return 0
   peers=$(etcd_members | pick etcd peer id!="$id")
   hand_over_leadership "$id" "$ADDRESS"
-  # The condition is checked again under the new leader. A member only serves if it and the leader count each other as voters, so a lost
-  # voter may only show now.
+  # This host cannot read the other members' checkpoints. But if the new leader has lost a voter, it ignores that member, which then stops
+  # serving. So the condition is checked again.
   if wait_until 30 "etcd's members to follow the new leader" "$condition" "$id"; then return; fi
   # Too few members serve under the new leader, so this member takes the leadership back.
   for peer in $peers; do
@@ -223,7 +226,7 @@ release_member() {
 }
 
 # can_restart ID: succeeds if a quorum serves without this member. It also succeeds if etcd has one voter, or two of which the other serves.
-# Such a small etcd pauses at any restart, so waiting would not help. It also occurs while members join or are replaced.
+# Such a small etcd pauses at any restart, so waiting would not help. A larger etcd can be that small while members join or are replaced.
 can_restart() {
   majority_without "$1" || ((VOTERS == 1 || (VOTERS == 2 && LEFT == 1)))
 }

@@ -25,7 +25,10 @@ const fixedArguments: Readonly<Record<string, RegExp>> = {
   "pod-manifest-path": /^\/etc\/kubernetes\/manifests\/?$/,
 };
 
-/** The arguments that identify a node. The adoption writes them into kubeadm's file (components/scripts/host/adopted-node.sh). */
+/**
+ * The arguments that identify a node. For each of them, the takeover keeps the value in kubeadm's file. If that file has none, the takeover
+ * adds the host's address or name there (components/scripts/host/adopted-node.sh). A value in the user's file is not carried over.
+ */
 const identityArguments = ["node-ip", "hostname-override"];
 /** The arguments that a stack file expresses through other settings. */
 const coveredElsewhere = [
@@ -59,12 +62,12 @@ export function argumentsOf(inventory: Inventory): ReadonlyMap<string, string> {
   ]);
 }
 
-/** Returns the entries of `kubeletArguments` that give this node, or its replacement, the present arguments, and findings about them. */
+/** Returns the entries of `kubeletArguments` that give this node, or its replacement, the present arguments. `remarks` has the findings. */
 export function readKubeletArguments(inventory: Inventory, isDualStack = false): ProgramSettings {
   const args = argumentsOf(inventory);
   const { host } = inventory;
   const ipv6 = isDualStack ? ipv6AddressIn(host) : undefined;
-  // The takeover gives the kubelet these addresses as --node-ip.
+  // The takeover adds these addresses as --node-ip if kubeadm's file lacks that argument.
   const wantedNodeIps = ipv6 === undefined ? [host.address] : [host.address, ipv6];
   const custom = [...args].filter(
     ([name]) =>
@@ -93,9 +96,9 @@ export function readKubeletArguments(inventory: Inventory, isDualStack = false):
           `to keep it, move it to ${kubeadmFile}`,
         ),
       ),
-      ...addressRemarks(inventory, args, wantedNodeIps.length),
-      ...pendingRemarks(inventory),
-      ...variableRemarks(inventory, leaves.length > 0),
+      ...addressFindings(inventory, args, wantedNodeIps.length),
+      ...pendingFindings(inventory),
+      ...variableFindings(inventory, leaves.length > 0),
     ],
   };
 }
@@ -108,7 +111,7 @@ function obstacles(inventory: Inventory, args: ReadonlyMap<string, string>): Fin
     const value = args.get(name);
     return value === undefined || usual.test(value) ? [] : [`--${name}=${value}`];
   });
-  // After the takeover, the identity in kubeadm's file counts. So that file must not contradict the running kubelet.
+  // If kubeadm's file contradicts the running kubelet, the takeover would change the node's address or name.
   const inKubeadmFile = argumentsInFiles(inventory, kubeadmFile);
   const conflicting = identityArguments.filter(
     (name) => inKubeadmFile.has(name) && inKubeadmFile.get(name) !== args.get(name),
@@ -129,7 +132,7 @@ function obstacles(inventory: Inventory, args: ReadonlyMap<string, string>): Fin
   ];
 }
 
-/** Lists the kubelet's --node-ip if the takeover replaces it with `wanted`. The takeover keeps a --node-ip that is in kubeadm's file. */
+/** Lists the kubelet's --node-ip if it comes from outside kubeadm's file, and the takeover would change it to `wanted`. */
 function replacedNodeIps(
   inventory: Inventory,
   args: ReadonlyMap<string, string>,
@@ -142,11 +145,11 @@ function replacedNodeIps(
 }
 
 /**
- * Without --node-ip, the kubelet or a cloud provider chooses the Node's addresses. The takeover sets that argument, which may change them.
+ * Reports a kubelet without any --node-ip if the added argument may change the Node's addresses, which it or a cloud provider has chosen.
  *
  * @param families the number of IP families: 1, or 2 with dual stack.
  */
-function addressRemarks(
+function addressFindings(
   { host }: Inventory,
   args: ReadonlyMap<string, string>,
   families: number,
@@ -165,7 +168,7 @@ function addressRemarks(
 }
 
 /** Reports arguments that were added to the files after the kubelet's last start. */
-function pendingRemarks(inventory: Inventory): Finding[] {
+function pendingFindings(inventory: Inventory): Finding[] {
   const running = runningArguments(inventory);
   const waiting = [...argumentsInFiles(inventory, kubeadmFile, usersFile).keys()].filter(
     (name) => running.size > 0 && !running.has(name),
@@ -180,7 +183,7 @@ function pendingRemarks(inventory: Inventory): Finding[] {
  *
  * @param isFileReplaced whether kubeadm-ha overwrites that file, which it does if the node gets `kubeletArguments`.
  */
-function variableRemarks(inventory: Inventory, isFileReplaced: boolean): Finding[] {
+function variableFindings(inventory: Inventory, isFileReplaced: boolean): Finding[] {
   const names = [...variablesIn(inventory, usersFile).keys()];
   const fix = "move them to a drop-in of the service kubelet: systemctl edit kubelet";
   return findingIfAny(

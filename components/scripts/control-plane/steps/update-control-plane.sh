@@ -1,7 +1,8 @@
 # Brings a control plane node to the Kubernetes version and the settings of the stack file, one node after the other. kubeadm renders the
 # manifests of the static pods. The manifests that differ are replaced together, during one stop of the kubelet (docs/develop/design.md).
-# With the parameter ROLLBACK, the step instead goes back to the previous minor version (version-rollback.sh). `in-turns` downgrades only
-# the kubelet, in a running cluster. `in-place` also downgrades the static pods, during a restore of etcd.
+# With the parameter ROLLBACK, the step instead goes back to the previous minor version (version-rollback.sh):
+# - `in-turns` downgrades only the kubelet, in a running cluster. A normal update downgrades the static pods later.
+# - `in-place` downgrades the kubelet and the static pods, during a restore of etcd.
 # Uses backup/upgrade-snapshots.sh (snapshot_before_version), cluster/check-upgrade.sh (etcd_release_changes, kubeadm_configmap_version).
 # Uses cluster/cluster.sh (find_stacked_etcd, login_user_kubeconfig, other_control_planes, require_api_server).
 # Uses control-plane/control-plane-baseline.sh (add_control_plane_to_baseline, refresh_baseline_manifests).
@@ -59,8 +60,8 @@ update_control_plane() {
   if [[ -n $KEYS_STAGE ]]; then
     apply_key_rotation_phase
   elif [[ -d $BASELINES/update ]]; then
-    # install_keys puts the stack's keys back if somebody has changed them by hand. The condition skips the first update, which has no
-    # baseline yet, because an adopted host may have the same keys in another format.
+    # install_keys puts the stack's keys back if somebody has changed them by hand. The first update, which has no baseline yet, skips that:
+    # an adopted host may have the same keys in another format, which would count as a change and restart the static pods.
     install_keys
   fi
   add_certificate_names "$SETTINGS_FILE"
@@ -78,8 +79,8 @@ update_control_plane() {
   # Nodes that join later read the settings from kubeadm's ConfigMap.
   upload_configmap kubeadm
   if [[ $running_kubelet != "$KUBERNETES_VERSION" ]]; then
-    # The new kubelet must not reach an older API server, so it is pointed at this node's API server. With `failover: fast`,
-    # return_to_chosen_server then points it at the server that this update has chosen instead (failover-server.sh).
+    # The new kubelet must not reach an older API server, so it is pointed at this node's API server. The second call only acts with
+    # `failover: fast`. It overrides the first with the load balancer, if no other control plane node is older (failover-server.sh).
     use_own_api_server
     return_to_chosen_server kubelet
   fi
@@ -134,7 +135,8 @@ update_static_pods() {
   smoke_test_control_plane || roll_back_manifests_and_die "${FAILED:?}" "$FAULT"
   refresh_baseline_manifests
   end_work "$FORMER_MANIFESTS"
-  # After a rotation of the CA, the controller manager no longer needs a separate file with the signing CA.
+  # During a rotation of the CA, signer.crt has the CA that signs, and SIGNER_CERTIFICATE is the controller manager's copy of it. The step
+  # `certificates` deletes the original after the rotation. The copy can only go now that the controller manager has restarted without it.
   [[ -f $PKI/signer.crt ]] || rm -f "$SIGNER_CERTIFICATE"
 }
 

@@ -1,12 +1,12 @@
 # For `failover: fast`, points this control plane node's kubelet and controller manager at the load balancer (FAILOVER_SERVER), once all
 # control plane nodes have the stack's version. If FAILOVER_SERVER is empty, the two components return to the node's own API server. A
-# component only restarts if its server changes.
+# component only restarts if its server changes. To "move" a component is to change the server in its kubeconfig.
 # Uses control-plane/static-pods.sh (end_containers), endpoint/servers.sh (move_component, move_node, trusted_api_answers).
 # Uses failover/failover-server.sh (allowed_server, record_server, uses_server), lib/flush.sh (end_work), lib/lib.sh (die).
 # Uses lib/wait.sh (wait_until), node/update-node.sh (uncordon_unless_half_changed).
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${KUBERNETES_VERSION:?}" "${CONTROL_PLANES:?}" "${FAILOVER_SERVER:=}"
 
-# If the step fails, `die` calls this function, which uncordons the node.
+# The step runs in a turn, which may have cordoned the node (turns/turn.sh). If the step fails, `die` calls this function to uncordon it.
 # shellcheck disable=SC2034 # die reads it.
 AFTER_FAILURE=uncordon_unless_half_changed
 
@@ -26,6 +26,7 @@ main() {
 move_to_new_server() {
   local name
   for name in kubelet controller-manager; do uses_server "$name" "$NEW_SERVER" || move_component "$name" "$NEW_SERVER"; done
-  # move_component has written the name into MOVING_FILE, in this run or in an interrupted one.
+  # MOVING_FILE lists the components that were moved, in this run or in an interrupted one, and have not restarted yet. The kubelet starts
+  # the controller manager again when its container ends.
   if grep -qsx controller-manager "$MOVING_FILE"; then end_containers kube-controller-manager; fi
 }

@@ -1,12 +1,13 @@
-# Finds out whether this host can get the packages and images that a run needs, for `kubeadm-ha plan --live` and `kubeadm-ha upgrade`
-# (cli/shared/gaps/). The step changes nothing. It is sent with all the functions that it uses, so it also works on a new host.
+# Answers the questions that `kubeadm-ha plan --live` and `kubeadm-ha upgrade` ask a host before a run (cli/shared/gaps/). Most are about
+# the host's "route" to its downloads: whether it can get packages and images through its proxy and mirrors. `apis` is about the cluster.
+# The step changes nothing. It is sent with all the functions that it uses, so it also works on a new host.
 # QUESTION is one of the following, and ITEMS has a line for each thing that is asked about:
 # - `host`: ITEMS are packages. Prints the lines `architecture NAME` and `containerd VERSION`, a line `has NAME` for each image and etcd
 #   release on the host, and the result of a simulated installation of the packages.
 # - `packages`: ITEMS are names of packages. Prints `NAME VERSION` for each version that apt's sources offer.
 # - `http`: ITEMS are `URL CA AUTHORIZATION`, the last two in Base64 or `-`. Prints the number of each line, and the response in Base64.
 # - `images`: ITEMS are `IMAGE any` or `IMAGE own`. Prints the images that containerd finds in their registries. An image with `own` is only
-#   tried if the user has written a hosts.toml, containerd's configuration of a registry, for it.
+#   tried if its registry has the user's own hosts.toml (containerd's configuration of a registry), and not one from kubeadm-ha.
 # - `apis`: ITEMS is a version of Kubernetes. Prints the APIs that clients have used and that this version lacks.
 # apt's sources are lines `deb …`: either APT_SOURCE for a mirror, whose key is APT_KEY, or SOURCES for the repositories of Kubernetes.
 # Uses cluster/check-upgrade.sh (removed_apis), cluster/cluster.sh (cluster_record), host/containerd-package.sh (present_containerd).
@@ -55,7 +56,7 @@ try_packages() {
   elif [[ -z $APT_SOURCE && -n $SOURCES ]] && ! is_installed ca-certificates; then
     echo "unchecked the run first installs ca-certificates there"
   elif [[ -n $APT_SOURCE || -n $(missing_packages $ITEMS $CONTAINERD_PACKAGE) ]]; then
-    # download_trial_lists downloads the package lists into SCRATCH. With `own`, it adds the host's own sources.
+    # This downloads the package lists into SCRATCH. The last argument adds the sources that the host's apt has already.
     download_trial_lists "$SCRATCH" "$APT_SOURCE$SOURCES" own
     # The first argument matches the packages that apt may remove. Only a switch to another package of containerd may remove any.
     try_installation '' $ITEMS $runtime
@@ -116,6 +117,7 @@ ask_without_tls() {
   [[ $address == *:* ]] || address+=:80
   # add_proxy_options fills `options` with openssl's arguments, from which the proxy is read here: nothing without a proxy, else
   # `-proxy ADDRESS`. For a proxy with a login, it adds `-proxy_user USER …`, and sets PROXY_PASSWORD.
+  # That function only reads https_proxy, so for this plain HTTP request it gets the value of http_proxy under that name.
   https_proxy=${http_proxy:-} add_proxy_options "${address%:*}" "${address##*:}"
   local proxy=${options[1]:-} proxy_user=${options[3]:-}
   if [[ -n $proxy ]]; then target=$1 address=$proxy; fi
