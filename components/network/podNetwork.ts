@@ -15,7 +15,7 @@ export interface PodNetwork {
    */
   readonly manifest: (userManifest: string | undefined) => string | undefined;
   /** Whether the smoke test starts pods, and tests the network between them. */
-  readonly needsSmokeTest: boolean;
+  readonly testsPodTraffic: boolean;
   /** Whether the smoke test also checks that a NetworkPolicy is enforced. */
   readonly enforcesPolicies: boolean;
   /** The images that a node pulls while it is prepared. */
@@ -86,7 +86,7 @@ const plugins: { readonly [P in Plugin]: NetworkBuilder<P> } = {
           ipv6PodSubnet: spec.network.ipv6?.podSubnet,
           endpoint: endpointOf(spec),
         }),
-      needsSmokeTest: true,
+      testsPodTraffic: true,
       enforcesPolicies: false,
       images: [cni.image, cni.cniPluginImage],
       ports: [],
@@ -103,7 +103,7 @@ const plugins: { readonly [P in Plugin]: NetworkBuilder<P> } = {
   cilium: {
     network: (cni, spec) => ({
       manifest: () => ciliumManifest(cni, spec),
-      needsSmokeTest: true,
+      testsPodTraffic: true,
       enforcesPolicies: true,
       images: [cni.image, cni.operatorImage],
       ports: Object.values(ciliumPorts),
@@ -124,17 +124,17 @@ const plugins: { readonly [P in Plugin]: NetworkBuilder<P> } = {
     network: () => ({
       ...userProvided,
       manifest: (userManifest) => userManifest,
-      needsSmokeTest: true,
+      testsPodTraffic: true,
     }),
   },
   chart: {
     network: () => ({
       ...userProvided,
       manifest: (userManifest) => userManifest,
-      needsSmokeTest: true,
+      testsPodTraffic: true,
     }),
   },
-  none: { network: () => ({ ...userProvided, manifest: () => undefined, needsSmokeTest: false }) },
+  none: { network: () => ({ ...userProvided, manifest: () => undefined, testsPodTraffic: false }) },
 };
 
 /** Returns the pod network of a stack file. */

@@ -13,10 +13,10 @@ const dnsAddressIndex = 10;
  */
 export function smokeTestParameters(spec: Spec): Values<"probe"> {
   const { network } = spec;
-  const { needsSmokeTest, enforcesPolicies, help } = podNetworkOf(spec);
+  const { testsPodTraffic, enforcesPolicies, help } = podNetworkOf(spec);
   // With the POD_NETWORK `none`, the test only checks that pods are scheduled and that kubelets answer. `verify` starts the pods and tests
   // their traffic, and `enforcing` also tests that a NetworkPolicy is enforced.
-  const testWithoutPolicies = needsSmokeTest ? "verify" : "none";
+  const testWithoutPolicies = testsPodTraffic ? "verify" : "none";
   return {
     ENDPOINT: endpointText(spec),
     DNS_ADDRESS: addressIn(network.serviceSubnet, dnsAddressIndex),

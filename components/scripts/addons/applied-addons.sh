@@ -44,8 +44,8 @@ stored_manifest() {
     jq -j '.items | sort_by(.metadata.name | split(".")[-1] | tonumber)[].data.manifest' | unpacked 2>/dev/null
 }
 
-# forget_manifests KEPT-NAME...: keeps the stored manifests of these add-ons, and deletes all others.
-forget_manifests() {
+# forget_other_manifests KEPT-NAME...: keeps the stored manifests of these add-ons, and deletes all others.
+forget_other_manifests() {
   local IFS=,
   # IFS joins the names with commas, as in `notin (a,b)`. Without names, the selector matches every stored manifest.
   run_logged kube -n kube-system delete secrets --field-selector type=kubeadm-ha/manifest -l "$ADDON_LABEL${*:+ notin ($*)}" --wait=false

@@ -1,4 +1,4 @@
-# The load balancers can forward ports, such as those of the ingress, to the nodes. These functions close such ports on this node before its
+# The load balancers can forward ports, such as those of the ingress, to the nodes. These functions close such ports on this node during its
 # turn, and open them afterwards (docs/develop/design.md#forwarded-ports). A closed port refuses new connections, so a load balancer tries
 # the next node at once. Open connections go on.
 #

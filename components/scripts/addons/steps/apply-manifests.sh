@@ -14,7 +14,7 @@
 # - A bootstrap is an add-on that is installed once, and then belongs to another tool. Its missing objects are not created again, because
 #   that tool may have deleted them on purpose. All other add-ons are ordinary.
 # - A takeover here means that a chart takes over a release which the user has installed with Helm.
-# Uses addons/applied-addons.sh (addon_marks, forget_manifests, store_manifest, unpacked, until_written, write_marks).
+# Uses addons/applied-addons.sh (addon_marks, forget_other_manifests, store_manifest, unpacked, until_written, write_marks).
 # Uses addons/built-in-addons.sh (refuse_other_classes), addons/charts.sh (has_secrets, install_with, placed_objects, release_objects).
 # Uses addons/helm-release.sh (end_takeover), addons/ingress.sh (apply_ingress).
 # Uses addons/manifests.sh (apply_manifest, apply_part, installed_objects, object_lines, objects_in, record_objects, recorded_objects).
@@ -241,7 +241,7 @@ write_final_marks() {
     marks[$name]=${digests[$name]}
   done
   until_written mark "$METRICS_MARK" "$1"
-  forget_manifests "${ordinary[@]}"
+  forget_other_manifests "${ordinary[@]}"
 }
 
 # create_namespaces OBJECTS: creates the missing Namespaces of all due add-ons in advance, because an add-on may need the Namespace of a
