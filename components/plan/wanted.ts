@@ -1,4 +1,5 @@
-// Describes what a stack file asks for, as the plan needs it. `Asked` is the input, and `Wanted` adds the settings that follow from it.
+// Describes what a stack file asks for. The plan's caller collects that as `Asked`. `wantedOf` turns it into the `Wanted` that the plan
+// works with, which has two more fields: `effective` and `kubeadm`.
 // The plan builds a step's parameters with the same functions as the run, so it can compare them directly with those in the state.
 import type { RenderedCharts } from "../../config/charts/renderCharts";
 import type { NodeSpec } from "../../config/schema/spec";
@@ -31,7 +32,7 @@ export interface Asked
   readonly secretFiles: ControlPlaneFiles | undefined;
   /** The digest of an existing etcd's CAs; `undefined` with another topology, and if a preview does not know them. */
   readonly etcdCas: string | undefined;
-  /** The parameter `FILES` of `configure-registries`, which has passwords; `undefined` if a preview does not know them. */
+  /** The registries' files, as `configure-registries` gets them in `FILES`; `undefined` if a preview does not know a password in them. */
   readonly registryFiles?: string | undefined;
   /** Whether the API servers encrypt Secrets with a key that the stack generates. */
   readonly encryptsSecrets: boolean;
@@ -49,7 +50,7 @@ export interface Asked
 /** A stack file, with the settings that follow from it. */
 export interface Wanted extends Asked, ClusterSettings {}
 
-/** Adds the settings of the profile and of kubeadm to a stack file. */
+/** Adds the settings with the presets `profile` and `failover` filled in (`effective`), and kubeadm's cluster-wide values (`kubeadm`). */
 export function wantedOf(asked: Asked): Wanted {
   return { ...asked, ...clusterSettings(asked.spec, asked.encryptsSecrets) };
 }
@@ -86,19 +87,22 @@ function runTimeValuesOf(
   return {
     clusterId: previous("CLUSTER_ID"),
     certificatesUntil: previous("CERTIFICATES_UNTIL"),
+    // This is the login whose ~/.kube/config the update writes.
     kubeconfigUser: previous("KUBECONFIG_USER"),
+    // This value changes when members of an external etcd are removed, which makes the update run again.
     membersRemoved: previous("REMOVED"),
     restoreId: previous("RESTORED"),
-    shownFiles: wantedFiles(state, wanted, host) ?? previous("FILES"),
+    shownFiles: wantedShownFiles(state, wanted, host) ?? previous("FILES"),
     etcdCas: wanted.etcdCas ?? before.ETCD_CAS,
   };
 }
 
 /**
- * Returns the update's value `FILES`: the user's files for the node, with a fingerprint in place of each secret file. It is `undefined` if
- * that is not known yet. The fingerprints need the service accounts' key, which is taken from the node's last step `certificates`.
+ * Returns the user's files for the node as a preview shows them, with a fingerprint in place of each secret file; `undefined` if they are
+ * not known yet. A short secret could be guessed from a plain hash, so a fingerprint is an HMAC. The service accounts' key serves as the
+ * HMAC's secret key, and is taken from the node's last step `certificates`.
  */
-function wantedFiles(state: StackState, wanted: Wanted, host: string): string | undefined {
+function wantedShownFiles(state: StackState, wanted: Wanted, host: string): string | undefined {
   const key = state.applied(`${host}-certificates`)?.SERVICE_ACCOUNT_KEY;
   if (key === undefined || wanted.secretFiles === undefined) return undefined;
   return shownFiles(wanted.effective.kubernetes.files, wanted.secretFiles, key);

@@ -1,6 +1,8 @@
-// Works out which CAs are renewed: they keep their key, and get a new certificate. The user asks for that in one of two ways. For the CAs
-// that the stack has generated, the user raises the counter `keys.extensions`. For a CA that the user provides ("gives") in the secret
-// `pki`, the user puts a new certificate there. Any other change of `pki` needs a key rotation, and is refused here.
+// Works out which CAs are renewed: they keep their key, and get a new certificate. Settings and messages call that extending a CA.
+// For the CAs that the stack has generated, the user raises the counter `keys.extensions`, which has nothing to do with X.509 extensions.
+// For a CA that the user provides ("gives") in the secret `pki`, the user puts a new certificate there.
+// Any other change of `pki` is refused here, because it needs a rotation. A rotation (`replacement` in the state) replaces the key itself,
+// and takes one run for each of its phases `trust`, `switch` and `drop` (phases.ts).
 import { X509Certificate } from "node:crypto";
 
 import type { GivenKey } from "../../../config/clusterConfig";
@@ -27,16 +29,17 @@ import { certificateDigest, publicKeyDigest } from "./keyDigests";
  */
 export function withRenewals(state: KeyState, former: FormerKeys, asked: AskedKeys): KeyOutcome {
   const { spec, given } = asked;
-  const extensions = spec.keys?.extensions ?? 0;
-  if (extensions < state.extensions) return [loweredCounterRefusal("extensions", state.extensions)];
-  const isCounterRaised = extensions > state.extensions;
-  // The changes of keys are numbered, and `stage` is the number of the latest. A renewed CA stores this change's number as `renewal`.
+  const counter = spec.keys?.extensions ?? 0;
+  if (counter < state.extensions) return [loweredCounterRefusal("extensions", state.extensions)];
+  const isCounterRaised = counter > state.extensions;
+  // `stage` is a serial number, which grows with each renewal and with each phase of a rotation. A renewed CA stores the new number as
+  // `renewal`, which gives the Pulumi resource of its certificate a new name.
   const nextStage = former.state.stage + 1;
   const refusals: Objection[] = [];
   const versions = { ...state.versions };
   // `ownKeyNames` are the three CAs and `sa`, the key of the service accounts. The CA of an existing etcd is not managed by the stack.
   for (const name of ownKeyNames.filter((keyName) => isManaged(keyName, asked))) {
-    // The secret `pki` is compared with the key's newest version. During a rotation (`replacement`), that is the rotation's new key.
+    // The secret `pki` is compared with the key's newest version. During a rotation, that is the rotation's new key.
     const newest = state.replacement?.next[name] ?? state.versions[name];
     const presentPublicPart = publicPartOf(name, newest, former);
     const givenKey = given.get(name);
@@ -61,11 +64,12 @@ export function withRenewals(state: KeyState, former: FormerKeys, asked: AskedKe
     const fix = `revert keys.extensions to ${state.extensions}, and set renewed certificates in pki (kubeadm-ha/docs/operate/replacing-keys.md)`;
     return [{ problem, fix }];
   }
+  // `state` shows a rotation that this run begins or continues. Only `former` shows one that this run ends with `drop`, or calls off.
   if (isRotationUnderWay(state.replacement) || isRotationUnderWay(former.state.replacement)) {
     const fix = "revert keys.extensions and the certificates in pki until the phase drop has ended";
     return [{ problem: "no CA can be extended during a key rotation", fix }];
   }
-  return { ...state, stage: nextStage, versions, extensions };
+  return { ...state, stage: nextStage, versions, extensions: counter };
 }
 
 function isRenewed({ publicPart }: GivenKey, current: string | undefined): boolean {
@@ -110,8 +114,8 @@ function mistakeIn(
 /** Returns a CA's subject and key identifier. The certificates that the CA has issued refer to it by these two values. */
 function subjectAndKeyIdOf(certificate: string): string {
   const { subject, raw: der } = new X509Certificate(certificate);
-  // Node.js has no field for the identifier, so it is searched for in the DER bytes. `prefix` is the OID of its extension, 2.5.29.14, and
-  // the tag of the value. One byte with the value's length follows, and then the value.
+  // Node.js has no field for the identifier, so it is searched for in the DER bytes. `prefix` is the OID of its X.509 extension, 2.5.29.14,
+  // and the tag of the value. One byte with the value's length follows, and then the value.
   const prefix = Buffer.from("0603551d0e04", "hex");
   const prefixAt = der.indexOf(prefix);
   if (prefixAt === -1) return `${subject} `;

@@ -1,7 +1,11 @@
-# The part of the cluster's smoke test (cluster-smoke-test.sh) that checks the network: the test pods ("probes") reach each other with
-# full-size packets, DNS learns of a new Service, and that Service works. An argument NAMES has the names of nodes, a line each.
-# `fail_check TEXT FIX` stores its arguments in FAULT and FIX for the caller's message, and always fails.
-# PROBES has a line `NODE STATE ADDRESS POD` for each test pod (the layout `test-pod`). `pick` and `among` select from it by column names.
+# The part of the cluster's smoke test (cluster-smoke-test.sh) that checks the network: the test pods reach each other with full-size
+# packets, DNS learns of a new Service, and that Service works. An argument NAMES has the names of nodes, a line each.
+# In names, "probe" means a test pod, and not a liveness or readiness probe. PROBE is the name of the test pods' DaemonSet, and
+# PROBE_SERVICE is the new Service. PROBES is a table of the test pods, whose layout `test-pod` begins with `node state address pod`:
+# - `pick test-pod address node=w1 <<<"$PROBES"` prints the address of the test pod on w1.
+# - `among test-pod node 'w1 w2' <<<"$PROBES"` prints the whole lines of the test pods on w1 and w2.
+# `fail_check TEXT FIX` sets FAULT and FIX for the caller's message, and fail_with_write_error sets them from kubectl's error in the file
+# ANSWER. Both always fail, so `COMMAND || fail_check ... || return 1` returns whenever COMMAND fails.
 # Uses lib/lib.sh (as_number), lib/records.sh (among, pick), lib/wait.sh (wait_until), node/node-smoke-test.sh (pod_process).
 # Uses node/node.sh (kube), smoke-test/cluster-smoke-test.sh (all_pass, fail_check, fail_with_write_error).
 # Uses smoke-test/test-objects.sh (probe_labels), smoke-test/test-pods.sh (probes_are), smoke-test/user-policies.sh (skip_check).
@@ -24,22 +28,21 @@ dns_service() {
 create_probe_service() {
   local dns created families='{}' second=''
   [[ -z ${DUAL_STACK:-} ]] || families='{"ipFamilyPolicy": "RequireDualStack"}' second=' {.spec.clusterIPs[1]}'
-  # fail_with_write_error reads kubectl's error from the file ANSWER, sets FAULT, and always fails. If an admission policy is the reason,
-  # it also sets REFUSAL and REFUSAL_FIX.
   dns=$(dns_service 2>"$ANSWER") || fail_with_write_error "a new Service" || return 1
   [[ -z $dns ]] || DNS_ADDRESS=$(jq -r .spec.clusterIP <<<"$dns")
   # These values apply if no new Service can be created.
   PROBE_SERVICE=kubernetes.default PROBE_SERVICE_ADDRESS=$DNS_ADDRESS PROBE_SERVICE_IPV6=''
   # Without a selector, the DNS pods are unknown.
   [[ $(jq '.spec.selector | length' <<<"$dns" | as_number) -gt 0 ]] || return 0
-  # jq builds the new Service from the selector and port 53 of the existing one. Its name begins with PROBE, the test pods' name.
+  # jq builds the new Service from the selector and port 53 of the existing one. The API completes its name, which begins with PROBE.
   if created=$(jq --arg app "$PROBE" --argjson labels "$(probe_labels)" --argjson families "$families" '{apiVersion, kind,
     metadata: {generateName: "\($app)-", labels: $labels},
     spec: ({selector: .spec.selector, ports: [.spec.ports[] | select(.port == 53) | del(.nodePort)]} + $families)}' <<<"$dns" |
     kube -n kube-system create -o "jsonpath={.metadata.name}.kube-system {.spec.clusterIP}$second" -f - 2>"$ANSWER"); then
     read -r PROBE_SERVICE PROBE_SERVICE_ADDRESS PROBE_SERVICE_IPV6 <<<"$created"
   else
-    # A refusal by an admission policy only skips the check, with a warning. Any other error fails the smoke test.
+    # fail_with_write_error always fails, so REFUSAL decides. It sets REFUSAL and REFUSAL_FIX if an admission policy has refused the
+    # Service, which only skips the check, with a warning. Without REFUSAL, the smoke test fails.
     fail_with_write_error "a new Service" || [[ -n $REFUSAL ]] || return 1
     skip_check newService "whether DNS and the nodes learn of a new Service, because $FAULT" "$REFUSAL_FIX"
   fi

@@ -5,14 +5,14 @@
 # - METRICS_SERVER is the manifest of metrics-server, or empty if it is turned off.
 # - MAY_DELETE has a line for each object with data that may be pruned (prune.sh). INGRESS_RULES is for ingress.sh.
 # The words of this file:
-# - A mark is what the cluster remembers of an add-on (applied-addons.sh): the digest that was applied last, or `stale` while a run may be
-#   changing the add-on's objects.
-# - An add-on is due if this step has to apply it. Either the Pulumi program asks for that, as after a change of the add-on or a restore,
-#   or the add-on's mark differs from its digest.
-# - The record lists the objects that were applied, so that they can be pruned later. It has a list for each owner: `addons` and
-#   `metrics-server`. The owner is the first argument of functions such as record_objects and prune_objects.
 # - A bootstrap is an add-on that is installed once, and then belongs to another tool. Its missing objects are not created again, because
 #   that tool may have deleted them on purpose. All other add-ons are ordinary.
+# - A mark is what the cluster remembers of an add-on (applied-addons.sh). It is the digest that was applied last, `stale` while a run may
+#   be changing the add-on's objects, or `installing` while a bootstrap is being installed. A successful run leaves bootstraps no mark.
+# - An add-on is due if this step has to apply it. Either the Pulumi program asks for that, as after a change of the add-on or a restore,
+#   or the add-on's mark differs from its digest.
+# - The record lists the objects that were applied, so that they can be pruned later. This step keeps two such lists, `addons` and
+#   `metrics-server`. Functions such as record_objects and prune_objects take the list's name as their first argument, OWNER.
 # - A takeover here means that a chart takes over a release which the user has installed with Helm.
 # Uses addons/applied-addons.sh (addon_marks, forget_other_manifests, store_manifest, unpacked, until_written, write_marks).
 # Uses addons/built-in-addons.sh (refuse_other_classes), addons/charts.sh (has_secrets, install_with, placed_objects, release_objects).
@@ -31,13 +31,26 @@ METRICS_MARK=metrics.server
 STUB='def stub: . as [$apiVersion, $kind, $namespace, $name] | {$apiVersion, $kind, metadata: {$name, $namespace}};'
 
 main() {
-  # The functions below share main's variables. These have objects, as JSON lines:
-  # - `metrics`: the objects of metrics-server. It is empty if metrics-server is turned off, or is not due.
-  # - `due_objects`: the objects of the due add-ons. `objects` has the same by the add-on's name.
-  # - `wanted`: the objects of all add-ons, with only their names. `of_ordinary` and `of_bootstraps` are its two parts.
-  # `ordinary` and `due` have names of add-ons. The comments of read_delivery and read_marks explain the other maps.
+  # The functions below share main's variables. Objects are JSON lines, and need only have their names unless they are to be applied.
+  #   metrics         the objects of metrics-server to apply; empty if it is turned off, or is not due
+  #   metrics_mark    the digest of METRICS_SERVER
+  #   former_metrics  the digest of the last run's METRICS_SERVER
+  #   due_objects     the objects of the due add-ons to apply
+  #   wanted          the objects of all add-ons in the stack file, which pruning spares
+  #   of_ordinary     the objects of the ordinary add-ons
+  #   of_bootstraps   the objects of the bootstraps, including those that only their previous manifests had
+  #   UNINSTALLS      a line `NAMESPACE RELEASE` for each removed chart whose uninstall hooks are to run
   local metrics='' metrics_mark name due_objects wanted='' of_ordinary='' of_bootstraps='' UNINSTALLS former_metrics
+  # `names` has the names of all add-ons, and `ordinary` and `due` have some of them. postpone_takeover fills `takeovers`.
   local -a names=() ordinary=() due=() takeovers=()
+  # The key of these maps is an add-on's name. `asked` and `marks` also have the key METRICS_MARK.
+  #   addons   its settings, in JSON
+  #   digests  its digest in this run
+  #   packed   its compressed manifest
+  #   stubs    its objects, with only their names
+  #   asked    `true` if the Pulumi program wants it applied
+  #   objects  its objects to apply, if it is due
+  #   marks    its mark
   local -A addons=() digests=() packed=() stubs=() asked=() objects=() marks=()
   # First the step finds out what is due, and refuses conflicts with other people's objects. That changes nothing in the cluster.
   read_delivery
@@ -59,10 +72,11 @@ main() {
   # With HAS_SECRETS=yes, the API's answers are kept out of logs and messages, because they may quote a chart's secret values.
   HAS_SECRETS=$(has_secrets "$ADDONS") create_namespaces "$due_objects"
   for name in "${due[@]}"; do
-    # A bootstrap has the mark `installing` during its installation, so that the next run finishes an interrupted one. Afterwards any other
-    # mark will do, and it gets `stale`. A failed write of a mark is ignored, for the reason given at mark_as_stale.
+    # The mark `installing` makes the next run finish an interrupted installation. Afterwards any other mark will do, so the bootstrap
+    # gets `stale`. A failed write of a mark is ignored, for the reason given at mark_as_stale.
     if is_bootstrap "$name"; then mark "$name" installing || true; fi
-    # install_with runs `apply_addon NAME` between a chart's hooks. After a takeover, it calls the function named in AFTER_TAKEOVER.
+    # install_with takes OWNER, the add-on's name in messages, its settings, its objects, and the command that applies them. It runs a
+    # chart's hooks before and after that command. After a takeover, it calls the function named in AFTER_TAKEOVER.
     AFTER_TAKEOVER=postpone_takeover install_with addons "the add-on $name" "${addons[$name]}" "${objects[$name]}" apply_addon "$name"
     if is_bootstrap "$name"; then mark "$name" stale || true; fi
   done
@@ -84,10 +98,7 @@ is_in_this_run() {
   [[ " $METRICS_MARK ${names[*]} " == *" $1 "* ]]
 }
 
-# read_delivery: reads DELIVERY_FILE (components/render/addons/delivery.ts) into main's variables:
-# - `names` lists the add-ons. These maps have a value for each name: `addons` (its settings in JSON), `digests`, `packed` (the compressed
-#   manifest), `stubs` (the objects with only their names) and `asked` (`true` if the Pulumi program wants the add-on applied).
-# - `former_metrics` is the digest of the last run's metrics-server. UNINSTALLS lists the removed charts whose uninstall hooks are to run.
+# read_delivery: reads DELIVERY_FILE (components/render/addons/delivery.ts) into main's variables, and deletes the file.
 read_delivery() {
   local lines=() line fields name
   [[ ! -f $DELIVERY_FILE ]] || mapfile -t lines <"$DELIVERY_FILE"
@@ -100,7 +111,7 @@ read_delivery() {
     addons[$name]=${fields[1]} digests[$name]=${fields[2]} asked[$name]=${fields[3]}
     packed[$name]=$(jq -r .packed <<<"$line")
     stubs[$name]=$(jq -c --arg name "$name" "$STUB"' .[] | select(.name == $name).objects[] | stub' <<<"$ADDONS")
-    # formerObjects are the objects of a bootstrap's previous manifest, which pass to its new owner too.
+    # formerObjects are the objects of a bootstrap's previous manifest, which the other tool gets too.
     of_bootstraps+=$(jq -c "$STUB"' .formerObjects[] | stub' <<<"$line")$'\n'
   done
   # The file must exist, and have the same digests as ADDONS. Otherwise it is left over from another run.
@@ -112,7 +123,7 @@ read_delivery() {
   former_metrics=$(jq -r .formerMetricsMark <<<"${lines[0]}")
 }
 
-# read_marks: reads the cluster's marks into main's `marks`.
+# read_marks: reads the cluster's marks into main's `marks`. Messages call the marks "the record of the add-ons".
 read_marks() {
   local lines name value may_be_renamed=no
   lines=$(addon_marks) || die "the record of the add-ons cannot be read" "$RUN_AGAIN when the API answers"
@@ -136,7 +147,7 @@ is_due() {
 # to be applied, its name goes to `due`, and its whole objects to `objects`.
 classify_addon() {
   local what="the add-on $1" named_objects whole_objects filter=cat
-  # release_objects adds what a chart has besides its manifest: its hooks, and the Secret that records its release.
+  # release_objects adds what a chart has besides its manifest: its hooks, and the Secret that says which rendering is installed.
   named_objects=${stubs[$1]}$'\n'$(release_objects "$what" "${addons[$1]}")$'\n' || exit
   wanted+=$named_objects
   if is_bootstrap "$1"; then
@@ -196,8 +207,9 @@ mark_as_stale() {
   mark "$METRICS_MARK" "$value" || true
 }
 
-# postpone_takeover: saves the arguments of end_takeover for end_takeovers. Helm keeps its release until all add-ons have succeeded, so that
-# reverting the stack file after a failure deletes none of the release's objects.
+# postpone_takeover OWNER WHAT ADDON OBJECTS HELMS-OBJECTS: appends these arguments of end_takeover (helm-release.sh) to `takeovers`. They
+# are the first four of install_with, and the objects that Helm has installed. Helm keeps its release until all add-ons have succeeded, so
+# that reverting the stack file after a failure deletes none of the release's objects.
 postpone_takeover() {
   takeovers+=("$@")
 }
@@ -251,7 +263,8 @@ create_namespaces() {
   existing=$(kube get namespaces -o 'jsonpath={range .items[*]}{.metadata.name}{"\n"}{end}')
   missing=$(jq -c --rawfile existing <(printf %s "$existing") \
     'select(.kind == "Namespace" and (.metadata.name | IN($existing | split("\n")[]) | not))' <<<"$1")
-  # `attempt` logs the command's output, which must not happen with secret values. `first` is the part of the objects that has Namespaces.
+  # Manifests are applied in three parts (manifests.sh), and Namespaces belong to the part `first`. `attempt` logs the command's output,
+  # which must not happen with secret values.
   if [[ $HAS_SECRETS == no ]]; then attempt apply_part addons first "$missing"; else apply_part addons first "$missing" &>/dev/null || true; fi
   existing+=$'\n'$(jq -r .metadata.name <<<"$missing")
   # An add-on's setting `namespace` may name a Namespace that no manifest has. The loop creates it without recording it, so it is never

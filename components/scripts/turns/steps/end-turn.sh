@@ -1,6 +1,11 @@
 # Ends the turn of NODE: lets the node take pods again, and waits for its applications (turn.sh). The step runs on a control plane node.
-# TURN_BEGUN is `no` if begin-turn has left the node alone, or if a repair takes the place of the turn's work. Then the step only closes a
-# turn that is still open, and waits for nothing.
+# - CALLER is the command that takes the turn, such as `pulumi up`. Messages tell the user to run it again.
+# - RULES has the rules of `kubernetes.rollout` in JSON, such as how long to wait for the applications.
+# - AFTER_NODE has the user's commands that run after that wait.
+# - TURN_BEGUN is `no` if begin-turn has left the node alone, for example because the API did not answer. It is also `no` if a run has
+#   failed during the node's turn, and the user has since reverted the settings, asked for a restore, or put the node in maintenance.
+# With `no`, a turn of an earlier run may still be open, because a turn is an annotation of the Node. The step then only closes that turn:
+# it deletes the annotation and lifts the turn's cordon, but waits for no application, and does not run AFTER_NODE.
 # Uses node/leases.sh (readiness_of), turns/turn-record.sh (close_turn), turns/turn.sh (end_turn, use_lock_of_node).
 : "${HOST_NAME:?}" "${NODE:?}" "${KIND:?}" "${CALLER:?}" "${TURN_BEGUN:?}" "${RULES:=}" "${AFTER_NODE:=}"
 
