@@ -10,7 +10,7 @@ check_virtual_ip() {
 
 # check_control_plane: reports if the stack file changes the API endpoint or the address of a control plane node that is set up.
 # - The endpoint may only change by a move (`formerLoadBalancer`), for which ENDPOINT_MOVES is set. If a move fails early and is reverted,
-#   the stack's kubeconfig, $STATE/admin.conf, may have the abandoned endpoint. So a match in kubeadm's admin.conf is enough.
+#   the stack's kubeconfig ($STATE/admin.conf) may have the abandoned endpoint. So a match in kubeadm's admin.conf is enough.
 # - The address may only change if kubelet.conf is gone, because the host is then set up again.
 check_control_plane() {
   local endpoint address
