@@ -10,6 +10,8 @@ export interface Objection {
 export type FailureCode =
   /** There is no connection to a host, or the connection broke during a step. Such a step continues on the host. */
   | "unreachable"
+  /** An SSH server has answered, but it has refused our key, or has shown another host key than the one that the stack knows. */
+  | "login-failed"
   /** A host has not accepted the login within the caller's time limit. */
   | "silent"
   /** A host has accepted the login, but its step has not ended within the caller's time limit. */
@@ -27,6 +29,13 @@ export type FailureCode =
   | "program-failed"
   /** A step that several hosts can run was tried on one after the other, and has failed on each. */
   | "no-host-left";
+
+const unreachableCodes: readonly (FailureCode | undefined)[] = [
+  "unreachable",
+  "login-failed",
+  "silent",
+  "slow",
+];
 
 /** What a failure can have besides its problem. */
 export interface FailureDetails {
@@ -62,9 +71,9 @@ export class Failure extends Error {
     this.printed = printed;
   }
 
-  /** Whether the host has given no answer, or none in time. A step that has ended with an error does not count. */
+  /** Whether the login has failed, or the host has given no answer in time. A step that has ended with an error does not count. */
   get isUnreachable(): boolean {
-    return this.code === "unreachable" || this.code === "silent" || this.code === "slow";
+    return unreachableCodes.includes(this.code);
   }
 }
 

@@ -6,6 +6,13 @@ const failing = (code: number, stderr: string) =>
 
 it.each([
   [255, "Connection refused", "unreachable"],
+  [255, "ssh: connect to host 10.0.0.5 port 22: Permission denied", "unreachable"],
+  [255, "ops@10.0.0.5: Permission denied (publickey).", "login-failed"],
+  [
+    255,
+    "Received disconnect from 10.0.0.5 port 22:2: Too many authentication failures",
+    "login-failed",
+  ],
   [127, "timeout: failed to run command", "not-installed"],
   [1, "load.sh: line 5: /x/steps/probe.sh: No such file or directory", "older-scripts"],
   [1, "sudo: a password is required", "sudo-refused"],
@@ -34,7 +41,8 @@ SHA256:4Xb+q/Z0.
 Host key for [10.0.0.5]:2222 has changed and you have requested strict checking.
 Host key verification failed.`;
   expect(failing(255, warning)).toMatchObject({
-    code: "unreachable",
+    code: "login-failed",
+    isUnreachable: true,
     problem:
       "cannot connect by SSH: [10.0.0.5]:2222 shows another host key (SHA256:4Xb+q/Z0) than the one that the stack knows",
     fix: expect.stringContaining("`ssh.hostKey`") as string,

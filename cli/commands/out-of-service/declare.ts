@@ -30,7 +30,7 @@ export async function declareOff(
   node: DeadNode,
   confirm: (pods: readonly string[]) => Promise<void>,
 ): Promise<void> {
-  const checks = Promise.all([onControlPlane(node, "check"), requireNoLogin(node)]);
+  const checks = Promise.all([onControlPlane(node, "check"), requireNoSshAnswer(node)]);
   const [printed] = await withProgress(`checking that ${node.host.name} does not answer`, checks);
   await confirm(printed.split("\n").filter(Boolean));
   await onControlPlane(node, "begin");
@@ -41,15 +41,15 @@ export async function endDeclaration(node: DeadNode): Promise<void> {
   await onControlPlane(node, "end");
 }
 
-/** Throws if the node accepts a login. A node that is only cut off from the cluster may still answer this machine. */
-async function requireNoLogin({ host: { name, address }, hosts }: DeadNode): Promise<void> {
+/** Throws if the node's SSH server answers. A node that is only cut off from the cluster may still answer this machine. */
+async function requireNoSshAnswer({ host: { name, address }, hosts }: DeadNode): Promise<void> {
   // Any step would do to test the login. `observe` only reads, and its result is ignored, so most of its parameters stay empty.
   const unused = { BACKEND: "", VIRTUAL_IP: "", NODE_NAMES: "", NETWORK_PODS: "" };
   const values = { ADDRESS: address, PARTS: "kubelet", ...unused };
   const failure = await hosts
     .run(name, "observe", values, AbortSignal.timeout(loginTime))
     .then(() => undefined, asFailure);
-  // Only a login that times out (`silent`) or fails (`unreachable`) counts as no answer. Any other failure means that the node answered.
+  // Only a connection that times out (`silent`) or fails (`unreachable`) counts as no answer. A machine that refuses our key still runs.
   if (failure?.code === "silent" || failure?.code === "unreachable") return;
   throw new Failure(
     `${name} answers by SSH, so its pods may still run; nothing was changed`,

@@ -8,6 +8,9 @@ import type { SshResult } from "./sshClient";
 const sudoRefusal =
   /a password is required|is not allowed to execute|interactive authentication is required|I'm afraid I can't do that/;
 
+/** How ssh reports that a server has refused the login. The parenthesis lists the server's methods, as in `Permission denied (publickey)`. */
+const loginRefusal = /Permission denied \(|Too many authentication failures/;
+
 /**
  * Explains why a step has failed on a host of a stack. Unlike {@link stepFailure}, it also recognizes a failed connection and scripts
  * that are not installed.
@@ -27,9 +30,10 @@ export function stackStepFailure(
     const hasAcceptedLogin = result.stdout !== "";
     if (timedOut && hasAcceptedLogin) return new Failure(reason, { host, code: "slow" });
     if (reason.includes("Host key verification failed")) return changedHostKey(host, reason);
+    const problem = `cannot connect by SSH: ${reason}`;
+    if (loginRefusal.test(reason)) return new Failure(problem, { host, code: "login-failed" });
     // "slow" above means that the step has not ended in time. "silent" means that the host has not even accepted the login in time.
-    const code = timedOut ? "silent" : "unreachable";
-    return new Failure(`cannot connect by SSH: ${reason}`, { host, code });
+    return new Failure(problem, { host, code: timedOut ? "silent" : "unreachable" });
   }
   const fix = "run `pulumi up`";
   // A step is started by the command `timeout`, which exits with 127 if it does not find our program.
@@ -78,7 +82,7 @@ function changedHostKey(host: string, reason: string): Failure {
     `cannot connect by SSH: ${server} shows another host key${shown} than the one that the stack knows`,
     {
       host,
-      code: "unreachable",
+      code: "login-failed",
       fix:
         "compare that fingerprint with `ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub` on the machine's console. If they are the same, " +
         "set `ssh.hostKey` in the stack file to the new key (kubeadm-ha/docs/configure/ssh.md#a-host-key-has-changed)",

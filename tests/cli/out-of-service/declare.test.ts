@@ -3,12 +3,15 @@ import {
   endDeclaration,
   type DeadNode,
 } from "../../../cli/commands/out-of-service/declare";
+import { stackStepFailure } from "../../../cli/shared/hosts/stepFailure";
 import { Failure } from "../../../config/common/failure";
 import { nodesOf } from "../../../config/facts/topology";
 import { specOf } from "../../support/spec";
 import { stackFile } from "../../support/stackFile";
 
 const silent = new Failure("cannot connect by SSH", { code: "silent" });
+const sshSays = (stderr: string): Failure =>
+  stackStepFailure("w1", "observe", { code: 255, stdout: "", stderr });
 const confirm = jest.fn<Promise<void>, [readonly string[]]>(() => Promise.resolve());
 /** The calls of the step `out-of-service`. */
 let calls: string[];
@@ -37,7 +40,8 @@ it("asks with the pods that wait, and then lets another control plane node set t
 });
 
 it("passes over a control plane node that is down too", async () => {
-  await declareOff(node("w1", { w1: silent, cp1: silent }), confirm);
+  const w1 = sshSays("ssh: connect to host 192.168.1.101 port 22: No route to host");
+  await declareOff(node("w1", { w1, cp1: silent }), confirm);
   expect(calls.at(-1)).toBe("cp2 begin w1 192.168.1.101");
 });
 
@@ -49,7 +53,12 @@ it("changes nothing if the user says no", async () => {
 
 it.each<[string, Record<string, Failure>, string]>([
   ["accepts a login", {}, "w1 answers by SSH"],
-  ["refuses the login", { w1: new Failure("Permission denied") }, "w1 answers by SSH"],
+  [
+    "refuses the login",
+    { w1: sshSays("ops@w1: Permission denied (publickey).") },
+    "w1 answers by SSH",
+  ],
+  ["shows another host key", { w1: sshSays("Host key verification failed.") }, "w1 answers by SSH"],
   [
     "answers one control plane node",
     { w1: silent, cp1: new Failure("w1 answers at") },
