@@ -65,11 +65,21 @@ export function withRenewals(state: KeyState, former: FormerKeys, asked: AskedKe
     return [{ problem, fix }];
   }
   // `state` shows a rotation that this run begins or continues. Only `former` shows one that this run ends with `drop`, or calls off.
-  if (isRotationUnderWay(state.replacement) || isRotationUnderWay(former.state.replacement)) {
+  if (isRotationUnderWay(state.replacement) || hasUnfinishedRotation(former)) {
     const fix = "revert keys.extensions and the certificates in pki until the phase drop has ended";
     return [{ problem: "no CA can be extended during a key rotation", fix }];
   }
   return { ...state, stage: nextStage, versions, extensions: counter };
+}
+
+/** Whether earlier runs have left a rotation between two phases, or have failed in its last phase. */
+function hasUnfinishedRotation({ state, hasEnded }: FormerKeys): boolean {
+  if (isRotationUnderWay(state.replacement)) return true;
+  // The state keeps a finished rotation. So the change that has failed may also be a later renewal, which another renewal may correct.
+  const lastChangeIsRenewal = ownKeyNames.some(
+    (name) => state.versions[name].renewal === state.stage,
+  );
+  return !hasEnded && state.replacement !== undefined && !lastChangeIsRenewal;
 }
 
 function isRenewed({ publicPart }: GivenKey, current: string | undefined): boolean {

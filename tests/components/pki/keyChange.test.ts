@@ -131,6 +131,20 @@ it("extends no CA during a replacement", () => {
   );
 });
 
+it.each([[["trust", "switch", "drop"]], [["trust", "none"]]])(
+  "after %j, extends a CA only when the last phase has reached all hosts",
+  (phases) => {
+    const rotated = after(phases);
+    expect(refusal(rotated, { extensions: 1 }, { hasEnded: false })).toContain(
+      "no CA can be extended",
+    );
+    const { next, refusals } = changeOf(rotated, { extensions: 1 });
+    expect([next.extensions, refusals]).toEqual([1, []]);
+    // An extension that has failed is no unfinished rotation.
+    expect(changeOf(next, { extensions: 2 }, { hasEnded: false }).refusals).toEqual([]);
+  },
+);
+
 it.each(["credentials", "extensions"])("keys.%s never goes down", (setting) => {
   const { next } = changeOf(firstKeys, { [setting]: 3 });
   expect(refusal(next, {})).toContain(`set keys.${setting} to 3`);
