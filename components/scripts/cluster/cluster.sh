@@ -31,9 +31,9 @@ find_stacked_etcd() {
     "start the other control planes, then $RUN_AGAIN"
 }
 
-# cluster_record FIELD: prints a field of the cluster's record.
+# cluster_record FIELD [OPTION...]: prints a field of the cluster's record. The options go to kubectl, and override those of `kube`.
 cluster_record() {
-  kube -n kube-system get configmap kubeadm-ha -o "go-template={{ index .data \"$1\" }}"
+  kube "${@:2}" -n kube-system get configmap kubeadm-ha -o "go-template={{ index .data \"$1\" }}"
 }
 
 # recorded_id: prints the id in the cluster's record, or nothing if there is no record.

@@ -1,3 +1,4 @@
+import { scriptsPath } from "../../../components/programs/bundle";
 import type { StepParameters } from "../../../components/steps/steps";
 import { addressOf, memberLines, memberParameters } from "../../support/etcdHost";
 import { FakeEtcdHost } from "../../support/fakeEtcdHost";
@@ -593,6 +594,26 @@ describe("a control plane that is no member of stacked etcd any more", () => {
     // An update could otherwise return to the manifests with the previous address.
     expect(host.has(baseline)).toBe(false);
     expect(host.list("/var/lib/kubeadm-ha/stopped-manifests")).toEqual([]);
+  });
+
+  it("gives up its question for an earlier restore soon, if etcd has just lost its quorum", () => {
+    // /readyz succeeds for the last time before the question. kubectl obeys the last of several time limits.
+    host.extendStub(
+      "kubectl",
+      `if [[ $* == *restored* ]]; then
+        printf '%s\\n' "$@" | grep -e --request-timeout | tail -n 1 >>/cluster/time-limits
+        echo 500 >/cluster/api/${controlPlane.ENDPOINT}
+        echo "Unable to connect to the server: context deadline exceeded" >&2
+        exit 1
+      fi`,
+    );
+    const outcome = host.bash(`
+      HOST_NAME=cp2 ADDRESS=${controlPlane.ADDRESS} ENDPOINT=${controlPlane.ENDPOINT} LOG=/tmp/log
+      STEP=test KUBEADM_CONFIG=x ETCD_TOPOLOGY=stacked MEMBERS=x FROM=latest RESTORE=r1
+      source ${scriptsPath}/steps/restore-control-plane.sh
+      cluster_is_restored || echo "not restored"`);
+    expect(outcome).toEqual({ ...succeeded, stdout: "not restored\n" });
+    expect(host.read("/cluster/time-limits")).toBe("--request-timeout=3s\n");
   });
 
   it("restores the record with the members whose machines it does not know", () => {

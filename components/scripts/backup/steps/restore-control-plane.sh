@@ -42,7 +42,9 @@ read_restored_cluster() {
   local error=/run/kubeadm-ha/record-error
   restored=''
   api_answers "$ENDPOINT" /readyz || return 0
-  restored=$(cluster_record restored 2>"$error") && return
+  # The restore has just stopped the other members. /readyz caches etcd's state for a second, so it may still succeed although etcd has lost
+  # its quorum. The read then hangs, and kubectl tries twice. The API is down meanwhile, so the read gets a short time limit.
+  restored=$(cluster_record restored --request-timeout=3s 2>"$error") && return
   cat "$error"
   grep -qE '\((NotFound|Forbidden|Unauthorized)\)' "$error"
 }
