@@ -596,6 +596,40 @@ describe("a control plane that is no member of stacked etcd any more", () => {
     expect(host.list("/var/lib/kubeadm-ha/stopped-manifests")).toEqual([]);
   });
 
+  it("starts the restored control plane with a kubelet that avoids the load balancer, and keeps its kubeconfig", () => {
+    const kubeconfig = `    server: https://${controlPlane.ENDPOINT}\n`;
+    host.write("/etc/kubernetes/kubelet.conf", kubeconfig);
+    host.write(database, databaseAt(7));
+    host.write("/var/lib/etcd/member/wal/0.wal", "");
+    host.stub("kubeadm", "[[ $1 != version ]] || echo v1.37.2");
+    host.stub(
+      "systemctl",
+      `if [[ $* == "start kubelet" && -e /etc/kubernetes/manifests/etcd.yaml ]]; then
+        cp /etc/kubernetes/kubelet.conf /tmp/read-by-kubelet
+        touch /etcd/up/${controlPlane.ADDRESS}
+      fi`,
+    );
+    host.extendStub(
+      "kubectl",
+      `[[ $* != *"--raw /version" ]] || exec echo '{"gitVersion":"v1.37.2"}'`,
+    );
+    const outcome = host.step("restore-control-plane", {
+      HOST_NAME: "cp2",
+      ADDRESS: controlPlane.ADDRESS,
+      ENDPOINT: controlPlane.ENDPOINT,
+      KUBEADM_CONFIG: "kubernetesVersion: v1.37.2\n",
+      ETCD_TOPOLOGY: "stacked",
+      MEMBERS: `cp2 ${controlPlane.ADDRESS} key/1 control-plane\n`,
+      FROM: "member",
+      RESTORE: "r1",
+    });
+    expect(outcome).toEqual(succeeded);
+    expect(host.read("/tmp/read-by-kubelet")).toBe(
+      `    server: https://${controlPlane.ADDRESS}:6443\n`,
+    );
+    expect(host.read("/etc/kubernetes/kubelet.conf")).toBe(kubeconfig);
+  });
+
   it("gives up its question for an earlier restore soon, if etcd has just lost its quorum", () => {
     // /readyz succeeds for the last time before the question. kubectl obeys the last of several time limits.
     host.extendStub(
