@@ -14,8 +14,8 @@ update_kubeadm_rbac() {
   write_cluster_record kubeadmRbac "$version"
 }
 
-# use_own_api_server: points the kubelet at the API server on this host, before the kubelet is upgraded. Up to 1.32, kubeadm points the
-# kubelet at the load balancer, where it would meet older API servers and could start no pod (kubernetes issue 127316).
+# use_own_api_server: points the kubelet at the API server on this host. An upgrade needs that: up to 1.32, kubeadm points the kubelet
+# at the load balancer, where a new kubelet would meet older API servers and could start no pod (kubernetes issue 127316).
 use_own_api_server() {
   run_logged sed -i "s|^\( *server: \).*|\1https://${ADDRESS:?}:6443|" /etc/kubernetes/kubelet.conf
 }

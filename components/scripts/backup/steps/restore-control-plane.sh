@@ -6,13 +6,14 @@
 # cluster's keys have ever changed, and HAS_REVOKED if credentials were revoked.
 # Uses backup/restore.sh (disarm_former_alarm, put_data_aside, replace_data, took_part), cluster/check-upgrade.sh (write_kubeadm_configmap).
 # Uses cluster/cluster.sh (cluster_record, install_pki, record_adopted_cluster, write_cluster_record).
-# Uses control-plane/kubeadm-upgrade.sh (update_kubeadm_rbac), control-plane/static-pods.sh (start_static_pods, stop_stacked_etcd).
-# Uses control-plane/user-pods.sh (end_all_user_pods, install_user_pods), endpoint/servers.sh (set_server).
-# Uses etcd/etcd-programs.sh (find_own_etcd), etcd/etcdctl.sh (etcdctl_at, serves), keys/cluster-keys.sh (grant_access).
-# Uses keys/restored-objects.sh (delete_outdated_objects), lib/commands.sh (cannot_check, run_logged), lib/files.sh (write_if_changed).
-# Uses lib/flush.sh (end_work, mark_done), lib/lib.sh (die, note), lib/members.sh (new_record, replaced_members, wanted_members).
-# Uses lib/ports.sh (tcp_open), lib/records.sh (except, pick), lib/wait.sh (wait_until).
-# Uses node/node.sh (api_answers, delete_node, kube, reset_kubeadm), node/patches.sh (write_patches).
+# Uses control-plane/kubeadm-upgrade.sh (update_kubeadm_rbac, use_own_api_server).
+# Uses control-plane/static-pods.sh (start_static_pods, stop_stacked_etcd).
+# Uses control-plane/user-pods.sh (end_all_user_pods, install_user_pods), etcd/etcd-programs.sh (find_own_etcd).
+# Uses etcd/etcdctl.sh (etcdctl_at, serves), keys/cluster-keys.sh (grant_access), keys/restored-objects.sh (delete_outdated_objects).
+# Uses lib/commands.sh (cannot_check, run_logged), lib/files.sh (write_if_changed), lib/flush.sh (end_work, mark_done).
+# Uses lib/lib.sh (die, note), lib/members.sh (new_record, replaced_members, wanted_members), lib/ports.sh (tcp_open).
+# Uses lib/records.sh (except, pick), lib/wait.sh (wait_until), node/node.sh (api_answers, delete_node, kube, reset_kubeadm).
+# Uses node/patches.sh (write_patches).
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${ENDPOINT:?}" "${KUBEADM_CONFIG:?}" "${ETCD_TOPOLOGY:?}"
 : "${MEMBERS:?}" "${FROM:?}" "${RESTORE:?}" "${PATCHES:=}" "${CREDENTIALS:=}" "${ACCESS_RBAC:=}" "${CURRENT_CAS:=}" "${HAS_REVOKED:=}"
 : "${CURRENT_PROXY_CAS:=}"
@@ -138,7 +139,7 @@ start_control_plane() {
 start_stopped_pods() {
   local kubeconfig
   kubeconfig=$(<"$KUBELET_CONF")
-  set_server "$KUBELET_CONF" "$ADDRESS:6443"
+  use_own_api_server
   start_static_pods etcd kube-apiserver
   # A kubelet that listens on its port has read its kubeconfig. If the kubelet does not start, the caller's next wait reports that.
   wait_until 30 "the kubelet" tcp_open "$ADDRESS" 10250 || true
