@@ -551,6 +551,27 @@ describe("a control plane that is no member of stacked etcd any more", () => {
     expect([...host.calls("kubectl"), ...host.kubeadmCalls()]).toEqual([]);
   });
 
+  /** Restores the control plane on cp2, by default from its own data of a stacked etcd. */
+  function restoreControlPlane(
+    more: Partial<StepParameters["restore-control-plane"]> = {},
+  ): Outcome {
+    host.extendStub(
+      "kubectl",
+      `[[ $* != *"--raw /version" ]] || exec echo '{"gitVersion":"v1.37.2"}'`,
+    );
+    return host.step("restore-control-plane", {
+      HOST_NAME: "cp2",
+      ADDRESS: controlPlane.ADDRESS,
+      ENDPOINT: controlPlane.ENDPOINT,
+      KUBEADM_CONFIG: "kubernetesVersion: v1.37.2\n",
+      ETCD_TOPOLOGY: "stacked",
+      MEMBERS: `cp2 ${controlPlane.ADDRESS} key/1 control-plane\n`,
+      FROM: "member",
+      RESTORE: "r1",
+      ...more,
+    });
+  }
+
   it("is restored from its own data at another address, if its kubelet.conf was deleted", () => {
     const address = "10.20.0.22";
     const baseline = "/var/lib/kubeadm-ha/baselines/update";
@@ -568,21 +589,11 @@ describe("a control plane that is no member of stacked etcd any more", () => {
         "init --config") [[ -z $(ls /etc/kubernetes/manifests) ]] && touch /etcd/up/${address} ;;
       esac`,
     );
-    host.extendStub(
-      "kubectl",
-      `[[ $* != *"--raw /version" ]] || exec echo '{"gitVersion":"v1.37.2"}'`,
-    );
     host.forget();
     host.write("/etcd/alarms", "memberID:7  alarm:CORRUPT\n");
-    const outcome = host.step("restore-control-plane", {
-      HOST_NAME: "cp2",
+    const outcome = restoreControlPlane({
       ADDRESS: address,
-      ENDPOINT: controlPlane.ENDPOINT,
-      KUBEADM_CONFIG: "kubernetesVersion: v1.37.2\n",
-      ETCD_TOPOLOGY: "stacked",
       MEMBERS: `cp2 ${address} key/${address}/1 control-plane\n`,
-      FROM: "member",
-      RESTORE: "r1",
     });
     expect(outcome).toEqual(succeeded);
     // With the alarm of a former member, etcd would refuse all writes.
@@ -609,20 +620,7 @@ describe("a control plane that is no member of stacked etcd any more", () => {
         touch /etcd/up/${controlPlane.ADDRESS}
       fi`,
     );
-    host.extendStub(
-      "kubectl",
-      `[[ $* != *"--raw /version" ]] || exec echo '{"gitVersion":"v1.37.2"}'`,
-    );
-    const outcome = host.step("restore-control-plane", {
-      HOST_NAME: "cp2",
-      ADDRESS: controlPlane.ADDRESS,
-      ENDPOINT: controlPlane.ENDPOINT,
-      KUBEADM_CONFIG: "kubernetesVersion: v1.37.2\n",
-      ETCD_TOPOLOGY: "stacked",
-      MEMBERS: `cp2 ${controlPlane.ADDRESS} key/1 control-plane\n`,
-      FROM: "member",
-      RESTORE: "r1",
-    });
+    const outcome = restoreControlPlane();
     expect(outcome).toEqual(succeeded);
     expect(host.read("/tmp/read-by-kubelet")).toBe(
       `    server: https://${controlPlane.ADDRESS}:6443\n`,
@@ -656,19 +654,10 @@ describe("a control plane that is no member of stacked etcd any more", () => {
     const old = ["cp1", "cp2", "cp3"].map((name) => line(name, "old/1")).join("");
     host.cluster.setRecord("members", old + line("w9", "old/1", "worker"));
     host.stub("kubeadm", "[[ $1 != version ]] || echo v1.37.2");
-    host.extendStub(
-      "kubectl",
-      `[[ $* != *"--raw /version" ]] || exec echo '{"gitVersion":"v1.37.2"}'`,
-    );
-    const outcome = host.step("restore-control-plane", {
-      HOST_NAME: "cp2",
-      ADDRESS: controlPlane.ADDRESS,
-      ENDPOINT: controlPlane.ENDPOINT,
-      KUBEADM_CONFIG: "kubernetesVersion: v1.37.2\n",
+    const outcome = restoreControlPlane({
       ETCD_TOPOLOGY: "external",
       MEMBERS: line("cp1", "new/1") + line("cp2", "old/1") + line("w9", "-", "worker"),
       FROM: "latest",
-      RESTORE: "r1",
     });
     expect(outcome).toEqual(succeeded);
     expect(host.cluster.record("unconfirmed")).toBe("cp3\nw9");
