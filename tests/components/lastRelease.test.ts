@@ -9,6 +9,7 @@ import { stackFileOf } from "../../config/sources/stackFile";
 import { shortName } from "../../lab/resourceNames";
 import {
   eighthReleaseFolder,
+  eleventhReleaseFolder,
   firstFormatFolder,
   lastReleaseFolder,
   ninthReleaseFolder,
@@ -26,6 +27,9 @@ import ninthExternal from "./lastRelease/0a5f26a9/external.json";
 import ninthStacked from "./lastRelease/0a5f26a9/stacked.json";
 import seventhExternal from "./lastRelease/30f07f47/external.json";
 import seventhStacked from "./lastRelease/30f07f47/stacked.json";
+import eleventhDual from "./lastRelease/79d6bece/dual.json";
+import eleventhExternal from "./lastRelease/79d6bece/external.json";
+import eleventhStacked from "./lastRelease/79d6bece/stacked.json";
 import tenthDual from "./lastRelease/a8a26fef/dual.json";
 import tenthExternal from "./lastRelease/a8a26fef/external.json";
 import tenthStacked from "./lastRelease/a8a26fef/stacked.json";
@@ -46,6 +50,7 @@ const leftOut = "[left out]";
 
 const stackFiles = [
   lastReleaseFolder,
+  eleventhReleaseFolder,
   tenthReleaseFolder,
   ninthReleaseFolder,
   eighthReleaseFolder,
@@ -78,6 +83,9 @@ describe.each<[string, string, string, KeptState]>([
   ["the last release", "stacked", "", stacked],
   ["the last release", "external", "", external],
   ["the last release, dual stack, pools", "stacked", "", dual as KeptState],
+  ["79d6bece", "stacked", "79d6bece", eleventhStacked],
+  ["79d6bece", "external", "79d6bece", eleventhExternal],
+  ["79d6bece, dual stack, pools", "stacked", "79d6bece", eleventhDual as KeptState],
   ["a8a26fef", "stacked", "a8a26fef", tenthStacked],
   ["a8a26fef", "external", "a8a26fef", tenthExternal],
   ["a8a26fef, dual stack, pools", "stacked", "a8a26fef", tenthDual as KeptState],

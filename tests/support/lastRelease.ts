@@ -7,11 +7,17 @@ import { sshKey } from "./sshKey";
 import { hostKey } from "./stackFile";
 import { inputOf } from "./stackFiles";
 
-/** The commit of the last release, 1.1.0. */
-export const lastRelease = "79d6bece";
+/** The commit of the last release, 1.2.0. */
+export const lastRelease = "51a0a3f6";
 
 /** The folder with that release's stack files and states, relative to the project's folder. They are never edited. */
 export const lastReleaseFolder = join("tests", "components", "lastRelease");
+
+/** The commit of version 1.1.0. */
+export const eleventhRelease = "79d6bece";
+
+/** The folder with that version's stack files and states. */
+export const eleventhReleaseFolder = join(lastReleaseFolder, eleventhRelease);
 
 /** The commit of version 1.0.0. */
 export const tenthRelease = "a8a26fef";

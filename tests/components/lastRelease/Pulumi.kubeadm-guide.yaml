@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=../docs/stack-file.schema.json
-# The cluster that guides to kubeadm build manually: three control planes with stacked etcd, two workers, HAProxy on a host of its own,
+# The cluster that guides to kubeadm build manually: three control plane nodes with stacked etcd, two workers, HAProxy on a host of its own,
 # and flannel. It tolerates the failure of any single node, but not that of the load balancer: Pulumi.bare-metal.yaml has two.
 #
 # It has the oldest supported version of Kubernetes. `kubeadm-ha upgrade VERSION` takes the cluster to a newer one.

@@ -8,7 +8,7 @@
 #     https://raw.githubusercontent.com/rancher/local-path-provisioner/v0.0.37/deploy/local-path-storage.yaml
 #
 # With `profile: hardened`, add the label `pod-security.kubernetes.io/enforce: privileged` to the Namespace at the top of that file: the
-# provisioner runs as root, and its helper pods mount the node's folder. Pods that use the volumes need no label.
+# provisioner runs as root, and its helper pods mount the node's directory. Pods that use the volumes need no label.
 config:
   addons:
     - { name: local-path, file: addons/local-path-storage.yaml }

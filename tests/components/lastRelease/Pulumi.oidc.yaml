@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=../docs/stack-file.schema.json
-# People log in with an ID token of your OpenID Connect provider, which kubectl gets from a plugin such as kubelogin. The control planes
+# People log in with an ID token of your OpenID Connect provider, which kubectl gets from a plugin such as kubelogin. The control plane nodes
 # must reach the provider. Client certificates keep working, also while it is down. docs/operate/certificates.md#login-with-oidc has the whole task.
 #
 # With `profile: hardened` no namespace needs a label. The file below takes the place of that profile's own.

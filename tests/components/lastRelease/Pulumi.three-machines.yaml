@@ -1,12 +1,24 @@
 # yaml-language-server: $schema=../docs/stack-file.schema.json
-# A complete cluster on three machines. Each is a control plane with etcd and a load balancer, and runs your pods too. The cluster
+# A complete cluster on three machines. Each is a control plane node with etcd and a load balancer, and runs your pods too. The cluster
 # tolerates the failure of any single machine.
 config:
+  # A dead machine's pods are replaced within a minute.
+  failover: fast
   kubernetes:
     version: 1.37.4
-    # CPU and memory that your pods cannot use, for the control plane and the system.
+    # Memory that pods cannot use, for the kubelet, containerd and the system.
     kubelet:
-      systemReserved: { cpu: 500m, memory: 1Gi }
+      systemReserved: { memory: 640Mi }
+    # etcd and the API server are pods themselves, so they need requests to get their share.
+    patches:
+      kube-apiserver:
+        spec:
+          containers:
+            - { name: kube-apiserver, resources: { requests: { cpu: 500m, memory: 832Mi } } }
+      etcd:
+        spec:
+          containers:
+            - { name: etcd, resources: { requests: { cpu: 500m, memory: 384Mi } } }
   ssh:
     user: admin
     privateKeyFile: ~/.ssh/id_ed25519

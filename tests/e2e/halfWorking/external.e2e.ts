@@ -1,11 +1,11 @@
-// The last release's cluster with external etcd and nginx gets the guards. Then each part of the API's path gets each fault.
+// A cluster of version 1.1.0 with external etcd and nginx gets the guards. Then each part of the API's path gets each fault.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
 
 import { run } from "../../../lab/process";
 import { productCommand } from "../../../lab/pulumi";
-import { lastRelease } from "../../support/lastRelease";
+import { eleventhRelease } from "../../support/lastRelease";
 import { eventually } from "../support/eventually";
 import { HalfWorking } from "../support/faults/halfWorking";
 import { repair, statusOf } from "../support/faults/repair";
@@ -60,7 +60,7 @@ function itLosesItsRoute(kind: string): void {
 
 beforeAll(async () => {
   writeStackFile("nginx");
-  await Promise.all([unpackForLab(lastRelease, release), suite.freshHosts()]);
+  await Promise.all([unpackForLab(eleventhRelease, release), suite.freshHosts()]);
   await succeed({ ...suite.lab, root: release }, ["up", "--yes", "--skip-preview"]);
 });
 

@@ -1,4 +1,4 @@
-// A cluster of the last release with all add-ons takes today's code. Afterwards its workers and its namespaces have the least power.
+// A cluster of version 1.1.0 with all add-ons takes today's code. Afterwards its workers and its namespaces have the least power.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
@@ -11,7 +11,7 @@ import { lines } from "../../../lab/output";
 import { clusterStatus } from "../../../lab/pulumi";
 import { reserved } from "../../../lab/stack";
 import { ingressOf, unsafeManifest } from "../../support/ingresses";
-import { lastRelease, lastReleaseFolder } from "../../support/lastRelease";
+import { eleventhRelease, eleventhReleaseFolder } from "../../support/lastRelease";
 import { documentedRights } from "../../support/workerTokens";
 import { visitsDuring } from "../support/applications/visitor";
 import { addStranger, answeringPorts, expectOnlyOpen, stranger } from "../support/cluster/firewall";
@@ -57,7 +57,7 @@ async function writeStackFile(): Promise<void> {
   const crds = (await ensure([gatewayApiCrds], lines())).get(gatewayApiCrds.name) ?? "";
   const file = committed(
     { ...small.origin, keepsVersion: true },
-    path.join(checkout, lastReleaseFolder, "Pulumi.dev.yaml"),
+    path.join(checkout, eleventhReleaseFolder, "Pulumi.dev.yaml"),
   );
   file.config["kubeadm-ha:controlPlanes"].splice(1);
   Object.assign(file.config, {
@@ -85,9 +85,9 @@ async function undisturbed(what: string, work: () => Promise<unknown>): Promise<
 const refusalOf = (input: string): Promise<string> =>
   small.kubectl("apply -f -", { input }).then(() => "", String);
 
-stages.add("the last release creates the cluster, with an application and a volume", async () => {
+stages.add("version 1.1.0 creates the cluster, with an application and a volume", async () => {
   const release = path.join(folder, "release");
-  await unpackForLab(lastRelease, release);
+  await unpackForLab(eleventhRelease, release);
   await writeStackFile();
   await small.freshHosts();
   await succeed({ ...small.lab, root: release }, ["up", "--yes", "--skip-preview"]);

@@ -1,0 +1,23 @@
+# yaml-language-server: $schema=../docs/stack-file.schema.json
+# A complete cluster on three machines. Each is a control plane with etcd and a load balancer, and runs your pods too. The cluster
+# tolerates the failure of any single machine.
+config:
+  kubernetes:
+    version: 1.37.4
+    # CPU and memory that your pods cannot use, for the control plane and the system.
+    kubelet:
+      systemReserved: { cpu: 500m, memory: 1Gi }
+  ssh:
+    user: admin
+    privateKeyFile: ~/.ssh/id_ed25519
+  loadBalancer:
+    kind: haproxy
+    onControlPlanes: true
+    # The API servers use port 6443 on the same machines.
+    port: 8443
+    # A free address in the machines' network. If the machine that has it fails, it moves to another one.
+    virtualIp: 192.168.1.9
+  controlPlanes:
+    - { name: node1, address: 192.168.1.11, schedulable: true }
+    - { name: node2, address: 192.168.1.12, schedulable: true }
+    - { name: node3, address: 192.168.1.13, schedulable: true }
