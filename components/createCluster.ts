@@ -84,7 +84,14 @@ export async function createCluster(
     spec.etcd.topology === "external"
       ? new EtcdCluster(
           `${name}-etcd`,
-          { ...shared, etcd: spec.etcd, backupSettings, lostHosts, endpointReady },
+          {
+            ...shared,
+            config: run.config,
+            etcd: spec.etcd,
+            backupSettings,
+            lostHosts,
+            endpointReady,
+          },
           { parent },
         )
       : undefined;

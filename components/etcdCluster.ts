@@ -7,6 +7,7 @@ import * as pulumi from "@pulumi/pulumi";
 
 import { etcdChecksumsOf } from "../config/checks/localFileProblems";
 import { etcdVersionOf, type HostEntry } from "../config/facts/topology";
+import type { ClusterConfig } from "../config/clusterConfig";
 import type { ExternalEtcdSpec, Spec } from "../config/schema/spec";
 import { runStep, type Dependencies, type StepInputs } from "./engine/command";
 import { digestOf } from "./engine/placeholders";
@@ -37,6 +38,8 @@ export interface EtcdClusterArgs {
   readonly etcd: ExternalEtcdSpec;
   /** What earlier runs have done. */
   readonly state: StackState;
+  /** The stack's settings with the hosts' logins, for a restore that copies a snapshot between hosts. */
+  readonly config: ClusterConfig;
   /** The cluster's id, and the CA that issues etcd's certificates. */
   readonly pki: ClusterPki;
   /** All prepared hosts of the cluster. The control plane nodes are needed too, because they are etcd's clients. */
@@ -211,7 +214,7 @@ export class EtcdCluster extends pulumi.ComponentResource implements ExternalEtc
     // `prepareRestore` registers the steps that stop etcd. They wait for everything else that can fail: Pulumi starts no step after a
     // failure, and etcd would stay stopped.
     const after = [initialized, ...args.hosts.prepared, ...args.endpointReady];
-    const options = { parent: this, after, state: args.state };
+    const options = { parent: this, after, state: args.state, config: args.config };
     const restore = prepareRestore(name, args.spec.restore, members, options);
     if (restore === undefined) return undefined;
     const { host } = restore.member;

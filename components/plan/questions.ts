@@ -17,10 +17,15 @@ export interface Question<S extends Step> {
   readonly values: Values<S>;
 }
 
+/** For `latest`, the `otherHosts` are asked too, because any of them may have the newest snapshot. */
+export type RestoreQuestion = Question<"preview-restore"> & {
+  readonly otherHosts?: readonly string[];
+};
+
 /** The questions of one run. A question is left out if the run has no rollback, no restore, or nothing to ask about Ingresses. */
 export interface LiveQuestions {
   readonly rollback?: Question<"check-rollback"> | undefined;
-  readonly restore?: Question<"preview-restore"> | undefined;
+  readonly restore?: RestoreQuestion | undefined;
   /** Only asked if Traefik is to serve the class `nginx`, and either ingress-nginx runs beside it or this run changes Traefik. */
   readonly ingresses?:
     | {
@@ -89,5 +94,8 @@ function aboutRestore({ wanted, replacesEtcdData }: Situation): LiveQuestions["r
   const ROLE = spec.etcd.topology === "external" ? "etcd" : "control-plane";
   // A preview does not know the address of a machine that has yet to be created.
   const knownMembers = etcdMembersOf(spec).filter(({ address }) => !wanted.isUnknown(address));
-  return { host, values: { ROLE, MEMBERS: hostLines(knownMembers), FROM: spec.restore.from } };
+  const values = { ROLE, MEMBERS: hostLines(knownMembers), FROM: spec.restore.from } as const;
+  if (values.FROM !== "latest") return { host, values };
+  const others = knownMembers.filter(({ name, maintenance }) => name !== host && !maintenance);
+  return { host, otherHosts: others.map(({ name }) => name), values };
 }

@@ -83,7 +83,8 @@ export const backupSteps = defineSteps({
     roles: etcdMembers,
     program: "role",
     isLong: true,
-    parameters: { ADDRESS: required() },
+    /** With `WITH_SNAPSHOT`, the host's newest snapshot is listed even if its member has newer data. */
+    parameters: { ADDRESS: required(), WITH_SNAPSHOT: optional<"yes">() },
     runsAgainFor: { ATTEMPT: required() },
   },
   /** Gets the snapshot, and refuses the restore if etcd works or another host has newer data. */

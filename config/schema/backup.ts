@@ -73,7 +73,7 @@ export const restore = z.strictObject({
     )
     .default("latest")
     .describe(
-      "What to restore. `latest`: the newest snapshot on `host` and in the repository. `member`: the data of the etcd member on `host`, if the other members are lost. Otherwise a snapshot's name, or the path on `host` of a snapshot, or of a database that a restore has put aside.",
+      "What to restore. `latest`: the newest snapshot on any host or in the repository. `member`: the data of the etcd member on `host`, if the other members are lost. Otherwise a snapshot's name, or the path on `host` of a snapshot, or of a database that a restore has put aside.",
     ),
   host: dottedName
     .optional()

@@ -6,6 +6,7 @@ import { Argument, type Command } from "commander";
 
 import { warningsIn, withoutWarnings } from "../../../components/programs/warnings";
 import type { Step, Values } from "../../../components/steps/steps";
+import { newestSnapshotIn } from "../../../components/text/snapshots";
 import { asFailure, Failure, failureText } from "../../../config/common/failure";
 import { etcdMembersOf } from "../../../config/facts/topology";
 import type { HostSpec } from "../../../config/schema/spec";
@@ -136,8 +137,15 @@ async function list(
   return backups.length === 0 ? "no backups were found" : backupTable(backups, now).trimEnd();
 }
 
+/** Rehearses on the member that has the newest snapshot, so all must answer. That host takes the repository's snapshot if it is newer. */
 async function rehearse(hosts: StackHosts, members: readonly HostSpec[]): Promise<string> {
-  const { host, printed } = await onFirstWorkingHost(members, ({ name }) =>
+  const lists = await withProgress(
+    "listing the backups",
+    Promise.all(members.map(({ name }) => hosts.run(name, "list-backups", {}))),
+  );
+  const holder = newestSnapshotIn(lists.join("\n").replace(/^repository .*/gm, ""))?.place;
+  const candidates = members.filter(({ name }) => holder === undefined || name === holder);
+  const { host, printed } = await onFirstWorkingHost(candidates, ({ name }) =>
     withProgress(
       `${name}: restoring the newest backup into a temporary etcd`,
       runStep(hosts, name, "rehearse-restore", { FROM: "latest" }),

@@ -1,8 +1,9 @@
 // Says which objects a restore of etcd would lose, or return to an older version. `kubeadm-ha plan --live --json` prints these types, so
 // their fields must keep their meaning.
 import { groupByNonEmptyKey } from "../../../components/plan/groupByNonEmptyKey";
-import type { Question } from "../../../components/plan/questions";
+import type { RestoreQuestion } from "../../../components/plan/questions";
 import { printableLine } from "../../../components/text/printable";
+import { newestSnapshotIn } from "../../../components/text/snapshots";
 import { asFailure, Failure } from "../../../config/common/failure";
 import { uncheckedLabel } from "../../shared/gaps/finding";
 import type { StackHosts } from "../../shared/hosts/stackHosts";
@@ -25,15 +26,20 @@ export interface NewerObjects {
 /** The newer objects, or in `unchecked` the reason why they are unknown. A cluster that needs a restore often cannot answer. */
 export type RestorePreview = NewerObjects | { readonly unchecked: string };
 
-/** Runs the step `preview-restore` on `host`, with `values` as its parameters. It lists etcd's keys that are newer than the snapshot. */
+/** Runs the step `preview-restore`, which lists etcd's keys that are newer than the snapshot. The host with the newest snapshot counts. */
 export async function askAboutRestore(
   hosts: Pick<StackHosts, "run">,
-  { host, values }: Question<"preview-restore">,
+  { host, otherHosts = [], values }: RestoreQuestion,
 ): Promise<RestorePreview> {
   // `asFailure` returns an expected error as a value, and throws any other error again.
-  const printed = await hosts.run(host, "preview-restore", values).catch(asFailure);
-  if (printed instanceof Failure) return { unchecked: printed.problem.split("\n")[0] ?? "" };
-  return newerObjectsIn(printed);
+  const answers = await Promise.all(
+    [host, ...otherHosts].map((name) => hosts.run(name, "preview-restore", values)),
+  ).catch(asFailure);
+  if (answers instanceof Failure) return { unchecked: answers.problem.split("\n")[0] ?? "" };
+  const previews = answers.map(newerObjectsIn).filter(({ snapshot }) => snapshot !== "");
+  const newest = newestSnapshotIn(answers.join("\n"));
+  const preview = previews.find(({ snapshot }) => snapshot === newest?.name) ?? previews[0];
+  return preview ?? { unchecked: "there is no snapshot of etcd" };
 }
 
 /** Parses the step's output: a line `snapshot NAME`, and lines such as `created /registry/secrets/shop/db` or `changed ...`. */

@@ -4,17 +4,22 @@
 // 1. `inspect-etcd-data` reports which data each of the other members has.
 // 2. `fetch-snapshot` gets the source of the data (`restore.from`, usually a snapshot) on the member that is to be restored. It checks that
 //    the source is intact. Unless the user has chosen to go back in time, it also checks that the reports show no newer data. If the step
-//    succeeds, the source is "accepted".
+//    succeeds, the source is "accepted". For `latest`, the run first copies the newest snapshot of the other members there.
 // 3. `stop-etcd` stops the other members.
 import type { remote } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 
+import type { ClusterConfig } from "../../../config/clusterConfig";
 import type { Spec } from "../../../config/schema/spec";
 import { runStep } from "../../engine/command";
 import { outputOf } from "../../engine/printed";
+import { settle } from "../../engine/settle";
+import { withSshBefore } from "../../engine/sshHook";
 import { withoutWarnings } from "../../programs/warnings";
+import { copyNewestSnapshot } from "../../ssh/copySnapshot";
 import { lastSnapshotParameters, restoreId } from "../../state/restoreProgress";
 import type { StackState } from "../../state/state";
+import { yesIf } from "../../steps/definition";
 import { hostLines } from "../../text/records";
 import { firstAvailable, type Host, type HostWithSecrets } from "../hosts/host";
 
@@ -36,6 +41,7 @@ interface RestoreOptions {
    */
   readonly after: readonly pulumi.Resource[];
   readonly state: StackState;
+  readonly config: ClusterConfig;
 }
 
 /**
@@ -49,7 +55,7 @@ export function prepareRestore(
   name: string,
   restore: Spec["restore"],
   members: readonly HostWithSecrets[],
-  { parent, after, state }: RestoreOptions,
+  { parent, after, state, config }: RestoreOptions,
 ): PreparedRestore | undefined {
   if (restore === undefined) return undefined;
   // The hosts in maintenance take no part.
@@ -66,10 +72,20 @@ export function prepareRestore(
   // later.
   const lastFetch = lastSnapshotParameters(state);
   const isAccepted = lastFetch.RESTORE === id;
-  const inspections = inspectData(others, isAccepted, { parent, after: ready, state });
+  const inspections = inspectData(others, restore.from, isAccepted, {
+    parent,
+    after: ready,
+    state,
+  });
   // The parameter INSPECTED has the other members' reports. Once the source is accepted, the parameter keeps its last value. A new value
   // would run `fetch-snapshot` again in the middle of the restore.
   const inspected = isAccepted ? lastFetch.INSPECTED : joinedOutputOf(inspections);
+  const copiesSnapshot = restore.from === "latest" && !isAccepted;
+  const afterCopy = (): pulumi.CustomResourceOptions =>
+    withSshBefore(`copy-snapshot-${name}`, { parent, config }, async (hosts) => {
+      const { known } = await settle(pulumi.output(inspected ?? ""));
+      await copyNewestSnapshot(hosts, member.host.name, known?.value ?? "");
+    });
   // The step runs on the member's host, but its resource is named after the cluster.
   const fetched = runStep({ resourceName: name, target: member.host.target }, "fetch-snapshot", {
     parameters: {
@@ -81,6 +97,7 @@ export function prepareRestore(
     },
     parent,
     dependsOn: [...ready, ...inspections],
+    options: copiesSnapshot ? afterCopy() : undefined,
   });
   const stopped = others.map((host) =>
     runStep(host, "stop-etcd", {
@@ -98,8 +115,9 @@ export function prepareRestore(
  */
 function inspectData(
   hosts: readonly Host[],
+  from: string,
   isAccepted: boolean,
-  { parent, after, state }: RestoreOptions,
+  { parent, after, state }: Omit<RestoreOptions, "config">,
 ): remote.Command[] {
   const inspections: remote.Command[] = [];
   for (const host of hosts) {
@@ -111,7 +129,7 @@ function inspectData(
     if (attempt === undefined) continue;
     inspections.push(
       runStep(host, "inspect-etcd-data", {
-        parameters: { ADDRESS: host.address },
+        parameters: { ADDRESS: host.address, WITH_SNAPSHOT: yesIf(from === "latest") },
         parent,
         dependsOn: after,
         publicOutput: true,

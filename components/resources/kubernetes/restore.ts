@@ -25,7 +25,7 @@ export function restoreCluster(
   cluster: Cluster,
   initialized: remote.Command,
 ): remote.Command | undefined {
-  const { name, spec, kubeadm, etcd, state, controlPlanes, beforeJoins: parent } = cluster;
+  const { name, spec, kubeadm, etcd, state, config, controlPlanes, beforeJoins: parent } = cluster;
   if (spec.restore === undefined) return undefined;
   // After a failure, Pulumi starts no further step, and a stopped etcd would stay stopped. So whatever else can fail must end first.
   const after = [initialized, ...cluster.hosts.prepared, ...cluster.endpointReady];
@@ -33,7 +33,7 @@ export function restoreCluster(
   // because `EtcdCluster` restores it on etcd's own hosts.
   const stackedRestore =
     spec.etcd.topology === "stacked"
-      ? prepareRestore(name, spec.restore, controlPlanes, { parent, after, state })
+      ? prepareRestore(name, spec.restore, controlPlanes, { parent, after, state, config })
       : undefined;
   // The restore runs on the node of that one member, or else on the first control plane node. `secretsInstalled` is the step that has put
   // the cluster's keys there.

@@ -9,9 +9,9 @@ MEMBER_DATABASE=$ETCD_DATA/member/snap/db
 # A running etcd locks its database, so a copy is checked in its place.
 DATABASE_COPY=$STATE/inspected.db
 
-# inspect_etcd_data ADDRESS: prints a line `HOST FROM STATE REVISION` for the member on this host, which listens at ADDRESS. It adds a line
-# for the newest intact snapshot if that is newer. FROM is what the setting restore.from must say to choose these data: `member`, a
-# database's path, or a snapshot's name. STATE is intact, damaged, empty or unchecked. An unknown REVISION is 0.
+# inspect_etcd_data ADDRESS [yes]: prints a line `HOST FROM STATE REVISION` for the member on this host, which listens at ADDRESS. It adds
+# a line for the newest intact snapshot if that is newer, or with `yes`. FROM is what the setting restore.from must say to choose these
+# data: `member`, a database's path, or a snapshot's name. STATE is intact, damaged, empty or unchecked. An unknown REVISION is 0.
 inspect_etcd_data() {
   local databases database from result state revision=0 source_revision
   databases=$(member_databases)
@@ -29,6 +29,7 @@ inspect_etcd_data() {
     # After such an unchanged restore, the next database is inspected too: the restore has replaced it, and it may be newer than the source.
     [[ -n $source_revision ]] || break
   done
+  [[ -z ${2:-} ]] || revision=0
   inspect_snapshots "$revision"
 }
 
@@ -96,7 +97,9 @@ inspect_snapshots() {
   for name in $(snapshot_names | tac); do
     # A snapshot's name ends in its revision, as in `-r1234.db`, so older snapshots are skipped without being read.
     [[ $name =~ -r([0-9]+)\.db$ && $(as_number "${BASH_REMATCH[1]}") -gt $(as_number "$1") ]] || continue
-    if has_valid_checksum "$SNAPSHOTS/$name" && revision=$(snapshot_revision "$SNAPSHOTS/$name"); then
+    # Without etcdutl, the checksum and the name must do.
+    revision=${BASH_REMATCH[1]}
+    if has_valid_checksum "$SNAPSHOTS/$name" && { ! can_restore || revision=$(snapshot_revision "$SNAPSHOTS/$name"); }; then
       echo "$HOST_NAME $name intact $revision"
       return
     fi

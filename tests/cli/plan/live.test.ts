@@ -33,6 +33,19 @@ it("a restore's preview counts by resource, and names new namespaces and volumes
   ]);
 });
 
+it("the preview of `latest` is that of the host with the newest snapshot", async () => {
+  const printed: Record<string, string> = {
+    cp1: "snapshot 20270102T000000Z-cp1-r1058.db\ncreated /registry/namespaces/shop\n",
+    cp2: "",
+    cp3: "snapshot 20270101T000000Z-cp3-r1067.db\n",
+  };
+  const hosts = { run: (host: string) => Promise.resolve(printed[host] ?? "") };
+  const values = { ROLE: "control-plane", MEMBERS: "", FROM: "latest" } as const;
+  expect(
+    await askAboutRestore(hosts, { host: "cp1", otherHosts: ["cp2", "cp3"], values }),
+  ).toMatchObject({ snapshot: "20270101T000000Z-cp3-r1067.db", namespaces: [] });
+});
+
 it("an etcd that does not answer is no obstacle to a restore", async () => {
   const hosts = { run: () => Promise.reject(new Failure("etcd has no quorum")) };
   const values = { ROLE: "etcd", MEMBERS: "", FROM: "latest" } as const;

@@ -3,7 +3,7 @@ import { killDuringUp } from "../support/faults/interruption";
 import { smallDisk } from "../support/faults/smallDisk";
 import { refusedUp } from "../support/messages/refusal";
 import { failureOf } from "../support/messages/stepFailure";
-import { createSnapshot, restoring } from "../support/restore/backup";
+import { createSnapshot, restoring, runBackup, snapshotOn } from "../support/restore/backup";
 import {
   deploy,
   expectAvailable,
@@ -135,5 +135,15 @@ describe("a restore", () => {
     await expectAvailable(stacked, "running");
     expect(await identities()).toEqual(before);
     await deploy(stacked, "started");
+  });
+
+  it("from `latest` has the last write before the newest snapshot, which only the last member has", async () => {
+    await write(stacked, "last");
+    const revision = /-r(\d+)\.db$/.exec(await snapshotOn(stacked, "cp3"))?.[1];
+    await write(stacked, "lost");
+    expect(await runBackup(stacked, "rehearse")).toContain(`(tried on cp3, revision ${revision})`);
+    stacked.writeStackFile(restoring({ reason: "the newest snapshot", evenIfHealthy: true }));
+    await stacked.pulumiUp();
+    expect(await written(stacked)).toEqual(["before", "last"]);
   });
 });

@@ -120,6 +120,44 @@ describe("an external etcd", () => {
     expect(fetch({ EVEN_IF_HEALTHY: "yes" }).code).toBe(0);
   });
 
+  describe("whose newest snapshot is on another host", () => {
+    let newest: string;
+    const fetchLatest = (): Outcome =>
+      fetch({
+        EVEN_IF_HEALTHY: "yes",
+        INSPECTED: `etcd2 member intact 9\netcd3 member intact 9\netcd3 ${newest} intact 8`,
+      });
+    beforeEach(() => {
+      snapshot(7);
+      snapshot(8);
+      newest = machine.list(snapshots).at(-1) ?? "";
+      machine.write(database, databaseAt(9));
+    });
+
+    it("hears of it, although the member there is newer", () => {
+      const parameters = { HOST_NAME: "etcd1", ADDRESS: addressOf("etcd1") };
+      const { stdout } = machine.step("inspect-etcd-data", { ...parameters, WITH_SNAPSHOT: "yes" });
+      expect(stdout).toBe(`etcd1 member intact 9\netcd1 ${newest} intact 8\n`);
+    });
+
+    it("is restored from the copy that the run has brought", () => {
+      machine.run(["mv", `${snapshots}/${newest}`, `${snapshots}/new.${newest}`], "");
+      expect(fetchLatest()).toEqual(succeeded);
+      expect(restore()).toMatchObject({ code: 0, stderr: "" });
+      expect(machine.read(database)).toContain("revision 8");
+    });
+
+    it("is not restored from an older one if the copy was cut off", () => {
+      machine.run(["mv", `${snapshots}/${newest}`, `${snapshots}/new.${newest}`], "");
+      machine.run(["truncate", "-s", "-1", `${snapshots}/new.${newest}`], "");
+      const { code, stderr } = fetchLatest();
+      expect(code).toBe(1);
+      expect(stderr).toContain(`etcd3 has the snapshot ${newest}, which is newer than `);
+      expect(stderr).toContain("or set restore.host: etcd3");
+      expect(machine.list(snapshots)).toHaveLength(1);
+    });
+  });
+
   it("is restored only from a snapshot that is there and undamaged", () => {
     loseMajority();
     expect(fetch().stderr).toContain(

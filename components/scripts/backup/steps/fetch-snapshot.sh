@@ -9,9 +9,9 @@
 # `pick LAYOUT COLUMNS CONDITION...` prints the named columns of the lines that meet the conditions. The column `line` is the whole line.
 # Uses backup/etcd-data.sh (inspect_etcd_data, member_databases, newest_etcd_data).
 # Uses backup/restore.sh (get_snapshot, highest_revision, is_restored, require_etcdutl, require_space, require_space_for_old_data).
-# Uses backup/restore.sh (took_part), backup/snapshots.sh (member_revision), control-plane/running-pods.sh (refuse_second_manifests).
-# Uses lib/commands.sh (cannot_check), lib/files.sh (write_if_changed), lib/lib.sh (as_number, die, note, owner), lib/ports.sh (tcp_open).
-# Uses lib/records.sh (pick).
+# Uses backup/restore.sh (took_part), backup/snapshots.sh (has_valid_checksum, member_revision).
+# Uses control-plane/running-pods.sh (refuse_second_manifests), lib/commands.sh (cannot_check), lib/files.sh (write_if_changed).
+# Uses lib/lib.sh (as_number, die, note, owner), lib/ports.sh (tcp_open), lib/records.sh (pick).
 : "${HOST_NAME:?}" "${MEMBERS:?}" "${FROM:?}" "${RESTORE:?}" "${EVEN_IF_HEALTHY:?}" "${INSPECTED:=}"
 
 # The copies of etcd's data on all hosts, as lines `name from state revision` (the layout `etcd-data`). `name` is the host. `from` is the
@@ -107,14 +107,34 @@ check_member() {
   note "the member's data are $1, with revision $revision"
 }
 
-# check_snapshot: gets the snapshot. With FROM=latest, the default, it ends the step if a member has newer data. A user who names a
-# snapshot, or sets evenIfHealthy, wants to go back in time.
+# check_snapshot: gets the snapshot. With FROM=latest, the default, it ends the step if another host has a newer snapshot. It also does so
+# if a member has newer data, unless the user has set evenIfHealthy, and so wants to undo the writes since the snapshot.
 check_snapshot() {
   # get_snapshot ends its errors with OTHER_SNAPSHOT_ADVICE. While etcd is down, the advice also proposes the newest data on the hosts.
   if [[ -z ${HEALTHY_MEMBER:-} && -n $(newest_etcd_data <<<"$FOUND") ]]; then OTHER_SNAPSHOT_ADVICE+="; or $(propose_source)"; fi
+  accept_copied_snapshots
   get_snapshot "$FROM" "$NEW_SNAPSHOT"
-  [[ $FROM == latest && $EVEN_IF_HEALTHY == no ]] || return 0
+  [[ $FROM == latest ]] || return 0
+  refuse_newer_snapshot "$SNAPSHOT_NAME" "$SNAPSHOT_REVISION" <<<"$INSPECTED"
+  [[ $EVEN_IF_HEALTHY == no ]] || return 0
   refuse_older "the snapshot $SNAPSHOT_NAME" "$SNAPSHOT_REVISION" "$SNAPSHOT_NAME" < <(pick etcd-data line from=member <<<"$FOUND")
+}
+
+# accept_copied_snapshots: gives the file new.NAME, which the run has copied from another host, its name. A partial copy is deleted.
+accept_copied_snapshots() {
+  local copy
+  for copy in "$SNAPSHOTS"/new.2*.db; do
+    if [[ -f $copy ]] && has_valid_checksum "$copy"; then mv -f "$copy" "$SNAPSHOTS/${copy##*/new.}"; else rm -f "$copy"; fi
+  done
+}
+
+# refuse_newer_snapshot NAME REVISION < LINES: ends the step if one of these lines of FOUND is a snapshot with a higher revision.
+refuse_newer_snapshot() {
+  local name from revision
+  read -r name from revision <<<"$(sed -nE '/^\S+ 2\S+\.db /p' | newest_etcd_data | pick etcd-data 'name from revision')"
+  (($(as_number "${revision:-0}") > $(as_number "$2"))) || return 0
+  die "$name has the snapshot $from, which is newer than $1, and no intact copy of it has reached this host; nothing was changed" \
+    "make room in $SNAPSHOTS on this host, or set restore.host: $name"
 }
 
 # refuse_older WHAT REVISION CHOICE < LINES: ends the step if one of these lines of FOUND has a higher revision than the source. WHAT

@@ -2,14 +2,14 @@
 # of etcd's data on the host, so that fetch-snapshot can compare them with the restore's source. It changes nothing.
 # Uses backup/etcd-data.sh (inspect_etcd_data), backup/snapshots.sh (can_restore), control-plane/running-pods.sh (refuse_second_manifests).
 # Uses lib/lib.sh (not_checked, owner), lib/records.sh (pick).
-: "${HOST_NAME:?}" "${ADDRESS:?}"
+: "${HOST_NAME:?}" "${ADDRESS:?}" "${WITH_SNAPSHOT:=}"
 
 main() {
   local found fix=$GET_ETCDUTL
   # The restore stops a stacked member by moving its manifest away. If another file defines the same pod, the kubelet would start it
   # again. `owner` prints the host's marker, which ends with the host's role.
   [[ $(owner) != *" control-plane" ]] || refuse_second_manifests
-  found=$(inspect_etcd_data "$ADDRESS")
+  found=$(inspect_etcd_data "$ADDRESS" "$WITH_SNAPSHOT")
   echo "$found"
   # `pick` selects the lines about data that could not be checked.
   [[ -n $(pick etcd-data line state=unchecked <<<"$found") ]] || return 0

@@ -1,7 +1,7 @@
 # shellcheck disable=SC2034 # etcdctl.sh uses what seems unused here
 # Lists the objects that a restore of the snapshot FROM would lose or revert, and changes nothing. It reads only the keys in etcd, so it
 # needs no API server. It prints `snapshot NAME`, and then `created KEY` or `changed KEY` for each object that is newer than the snapshot.
-# MEMBERS has a line `NAME ADDRESS` for each host with an etcd member.
+# For `latest`, a host without a snapshot prints nothing. MEMBERS has a line `NAME ADDRESS` for each host with an etcd member.
 # Uses backup/repository.sh (has_repository, open_repository, read_copies), backup/restore.sh (newest_snapshot).
 # Uses backup/snapshots.sh (load_backup_settings, snapshot_revision), etcd/etcdctl.sh (etcdctl_at, find_healthy_member), lib/lib.sh (die).
 : "${HOST_NAME:?}" "${ROLE:?}" "${MEMBERS:?}" "${FROM:?}"
@@ -11,15 +11,17 @@ export WITHOUT_LOCK=yes
 
 main() {
   local name=$FROM revision
-  ETCD_HOSTS=$MEMBERS
-  find_healthy_member || die "etcd has no quorum, or this host cannot ask it"
   if [[ $name == latest ]]; then
     if load_backup_settings && has_repository; then
       open_repository
       read_copies etcd
     fi
     name=$(newest_snapshot)
+    # Another host may have one.
+    [[ -n $name ]] || return 0
   fi
+  ETCD_HOSTS=$MEMBERS
+  find_healthy_member || die "etcd has no quorum, or this host cannot ask it"
   # A snapshot's name ends with its revision, as in -r4711.db. For a path, the revision is read from the file.
   if [[ $name =~ ^[^/]*-r([1-9][0-9]*)\.db$ ]]; then
     revision=${BASH_REMATCH[1]}

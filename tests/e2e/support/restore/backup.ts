@@ -15,6 +15,14 @@ export async function createSnapshot(suite: Suite): Promise<string> {
   return /^created the snapshot (\S+)/m.exec(printed)?.[1] ?? "";
 }
 
+/** Lets a member create a snapshot as its timer does, without `kubeadm-ha backup`. @returns the snapshot's name. */
+export async function snapshotOn(suite: Suite, host: string): Promise<string> {
+  // A start would only join a backup that is still running, and whose snapshot is older.
+  const start = "systemctl start kubeadm-ha-backup";
+  const newest = "cd /var/lib/kubeadm-ha/snapshots && ls -t 2*.db | sed -n 1p";
+  return suite.outputOf(host, `${start} && ${start} && ${newest}`);
+}
+
 /** Expects that a new snapshot is listed, and that a rehearsal can restore it. */
 export async function expectRestorableBackup(suite: Suite): Promise<void> {
   const snapshot = await createSnapshot(suite);
