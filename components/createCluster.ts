@@ -71,7 +71,7 @@ export async function createCluster(
 
   // The load balancer gives the API its endpoint. While the endpoint moves, the former load balancer keeps working. It gets a component of
   // its own (`formerSpec`) if it has other hosts than the new load balancer.
-  const shared = { spec, state, hosts, pki };
+  const shared = { spec, config: run.config, state, hosts, pki };
   const loadBalancer = new LoadBalancer(`${name}-load-balancer`, shared, { parent });
   const formerSpec = specOfSeparateFormer(spec);
   const formerLoadBalancer =

@@ -1,6 +1,8 @@
 import type { remote } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 
+import type { ClusterConfig } from "../config/clusterConfig";
+import { sharedFormerBalancerOf } from "../config/facts/formerLoadBalancer";
 import { loadBalancerHostsOf, loadBalancerOnControlPlanes } from "../config/facts/topology";
 import type { ManagedLoadBalancerSpec, Spec } from "../config/schema/spec";
 import { runStep } from "./engine/command";
@@ -11,20 +13,24 @@ import {
 } from "./render/loadBalancer/parameters";
 import type { Host } from "./resources/hosts/host";
 import type { Hosts } from "./resources/hosts/hosts";
+import { removedHostsOf, siteOfRemoved } from "./resources/hosts/removedHosts";
 import type { JoinedNode } from "./resources/kubernetes/join";
 import type { ClusterPki } from "./resources/pki/clusterPki";
 import type { StackState } from "./state/state";
+import { clusterPart } from "./steps/repeats";
 
 /** What a {@link LoadBalancer} needs. */
 export interface LoadBalancerArgs {
   /** The settings of the whole cluster: the section `loadBalancer`, and the nodes that get the connections. */
   readonly spec: Spec;
+  /** The whole stack file, which tells the hosts that have left it, and has the keys for their logins. */
+  readonly config: ClusterConfig;
   /** What earlier runs have done. It tells new load balancers from running ones. */
   readonly state: StackState;
   /** All prepared hosts of the cluster. The load balancer runs on dedicated hosts, or on the control plane nodes. */
   readonly hosts: Hosts;
   /** The cluster's CA. An API server only counts as healthy if this CA has issued its certificate. */
-  readonly pki: Pick<ClusterPki, "caCertificate" | "hasOwnCa" | "droppedKeys">;
+  readonly pki: Pick<ClusterPki, "clusterId" | "caCertificate" | "hasOwnCa" | "droppedKeys">;
 }
 
 /**
@@ -83,15 +89,45 @@ export class LoadBalancer extends pulumi.ComponentResource {
     const { spec, state, pki } = this.args;
     // New hosts come last, so that the running hosts, including the host with the virtual IP, already know a new host when it starts.
     // In the state, the step `configure-load-balancer` has the name `<host>-configure`.
-    const runningHosts = this.hosts.filter((host) => state.has(`${host.name}-configure`));
+    // A host counts as new again if a failed run has let it leave, because the others may have forgotten it.
+    const runningHosts = this.hosts.filter(
+      ({ name }) => state.has(`${name}-configure`) && !state.has(`${name}-leave-load-balancer`),
+    );
     const newHosts = this.hosts.filter((host) => !runningHosts.includes(host));
+    const lastLeft = this.releaseVirtualIp(balancer);
     const configured: remote.Command[] = [];
     for (const host of [...runningHosts, ...newHosts]) {
       const parameters = balancerParameters(balancer, spec, host, pki);
       // Each step waits for the step of the previous host.
-      const options = { parent: this, dependsOn: [host.prepared, configured.at(-1)] };
+      const options = { parent: this, dependsOn: [host.prepared, configured.at(-1) ?? lastLeft] };
       configured.push(runStep(host, "configure-load-balancer", { parameters, ...options }));
     }
     return configured;
+  }
+
+  /**
+   * Lets the removed hosts give the virtual IP up, one after the other, before the remaining hosts stop listing them as peers.
+   *
+   * @returns the last of these steps; `undefined` if there is none.
+   */
+  private releaseVirtualIp(balancer: ManagedLoadBalancerSpec): remote.Command | undefined {
+    const { spec, config, state, pki } = this.args;
+    const virtualIps = [balancer.virtualIp, sharedFormerBalancerOf(spec)?.virtualIp];
+    let last: remote.Command | undefined;
+    for (const removed of removedHostsOf(state, config)) {
+      const before = state.applied(`${removed.name}-configure`) ?? {};
+      const { VIRTUAL_IP = "", VRRP_HOSTS = "", PORT = "", TAKEOVER_SECONDS = "" } = before;
+      // Without a peer that stays, nobody could take over. The step `configure` of the new hosts then refuses the address as taken.
+      const peers: readonly string[] = VRRP_HOSTS.match(/^\S+/gm) ?? [];
+      const hasPeerThatStays = this.hosts.some(({ name }) => peers.includes(name));
+      if (!virtualIps.includes(VIRTUAL_IP) || !hasPeerThatStays) continue;
+      last = runStep(siteOfRemoved(removed, "configure", state, config), "leave-load-balancer", {
+        parameters: { CLUSTER_ID: pki.clusterId, VIRTUAL_IP, PORT, TAKEOVER_SECONDS },
+        runsAgainFor: { ATTEMPT: String(config.repeats?.[clusterPart] ?? 0) },
+        parent: this,
+        dependsOn: [...this.hosts.map(({ prepared }) => prepared), last],
+      });
+    }
+    return last;
   }
 }

@@ -27,7 +27,7 @@ const virtualIp = {
   TAKEOVER_SECONDS: harmless(required()),
 };
 
-/** The steps that configure and verify a load balancer. */
+/** The steps that configure, verify and remove a load balancer. */
 export const loadBalancerSteps = defineSteps({
   /** Configures HAProxy or nginx without closing a connection, and then the virtual IP. */
   "configure-load-balancer": {
@@ -57,6 +57,21 @@ export const loadBalancerSteps = defineSteps({
       /** The guard that closes the connections to a dead node. `BALANCER_CONFIG` changes with the guard's nodes and ports. */
       NODE_GUARD_PROGRAM: harmless(optional()),
     } satisfies WithEffects<"load-balancer">,
+  },
+  /**
+   * Stops keepalived on a load balancer that has left the stack file. No run prepares that host any more, so the step brings its program.
+   * `ATTEMPT` changes after an unfinished run, which may have started keepalived again.
+   */
+  "leave-load-balancer": {
+    program: "short",
+    needs: ["lib", "commands", "wait", "lock", "flush", "ports"],
+    parameters: {
+      CLUSTER_ID: required(),
+      VIRTUAL_IP: required(),
+      PORT: required(),
+      TAKEOVER_SECONDS: required(),
+    },
+    runsAgainFor: { ATTEMPT: required() },
   },
   /** Checks that a load balancer reaches every API server whose host is up, and that the virtual IP leads to an API server. */
   "verify-load-balancer": {

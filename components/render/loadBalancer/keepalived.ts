@@ -66,7 +66,7 @@ vrrp_instance kubernetes {
   unicast_peer {
 ${peerLines(own, peers)}
   }
-  # Repeat the gratuitous ARP: a load balancer that is removed from the stack keeps the address until the end of the run.
+  # Repeat the gratuitous ARP, for a neighbor that has missed the first ones.
   garp_master_refresh 5
   virtual_ipaddress {
     ${virtualIp}/32 dev @INTERFACE@

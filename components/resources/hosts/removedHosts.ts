@@ -26,7 +26,7 @@ export function removedHostsOf(state: StackState, config: ClusterConfig): StackH
  */
 export function siteOfRemoved(
   { name, role }: StackHost,
-  step: "static-pods" | "firewall",
+  step: "static-pods" | "firewall" | "configure",
   state: StackState,
   config: ClusterConfig,
 ): StepSite {

@@ -314,6 +314,17 @@ describe("with a virtual IP", () => {
     expect(configureWithIp("192.0.2.13")).toEqual(succeeded);
   });
 
+  it("keeps a peer whose entry has another address while its previous machine runs", () => {
+    expect(configureWithIp("192.0.2.12")).toEqual(succeeded);
+    machine.stub("curl", '[[ $* == *"::192.0.2.12:6443 "* && ! -e /tmp/off ]]');
+    expect(configureWithIp("192.0.2.13").stderr).toContain(
+      "the previous machine of lb2 still runs at 192.0.2.12",
+    );
+    expect(machine.read(keepalived)).toContain("192.0.2.12");
+    machine.write("/tmp/off", "");
+    expect(configureWithIp("192.0.2.13")).toEqual(succeeded);
+  });
+
   it("does not share it with a load balancer that does not know this one yet", () => {
     machine.write("/tmp/taken", "inet 192.0.2.9/32 scope global eth0\n");
     expect(configureWithIp("192.0.2.12")).toEqual(succeeded);

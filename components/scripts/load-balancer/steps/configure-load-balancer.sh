@@ -32,6 +32,7 @@ main() {
   # the load balancer is ours, and may be removed.
   [[ $(owner) != *" control-plane" ]] || write_if_changed "$OWN_LOAD_BALANCER" 0600 "$KIND"
   [[ -z $FORWARDED_PORTS ]] || refuse_taken_ports
+  refuse_running_predecessors "$VRRP_HOSTS" "$PORT"
   configure_balancer
   if [[ -n $GUARD_PROGRAM ]]; then install_guard api "$GUARD_PROGRAM"; else remove_guard api; fi
   if [[ -n $NODE_GUARD_PROGRAM ]]; then install_guard nodes "$NODE_GUARD_PROGRAM"; else remove_guard nodes; fi
@@ -189,12 +190,27 @@ refuse_taken_address() {
   [[ -n $holder ]] || return 0
   while read -r peer; do
     if [[ $(mac_address_of "$peer") == "$holder" ]]; then return 0; fi
-    # The holder may also be a load balancer that this run removes later, and that is therefore not among the peers. `ready` recognizes
-    # it, because an API server of this cluster answers at the virtual IP.
-    if { ready "$peer" "$PORT" && ready "$VIRTUAL_IP" "$PORT"; } 2>>"$LOG"; then return 0; fi
   done < <(vrrp_peers)
   die "loadBalancer.virtualIp $VIRTUAL_IP is in use: a machine with the MAC address $holder answers" \
-    "choose a free address; or, if that is a load balancer that this run removes, remove it in a separate run"
+    "choose a free address; or, if that is a load balancer that this run removes, put its entry back, and remove it in a later run"
+}
+
+# refuse_running_predecessors HOSTS PORT: ends the step if a peer has another address in the lines `NAME ADDRESS`, while its previous
+# machine still serves this cluster. No run stops that machine, and without advertisements it would take the virtual IP too.
+refuse_running_predecessors() {
+  local name address
+  while read -r name address; do
+    if grep -q "^$name " <<<"$1" && ! grep -qwF "$address" <<<"$1" && ready "$address" "$2" 2>>"$LOG"; then
+      die "the previous machine of $name still runs at $address, and would hold the virtual IP beside the other load balancers" \
+        "switch it off, then $RUN_AGAIN; this host's load balancer was not changed"
+    fi
+  done < <(configured_peers)
+}
+
+# configured_peers: prints `NAME ADDRESS` for each peer in keepalived's present configuration, where a comment with the name comes first.
+configured_peers() {
+  is_ours "$KEEPALIVED" || return 0
+  awk '/unicast_peer/, /}/ { if ($1 == "#") name = $2; else if ($1 ~ /^[0-9]/) print name, $1 }' "$KEEPALIVED"
 }
 
 # configure_virtual_ip: tests and installs keepalived's configuration, and waits until the virtual IP answers.

@@ -49,7 +49,6 @@ verify_virtual_ip() {
 
 # holds_alone: succeeds unless both this host and a peer have the virtual IP. In that case it fails, and sets RIVAL to the peer.
 # If it cannot tell, it fails with an empty RIVAL.
-# Only the stack file's load balancers are peers: a removed one may keep the address until the run ends.
 holds_alone() {
   local own peer link claims
   RIVAL=''
