@@ -209,7 +209,7 @@ function isOn(value: unknown): boolean {
 function extrasOf(settings: z.output<typeof keys>): Extra[] {
   const { network, metricsServer, ingress, localStorage, containerd } = settings;
   const extras: Extra[] = [];
-  if (network?.cni.plugin === "cilium") extras.push("cilium");
+  if ((network?.cni.plugin ?? "cilium") === "cilium") extras.push("cilium");
   if (isOn(metricsServer)) extras.push("metrics-server");
   if (isOn(ingress) || isOn(localStorage)) extras.push("firstApplication");
   if (containerd?.package === "containerd.io") extras.push("containerd.io");

@@ -211,10 +211,16 @@ export interface KubernetesArgs {
    */
   readonly kubeletArguments?: Readonly<Record<string, string | number | boolean>>;
   /**
-   * Kubelets serve with certificates of the cluster's CA, and the API servers verify them. Default: true with
-   * `metricsServer` or `profile: hardened`.
+   * Kubelets serve with certificates of the cluster's CA, and the API servers verify them. With `false`, whoever can
+   * intercept that connection reads the pods' logs and `kubectl exec`. Default: `true`.
    */
   readonly kubeletServingCertificates?: boolean;
+  /**
+   * Encrypt Secrets in etcd and its snapshots with a generated key: see
+   * kubeadm-ha/docs/configure/hardening.md#encryption-at-rest. It cannot be turned off again. Default: true for a new
+   * cluster, and with `profile: hardened`; otherwise a running cluster stays as it is.
+   */
+  readonly encryptSecrets?: boolean;
   /** Merged into the KubeProxyConfiguration. A change restarts kube-proxy on all nodes. */
   readonly kubeProxy?: Readonly<Record<string, unknown>>;
   /**
@@ -880,8 +886,8 @@ export interface KeysReplaceArgs {
  */
 export interface FirewallArgs {
   /**
-   * `false` removes the rules. It also says that you protect the hosts in another way, so a host with a public address
-   * gets no warning. Default: `true`.
+   * `false` removes the rules. Set it only if another firewall keeps strangers from the hosts' inner ports, and from
+   * the networks of pods and Services. Default: `true`.
    */
   readonly enabled?: boolean;
   /**
@@ -1157,7 +1163,7 @@ export interface NetworkArgs {
   readonly allowConflicts?: boolean;
   /** DNS domain of the Services. It cannot change in a running cluster. Default: `"cluster.local"`. */
   readonly dnsDomain?: string;
-  /** The pod network. Default: `{"plugin":"flannel"}`. */
+  /** The pod network. Default: `{"plugin":"cilium"}`. */
   readonly cni?: FlannelCniArgs | CiliumCniArgs | ManifestCniArgs | ChartCniArgs | NoneCniArgs;
   /**
    * Write the names of the API's endpoint and of all nodes to `/etc/hosts` on every host. With an existing load
@@ -1181,8 +1187,8 @@ export interface NetworkIpv6Args {
 /** `network.cni` with `plugin: flannel`. */
 export interface FlannelCniArgs {
   /**
-   * `flannel`, which does not enforce NetworkPolicy; `cilium`, which does; `manifest`: your own manifest; `chart`: a
-   * Helm chart; `none`: you install and update a pod network yourself. Until then the Nodes are NotReady. An installed
+   * `cilium`, which enforces NetworkPolicy; `flannel`, which does not; `manifest`: your own manifest; `chart`: a Helm
+   * chart; `none`: you install and update a pod network yourself. Until then the Nodes are NotReady. An installed
    * network stays, and cannot be replaced by another one.
    */
   readonly plugin: "flannel";
@@ -1208,8 +1214,8 @@ export interface FlannelCniArgs {
 /** `network.cni` with `plugin: cilium`. */
 export interface CiliumCniArgs {
   /**
-   * `flannel`, which does not enforce NetworkPolicy; `cilium`, which does; `manifest`: your own manifest; `chart`: a
-   * Helm chart; `none`: you install and update a pod network yourself. Until then the Nodes are NotReady. An installed
+   * `cilium`, which enforces NetworkPolicy; `flannel`, which does not; `manifest`: your own manifest; `chart`: a Helm
+   * chart; `none`: you install and update a pod network yourself. Until then the Nodes are NotReady. An installed
    * network stays, and cannot be replaced by another one.
    */
   readonly plugin: "cilium";
@@ -1244,8 +1250,8 @@ export interface CiliumCniArgs {
 /** `network.cni` with `plugin: manifest`. */
 export interface ManifestCniArgs {
   /**
-   * `flannel`, which does not enforce NetworkPolicy; `cilium`, which does; `manifest`: your own manifest; `chart`: a
-   * Helm chart; `none`: you install and update a pod network yourself. Until then the Nodes are NotReady. An installed
+   * `cilium`, which enforces NetworkPolicy; `flannel`, which does not; `manifest`: your own manifest; `chart`: a Helm
+   * chart; `none`: you install and update a pod network yourself. Until then the Nodes are NotReady. An installed
    * network stays, and cannot be replaced by another one.
    */
   readonly plugin: "manifest";
@@ -1256,8 +1262,8 @@ export interface ManifestCniArgs {
 /** `network.cni` with `plugin: chart`. */
 export interface ChartCniArgs {
   /**
-   * `flannel`, which does not enforce NetworkPolicy; `cilium`, which does; `manifest`: your own manifest; `chart`: a
-   * Helm chart; `none`: you install and update a pod network yourself. Until then the Nodes are NotReady. An installed
+   * `cilium`, which enforces NetworkPolicy; `flannel`, which does not; `manifest`: your own manifest; `chart`: a Helm
+   * chart; `none`: you install and update a pod network yourself. Until then the Nodes are NotReady. An installed
    * network stays, and cannot be replaced by another one.
    */
   readonly plugin: "chart";
@@ -1311,8 +1317,8 @@ export interface ChartArgs {
 /** `network.cni` with `plugin: none`. */
 export interface NoneCniArgs {
   /**
-   * `flannel`, which does not enforce NetworkPolicy; `cilium`, which does; `manifest`: your own manifest; `chart`: a
-   * Helm chart; `none`: you install and update a pod network yourself. Until then the Nodes are NotReady. An installed
+   * `cilium`, which enforces NetworkPolicy; `flannel`, which does not; `manifest`: your own manifest; `chart`: a Helm
+   * chart; `none`: you install and update a pod network yourself. Until then the Nodes are NotReady. An installed
    * network stays, and cannot be replaced by another one.
    */
   readonly plugin: "none";

@@ -109,8 +109,6 @@ export const hostSteps = defineSteps({
       /** Given if the cluster is moving to `ENDPOINT`, so a control plane node may still have another endpoint. */
       ENDPOINT_MOVES: optional<"yes">(),
       ...rollbackFrom,
-      /** Only given if the stack file has the section `firewall`. `declined` stands for `enabled: false`. */
-      FIREWALL: optional<"enabled" | "declined">(),
       /** The hosts whose firewalls must admit the address from which this host sends to them; separated by spaces. */
       FIREWALL_PEERS: optional(),
       /** The IPv4 networks that all firewalls admit, separated by spaces. */

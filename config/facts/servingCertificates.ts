@@ -1,24 +1,13 @@
 // Decides whether the kubelets get their HTTPS serving certificates from the cluster's CA, instead of signing their own.
 import type { Spec } from "../schema/spec";
 
-type ServingSettings = Pick<Spec, "kubernetes" | "metricsServer" | "profile">;
-
-/** Whether the stack file wants the kubelets to serve with certificates of the cluster's CA. */
-export function wantsServingCertificates({
-  kubernetes,
-  metricsServer,
-  profile,
-}: ServingSettings): boolean {
-  return kubernetes.kubeletServingCertificates ?? (metricsServer || profile === "hardened");
-}
-
 /**
- * Whether the kubelets really request these certificates, so that control plane nodes approve them and API servers verify them. None of
- * that happens if the user's kubelet settings turn the requests off, or name another certificate.
+ * Whether the kubelets request these certificates, so that control plane nodes approve them and API servers verify them. None of that
+ * happens if the user's kubelet settings turn the requests off, or name another certificate.
  */
-export function requestsServingCertificates(spec: ServingSettings): boolean {
-  if (!wantsServingCertificates(spec)) return false;
-  const { kubelet, kubeletArguments } = spec.kubernetes;
+export function requestsServingCertificates({ kubernetes }: Pick<Spec, "kubernetes">): boolean {
+  const { kubeletServingCertificates, kubelet, kubeletArguments } = kubernetes;
+  if (!kubeletServingCertificates) return false;
   // The kubelet's argument wins over `serverTLSBootstrap` in its configuration.
   const argument = kubeletArguments["rotate-server-certificates"];
   if (argument !== undefined) return argument === "true";

@@ -8,10 +8,7 @@ import { minor as minorOf } from "semver";
 import { valueAt } from "../common/tree";
 import { hasEntries, ownSettingsOf, pathInEntry, specWithOverrides } from "../facts/ownSettings";
 import { poolEntriesOf, poolOf } from "../facts/pools";
-import {
-  requestsServingCertificates,
-  wantsServingCertificates,
-} from "../facts/servingCertificates";
+import { requestsServingCertificates } from "../facts/servingCertificates";
 import { hostEntriesOf } from "../facts/topology";
 import type { OwnSettings, Spec } from "../schema/spec";
 import { controlPlaneFilesPath, type ControlPlaneFiles } from "../sources/controlPlaneFiles";
@@ -93,6 +90,9 @@ function weakeningsOf(spec: Spec, secretFiles: ControlPlaneFiles): Weakening[] {
     ...anonymousAccessWeakenings(spec),
     ...servingCertificateWeakenings(spec),
     ...monitoringWeakenings(spec),
+    ...(spec.kubernetes.encryptSecrets === false
+      ? [weakeningAt("kubernetes.encryptSecrets", "1.2.27", "it must not be false")]
+      : []),
   ];
 }
 
@@ -177,7 +177,7 @@ function servingCertificateWeakenings(spec: Spec): Weakening[] {
   );
   if (hasOwnCa || requestsServingCertificates(spec)) return [];
   const id = "1.2.5, 4.2.9";
-  if (!wantsServingCertificates(spec))
+  if (!spec.kubernetes.kubeletServingCertificates)
     return [weakeningAt("kubernetes.kubeletServingCertificates", id, "it must be true")];
   const fix = "remove it, or give the API servers the argument kubelet-certificate-authority";
   return [weakeningAt("The kubelet's own serverTLSBootstrap or tlsCertFile", id, fix)];

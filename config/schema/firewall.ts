@@ -16,7 +16,7 @@ export const firewall = z.strictObject({
     .boolean()
     .default(true)
     .describe(
-      "`false` removes the rules. It also says that you protect the hosts in another way, so a host with a public address gets no warning.",
+      "`false` removes the rules. Set it only if another firewall keeps strangers from the hosts' inner ports, and from the networks of pods and Services.",
     ),
   trustedNetworks: networks
     .optional()

@@ -108,9 +108,16 @@ export const kubernetes = z.strictObject({
     .meta({ examples: [{ "cloud-provider": "external" }] }),
   kubeletServingCertificates: z
     .boolean()
+    .default(true)
+    .describe(
+      "Kubelets serve with certificates of the cluster's CA, and the API servers verify them. With `false`, whoever can intercept that connection reads the pods' logs and `kubectl exec`.",
+    )
+    .meta({ examples: [false] }),
+  encryptSecrets: z
+    .boolean()
     .optional()
     .describe(
-      "Kubelets serve with certificates of the cluster's CA, and the API servers verify them. Default: true with `metricsServer` or `profile: hardened`.",
+      "Encrypt Secrets in etcd and its snapshots with a generated key: see kubeadm-ha/docs/configure/hardening.md#encryption-at-rest. It cannot be turned off again. Default: true for a new cluster, and with `profile: hardened`; otherwise a running cluster stays as it is.",
     )
     .meta({ examples: [true] }),
   kubeProxy: fragment

@@ -11,7 +11,7 @@ function plugin<P extends string>(name: P): z.ZodLiteral<P> {
   return z
     .literal(name)
     .describe(
-      "`flannel`, which does not enforce NetworkPolicy; `cilium`, which does; `manifest`: your own manifest; `chart`: a Helm chart; `none`: you install and update a pod network yourself. Until then the Nodes are NotReady. An installed network stays, and cannot be replaced by another one.",
+      "`cilium`, which enforces NetworkPolicy; `flannel`, which does not; `manifest`: your own manifest; `chart`: a Helm chart; `none`: you install and update a pod network yourself. Until then the Nodes are NotReady. An installed network stays, and cannot be replaced by another one.",
     );
 }
 
@@ -137,7 +137,7 @@ const cni = z
           : undefined,
     },
   )
-  .prefault({ plugin: "flannel" });
+  .prefault({ plugin: "cilium" });
 
 const ipv6 = z.strictObject({
   podSubnet: ipv6Cidr

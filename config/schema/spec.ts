@@ -93,11 +93,11 @@ export const specSchema = z.strictObject({
     )
     .meta({ examples: [{ credentials: 2 }] }),
   firewall: firewall
-    .optional()
+    .prefault({})
     .describe(
       "Close etcd, the kubelets, the pod network's tunnel and the cluster's other inner ports to all but its hosts and pods. SSH and your own rules stay as they are. See kubeadm-ha/docs/configure/firewall.md.",
     )
-    .meta({ examples: [{ enabled: true }] }),
+    .meta({ examples: [{ trustedNetworks: ["192.168.1.0/24"] }] }),
   monitoring: monitoring
     .optional()
     .describe(

@@ -14,6 +14,7 @@ config:
   containerd: { settings: { restrict_oom_score_adj: true } }
   ssh: { user: admin, privateKeyFile: .lab/dual/id_ed25519, knownHosts: .lab/dual/known_hosts }
   network:
+    cni: { plugin: flannel }
     ipv6: { podSubnet: "fd00:10:244::/56", serviceSubnet: "fd00:10:96::/112" }
   loadBalancer:
     kind: haproxy

@@ -10,6 +10,8 @@ config:
       failCgroupV1: false
       evictionHard: { nodefs.available: 1Gi }
       imageGCHighThresholdPercent: 100
+  # The lab would have to compile Cilium, the default.
+  network: { cni: { plugin: flannel } }
   # Lab only: without CAP_SYS_RESOURCE no process in a container may lower an oom_score_adj.
   containerd: { settings: { restrict_oom_score_adj: true } }
   ssh: { user: admin, privateKeyFile: .lab/nginx/id_ed25519, knownHosts: .lab/nginx/known_hosts }

@@ -81,7 +81,8 @@ describe("the lab's view of a stack file", () => {
     expect(extrasOf(dev)).toEqual([]);
     const docker = dev.replace("containerd: {", "$& package: containerd.io,");
     expect(extrasOf(docker)).toEqual(["containerd.io"]);
-    expect(extrasWith("kubeadm-ha:network: { cni: { plugin: cilium } }")).toEqual(["cilium"]);
+    expect(extrasOf(dev.replace("plugin: flannel", "plugin: cilium"))).toEqual(["cilium"]);
+    expect(extrasOf(dev.replace(/^ {2}network:.*\n/m, ""))).toEqual(["cilium"]);
     expect(extrasWith("metricsServer: true")).toEqual(["metrics-server"]);
     expect(extrasWith("metricsServer: false")).toEqual([]);
     expect(extrasWith("ingress: {}")).toEqual(["firstApplication"]);

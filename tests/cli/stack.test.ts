@@ -149,7 +149,7 @@ it("a program without a stack file has one for its backup", async () => {
 
 it("a section that a program has left empty is read as the run has read it", async () => {
   project(undefined, saved("blue", { ...values, network: null }));
-  expect((await readStack(prod)).settings.spec.network.cni.plugin).toBe("flannel");
+  expect((await readStack(prod)).settings.spec.network.cni.plugin).toBe("cilium");
 });
 
 it("a program's hosts have no key before they have shown one, and that one afterwards", async () => {

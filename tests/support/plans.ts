@@ -83,7 +83,10 @@ export async function beginRun(
   const program = async () => {
     const former = await formerState();
     const config = loadConfig();
-    const encrypts = encryptsSecrets(former, config.spec);
+    const encrypts = encryptsSecrets(former, config.spec, {
+      isAdopted: config.spec.adopt !== undefined,
+      hasKey: false,
+    });
     const keys = keyChangeIn(former, config, encrypts);
     outcome = await announcePlan("cluster", former, config, encrypts, keys).then(
       (next) => ({ next }),

@@ -16,7 +16,7 @@ export interface Shape {
 type HostInput = NonNullable<SpecInput["workers"]>[number];
 
 /**
- * A valid stack file with hosts lb1…, etcd1…, cp1…, w1… and their host keys.
+ * A valid stack file with hosts lb1…, etcd1…, cp1…, w1… and their host keys. As in the lab, its pod network is flannel.
  *
  * @param shape default: one HAProxy, three control planes with stacked etcd, two workers. Several load balancers without a
  *   virtual IP get a DNS name as their endpoint.
@@ -44,6 +44,7 @@ export function stackFile(shape: Partial<Shape> = {}, more: Partial<SpecInput> =
     controlPlanes: hosts("cp", controlPlanes, 20),
     workers: hosts("w", workers, 100),
     ...more,
+    network: { cni: { plugin: "flannel" }, ...more.network },
   };
 }
 

@@ -157,10 +157,7 @@ function proposal(settings: Tree, plugin: string): Tree {
   const kind = valueAt(settings, "loadBalancer.kind");
   const balancers = { kind: "haproxy", hosts: [{ name: "lb", address: "192.0.2.10" }] };
   return {
-    kubernetes: {
-      version: valueAt(settings, "kubernetes.version"),
-      kubeletServingCertificates: true,
-    },
+    kubernetes: { version: valueAt(settings, "kubernetes.version") },
     ssh: { user: "admin" },
     loadBalancer: kind === "existing" || kind === "none" ? {} : balancers,
     ...(isExternal && { etcd: { hosts: hosts("etcd", 30) } }),

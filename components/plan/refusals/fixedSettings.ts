@@ -100,7 +100,8 @@ function settingsIn(lines = ""): Map<string, string> {
  * takes them. The result is empty if the cluster has another network, or none yet.
  */
 function installedNetwork({ state }: Situation): { plugin?: string; cilium?: string } {
-  const { NETWORK_PLUGIN: plugin = "", CILIUM_SETTINGS: cilium = "" } =
+  // The releases that did not record the plugin had no other built-in network than flannel.
+  const { NETWORK_PLUGIN: plugin = "flannel", CILIUM_SETTINGS: cilium = "" } =
     state.applied("check-members") ?? {};
   // A run may fail between checking a network and installing it. It is installed if the manifest of the step `addons` names the plugin.
   const manifest = state.applied("addons")?.CNI_MANIFEST ?? "";
@@ -139,10 +140,12 @@ function podNetworkRefusals(situation: Situation): Objection[] {
   const { plugin: was } = installedNetwork(situation);
   const { plugin: is } = situation.wanted.spec.network.cni;
   if (was === undefined || was === is || !isBuiltInPlugin(is)) return [];
+  const source =
+    is === "cilium" ? "has cilium, or names none and so gets that default" : `has ${is}`;
   return [
     {
-      problem: `${was} is the cluster's pod network, and the stack file has ${is}`,
-      fix: `revert network.cni, and move your workloads to a new cluster; or accept that all pods are disconnected: run \`pulumi up\` with the plugin none, which says how to remove ${was}, and then with ${is} (kubeadm-ha/docs/configure/pod-networks.md)`,
+      problem: `${was} is the cluster's pod network, and the stack file ${source}`,
+      fix: `to keep ${was}, write the line \`cni: { plugin: ${was} }\` below \`network:\`. To get ${is}, move your workloads to a new cluster; or accept that all pods are disconnected: run \`pulumi up\` with the plugin none, which says how to remove ${was}, and then with ${is} (kubeadm-ha/docs/configure/pod-networks.md)`,
     },
   ];
 }

@@ -139,7 +139,7 @@ function newEncryption({ state, stayingHosts, wanted }: Situation): Objection[] 
   return [
     {
       problem: `the restore on the new machine ${restoredHost} would encrypt Secrets, which ${formatList(survivors)} cannot read yet`,
-      fix: "take two runs: restore without `profile: hardened`, and set the profile afterwards",
+      fix: "take two runs: restore without `kubernetes.encryptSecrets` and `profile: hardened`, and set them afterwards",
     },
   ];
 }

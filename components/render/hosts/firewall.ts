@@ -11,7 +11,7 @@ import { firewallRules } from "./firewallRules";
 
 /** Whether the stack file asks for the firewall. */
 export function hasFirewall({ firewall }: Pick<Spec, "firewall">): boolean {
-  return firewall?.enabled === true;
+  return firewall.enabled;
 }
 
 /** Builds the parameters of a host's firewall, for the run and for the plan alike. */
@@ -38,10 +38,8 @@ export function firewallParameters(
  */
 export function firewallCheckParameters(
   spec: Spec,
-): Pick<Values<"preflight">, "FIREWALL" | "FIREWALL_PEERS" | "TRUSTED_NETWORKS"> {
-  // Without a section `firewall`, the user has not decided yet, and the preflight warns of a public address. `declined` stops that warning.
-  if (spec.firewall === undefined) return {};
-  if (!spec.firewall.enabled) return { FIREWALL: "declined" };
+): Pick<Values<"preflight">, "FIREWALL_PEERS" | "TRUSTED_NETWORKS"> {
+  if (!hasFirewall(spec)) return {};
   const trustedNetworkOf = trustedNetworkFinder(spec);
   // The hosts are grouped by their trusted network. A host outside of these networks is a group of its own.
   const groups = new Map<Netmask | string, string[]>();
@@ -53,7 +51,6 @@ export function firewallCheckParameters(
   // Only the IPv4 networks are passed on: an IPv6 network has a colon.
   const networks = spec.firewall.trustedNetworks?.filter((network) => !network.includes(":"));
   return {
-    FIREWALL: "enabled",
     FIREWALL_PEERS: [...groups.values()].flat().toSorted().join(" "),
     TRUSTED_NETWORKS: networks?.join(" "),
   };
@@ -72,7 +69,7 @@ export function isTrusted(address: string, spec: Spec): boolean {
 
 /** Makes a function that returns the first of the `trustedNetworks` that contains an address. */
 function trustedNetworkFinder({ firewall }: Spec): (address: string) => Netmask | undefined {
-  const networks = (firewall?.trustedNetworks ?? []).map((network) => new Netmask(network));
+  const networks = (firewall.trustedNetworks ?? []).map((network) => new Netmask(network));
   return (address) =>
     networks.find(
       (network) =>

@@ -26,7 +26,7 @@ const standardSshPort = 22;
  * @param sshPort the port of the host's login. It and port 22 stay open even if they are in the range of node ports.
  */
 export function firewallRules(role: Role, spec: Spec, sshPort: number): string {
-  const { trustedNetworks = [], apiFrom, nodePortsFrom } = spec.firewall ?? {};
+  const { trustedNetworks = [], apiFrom, nodePortsFrom } = spec.firewall;
   const ports = rolePortsOf(role, spec);
   // These are the ports of the Kubernetes API, those that a load balancer forwards to applications, and those that Prometheus reads.
   const { api, forwarded, metrics } = ports;

@@ -11,30 +11,50 @@ import type { StackState } from "../../state/state";
 import type { Host } from "../hosts/host";
 import type { Cluster } from "./cluster";
 
+/** Where a stack's cluster comes from. */
+interface Origin {
+  readonly isAdopted: boolean;
+  /** Whether the secret `pki` has the key, which means that the cluster encrypted before this stack's first run. */
+  readonly hasKey: boolean;
+}
+
 /**
- * Whether the API servers encrypt Secrets with the generated key. The profile `hardened` turns the encryption on. Removing the profile does
- * not turn it off, because the stored Secrets would become unreadable. Only the user's own encryption configuration ends it.
+ * Whether the API servers encrypt Secrets with the generated key. A new cluster does so by default. A running one only begins if the stack
+ * file asks for it, because the states that the user has saved lack the key. Once begun, only the user's own encryption configuration
+ * ends it, because the stored Secrets would become unreadable.
  *
- * @param hasKey whether the secret `pki` has the key, which means that the cluster encrypted before this stack's first run.
- * @throws RunError if the encryption would begin while a control plane node is in maintenance.
+ * @throws RunError if the stack file turns the encryption off, or if it would begin while a control plane node is in maintenance.
  */
-export function encryptsSecrets(state: StackState, spec: Spec, hasKey = false): boolean {
+export function encryptsSecrets(state: StackState, spec: Spec, origin: Origin): boolean {
   const hasUsersConfiguration = usersArgumentsOf(spec, "apiServer").some(
     ([argument]) => argument === encryptionArgument,
   );
   if (hasUsersConfiguration) return false;
-  // If an earlier run has done any step of the encryption, the encryption stays on.
-  const steps = [...spec.controlPlanes.map((node) => `${node.name}-encrypt`), "encrypt-secrets"];
-  if (steps.some((step) => state.has(step))) return true;
-  // A stack without the step `verify` has never completed a run.
-  const encryptedBeforeTakeover = hasKey && !state.has("verify");
-  if (spec.profile !== "hardened" && !encryptedBeforeTakeover) return false;
+  const { encryptSecrets: wanted } = spec.kubernetes;
+  if (!origin.isAdopted && !state.has("init")) return wanted ?? true;
+  if (hasBegun(state, spec, origin)) {
+    if (wanted !== false) return true;
+    throw runError(
+      "kubernetes.encryptSecrets: the cluster encrypts its Secrets, and could not read them without the key; nothing was changed",
+      "remove this setting",
+    );
+  }
+  if (!(wanted ?? spec.profile === "hardened")) return false;
   const unavailable = spec.controlPlanes.find(({ maintenance }) => maintenance);
   if (unavailable === undefined) return true;
+  const setting = wanted ? "kubernetes.encryptSecrets" : "profile";
   throw runError(
-    `profile: Secrets cannot be encrypted while ${unavailable.name} is in maintenance, because its API server could not read them; nothing was changed`,
-    `remove \`maintenance: true\` from ${unavailable.name}, or set the profile later`,
+    `${setting}: Secrets cannot be encrypted while ${unavailable.name} is in maintenance, because its API server could not read them; nothing was changed`,
+    `remove \`maintenance: true\` from ${unavailable.name}, or set ${setting} later`,
   );
+}
+
+/** Whether an API server of the running cluster may have written a Secret with the key. */
+function hasBegun(state: StackState, spec: Spec, { isAdopted, hasKey }: Origin): boolean {
+  const steps = [...spec.controlPlanes.map((node) => `${node.name}-encrypt`), "encrypt-secrets"];
+  if (steps.some((step) => state.has(step))) return true;
+  // A stack without the step `verify` has never completed a run. `kubeadm init` uses the key at once, long before those steps.
+  return !state.has("verify") && (hasKey || (!isAdopted && state.has("encryption-key")));
 }
 
 /**

@@ -72,11 +72,10 @@ export async function beginRun(
   const adoptedClusterId = adoptedId(state, givenConfig.spec, givenConfig.pki);
   refuseOtherEtcdOwner(state, givenConfig.spec.etcd.topology);
   refuseOtherEncryptionKey(state, givenConfig.encryptionKey);
-  const encrypts = encryptsSecrets(
-    state,
-    givenConfig.spec,
-    givenConfig.encryptionKey !== undefined,
-  );
+  const encrypts = encryptsSecrets(state, givenConfig.spec, {
+    isAdopted: adoptedClusterId !== undefined,
+    hasKey: givenConfig.encryptionKey !== undefined,
+  });
   const keys = keyChangeIn(state, givenConfig, encrypts);
   const configWithHostKeys = withStoredHostKeys(state, givenConfig);
   const plan = await announcePlan(name, state, configWithHostKeys, encrypts, keys);

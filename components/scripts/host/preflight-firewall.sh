@@ -1,7 +1,7 @@
 # shellcheck disable=SC2153 # ADDRESS is a parameter
-# The part of the preflight that concerns firewalls. It detects a firewall that the host has of its own, warns of a public host without any
-# firewall, and checks that kubeadm-ha's firewall (the setting `firewall`) would admit this host on the other hosts.
-# Uses host/steps/preflight.sh (finding), lib/lib.sh (not_checked, warn).
+# The part of the preflight that concerns firewalls. It detects a firewall that the host has of its own, and checks that kubeadm-ha's
+# firewall (the setting `firewall`) would admit this host on the other hosts.
+# Uses host/steps/preflight.sh (finding), lib/lib.sh (not_checked).
 
 # report_firewall: prints `firewall KIND` if a new host, which has no marker yet, has a firewall of its own. KIND is `ufw`, `firewalld`, or
 # `rules` for plain rules of nftables or iptables. This is no error, because the firewall may already allow the cluster's ports. The Pulumi
@@ -15,8 +15,6 @@ report_firewall() {
   elif denies_by_default; then
     kind=rules
   else
-    # FIREWALL is empty if the stack file has no section `firewall`. A user who has written that section has decided, and gets no warning.
-    [[ -n $FIREWALL ]] || warn_of_public_address
     return 0
   fi
   [[ -f $MARKER ]] || printf 'firewall %s\n' "$kind"
@@ -44,20 +42,6 @@ denies_by_default() {
     /^\t}/ { checked = 0 }
     checked && /^\t\t(counter [a-z0-9 ]+ )?(reject|drop)/ { found = 1 }
     END { exit !found }' <<<"$rules"
-}
-
-# warn_of_public_address: warns of the host's first public address. An IPv4 address counts as public unless it is private, loopback,
-# link-local, for benchmarks (198.18.0.0/15) or for carrier-grade NAT (100.64.0.0/10). An IPv6 address is public if it is in 2000::/3.
-warn_of_public_address() {
-  local address
-  # In the output of `ip`, field 3 is the family, and field 4 is ADDRESS/PREFIX. awk skips the addresses that are not public.
-  address=$(ip -oneline address show scope global | awk '
-    { sub("/.*", "", $4) }
-    $3 == "inet6" && $4 !~ /^[23]...:/ { next }
-    $4 ~ /^(10|127|169\.254|192\.168|198\.1[89]|172\.(1[6-9]|2[0-9]|3[01])|100\.(6[4-9]|[7-9][0-9]|1[01][0-9]|12[0-7]))\./ { next }
-    !found++ { print $4 }')
-  [[ -z $address ]] || warn "has the public address $address and no firewall, so strangers may reach etcd, the kubelet or the pod network" \
-    "set firewall: { enabled: true }, or { enabled: false } if another firewall protects this host (kubeadm-ha/docs/configure/firewall.md)"
 }
 
 # check_source_addresses: reports a problem if this host would send to another host (FIREWALL_PEERS) from an address that the firewall there

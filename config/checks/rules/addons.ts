@@ -18,12 +18,12 @@ export function duplicateAddonProblems({ addons }: Settings<"addons">): Problem[
 
 /** Checks what metrics-server needs: kubelets whose certificates it can verify, and a version of Kubernetes that it supports. */
 export function metricsServerProblems(
-  settings: Settings<"metricsServer" | "kubernetes" | "profile">,
+  settings: Settings<"metricsServer" | "kubernetes">,
 ): Problem[] {
   const { metricsServer, kubernetes } = settings;
   const problems: Problem[] = [];
   if (!metricsServer) return problems;
-  if (kubernetes.kubeletServingCertificates === false) {
+  if (!kubernetes.kubeletServingCertificates) {
     const message =
       "cannot be false with metricsServer, which verifies the kubelets' certificates; remove one of the two settings";
     problems.push({ path: "kubernetes.kubeletServingCertificates", message });

@@ -11,11 +11,9 @@ import type { Settings } from "./rule";
  * comes from the same CA as the API servers' certificates, so that worker could pose as the API. Control plane nodes have the API's
  * certificates anyway, and other rules keep workers apart from the endpoint and the load balancers.
  */
-export function workerNameProblems(
-  settings: Settings<"kubernetes" | "metricsServer" | "profile" | "hosts">,
-): Problem[] {
+export function workerNameProblems(settings: Settings<"kubernetes" | "hosts">): Problem[] {
   const kubernetes = readKubernetes(settings.kubernetes).settings;
-  if (!requestsServingCertificates({ ...settings, kubernetes })) return [];
+  if (!requestsServingCertificates({ kubernetes })) return [];
   const certSANs = valueAt(kubernetes, "cluster.apiServer.certSANs");
   const usersNames = Array.isArray(certSANs) ? certSANs.map(String) : [];
   const apiNames = usersNames.map((name) => canonicalAddress(name).toLowerCase());

@@ -62,7 +62,7 @@ export async function writeImaginaryStack(
   const dev = readFileSync(committedStackFile("dev"), "utf8");
   const stack = yaml.load(dev.replaceAll(".lab/dev/", `.lab/${name}/`)) as { config: object };
   // The default subnet has room for 256 nodes only.
-  const network = { podSubnet: "10.128.0.0/12" };
+  const network = { podSubnet: "10.128.0.0/12", cni: { plugin: "flannel" } };
   const config = { ...stack.config, ...imaginaryHosts(size, ports), network, ...more };
   mkdirSync(imaginaryLab.directory, { recursive: true, mode: 0o700 });
   writeFileSync(imaginaryLab.stackFile, yaml.dump({ ...stack, config }));

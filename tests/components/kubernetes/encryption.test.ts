@@ -19,8 +19,36 @@ const summary = (product: Plan) => ({
   steps: [...product.commands.keys()].filter((name) => name.includes("encrypt")).length,
 });
 
-it("is off without the profile", async () => {
-  expect(summary(await cluster({}))).toEqual({ hasKey: false, usesKey: false, steps: 0 });
+const on = { hasKey: true, usesKey: true, steps: 4 };
+const off = { hasKey: false, usesKey: false, steps: 0 };
+const running = ["init", "verify"];
+const asked = (encryptSecrets) => ({ kubernetes: { version: "1.37.2", encryptSecrets } });
+
+it.each([
+  ["a new cluster", {}, [], on],
+  ["a new cluster that declines", asked(false), [], off],
+  ["a creation that has stopped after kubeadm init", {}, ["init", "encryption-key"], on],
+  ["such a creation of an earlier release", {}, ["init"], off],
+  ["a running cluster", {}, running, off],
+  ["a running cluster that asks for it", asked(true), running, on],
+  ["a running cluster that gets the profile", hardened, running, on],
+  ["such a cluster that declines", { ...hardened, ...asked(false) }, running, off],
+])("is decided for %s", async (_, settings, inState, expected) => {
+  expect(summary(await cluster(settings, inState))).toEqual(expected);
+});
+
+it("does not begin with a takeover, and goes on if the cluster has the key", () => {
+  const [state, spec] = [stackState("c", new Map()), specSchema.parse(stackFile(shape))];
+  expect(encryptsSecrets(state, spec, { isAdopted: true, hasKey: false })).toBe(false);
+  expect(encryptsSecrets(state, spec, { isAdopted: true, hasKey: true })).toBe(true);
+});
+
+it("cannot be turned off", () => {
+  const state = stackState("c", new Map(["c-init", "c-cp1-encrypt"].map((name) => [name, {}])));
+  const spec = specSchema.parse(stackFile(shape, asked(false)));
+  expect(() => encryptsSecrets(state, spec, { isAdopted: false, hasKey: false })).toThrow(
+    "the cluster encrypts its Secrets, and could not read them without the key; nothing was changed",
+  );
 });
 
 it("lets API servers write with the key in turn, after all can read with it and before any joins", async () => {
@@ -44,23 +72,22 @@ it("gives the key only to the steps whose input is secret", async () => {
 it.each(["cp2-encrypt", "encrypt-secrets"])(
   "goes on without the profile after %s",
   async (step) => {
-    const product = await cluster({}, ["encryption-key", step]);
+    const product = await cluster({}, [...running, "encryption-key", step]);
     expect(summary(product)).toEqual({ hasKey: true, usesKey: true, steps: 4 });
   },
 );
 
 it("does not begin if the profile was removed after a run that stopped earlier", async () => {
-  const product = await cluster({}, ["encryption-key"]);
+  const product = await cluster({}, [...running, "encryption-key"]);
   expect(summary(product)).toEqual({ hasKey: true, usesKey: false, steps: 0 });
 });
 
 it("gives way to the user's configuration, and keeps a key that exists", async () => {
   const extraArgs = { "encryption-provider-config": "/etc/kubernetes/pki/own.yaml" };
   const own = { kubernetes: { version: "1.37.2", cluster: { apiServer: { extraArgs } } } };
-  const off = { usesKey: false, steps: 0 };
-  expect(summary(await cluster({ ...hardened, ...own }))).toEqual({ hasKey: false, ...off });
+  expect(summary(await cluster({ ...hardened, ...own }))).toEqual(off);
   const later = await cluster({ ...hardened, ...own }, ["encryption-key", "encrypt-secrets"]);
-  expect(summary(later)).toEqual({ hasKey: true, ...off });
+  expect(summary(later)).toEqual({ ...off, hasKey: true });
 });
 
 it("gives way to an argument that is written with underscores", async () => {
@@ -76,9 +103,12 @@ it("does not begin while a control plane is in maintenance, but goes on", async 
     maintenance: index === 2,
   }));
   const spec = specSchema.parse(stackFile(shape, { ...hardened, controlPlanes }));
-  const after = (step: string) => stackState("c", new Map([[`c-${step}`, {}]]));
-  expect(() => encryptsSecrets(after("init"), spec)).toThrow("while cp3 is in maintenance");
-  expect(encryptsSecrets(after("cp1-encrypt"), spec)).toBe(true);
+  const after = (...steps: string[]) => {
+    const state = stackState("c", new Map(steps.map((step) => [`c-${step}`, {}])));
+    return encryptsSecrets(state, spec, { isAdopted: false, hasKey: false });
+  };
+  expect(() => after("init")).toThrow("while cp3 is in maintenance");
+  expect(after("init", "cp1-encrypt")).toBe(true);
 });
 
 it("encrypts older Secrets again after the maintenance of a control plane that had not begun", async () => {

@@ -30,6 +30,7 @@ const complete: SpecInput = {
     rollback: { from: "1.38.0", accept: ["DeviceClass/gpu"] },
     ignorePreflightErrors: ["Swap"],
     kubeletServingCertificates: true,
+    encryptSecrets: true,
     kubeletArguments: { "cloud-provider": "external" },
     certificates: { validityHours: 9000, earlyRenewalHours: 100 },
     rollout: {

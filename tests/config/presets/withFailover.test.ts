@@ -2,6 +2,7 @@ import { argumentValues } from "../../../config/common/extraArgs";
 import { valueAt } from "../../../config/common/tree";
 import { effectiveSettings } from "../../../config/presets/effectiveSettings";
 import { timersOf } from "../../../config/presets/timers";
+import { withFailover } from "../../../config/presets/withFailover";
 import { withProfile } from "../../../config/presets/withProfile";
 import type { Spec, SpecInput } from "../../../config/schema/spec";
 import { specOf } from "../../support/spec";
@@ -11,7 +12,7 @@ type Kubernetes = Partial<SpecInput["kubernetes"]>;
 
 const fast = (own: Kubernetes = {}, more: Partial<SpecInput> = {}): Spec =>
   specOf(stackFile({}, { failover: "fast", kubernetes: { version: "1.37.2", ...own }, ...more }));
-const settings = (...own: Parameters<typeof fast>) => effectiveSettings(fast(...own)).kubernetes;
+const settings = (...own: Parameters<typeof fast>) => withFailover(fast(...own)).kubernetes;
 const controllerManager = (section: object): Kubernetes => ({
   cluster: { controllerManager: section },
 });
@@ -27,7 +28,7 @@ const pings = { HTTP2_READ_IDLE_TIMEOUT_SECONDS: "3", HTTP2_PING_TIMEOUT_SECONDS
 
 it.each([undefined, "default"] as const)("changes nothing with failover: %s", (failover) => {
   const spec = specOf(stackFile({}, { failover }));
-  expect(effectiveSettings(spec)).toBe(spec);
+  expect(withFailover(spec)).toBe(spec);
   expect(timersOf(spec)).toMatchObject({ lease: 40, grace: 50, toleration: 300 });
 });
 

@@ -4,7 +4,7 @@ import { containerStarts, runsWith } from "../support/cluster/staticPods";
 import { killDuringUp } from "../support/faults/interruption";
 import { withoutVersionWarnings } from "../support/messages/versionWarnings";
 import { controlPlanes } from "../support/suite/stackedCluster";
-import { kubernetes, type Edit } from "../support/suite/stackFile";
+import { kubernetes, networkSettings, type Edit } from "../support/suite/stackFile";
 import { suite } from "../support/suite/suites";
 
 const stacked = suite("stacked");
@@ -42,7 +42,7 @@ it("a setting that cannot change is refused before any step runs, also beside an
   const logins = await stacked.sshLoginsOf(hosts);
   const [code, json] = await plan((stack) => {
     scheduler(stack);
-    stack.config["kubeadm-ha:network"] = { dnsDomain: "other.local" };
+    networkSettings({ dnsDomain: "other.local" })(stack);
   }, "--json");
   expect([code, JSON.parse(json).plans[0].refusals.length]).toEqual([1, 1]);
   const output = await stacked.failingUp();

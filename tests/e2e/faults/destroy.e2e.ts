@@ -4,15 +4,16 @@ import { allowedDifferences } from "../support/hosts/allowedDifferences";
 import { differences, notAllowed } from "../support/hosts/hostDifferences";
 import { inNetworkOf, takeSnapshots, type Snapshots } from "../support/hosts/hostSnapshot";
 import { expectClean } from "../support/hosts/leftovers";
-import type { Edit } from "../support/suite/stackFile";
+import { networkSettings, type Edit } from "../support/suite/stackFile";
 import { suite } from "../support/suite/suites";
 
 const cluster = suite("specialExternal");
 const hosts = ["lb1", "lb2", "etcd1", "cp1", "w1"];
 
 /** Every role, with nginx and a virtual IP. All nodes are in every host's /etc/hosts, which the product then also has to clean. */
-const everyRole: Edit = ({ config }) => {
-  config["kubeadm-ha:network"] = { hostsEntries: true };
+const everyRole: Edit = (stack) => {
+  const { config } = stack;
+  networkSettings({ hostsEntries: true })(stack);
   config["kubeadm-ha:loadBalancer"].kind = "nginx";
   config["kubeadm-ha:etcd"].hosts?.splice(1);
   config["kubeadm-ha:etcd"]["allowSingle"] = true;

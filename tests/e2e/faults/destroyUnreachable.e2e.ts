@@ -2,12 +2,10 @@ import { fullName } from "../../../lab/resourceNames";
 import { nodes } from "../support/cluster/nodes";
 import { expectClean } from "../support/hosts/leftovers";
 import { small, smallHosts, smallNodes } from "../support/suite/smallCluster";
-import type { Edit } from "../support/suite/stackFile";
+import { networkSettings } from "../support/suite/stackFile";
 
 /** Other pod addresses than those that are still configured on the host that was not cleaned. */
-const otherPodNetwork: Edit = ({ config }) => {
-  config["kubeadm-ha:network"] = { podSubnet: "10.245.0.0/16" };
-};
+const otherPodNetwork = networkSettings({ podSubnet: "10.245.0.0/16" });
 
 beforeAll(() => small.ensureCluster());
 

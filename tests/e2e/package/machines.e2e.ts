@@ -17,12 +17,12 @@ type Machines = Record<string, string>;
 
 /** Says which of the lab's hosts is the machine of each node. */
 function writePlan(controlPlanes: Machines, workers: Machines): void {
-  const { kubernetes, containerd, mirror, ssh } = settingsOf(pool);
+  const { kubernetes, containerd, mirror, network, ssh } = settingsOf(pool);
   const loadBalancer = { kind: "haproxy", onControlPlanes: true, port: 8443, virtualIp };
   const addresses = (all: Machines): Machines =>
     Object.fromEntries(Object.entries(all).map(([name, host]) => [name, pool.addressOf(host)]));
   const plan = {
-    settings: { kubernetes, containerd, mirror, loadBalancer },
+    settings: { kubernetes, containerd, mirror, network, loadBalancer },
     keyFile: ssh.privateKeyFile,
     controlPlanes: addresses(controlPlanes),
     workers: addresses(workers),

@@ -38,9 +38,10 @@ async function writeProgram(edit: (resources: any) => void = () => undefined): P
       machineId: `\${machine-${name}.id}`,
     };
   };
-  const { kubernetes, containerd, mirror, loadBalancer, controlPlanes, workers } = settingsOf(pair);
+  const { kubernetes, containerd, mirror, network, loadBalancer, controlPlanes, workers } =
+    settingsOf(pair);
   Object.assign(resources.cluster.properties, {
-    ...{ kubernetes, containerd, mirror },
+    ...{ kubernetes, containerd, mirror, network },
     loadBalancer: { ...loadBalancer, hosts: loadBalancer.hosts.map(onMachine) },
     controlPlanes: controlPlanes.map(onMachine),
     workers: workers.map(onMachine),

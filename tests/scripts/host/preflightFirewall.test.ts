@@ -76,36 +76,9 @@ describe("the host's own firewall", () => {
   });
 });
 
-describe("a public address", () => {
-  it.each(["203.0.113.7", "172.32.0.1", "100.128.0.1", "2001:db8::7"])(
-    "such as %s gets a warning, also on a host of the cluster",
-    (address) => {
-      withAddresses(["10.0.0.1/24", address]);
-      host.mark("c1", "cp1", "control-plane");
-      expect(warningsIn(printed({}))).toEqual([
-        expect.stringContaining(`has the public address ${address} and no firewall`),
-      ]);
-    },
-  );
-
-  it("is none of the private ones", () => {
-    withAddresses("10.0.0.1 172.31.0.1 192.168.1.1 100.127.0.1 198.18.0.1 fd00::1".split(" "));
-    expect(warningsIn(printed({}))).toEqual([]);
-  });
-
-  it("gets no warning behind a firewall, or if the stack file declines ours", () => {
-    withAddresses(["203.0.113.7"]);
-    expect(warningsIn(printed({ FIREWALL: "enabled" }))).toEqual([]);
-    expect(warningsIn(printed({ FIREWALL: "declined" }))).toEqual([]);
-    host.stub("ufw", "echo 'Status: active'");
-    expect(warningsIn(printed({}))).toEqual([]);
-  });
-});
-
 describe("a host with two networks", () => {
   const firewall = {
     ADDRESS: "10.0.0.1",
-    FIREWALL: "enabled",
     FIREWALL_PEERS: "10.0.0.1 10.0.0.2 10.0.5.2",
   } as const;
   beforeEach(() =>

@@ -18,7 +18,7 @@
 : "${KUBERNETES_VERSION?}" "${CONTAINERD_PACKAGE?}" "${POD_SUBNET?}" "${SERVICE_SUBNET?}" "${NETWORK_CARD_FOR?}" "${POD_RESOLV_CONF?}"
 : "${KERNEL_NEEDS?}" "${LOWEST_CONTAINERD:=}" "${ADOPT:=}" "${ENDPOINT_MOVES:=}" "${POD_FILES:=}"
 : "${IPV6_ADDRESS:=}" "${IPV6_POD_SUBNET:=}" "${IPV6_SERVICE_SUBNET:=}" "${ROLLBACK_FROM:=}"
-: "${FIREWALL:=}" "${FIREWALL_PEERS:=}" "${TRUSTED_NETWORKS:=}" "${VOLUMES_DIRECTORY:=}"
+: "${FIREWALL_PEERS:=}" "${TRUSTED_NETWORKS:=}" "${VOLUMES_DIRECTORY:=}"
 
 # A preflight changes nothing, so run_step, the function that calls `main`, must write neither a lock nor a log.
 export WITHOUT_LOCK=yes
@@ -245,7 +245,7 @@ check_memory_cgroup() {
 # Checks what the pod network needs of the kernel. Each word of KERNEL_NEEDS is a lowest version, a module, or `btf`, which describes the
 # kernel's types to BPF programs.
 check_kernel() {
-  local need release fix="install another kernel and reboot, or change network.cni"
+  local need release fix="install another kernel and reboot, or set network.cni.plugin to flannel"
   for need in $KERNEL_NEEDS; do
     case $need in
       [0-9]*)

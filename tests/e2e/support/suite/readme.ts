@@ -30,7 +30,7 @@ export async function prepareForReadme(project: Project, edit?: Edit): Promise<v
   const labMinor = minor(kubernetes.version);
   releases.answers = { [`1.${labMinor}`]: `v${kubernetes.version}` };
   await releases.start();
-  const proposal = knownProposal(network?.cni?.plugin ?? "flannel", new Date());
+  const proposal = knownProposal(network.cni.plugin, new Date());
   if (minor(proposal) === labMinor) delete kubernetes.version;
   writeFileSync(labSettingsOf(project), yaml.dump({ kubernetes, containerd }));
   mkdirSync(path.join(project.home, ".ssh"));

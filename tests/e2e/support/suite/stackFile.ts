@@ -37,6 +37,11 @@ export function kubernetes(more: Readonly<Record<string, unknown>>): Edit {
   };
 }
 
+/** Adds settings to the stack file's `network`. */
+export function networkSettings(more: Readonly<Record<string, unknown>>): Edit {
+  return ({ config }) => Object.assign(config["kubeadm-ha:network"] as object, more);
+}
+
 /** The origin of a scenario's stack file: a committed one, with other addresses and ports. */
 export interface Origin {
   /** The stack's name. */
