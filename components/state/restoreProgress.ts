@@ -36,14 +36,17 @@ export function workersWaitForRestore(state: StackState, spec: Spec, isAdopted: 
   // The takeover of an adopted cluster must reach all hosts before it changes any. It lasts until the step `verify` first exists.
   const isInTakeover = isAdopted && !state.has("verify");
   if (isInTakeover) return false;
-  // `verify` ends a run, and records the restore's id.
-  const hasRestoreEnded = state.registered("verify")?.RESTORED === restoreId(spec.restore);
-  if (!hasRestoreEnded) return true;
+  if (!hasRestoreEnded(state, spec.restore)) return true;
   // The restore has ended, but the stack file still has the section `restore`. The steps keep the order of a restore, because a new order
   // would make some steps run again although nothing has changed. The exception is an upgrade, which must check the workers first.
   const versionOfLastRun = state.registered("check-workers")?.KUBERNETES_VERSION;
   const isUpgrade = versionOfLastRun !== spec.kubernetes.version;
   return !isUpgrade;
+}
+
+/** Whether the restore of this section has ended. The smoke test (`verify`) ends it, and keeps its id when the section is removed. */
+export function hasRestoreEnded(state: StackState, restore: NonNullable<Spec["restore"]>): boolean {
+  return state.registered("verify")?.RESTORED === restoreId(restore);
 }
 
 /** Derives an id from the user's text `restore.reason`, so that each host takes part in that restore once; empty without a restore. */

@@ -49,15 +49,16 @@ export const backupSteps = defineSteps({
     roles: etcdMembers,
     resources: ["backups-check"],
     parameters: { ...members, INTERVAL_HOURS: required() },
-    runsAgainFor: { VERIFIED: required() },
+    /** `KEPT_KEYS` is only given with a repository, which gets Pulumi's state before this step (resources/etcd/keepState.ts). */
+    runsAgainFor: { VERIFIED: required(), KEPT_KEYS: optional() },
   },
   /** Prints the backups that this host can restore, for `kubeadm-ha backup list`. */
   "list-backups": { roles: etcdMembers, parameters: {} },
-  /** Sends Pulumi's state and the stack file to the backup repository. */
+  /** Sends Pulumi's state, and the stack file if it is given, to the backup repository. */
   "keep-stack": {
     roles: etcdMembers,
     /** `STACK` is the stack's name. `STATE_EXPORT` is what `pulumi stack export` prints: its secrets are encrypted. */
-    parameters: { STACK: required(), STATE_EXPORT: required(), STACK_FILE: required() },
+    parameters: { STACK: required(), STATE_EXPORT: required(), STACK_FILE: optional() },
   },
   /** Restores a backup into a second etcd beside the running one, counts its objects, and deletes it again. */
   "rehearse-restore": {

@@ -80,3 +80,12 @@ it("a cluster deletes only its own old copies", () => {
   const { stdout } = machine.step("list-backups", { HOST_NAME: "cp1" });
   expect(stdout.match(/\S+\.db/g)).toEqual([1, 4, 5].map(nameOn));
 });
+
+it("the state of a run, which comes without the stack file, can be fetched as the manual says", () => {
+  const parameters = { HOST_NAME: "cp1", STACK: "prod", STATE_EXPORT: '{ "version": 3 }' };
+  const { code, stdout, stderr } = machine.step("keep-stack", parameters);
+  expect([code, stderr]).toEqual([0, ""]);
+  const file = `/${stdout.trim()}-state.json`;
+  const fetched = asCluster("aaaa", `restic dump latest ${file} --path ${file}`);
+  expect(JSON.parse(fetched.stdout)).toEqual({ version: 3 });
+});

@@ -5,9 +5,10 @@ import path from "node:path";
 import { Argument, type Command } from "commander";
 
 import { warningsIn, withoutWarnings } from "../../../components/programs/warnings";
+import { stateCopyWarning } from "../../../components/state/exportedState";
 import type { Step, Values } from "../../../components/steps/steps";
 import { newestSnapshotIn } from "../../../components/text/snapshots";
-import { asFailure, Failure, failureText } from "../../../config/common/failure";
+import { asFailure, Failure } from "../../../config/common/failure";
 import { etcdMembersOf } from "../../../config/facts/topology";
 import type { HostSpec } from "../../../config/schema/spec";
 import { refuseExistingEtcd } from "../../shared/hosts/existingEtcd";
@@ -154,25 +155,4 @@ async function rehearse(hosts: StackHosts, members: readonly HostSpec[]): Promis
   // The step prints a line with the snapshot's revision, and then the counts of its objects.
   const [revision = "", ...counts] = printed.trimEnd().split("\n");
   return `the newest backup can be restored (tried on ${host.name}, ${revision}); objects in it:\n${counts.join("\n")}`;
-}
-
-/** The part of `pulumi stack export` that says how the state's secrets are encrypted, for example with a passphrase. */
-interface ExportedState {
-  readonly deployment?: { readonly secrets_providers?: { readonly type?: string } };
-}
-
-/**
- * Warns if Pulumi Cloud holds the key of the state's secrets. A copy of the state is then useless once the stack is deleted there.
- *
- * @param state what `pulumi stack export` prints.
- * @returns the warning with its fix; `undefined` if the key of the state's secrets outlives the stack.
- */
-export function stateCopyWarning(state: string): string | undefined {
-  const { deployment } = JSON.parse(state) as ExportedState;
-  // The provider `service` is Pulumi Cloud.
-  if (deployment?.secrets_providers?.type !== "service") return undefined;
-  return failureText(
-    "Pulumi Cloud encrypts this stack's secrets with a key that belongs to the stack. Once the stack is deleted there, this copy of the state cannot be imported, and the keys of the cluster's CAs in it are lost.",
-    "run `pulumi stack change-secrets-provider passphrase`, keep the passphrase in a safe place, and run this command again",
-  );
 }

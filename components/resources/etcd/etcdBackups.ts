@@ -1,15 +1,14 @@
 // Registers the steps that set up etcd's regular backups. `runStep` makes a Pulumi Command that runs one script on a host. The step runs
 // again if a value in `runsAgainFor` changes, and `publicOutput` lets the user see its warnings.
 import type { remote } from "@pulumi/command";
-import type * as pulumi from "@pulumi/pulumi";
 
-import type { Spec } from "../../../config/schema/spec";
 import { runStep } from "../../engine/command";
 import { Part } from "../../engine/part";
 import { backupCalendar } from "../../render/etcd/backup";
 import { restoreId } from "../../state/restoreProgress";
 import { hostLines } from "../../text/records";
 import type { Host } from "../hosts/host";
+import { keepState, type BackedUpCluster } from "./keepState";
 
 /** A host with an etcd member, stacked or external. */
 export interface EtcdMember {
@@ -26,7 +25,7 @@ export interface EtcdMember {
  * @returns all Commands that were registered.
  */
 export function scheduleBackups(
-  cluster: { readonly name: string; readonly parent: pulumi.Resource; readonly spec: Spec },
+  cluster: BackedUpCluster,
   members: readonly EtcdMember[],
   smokeTest: remote.Command,
 ): remote.Command[] {
@@ -54,13 +53,15 @@ export function scheduleBackups(
   // The check runs on the first host that is not in maintenance. `forCluster` names its Command after the cluster instead of that host.
   const first = hosts.find(({ mode }) => mode === "normal");
   if (!backup.enabled || first === undefined) return scheduled;
+  const { keptKeys, options } = keepState(cluster, first.name, smokeTest);
   const checked = runStep(first.forCluster, "check-backups", {
     parameters: { MEMBERS: hostLines(hosts), INTERVAL_HOURS: String(backup.intervalHours) },
     parent,
     dependsOn: [smokeTest, ...scheduled],
     publicOutput: true,
     // Each smoke test has a new output, so the check runs again after it.
-    runsAgainFor: { VERIFIED: smokeTest.stdout },
+    runsAgainFor: { VERIFIED: smokeTest.stdout, KEPT_KEYS: keptKeys },
+    options,
   });
   return [...scheduled, checked];
 }

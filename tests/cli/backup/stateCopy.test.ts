@@ -1,4 +1,4 @@
-import { stateCopyWarning } from "../../../cli/commands/backup/command";
+import { stateCopyWarning } from "../../../components/state/exportedState";
 
 const encryptedBy = (type: string): string =>
   JSON.stringify({ version: 3, deployment: { secrets_providers: { type, state: {} } } });

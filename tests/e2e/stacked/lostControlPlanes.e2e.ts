@@ -1,9 +1,16 @@
+import { mkdtempSync, readFileSync } from "node:fs";
+import path from "node:path";
+
+import { ensureSystemPackages } from "../../../lab/build/systemPackages";
+import { lines } from "../../../lab/output";
+import { run } from "../../../lab/process";
 import { pulumi } from "../../../lab/pulumi";
+import { dropState } from "../../../lab/state";
 import { nodes } from "../support/cluster/nodes";
 import { eventually } from "../support/eventually";
 import { wipe } from "../support/faults/machines";
-import { createSnapshot, restoring, runBackup } from "../support/restore/backup";
-import { objectStore, type ObjectStore } from "../support/restore/objectStore";
+import { createSnapshot, restoring, runBackup, snapshotOn } from "../support/restore/backup";
+import { objectStore, storeFolder, type ObjectStore } from "../support/restore/objectStore";
 import {
   deploy,
   expectAvailable,
@@ -13,6 +20,7 @@ import {
 } from "../support/restore/workload";
 import { watchHost, type ProcessWatch } from "../support/secrets/processWatch";
 import { stackedCluster } from "../support/suite/stackedCluster";
+import { importState } from "../support/suite/stateCopy";
 import { suite } from "../support/suite/suites";
 
 const stacked = suite("stacked");
@@ -28,6 +36,20 @@ async function expectNoSecretIn(watch: ProcessWatch): Promise<void> {
   expect(commands).not.toMatch(/test-password|test-secret/);
 }
 
+/** Fetches the state with the manual's commands, from an archive of the store, whose buckets are plain folders. @returns its file. */
+async function stateInRepository(archive: string): Promise<string> {
+  await ensureSystemPackages(lines(), ["restic"]);
+  const cwd = mkdtempSync(path.join(stacked.lab.directory, "store-"));
+  const script = `base64 -d | tar -xz
+    export RESTIC_REPOSITORY=$PWD/etcd RESTIC_PASSWORD=test-password RESTIC_CACHE_DIR=$PWD/cache
+    NAME=$(restic snapshots --tag stack | grep -oE '[0-9]{8}T[0-9]{6}Z-e2e' | sort | tail -n 1)
+    restic dump latest /$NAME-state.json --path /$NAME-state.json > state.json`;
+  await run("bash", ["-eo", "pipefail", "-c", script], { cwd, input: archive });
+  const file = path.join(cwd, "state.json");
+  expect(readFileSync(file, "utf8")).not.toMatch(/PRIVATE KEY|test-password/);
+  return file;
+}
+
 beforeAll(async () => {
   await stacked.ensureAnyCluster();
   await forgetWritten(stacked);
@@ -38,6 +60,48 @@ beforeAll(async () => {
 });
 
 describe("a backup repository in an object store", () => {
+  it("has a password that only root on the etcd members can read; Pulumi's state has it encrypted", async () => {
+    await expectNoSecretIn(processes);
+    const search =
+      "grep -rl test-password /etc /home /root /run /tmp /usr/local /var 2>/dev/null; journalctl | grep -c test-password";
+    for (const name of ["lb", ...controlPlanes, "w1"]) {
+      const found = await stacked.onHost(name, search);
+      const file = "/var/lib/kubeadm-ha/backup.env\n";
+      expect([name, found.stdout]).toEqual([
+        name,
+        `${controlPlanes.includes(name) ? file : ""}0\n`,
+      ]);
+    }
+    expect(await stacked.outputOf("cp1", "stat -c '%a %U' /var/lib/kubeadm-ha/backup.env")).toBe(
+      "600 root",
+    );
+    const { stdout } = await pulumi(stacked.lab, ["stack", "export"]);
+    expect(stdout).toContain("schedule-backups");
+    expect(stdout).not.toContain("test-password");
+  });
+
+  it("brings the objects and a Secret back after the loss of all machines and the state, although `backup` has never run", async () => {
+    await write(stacked, "survivor");
+    await stacked.kubectl("create secret generic survivor --from-literal=password=still-here");
+    await snapshotOn(stacked, "cp3");
+    const archive = await stacked.outputOf("w1", `tar -cz --xattrs -C ${storeFolder} . | base64`);
+    await Promise.all(["lb", ...controlPlanes, "w1"].map((name) => wipe(stacked, name)));
+    dropState(stacked.lab);
+    // The store stands for one outside of the cluster, so it gets its data back.
+    const unpack = `mkdir -p ${storeFolder} && base64 -d | tar -xz --xattrs -C ${storeFolder}`;
+    await stacked.outputOf("w1", unpack, archive);
+    store = await objectStore(stacked, "w1");
+
+    await importState(stacked, await stateInRepository(archive));
+    await store.writeStackFile(restoring({ reason: "everything lost" }));
+    await stacked.pulumiUp();
+    expect(await written(stacked)).toEqual(["survivor"]);
+    const get = "get secret survivor -o 'go-template={{ .data.password | base64decode }}'";
+    expect(await stacked.kubectl(get)).toBe("still-here");
+    await stacked.kubectl("delete secret/survivor configmap/survivor");
+    await stackedCluster(stacked).healthy();
+  });
+
   it("has a copy of each member's snapshot, of Pulumi's state and of the stack file", async () => {
     await runBackup(stacked);
     // The first backups of the other members may still be running.
@@ -59,26 +123,6 @@ describe("a backup repository in an object store", () => {
       deployment: { resources: unknown[] };
     };
     expect(deployment.resources.length).toBeGreaterThan(40);
-  });
-
-  it("has a password that only root on the etcd members can read; Pulumi's state has it encrypted", async () => {
-    await expectNoSecretIn(processes);
-    const search =
-      "grep -rl test-password /etc /home /root /run /tmp /usr/local /var 2>/dev/null; journalctl | grep -c test-password";
-    for (const name of ["lb", ...controlPlanes, "w1"]) {
-      const found = await stacked.onHost(name, search);
-      const file = "/var/lib/kubeadm-ha/backup.env\n";
-      expect([name, found.stdout]).toEqual([
-        name,
-        `${controlPlanes.includes(name) ? file : ""}0\n`,
-      ]);
-    }
-    expect(await stacked.outputOf("cp1", "stat -c '%a %U' /var/lib/kubeadm-ha/backup.env")).toBe(
-      "600 root",
-    );
-    const { stdout } = await pulumi(stacked.lab, ["stack", "export"]);
-    expect(stdout).toContain("schedule-backups");
-    expect(stdout).not.toContain("test-password");
   });
 
   it("that does not answer is reported", async () => {

@@ -3,6 +3,7 @@ import { Site } from "../support/site";
 import { automation } from "./automation";
 import { deletions } from "./deletions";
 import { failingSteps } from "./failures";
+import { keptState } from "./keptState";
 import { olderReleases } from "./olderReleases";
 import { partialRuns } from "./partialRuns";
 import { editedPrograms } from "./programs";
@@ -12,6 +13,14 @@ export function casesWith(sdk: Sdk): void {
   // Only against a run that hangs: a case takes seconds.
   jest.setTimeout(600_000);
   const site = new Site(sdk);
-  const groups = [failingSteps, partialRuns, deletions, editedPrograms, olderReleases, automation];
+  const groups = [
+    failingSteps,
+    partialRuns,
+    deletions,
+    editedPrograms,
+    olderReleases,
+    keptState,
+    automation,
+  ];
   for (const declare of groups) declare(site);
 }

@@ -25,6 +25,9 @@ export class PretendHosts {
   /** What fails: `HOST STEP`, or `HOST login`. */
   failing: string | undefined;
 
+  /** The last state that the backup repository has got. */
+  keptState: string | undefined;
+
   /** Who has the cluster's lock. */
   holder: string | undefined;
 
@@ -91,6 +94,8 @@ export class PretendHosts {
         return undefined;
       case "check-members":
         return `${now}\n`;
+      case "keep-stack":
+        return void (this.keptState = parameters["STATE_EXPORT"]);
       case "begin-turn":
         return "begun\n";
       case "join":

@@ -1,8 +1,8 @@
 # Sends what only Pulumi has to the backup repository: the stack's state and the stack file, which have their secrets encrypted.
-# `kubeadm-ha backup` runs it.
+# `kubeadm-ha backup` runs it, and so does `pulumi up`, without the stack file.
 # Uses backup/repository.sh (forget_old_copies, has_repository, open_repository, send_to_repository).
 # Uses backup/snapshots.sh (load_backup_settings), lib/files.sh (write_if_changed), lib/lib.sh (die).
-: "${HOST_NAME:?}" "${STACK:?}" "${STATE_EXPORT:?}" "${STACK_FILE:?}"
+: "${HOST_NAME:?}" "${STACK:?}" "${STATE_EXPORT:?}" "${STACK_FILE:=}"
 
 # The step takes the backups' lock instead of the host's, so that a slow repository does not delay other steps.
 export LOCK=/run/kubeadm-ha/backup-lock
@@ -16,9 +16,13 @@ main() {
   trap 'rm -rf /run/kubeadm-ha/stack' EXIT
   install -d -m 0700 "$folder"
   write_if_changed "$folder/$name-state.json" 0600 "$STATE_EXPORT"
-  write_if_changed "$folder/$name-stack-file.yaml" 0600 "$STACK_FILE"
   open_repository create
-  send_to_repository stack "$folder" "$name-state.json" "$name-stack-file.yaml"
+  send_to_repository stack "$folder" "$name-state.json"
+  if [[ -n $STACK_FILE ]]; then
+    write_if_changed "$folder/$name-stack-file.yaml" 0600 "$STACK_FILE"
+    send_to_repository stack "$folder" "$name-stack-file.yaml"
+  fi
+  # The newest copy always stays. It serves all snapshots, because the state keeps every key that has ever encrypted Secrets.
   forget_old_copies stack
   printf '%s\n' "$name"
 }
