@@ -18,7 +18,7 @@ import { keysParameters } from "./render/keys/parameters";
 import { replaceEtcdCa } from "./resources/etcd/caReplacement";
 import type { EtcdMember } from "./resources/etcd/etcdBackups";
 import { EtcdPki } from "./resources/etcd/etcdPki";
-import { prepareRestore } from "./resources/etcd/restore";
+import { onlyOnce, prepareRestore } from "./resources/etcd/restore";
 import { firstAvailable, type Host, type HostWithSecrets } from "./resources/hosts/host";
 import type { Hosts } from "./resources/hosts/hosts";
 import type { ExternalEtcd } from "./resources/kubernetes/clusterContext";
@@ -230,6 +230,7 @@ export class EtcdCluster extends pulumi.ComponentResource implements ExternalEtc
       },
       parent: this,
       dependsOn: restore.prepared,
+      options: onlyOnce(args.state, args.spec.restore),
     });
   }
 

@@ -14,8 +14,7 @@ import { formatList } from "./words";
 export function finishedSections({ state, wanted, isRestoring }: Situation): Objection[] {
   const fix = (section: string): string => `remove the section \`${section}\` from the stack file`;
   const restore = {
-    problem:
-      "the restore has ended; left in the stack file, it can replace the cluster's data again, for example after etcd's hosts were reinstalled",
+    problem: "the restore has ended",
     fix: fix("restore"),
   };
   const adopt = {

@@ -3,7 +3,7 @@ import { minor } from "semver";
 
 import type { Objection } from "../../../config/common/failure";
 import { etcdMembersOf, etcdVersionOf, hasEtcd, quorumOf } from "../../../config/facts/topology";
-import { lastSnapshotParameters, restoreId } from "../../state/restoreProgress";
+import { hasRestoreEnded, lastSnapshotParameters, restoreId } from "../../state/restoreProgress";
 import { restoredMember } from "../actions/restore";
 import { namesOf } from "../members";
 import { runningVersions, type Situation } from "../situation";
@@ -11,12 +11,34 @@ import { formatList } from "../words";
 
 /** Most edits can be made in the same run as a restore. This refuses the few that cannot. */
 export function restoreRefusals(situation: Situation): Objection[] {
-  if (situation.wanted.spec.restore === undefined) return abandonedRestore(situation);
+  const { restore } = situation.wanted.spec;
+  if (restore === undefined) return abandonedRestore(situation);
+  if (hasRestoreEnded(situation.state, restore)) return repeatedRestore(situation);
   // Once etcd's data have been replaced, these checks have nothing left to protect.
   if (!situation.replacesEtcdData) return [];
   return [otherSource, minorUpgrade, removedQuorum, movedEtcd, newEncryption].flatMap((check) =>
     check(situation),
   );
+}
+
+/**
+ * Refuses the section of a restore that has ended if it would restore again. That is so if the section is back after a run without it, or
+ * if an etcd member's machine is new, and so does not remember the restore.
+ */
+function repeatedRestore(situation: Situation): Objection[] {
+  const { replacesEtcdData, replacedHosts, addedHosts, wanted } = situation;
+  const newMachines = [
+    ...replacedHosts.filter(({ role }) => hasEtcd(role, wanted.spec)),
+    ...addedHosts.filter(({ host }) => host.name === restoredMember(wanted.spec)),
+  ];
+  if (!replacesEtcdData && newMachines.length === 0) return [];
+  return [
+    {
+      problem:
+        "the restore with this reason has ended, and its section could now replace the cluster's data again",
+      fix: "remove the section `restore` from the stack file; to restore again, check restore.from, and write another restore.reason",
+    },
+  ];
 }
 
 /** Refuses to remove the section `restore` while its restore has begun and has not ended. */

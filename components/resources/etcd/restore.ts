@@ -11,13 +11,13 @@ import * as pulumi from "@pulumi/pulumi";
 
 import type { ClusterConfig } from "../../../config/clusterConfig";
 import type { Spec } from "../../../config/schema/spec";
-import { runStep } from "../../engine/command";
+import { onlyIfDue, runStep } from "../../engine/command";
 import { outputOf } from "../../engine/printed";
 import { settle } from "../../engine/settle";
 import { withSshBefore } from "../../engine/sshHook";
 import { withoutWarnings } from "../../programs/warnings";
 import { copyNewestSnapshot } from "../../ssh/copySnapshot";
-import { lastSnapshotParameters, restoreId } from "../../state/restoreProgress";
+import { hasRestoreEnded, lastSnapshotParameters, restoreId } from "../../state/restoreProgress";
 import type { StackState } from "../../state/state";
 import { yesIf } from "../../steps/definition";
 import { hostLines } from "../../text/records";
@@ -104,9 +104,18 @@ export function prepareRestore(
       parameters: { RESTORE: id, MEMBERS: memberLines },
       parent,
       dependsOn: [fetched],
+      options: onlyOnce(state, restore),
     }),
   );
   return { from: restore.from, member, prepared: [fetched, ...stopped] };
+}
+
+/** Returns the options of a step that stops or replaces etcd's data. After the restore's end, no changed input runs that step again. */
+export function onlyOnce(
+  state: StackState,
+  restore: Spec["restore"],
+): pulumi.CustomResourceOptions | undefined {
+  return onlyIfDue(restore === undefined || !hasRestoreEnded(state, restore));
 }
 
 /**

@@ -4,7 +4,7 @@ import { runStep } from "../../engine/command";
 import { accessParameters } from "../../render/keys/parameters";
 import { initConfiguration } from "../../render/kubernetes/kubeadm";
 import { patchesAtJoin, patchesParameter, withPatches } from "../../render/kubernetes/ownSettings";
-import { prepareRestore } from "../etcd/restore";
+import { onlyOnce, prepareRestore } from "../etcd/restore";
 import { firstAvailable } from "../hosts/host";
 import type { Cluster } from "./cluster";
 import { recordParameters } from "./initialize";
@@ -61,6 +61,7 @@ export function restoreCluster(
       ...(cluster.pki.isAdopted && recordParameters(cluster)),
     },
     parent,
+    options: onlyOnce(state, spec.restore),
     dependsOn: [
       initialized,
       secretsInstalled,

@@ -11,6 +11,8 @@
 REPLACED_DATA=$STATE/replaced-etcd-data
 # This file has the id of the last restore that this host took part in.
 LAST_RESTORE=$STATE/restored
+# This file has the ids of the restores before that one, a line each.
+EARLIER_RESTORES=$STATE/earlier-restores
 # fetch-snapshot puts the snapshot to restore here.
 FETCHED_SNAPSHOT=$STATE/restore.db
 # This file says from which restore and snapshot etcd's data come.
@@ -29,6 +31,18 @@ COPIES=''
 # took_part RESTORE: succeeds if this host has already done its part of the restore with this id.
 took_part() {
   contains "$LAST_RESTORE" "$1"
+}
+
+# record_restore RESTORE: notes that this host has done its part of the restore with this id.
+record_restore() {
+  if [[ -f $LAST_RESTORE ]] && ! took_part "$1"; then cat "$LAST_RESTORE" >>"$EARLIER_RESTORES"; fi
+  mark_done "$LAST_RESTORE" "$1"
+}
+
+# refuse_earlier_restore RESTORE: ends the step if another restore has followed the one with this id. An old stack file asks for that.
+refuse_earlier_restore() {
+  ! grep -qsxF "$1" "$EARLIER_RESTORES" || die "an earlier restore had this restore.reason; nothing was changed" \
+    "remove the section \`restore\` from the stack file; to restore again, check restore.from, and write another restore.reason"
 }
 
 require_etcdutl() {

@@ -334,6 +334,21 @@ describe("a restore", () => {
     expect((await onCp2("again")).plan.refusals).toEqual([]);
   });
 
+  it("that has ended is refused when its section would restore again", async () => {
+    const refusals = async (state: State, edit: Edit) =>
+      (await judged(file, edit, state)).plan.refusals.map(({ fix }) => fix);
+    const refused = [
+      expect.stringMatching(/^remove the section `restore`.*another restore.reason/),
+    ];
+    const reinstall: Edit = (one) => one.controlPlanes.forEach((cp: any) => (cp.generation = 2));
+    expect(await refusals(restored, (one) => (one.workers[0].generation = 2))).toEqual([]);
+    expect(await refusals(restored, reinstall)).toEqual(refused);
+    const again: Edit = (one) => [reinstall(one), (one.restore.reason = "lost again")];
+    expect(await refusals(restored, again)).toEqual([]);
+    const withoutSection = await stateAfter(stacked, { state: restored });
+    expect(await refusals(withoutSection, () => undefined)).toEqual(refused);
+  });
+
   it("is finished by the next run, without replacing the data again", async () => {
     const { plan } = await beginRun({ ...restored, verify: states.get(stacked)!["verify"] }, file);
     expect(plan.actions.map(({ text }) => text)).toEqual([

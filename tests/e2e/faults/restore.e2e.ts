@@ -142,7 +142,7 @@ describe("a restore", () => {
     const revision = /-r(\d+)\.db$/.exec(await snapshotOn(stacked, "cp3"))?.[1];
     await write(stacked, "lost");
     expect(await runBackup(stacked, "rehearse")).toContain(`(tried on cp3, revision ${revision})`);
-    stacked.writeStackFile(restoring({ reason: "the newest snapshot", evenIfHealthy: true }));
+    stacked.writeStackFile(restoring({ reason: `latest is ${revision}`, evenIfHealthy: true }));
     await stacked.pulumiUp();
     expect(await written(stacked)).toEqual(["before", "last"]);
   });

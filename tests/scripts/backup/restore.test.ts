@@ -103,6 +103,15 @@ describe("an external etcd", () => {
     expect(stderr).toContain("fix: to restore from /root/older.db, write another restore.reason");
   });
 
+  it("is not restored again for the reason of the restore before the last", () => {
+    snapshot(7);
+    restoreAt(1.8e15, "r1");
+    restoreAt(1.8e15 + 6e7, "r2");
+    const { code, stderr } = fetch({ RESTORE: "r1", EVEN_IF_HEALTHY: "yes" });
+    expect(code).toBe(1);
+    expect(stderr).toContain("an earlier restore had this restore.reason; nothing was changed");
+  });
+
   it("is not stopped without an etcdutl, whose absence is no damage of the snapshot", () => {
     snapshot(7);
     machine.write("/etcd/old", "");

@@ -8,8 +8,8 @@
 # - INSPECTED is what the step inspect-etcd-data has printed on the other hosts, in the format of FOUND below.
 # `pick LAYOUT COLUMNS CONDITION...` prints the named columns of the lines that meet the conditions. The column `line` is the whole line.
 # Uses backup/etcd-data.sh (inspect_etcd_data, member_databases, newest_etcd_data).
-# Uses backup/restore.sh (get_snapshot, highest_revision, is_restored, require_etcdutl, require_space, require_space_for_old_data).
-# Uses backup/restore.sh (took_part), backup/snapshots.sh (has_valid_checksum, member_revision).
+# Uses backup/restore.sh (get_snapshot, highest_revision, is_restored, refuse_earlier_restore, require_etcdutl, require_space).
+# Uses backup/restore.sh (require_space_for_old_data, took_part), backup/snapshots.sh (has_valid_checksum, member_revision).
 # Uses control-plane/running-pods.sh (refuse_second_manifests), lib/commands.sh (cannot_check), lib/files.sh (write_if_changed).
 # Uses lib/lib.sh (as_number, die, note, owner), lib/ports.sh (tcp_open), lib/records.sh (pick).
 : "${HOST_NAME:?}" "${MEMBERS:?}" "${FROM:?}" "${RESTORE:?}" "${EVEN_IF_HEALTHY:?}" "${INSPECTED:=}"
@@ -29,6 +29,7 @@ main() {
     refuse_another_source
     return
   fi
+  refuse_earlier_restore "$RESTORE"
   [[ $EVEN_IF_HEALTHY == yes || -z ${HEALTHY_MEMBER:-} ]] ||
     die "etcd works: it has quorum; nothing was changed" \
       "remove the section \`restore\` from the stack file; to undo all changes since the snapshot, set restore.evenIfHealthy: true"

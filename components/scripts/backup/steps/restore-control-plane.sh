@@ -4,16 +4,16 @@
 # MEMBERS has a line for each node of the stack file. Its column `identity` tells a machine from its replacement (lib/members.sh).
 # CREDENTIALS and ACCESS_RBAC describe the credentials that are valid today. CURRENT_CAS and CURRENT_PROXY_CAS are only given if the
 # cluster's keys have ever changed, and HAS_REVOKED if credentials were revoked.
-# Uses backup/restore.sh (disarm_former_alarm, put_data_aside, replace_data, took_part), cluster/check-upgrade.sh (write_kubeadm_configmap).
+# Uses backup/restore.sh (disarm_former_alarm, put_data_aside, record_restore, replace_data, took_part).
+# Uses cluster/check-upgrade.sh (write_kubeadm_configmap).
 # Uses cluster/cluster.sh (cluster_record, install_pki, record_adopted_cluster, write_cluster_record).
 # Uses control-plane/kubeadm-upgrade.sh (update_kubeadm_rbac, use_own_api_server).
 # Uses control-plane/static-pods.sh (start_static_pods, stop_stacked_etcd).
 # Uses control-plane/user-pods.sh (end_all_user_pods, install_user_pods), etcd/etcd-programs.sh (find_own_etcd).
 # Uses etcd/etcdctl.sh (etcdctl_at, serves), keys/cluster-keys.sh (grant_access), keys/restored-objects.sh (delete_outdated_objects).
-# Uses lib/commands.sh (cannot_check, run_logged), lib/files.sh (write_if_changed), lib/flush.sh (end_work, mark_done).
-# Uses lib/lib.sh (die, note), lib/members.sh (new_record, replaced_members, wanted_members), lib/ports.sh (tcp_open).
-# Uses lib/records.sh (except, pick), lib/wait.sh (wait_until), node/node.sh (api_answers, delete_node, kube, reset_kubeadm).
-# Uses node/patches.sh (write_patches).
+# Uses lib/commands.sh (cannot_check, run_logged), lib/files.sh (write_if_changed), lib/flush.sh (end_work), lib/lib.sh (die, note).
+# Uses lib/members.sh (new_record, replaced_members, wanted_members), lib/ports.sh (tcp_open), lib/records.sh (except, pick).
+# Uses lib/wait.sh (wait_until), node/node.sh (api_answers, delete_node, kube, reset_kubeadm), node/patches.sh (write_patches).
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${ENDPOINT:?}" "${KUBEADM_CONFIG:?}" "${ETCD_TOPOLOGY:?}"
 : "${MEMBERS:?}" "${FROM:?}" "${RESTORE:?}" "${PATCHES:=}" "${CREDENTIALS:=}" "${ACCESS_RBAC:=}" "${CURRENT_CAS:=}" "${HAS_REVOKED:=}"
 : "${CURRENT_PROXY_CAS:=}"
@@ -26,7 +26,7 @@ INIT_UNFINISHED=$STATE/kubeadm-restore
 main() {
   # The restore is skipped if this host's file LAST_RESTORE has the id already (took_part), or if the cluster's record has it.
   took_part "$RESTORE" || cluster_is_restored || restore_control_plane
-  mark_done "$LAST_RESTORE" "$RESTORE"
+  record_restore "$RESTORE"
   rm -f "$FETCHED_SNAPSHOT"
 }
 

@@ -2,9 +2,9 @@
 # Runs during a restore on every etcd member except the member that is restored. It stops etcd, with stacked etcd also the API server, and
 # puts the data aside. The member's join starts them again. RESTORE is the restore's id. MEMBERS has a line `NAME ADDRESS` for each host
 # with an etcd member.
-# Uses backup/restore.sh (is_restored, put_data_aside, require_space_for_old_data, took_part).
+# Uses backup/restore.sh (is_restored, put_data_aside, record_restore, require_space_for_old_data, took_part).
 # Uses control-plane/static-pods.sh (stop_stacked_etcd), control-plane/user-pods.sh (give_up_virtual_ips).
-# Uses etcd/etcd-member.sh (stop_external_etcd), lib/flush.sh (mark_done), lib/lib.sh (note, owner).
+# Uses etcd/etcd-member.sh (stop_external_etcd), lib/lib.sh (note, owner).
 : "${HOST_NAME:?}" "${RESTORE:?}" "${MEMBERS:?}"
 
 main() {
@@ -24,5 +24,5 @@ main() {
     stop_external_etcd
   fi
   put_data_aside
-  mark_done "$LAST_RESTORE" "$RESTORE"
+  record_restore "$RESTORE"
 }
