@@ -2,11 +2,11 @@
 # Hosts without internet access. A mirror at 10.50.0.5 has everything that they need:
 #
 # - apt: a flat repository with the packages of Kubernetes and of the distribution, signed with your own key;
-# - images: a registry with your own CA, and all images below `k8s` (`k8s/kube-apiserver`, `k8s/flannel-io/flannel`, …);
+# - images: a registry with your own CA, and all images below `k8s` (`k8s/kube-apiserver`, `k8s/cilium/cilium`, …);
 # - files: a web server with `files/etcd/v3.7.3/etcd-v3.7.3-linux-amd64.tar.gz`.
 config:
   kubernetes:
-    version: 1.37.4
+    version: 1.36.8
   ssh:
     user: admin
     # With an SSH agent the key is not stored in Pulumi's state.
@@ -35,9 +35,6 @@ config:
     - { name: w1, address: 10.50.0.21 }
     - { name: w2, address: 10.50.0.22 }
   network:
-    # The hosts are in 10.50.0.0/16, which must not overlap with these subnets.
-    podSubnet: 10.244.0.0/16
-    serviceSubnet: 10.96.0.0/16
     dnsDomain: vault.local
     hostsEntries: true
   mirror:

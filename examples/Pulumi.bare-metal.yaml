@@ -117,7 +117,10 @@ config:
           hostKey: ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIEXAMPLEonlyNOTaREALkeyEXAMPLEonlyNOTaREAdb1,
         }
   network:
-    # All nodes are in the same layer 2 network, so VXLAN is not necessary.
+    # All nodes are in the same layer 2 network, so VXLAN is not necessary. flannel does not enforce NetworkPolicy.
     cni: { plugin: flannel, backend: host-gw }
     # The hosts' names are not in DNS.
     hostsEntries: true
+  firewall:
+    # Prometheus, which reads the load balancers' metrics.
+    trustedNetworks: [172.20.0.5]

@@ -8,6 +8,8 @@ config:
     version: 1.30.3
   network:
     podSubnet: 10.244.0.0/16
+    # Unlike the default, Cilium, it does not enforce NetworkPolicy.
+    cni: { plugin: flannel }
   ssh:
     user: admin
     privateKeyFile: ~/.ssh/id_ed25519

@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=../docs/stack-file.schema.json
-# Services of type LoadBalancer get an address in the nodes' network, for which one node answers ARP: MetalLB in layer 2. The nodes must
-# reach each other on port 7946, TCP and UDP. Download its manifest into your project, and commit it:
+# Services of type LoadBalancer get an address in the nodes' network, for which one node answers ARP: MetalLB in layer 2.
+# Download its manifest into your project, and commit it:
 #
 #   curl -fL --create-dirs -o addons/metallb-native.yaml \
 #     https://raw.githubusercontent.com/metallb/metallb/v0.16.2/config/manifests/metallb-native.yaml
@@ -24,7 +24,7 @@ config:
         spec:
           ipAddressPools: [default]
   kubernetes:
-    version: 1.37.4
+    version: 1.36.8
   ssh:
     user: admin
     privateKeyFile: ~/.ssh/id_ed25519

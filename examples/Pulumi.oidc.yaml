@@ -5,7 +5,7 @@
 # With `profile: hardened` no namespace needs a label. The file below takes the place of that profile's own.
 config:
   kubernetes:
-    version: 1.37.4
+    version: 1.36.8
     cluster:
       apiServer:
         extraArgs:

@@ -5,7 +5,7 @@ config:
   # A dead machine's pods are replaced within a minute.
   failover: fast
   kubernetes:
-    version: 1.37.4
+    version: 1.36.8
     # Memory that pods cannot use, for the kubelet, containerd and the system.
     kubelet:
       systemReserved: { memory: 640Mi }

@@ -6,7 +6,7 @@
 # run `pulumi up` again.
 config:
   kubernetes:
-    version: 1.37.4
+    version: 1.36.8
   ssh:
     user: debian
     # The key for the jump host and for all machines. To use an SSH agent instead, set `agent: true`.

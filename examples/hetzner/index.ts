@@ -90,7 +90,7 @@ const target = new hcloud.LoadBalancerTarget(
 const cluster = new HighlyAvailableCluster(
   "cluster",
   {
-    kubernetes: { version: "1.37.4" },
+    kubernetes: { version: "1.36.8" },
     ssh: { user: "root", trustOnFirstUse: true },
     sshPrivateKey: key.privateKeyOpenssh,
     loadBalancer: { kind: "existing", endpoint: balancer.ipv4 },

@@ -74,7 +74,7 @@ function machine(name: string, address: string, nodeName: keyof typeof images) {
 }
 
 const cluster = new HighlyAvailableCluster("cluster", {
-  kubernetes: { version: "1.37.4" },
+  kubernetes: { version: "1.36.8" },
   ssh: { user, trustOnFirstUse: true },
   sshPrivateKey: key.privateKeyOpenssh,
   loadBalancer: { kind: "haproxy", onControlPlanes: true, port: 8443, virtualIp: "192.168.1.9" },

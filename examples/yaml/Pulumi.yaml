@@ -17,7 +17,7 @@ resources:
   cluster:
     type: kubeadm-ha:HighlyAvailableCluster
     properties:
-      kubernetes: { version: 1.37.4 }
+      kubernetes: { version: 1.36.8 }
       ssh: { user: admin, trustOnFirstUse: true }
       sshPrivateKey: ${sshPrivateKey}
       loadBalancer: { kind: haproxy, onControlPlanes: true, port: 8443, virtualIp: 192.168.1.9 }

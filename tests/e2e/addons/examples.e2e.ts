@@ -1,9 +1,10 @@
-// The examples metallb, local-storage and oidc in one cluster: their own `addons` and `kubernetes`, with the lab's hosts and addresses.
+// The examples metallb, local-storage and oidc in one cluster: their own settings, with the lab's hosts and addresses.
 import { readFileSync } from "node:fs";
 import path from "node:path";
 
 import yaml from "js-yaml";
 
+import { localPathHelperImage } from "../../../config/constants/builtInAddons";
 import { moduleSources } from "../../../lab/build/goModule";
 import { currentVersion } from "../../../lab/build/versions";
 import { checkout } from "../../../lab/lab";
@@ -42,12 +43,12 @@ beforeAll(async () => {
   const oidc = configOf(issuer.trustedIn(textOf("oidc")));
   const addons = [
     ...(await addonsOf("metallb", "metallb", "go.universe.tf/metallb")),
-    ...(await addonsOf("local-storage", "local-path", "github.com/rancher/local-path-provisioner")),
     ...oidc.addons,
   ];
   pair.writeStackFile((stack) => {
     kubernetes({ ...oidc.kubernetes, version: currentVersion })(stack);
     stack.config["kubeadm-ha:addons"] = addons;
+    stack.config["kubeadm-ha:localStorage"] = configOf(textOf("local-storage")).localStorage;
   });
   await explained(() => pair.pulumiUp());
 });
@@ -64,7 +65,7 @@ async function explained<T>(work: () => Promise<T>): Promise<T> {
       "get pods,services,pvc -A -o wide",
       "get events -A --field-selector type=Warning",
       "logs -n metallb-system -l app=metallb --tail 15",
-      "logs -n local-path-storage -l app=local-path-provisioner --tail 15",
+      "logs -n kube-system -l k8s-app=local-path-provisioner --tail 15",
       "logs -n kube-system kube-apiserver-cp1 | grep -iE 'oidc|authenticat' | tail -n 5",
     ];
     const answers = await Promise.all(questions.map((one) => pair.kubectl(one).catch(String)));
@@ -96,7 +97,9 @@ describe("the examples", () => {
         const volumeMounts = [{ name: "data", mountPath: "/data" }];
         await create("Pod", name, {
           restartPolicy: "Never",
-          containers: [{ name, image: "busybox", command: ["sh", "-c", script], volumeMounts }],
+          containers: [
+            { name, image: localPathHelperImage, command: ["sh", "-c", script], volumeMounts },
+          ],
           volumes: [{ name: "data", persistentVolumeClaim: { claimName: "data" } }],
         });
         const phase = `get pod ${name} -o jsonpath='{.status.phase}'`;
@@ -111,7 +114,7 @@ describe("the examples", () => {
       });
       await inPod("writer", "echo kept >/data/note");
       expect(await inPod("reader", "cat /data/note")).toBe("kept");
-      const notes = "find /opt/local-path-provisioner -name note";
+      const notes = "find /srv/volumes -name note";
       expect(await pair.outputOf("w1", notes)).toMatch(/_default_data\/note$/);
       await pair.kubectl("delete pvc data");
       await eventually(60, async () => expect(await pair.outputOf("w1", notes)).toBe(""));
