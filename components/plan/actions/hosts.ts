@@ -127,5 +127,16 @@ function creations({ addedHosts, clusterExists, state, wanted: { spec } }: Situa
   const verb = clusterExists
     ? "add"
     : `create a cluster with Kubernetes ${spec.kubernetes.version}:`;
-  return [action("create", `${verb} ${phrasesByRole.join("; ")}`, names)];
+  const creation = action("create", `${verb} ${phrasesByRole.join("; ")}`, names);
+  return [creation, ...(clusterExists ? [] : omissions(spec))];
+}
+
+/** Names the settings for production that a new cluster lacks. This is the last moment at which the profile costs no restarts. */
+function omissions({ profile, protect }: Spec): Action[] {
+  const missing = [
+    ...(protect ? [] : ["`protect: true`"]),
+    ...(profile === "hardened" ? [] : ["`profile: hardened` (adding it later restarts services)"]),
+  ];
+  const text = `leave out what production needs: ${formatList(missing)}`;
+  return missing.length === 0 ? [] : [action("create", text, [])];
 }

@@ -69,6 +69,17 @@ testGoldens("plan", {
 const restartsOf = ({ actions }: Plan): string[] =>
   actions.flatMap(({ restarts }) => restarts.map(({ host, service }) => `${host} ${service}`));
 
+it.each([
+  [{}, [/`protect: true` and `profile: hardened`/]],
+  [{ profile: "hardened" }, [/needs: `protect: true`$/]],
+  [{ profile: "hardened", protect: true }, []],
+])("a creation with %j names what production lacks", async (settings, lines) => {
+  const { actions } = (await beginRun({}, { ...file, ...settings })).plan;
+  expect(actions.map(({ text }) => text).filter((text) => text.includes("production"))).toEqual(
+    lines.map((line) => expect.stringMatching(line)),
+  );
+});
+
 it("none of these edits is refused", () => {
   expect(Object.values(plans).flatMap(({ refusals }) => refusals)).toEqual([]);
 });
