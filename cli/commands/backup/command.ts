@@ -14,6 +14,7 @@ import type { HostSpec } from "../../../config/schema/spec";
 import { refuseExistingEtcd } from "../../shared/hosts/existingEtcd";
 import { onFirstWorkingHost } from "../../shared/hosts/firstHost";
 import { StackHosts } from "../../shared/hosts/stackHosts";
+import { keepOutOfGit } from "../../shared/project/gitignore";
 import { readStack, type Stack, type StackOptions } from "../../shared/project/stack";
 import { stackCommand } from "../../shared/terminal/commandLine";
 import { note, print, warn } from "../../shared/terminal/print";
@@ -107,6 +108,7 @@ async function create(
   }
   const directory = path.join("backups", stack.name, new Date().toISOString().replaceAll(":", "-"));
   mkdirSync(directory, { recursive: true, mode: 0o700 });
+  keepOutOfGit("backups");
   writeFileSync(path.join(directory, "state.json"), state, { mode: 0o600 });
   writeFileSync(path.join(directory, `Pulumi.${stack.name}.yaml`), stack.file, { mode: 0o600 });
   print(`saved Pulumi's state and the stack file in ${directory}: copy them to another machine`);

@@ -6,6 +6,7 @@ import { Option, type Command } from "commander";
 import { Failure } from "../../../config/common/failure";
 import { onFirstWorkingHost } from "../../shared/hosts/firstHost";
 import { StackHosts } from "../../shared/hosts/stackHosts";
+import { keepOutOfGit } from "../../shared/project/gitignore";
 import { writePrivateFile } from "../../shared/project/privateFile";
 import { readStack, type Stack, type StackOptions } from "../../shared/project/stack";
 import { stackCommand } from "../../shared/terminal/commandLine";
@@ -41,7 +42,10 @@ export function createCommand(): Command {
       ],
     ],
   })
-    .option("-o, --output <file>", "write it to a new file")
+    .option(
+      "-o, --output <file>",
+      "write it to a new file; one in the project is added to .gitignore",
+    )
     .addOption(
       new Option(
         "--merge",
@@ -66,6 +70,7 @@ async function run(options: Options): Promise<void> {
   const kubeconfig = `${text.trimEnd()}\n`;
   if (options.merge === true) {
     const { file, context, formerContext } = mergeKubeconfig(kubeconfig, kubeconfigPaths());
+    keepOutOfGit(file);
     const hadOtherContext = formerContext !== "" && formerContext !== context;
     const before = hadOtherContext ? ` (before: ${formerContext})` : "";
     print(`merged into ${file}; the current context is ${context}${before}`);
@@ -73,6 +78,7 @@ async function run(options: Options): Promise<void> {
     process.stdout.write(kubeconfig);
   } else {
     writeNew(options.output, kubeconfig);
+    keepOutOfGit(options.output);
     print(`wrote ${options.output}`);
   }
   const expires = certificateIn(kubeconfigEntriesIn(kubeconfig).user)?.validTo;

@@ -5,6 +5,7 @@ import path from "node:path";
 import { Option, type Command } from "commander";
 
 import { Failure } from "../../../config/common/failure";
+import { keepOutOfGit } from "../../shared/project/gitignore";
 import { readStack, type StackOptions } from "../../shared/project/stack";
 import { stackCommand } from "../../shared/terminal/commandLine";
 import { print } from "../../shared/terminal/print";
@@ -64,6 +65,7 @@ async function run({ out: directory, runbooks, ...options }: Options): Promise<v
     // An existing file is removed first, because `writeFileSync` only applies `mode` to a file that it creates.
     rmSync(file, { force: true });
     writeFileSync(file, text, { mode: name.endsWith(".key") ? 0o600 : 0o644 });
+    if (name.endsWith(".key")) keepOutOfGit(file);
   }
   print(`wrote ${Object.keys(files).join(", ")} to ${directory}`);
 }

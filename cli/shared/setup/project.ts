@@ -4,6 +4,7 @@ import path from "node:path";
 
 import { Failure } from "../../../config/common/failure";
 import { readLocalFile } from "../../../config/sources/readLocalFile";
+import { addToGitignore } from "../project/gitignore";
 import { projectAt } from "../project/project";
 import { readPulumiYaml } from "../project/pulumiYaml";
 import { packageDirectory } from "../terminal/packageDirectory";
@@ -28,10 +29,12 @@ runtime:
     typescript: false
 `;
 
+/** What `kubeadm-ha backup` and `kubeadm-ha monitoring` write, and the manual's file with the backups' credentials. */
+const pathsWithSecrets = ["/backups/", "/monitoring/", "/backup.env"];
+
 const gitignoreText = `node_modules/
-# What \`kubeadm-ha backup\` and \`kubeadm-ha monitoring\` write contains secrets.
-/backups/
-/monitoring/
+# These contain secrets.
+${pathsWithSecrets.join("\n")}
 `;
 
 /** The Pulumi project in the current directory. */
@@ -95,9 +98,10 @@ function existingProject(): SetupProject {
   return { name, hasBackend, readsStackFile: readsStackFile === true, missing: new Map() };
 }
 
-/** Writes the files that a project needs. A file that has appeared meanwhile is an error, and is not overwritten. */
+/** Writes the files that a project needs, and completes its .gitignore. A file that has appeared meanwhile is an error, and is not overwritten. */
 export function writeProject({ missing }: SetupProject): void {
   for (const [file, text] of missing) writeFileSync(file, text, { flag: "wx" });
+  addToGitignore(".", ["node_modules/", ...pathsWithSecrets]);
 }
 
 /** Returns the directory of the manual, relative to the project. */

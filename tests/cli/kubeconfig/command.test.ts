@@ -1,4 +1,5 @@
-import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { execFileSync } from "node:child_process";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
 
@@ -41,4 +42,48 @@ it("replaces neither another file nor a folder", async () => {
   await expect(run("--output", file)).rejects.toThrow("exists; nothing was changed");
   await expect(run("--output", path.dirname(file))).rejects.toThrow("is not a regular file");
   expect(readFileSync(file, "utf8")).toBe("mine");
+});
+
+describe("in a project", () => {
+  const before = process.cwd();
+  const git = (...args: string[]) => execFileSync("git", args, { encoding: "utf8" });
+  const untracked = () => git("ls-files", "--others", "--exclude-standard").trim().split("\n");
+  let note: jest.SpyInstance;
+  beforeEach(() => {
+    const project = path.join(path.dirname(file), "project");
+    mkdirSync(path.join(project, "sub"), { recursive: true });
+    process.chdir(project);
+    writeFileSync("Pulumi.yaml", "name: mine\n");
+    git("init", "--quiet");
+    note = jest.spyOn(process.stderr, "write").mockReturnValue(true);
+  });
+  afterEach(() => {
+    note.mockRestore();
+    process.chdir(before);
+  });
+
+  it.each(["alice.conf", "sub/a [b]* ", "#!a\\\nb"])(
+    "git ignores %j, and no other file",
+    async (name) => {
+      writeFileSync("sub/alice.conf", "");
+      await run("--output", name);
+      await run("--output", name);
+      expect(untracked()).toEqual([".gitignore", "Pulumi.yaml", "sub/alice.conf"]);
+      expect(note).toHaveBeenCalledTimes(1);
+    },
+  );
+
+  it("git ignores a file that is written from a subdirectory", async () => {
+    process.chdir("sub");
+    await run("--output", "admin.conf");
+    process.chdir("..");
+    expect(untracked()).toEqual([".gitignore", "Pulumi.yaml"]);
+  });
+
+  it("a file outside of it, or in an ignored directory, adds no line", async () => {
+    writeFileSync(".gitignore", "sub/\n");
+    await run("--output", file);
+    await run("--output", "sub/admin.conf");
+    expect(readFileSync(".gitignore", "utf8")).toBe("sub/\n");
+  });
 });
