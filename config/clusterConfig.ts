@@ -98,7 +98,6 @@ export interface ClusterConfig extends StackSettings {
  */
 export function resolveConfig(file: StackFile): ClusterConfig {
   const settings = orRunError(() => resolveSettings(file));
-  warnOfEmptyPassphrase();
   const { spec } = settings;
   for (const warning of warningsOf(file, spec)) void pulumi.log.warn(warning);
   const encryptionKey = parseEncryptionKey(file.pki);
@@ -157,24 +156,6 @@ function orRunError<T>(read: () => T): T {
   } catch (error) {
     throw error instanceof InvalidStackFile ? new pulumi.RunError(error.message) : error;
   }
-}
-
-/**
- * Warns of an empty passphrase, which protects nothing. The message says "if", because a program cannot find out whether its stack uses a
- * passphrase at all. Like Pulumi, this function only reads the passphrase's file if the passphrase's own variable is not set.
- */
-function warnOfEmptyPassphrase(): void {
-  const variable = "PULUMI_CONFIG_PASSPHRASE";
-  const fileVariable = "PULUMI_CONFIG_PASSPHRASE_FILE";
-  const passphrase = process.env[variable];
-  const file = process.env[fileVariable];
-  const fromFile = passphrase === undefined && file ? readLocalFile(file) : undefined;
-  const isEmpty = (passphrase ?? fromFile?.trim()) === "";
-  if (!isEmpty) return;
-  void pulumi.log.warn(
-    `${passphrase === undefined ? `The file in ${fileVariable}` : variable} is empty. If this stack is encrypted with a passphrase, anyone who can read its state or a backup of it can read the keys of the cluster's CAs and the SSH key.\n` +
-      "  fix: set a passphrase with `pulumi stack change-secrets-provider passphrase`, and put it into the variable or the file; with another secrets provider, unset the variable",
-  );
 }
 
 /** Returns the key from the secret `sshPrivateKey`, or else from `ssh.privateKeyFile`; `undefined` with an SSH agent. */

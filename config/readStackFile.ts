@@ -33,6 +33,13 @@ export function readStackFile(): StackFile {
   return { ...file, ...textAndTagsOf(file) };
 }
 
+/** The `encryptionsalt` of `Pulumi.<stack>.yaml`, which a stack with a passphrase has. */
+export function encryptionSaltOfStack(): unknown {
+  // The SDK of a plugin does not know the project's directory, but a plugin runs in the program's.
+  const root = existsSync(pulumi.getRootDirectory()) ? pulumi.getRootDirectory() : ".";
+  return parseStackText(readLocalFile(stackFilePath(root)) ?? "", "")?.top["encryptionsalt"];
+}
+
 /**
  * Whether a key's value is encrypted. Pulumi has no public function for that, and each of the two sources here has a gap. The environment
  * variable is missing in an inline program of the Automation API. The private function `isConfigSecret` forgets all keys when a program
@@ -70,8 +77,7 @@ function passedSettingsOf(file: StackFile): Tree {
 }
 
 /** Returns the stack file's path. Its extension is that of `Pulumi.yaml` or `Pulumi.yml`, and `stackConfigDir` there sets its directory. */
-function stackFilePath(): string {
-  const root = pulumi.getRootDirectory();
+function stackFilePath(root = pulumi.getRootDirectory()): string {
   const extension =
     [".yaml", ".yml"].find((candidate) => existsSync(join(root, `Pulumi${candidate}`))) ?? ".yaml";
   const project = parseStackText(readLocalFile(join(root, `Pulumi${extension}`)) ?? "", "");

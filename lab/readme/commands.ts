@@ -8,7 +8,7 @@ const exampleNetwork = "192.168.1.";
 const exampleArguments = "admin@192.168.1.{11,12,13} --virtual-ip 192.168.1.9";
 
 /**
- * Returns the commands of the README's "Create a cluster", with other arguments for `init`. The line that sets the passphrase is left
+ * Returns the commands of the README's "Create a cluster", with other arguments for `init`. The line that asks for the passphrase is left
  * out, so the caller must set PULUMI_CONFIG_PASSPHRASE.
  *
  * @param initArguments replace the example's logins and virtual IP.
@@ -18,7 +18,7 @@ export function readmeCommandsFor(readme: string, initArguments: readonly string
   const commands = shellBlocks(readme)
     .filter((block) => block.heading === heading)
     .flatMap((block) => block.commands)
-    .filter((command) => !command.startsWith("export PULUMI_CONFIG_PASSPHRASE="));
+    .filter((command) => !command.includes("PULUMI_CONFIG_PASSPHRASE"));
   const script = commands.join("\n");
   if (
     !script.includes(exampleArguments) ||

@@ -6,6 +6,7 @@ import path from "node:path";
 import { Failure } from "../../../config/common/failure";
 import { isTree } from "../../../config/common/tree";
 import { dnsLabel } from "../../../config/schema/values";
+import { isWorthless, passphraseInEnvironment } from "../../../config/sources/passphrase";
 import { runPulumi } from "../project/pulumi";
 import { proposedStack, type SetupOptions } from "./options";
 import type { SetupProject } from "./project";
@@ -65,8 +66,8 @@ export async function planStack(
   if (taken !== undefined) throw new Failure(taken);
   const name = path.basename(reference);
   const exists = resourceCountOf(reference, resourceCounts) !== undefined;
-  const needsPassphrase = !exists && secretsProvider === "passphrase" && !hasPassphrase();
-  const passphrase = needsPassphrase ? await askForPassphrase(questions) : undefined;
+  const needsPassphrase = !exists && secretsProvider === "passphrase";
+  const passphrase = needsPassphrase ? await choosePassphrase(questions) : undefined;
   return {
     reference,
     name,
@@ -104,12 +105,6 @@ export async function createStack(
     "\n# How Pulumi encrypts the stack's secrets. Keep it: the state cannot be read without it.\n";
   const textWithEncryption = isEmpty ? text : text + heading + encryption.replace(/^---\n/m, "");
   writeFileSync(fileName, await withSecrets(textWithEncryption, reference, secrets));
-}
-
-/** Whether Pulumi's commands find a passphrase without asking. */
-function hasPassphrase(): boolean {
-  const { PULUMI_CONFIG_PASSPHRASE: text, PULUMI_CONFIG_PASSPHRASE_FILE: file } = process.env;
-  return text !== undefined || Boolean(file);
 }
 
 /** Tells from Pulumi's files and variables whether it is logged in. `pulumi whoami` is no option: it may start a login to Pulumi Cloud. */
@@ -194,12 +189,23 @@ export function stackFileName(name: string): string {
   return `Pulumi.${name}.yaml`;
 }
 
-async function askForPassphrase(questions: Questions): Promise<string | undefined> {
+/** Asks for a new stack's passphrase. @returns `undefined` if the environment has one. @throws Failure if that one is worthless. */
+async function choosePassphrase(questions: Questions): Promise<string | undefined> {
+  const given = passphraseInEnvironment();
+  if (isWorthless(given)) {
+    throw new Failure(
+      'PULUMI_CONFIG_PASSPHRASE or its file is empty or "…", which would not protect the cluster\'s keys; nothing was written',
+      "put a passphrase of your own there, or unset the variable to be asked for one",
+    );
+  }
+  if (given !== undefined) return undefined;
+  const { PULUMI_CONFIG_PASSPHRASE_FILE: file } = process.env;
+  if (file) throw new Failure(`cannot read ${file}`, "correct PULUMI_CONFIG_PASSPHRASE_FILE");
   const flag = "set PULUMI_CONFIG_PASSPHRASE, or use --secrets-provider";
   const message = "Which passphrase encrypts the cluster's keys in Pulumi's state?";
   for (;;) {
     const first = await questions.password({ message, flag }, (answer) =>
-      answer === "" ? "an empty passphrase protects nothing" : undefined,
+      isWorthless(answer) ? "that passphrase protects nothing" : undefined,
     );
     if (first === undefined) return undefined;
     const second = await questions.password({ message: "Type it again", flag }, () => undefined);

@@ -30,6 +30,7 @@ import { ClusterPki } from "../pki/clusterPki";
 import { adoptedId, refuseOtherEncryptionKey, refuseOtherEtcdOwner } from "../pki/identity";
 import { keyChangeIn, passKeyGate } from "../pki/keyRecord";
 import { announcePlan, type AnnouncedPlan } from "./announce";
+import { checkPassphrase } from "./passphrase";
 import { FormatMark, markBeginning } from "./runRecords";
 
 /** A run whose plan has no refusal. */
@@ -69,6 +70,7 @@ export async function beginRun(
   parent: pulumi.Resource,
 ): Promise<Run> {
   refuseRenamedCluster(state, givenConfig);
+  checkPassphrase(state);
   const adoptedClusterId = adoptedId(state, givenConfig.spec, givenConfig.pki);
   refuseOtherEtcdOwner(state, givenConfig.spec.etcd.topology);
   refuseOtherEncryptionKey(state, givenConfig.encryptionKey);

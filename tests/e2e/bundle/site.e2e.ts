@@ -20,12 +20,11 @@ import {
 } from "../../../lab/mirror/privateRegistry";
 import { lines } from "../../../lab/output";
 import { capture, run } from "../../../lab/process";
-import { passphrase } from "../../../lab/pulumi";
 import { Charts } from "../../support/charts";
 import { inLabInternet, labArchiveKey } from "../support/bundle/labInternet";
 import { eventually } from "../support/eventually";
 import { rebooted } from "../support/faults/reboots";
-import { commandsBelow, followIn } from "../support/runbooks/manual";
+import { commandsBelow, followIn, withLabPassphrase } from "../support/runbooks/manual";
 import { Project, settingsOf } from "../support/suite/project";
 import { suite } from "../support/suite/suites";
 import { kubernetesVersion } from "../support/upgrade";
@@ -57,14 +56,13 @@ const parts = () => ensureArtefacts(lines(), { kubernetes: [from, to], extras: [
 /** The commands below a heading, for the lab's machines. */
 function commands(page: string, heading: string): string[] {
   const ssh = `-i ${site.home}/.ssh/id_ed25519 -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null`;
-  return commandsBelow(`docs/${page}`, heading).map((command) =>
+  return withLabPassphrase(commandsBelow(`docs/${page}`, heading)).map((command) =>
     command
       .replaceAll("192.168.1.5", spare)
       .replace("192.168.1.{11,12,13}", `${network}.11`)
       .replaceAll("192.168.1.", `${network}.`)
       .replaceAll("/media/usb/bundle", stick)
       .replace("1.37.4", to)
-      .replace("…", passphrase)
       .replace(/^(ssh|scp) /, `$1 ${ssh} `)
       .replace(/kubeadm-ha (init|upgrade) .*/, "$& --yes"),
   );

@@ -222,7 +222,7 @@ describe("a new stack, with the commands of adopting.md,", () => {
     const steps = tasks.adopt();
     const options = `--stack ${pair.lab.stack} --ssh-key ${readStack(pair.lab).privateKeyFile}`;
     const report = await reader.run(
-      steps.passphrase.replace("…", passphrase),
+      `export PULUMI_CONFIG_PASSPHRASE=${passphrase}`,
       `${steps.adopt} ${options} --yes --accept-losses`,
     );
     console.log(report);

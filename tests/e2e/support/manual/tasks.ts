@@ -24,7 +24,7 @@ export function task<Command extends string = never, Text extends string = never
 
 const up = /^pulumi up\b/;
 const status = /kubeadm-ha status\b/;
-const passphrase = /^export PULUMI_CONFIG_PASSPHRASE=/;
+const passphrase = / read -rs PULUMI_CONFIG_PASSPHRASE;/;
 const settings = /^config:\n/;
 
 /**
@@ -47,8 +47,8 @@ export const tasks = {
   create: task("start/getting-started.md", "Create a cluster", {
     // The first three are also the README's, which `journey/installed` runs.
     commands: {
-      passphrase,
       init: /kubeadm-ha init /,
+      passphrase,
       up,
       status,
       kubeconfig: /kubeadm-ha kubeconfig/,
@@ -205,8 +205,8 @@ export const tasks = {
   }),
   adopt: task("start/adopting.md", "Adopt the cluster", {
     commands: {
-      passphrase,
       adopt: /kubeadm-ha adopt /,
+      passphrase,
       preview: /^pulumi preview/,
       takeOver: up,
       status,

@@ -3,6 +3,7 @@ import path from "node:path";
 
 import { checkout } from "../../../../lab/lab";
 import { attempt } from "../../../../lab/process";
+import { passphrase } from "../../../../lab/pulumi";
 import type { Project } from "../suite/project";
 import { Suite } from "../suite/suite";
 import { shellBlocks } from "./shellBlocks";
@@ -14,6 +15,13 @@ export function commandsBelow(page: string, heading: string): readonly string[] 
     .flatMap((block) => block.commands);
   if (commands.length === 0) throw new Error(`${page} has no commands below "${heading}"`);
   return commands;
+}
+
+/** A page's commands for a shell without a terminal, in which `init` and `adopt` cannot ask for the passphrase, and nobody types it. */
+export function withLabPassphrase(commands: readonly string[]): string[] {
+  const others = commands.filter((command) => !command.includes("read -rs PULUMI_CONFIG_"));
+  const isAsked = others.length < commands.length;
+  return [...(isAsked ? [`export PULUMI_CONFIG_PASSPHRASE=${passphrase}`] : []), ...others];
 }
 
 /** The commands for a clone's stack that exists: from `pulumi preview` to the first use of kubectl. @throws if there are none. */

@@ -5,9 +5,8 @@ import yaml from "js-yaml";
 import { minor } from "semver";
 
 import { knownProposal } from "../../../../cli/commands/init/version";
-import { passphrase } from "../../../../lab/pulumi";
 import { ReleaseServer } from "../../../support/releaseServer";
-import { commandsBelow } from "../runbooks/manual";
+import { commandsBelow, withLabPassphrase } from "../runbooks/manual";
 import { settingsOf, type Project } from "./project";
 import type { Edit } from "./stackFile";
 import { three, threeMachines, ubuntuMachines } from "./threeMachines";
@@ -46,8 +45,7 @@ export function readmeCommands(project: Project, options = ""): string[] {
   const commands = commandsBelow("README.md", "Create a cluster").map((command) =>
     command
       .replaceAll("192.168.1.", `${three.origin.network[1]}.`)
-      .replace("…", passphrase)
       .replace(/kubeadm-ha init .*/, `$& --yes --settings ${labSettingsOf(project)} ${options}`),
   );
-  return [`export KUBEADM_HA_RELEASES_URL=${releases.url}`, ...commands];
+  return [`export KUBEADM_HA_RELEASES_URL=${releases.url}`, ...withLabPassphrase(commands)];
 }
