@@ -80,7 +80,7 @@ export async function adopt(address: string | undefined, options: AdoptOptions):
     "creating the stack",
     createStack(stack, text + lossesText(losses), description.secrets),
   );
-  showResult(project, stack, "take the cluster over");
+  showResult(project, stack, logins.access.keyFile, "take the cluster over");
   say(
     `Before that, read ${stack.fileName}, which has the cluster's keys encrypted, and run \`pulumi preview\`.`,
     valueAt(description.settings, "etcd.topology") === "existing"

@@ -10,7 +10,7 @@ export function createCommand(): Command {
   const command = documentedCommand("init", {
     summary: "write a project and a stack file for your hosts",
     description:
-      "Prepares everything for `pulumi up`. It shows and pins the hosts' SSH keys, logs in to check the requirements, and writes a commented stack file, with a Pulumi project if this directory has none. It changes nothing on the hosts, and overwrites no file. In a terminal it asks for what the options leave open. If Pulumi is not logged in, it offers to keep the state on this machine. The stack's passphrase is taken from PULUMI_CONFIG_PASSPHRASE, or asked for.",
+      "Prepares everything for `pulumi up`. It shows and pins the hosts' SSH keys, logs in to check the requirements, and writes a commented stack file, with a Pulumi project if this directory has none. It changes nothing on the hosts, and overwrites no file; an existing .gitignore gets the missing lines. In a terminal it asks for what the options leave open. If Pulumi is not logged in, it offers to keep the state on this machine. The stack's passphrase is taken from PULUMI_CONFIG_PASSPHRASE, or asked for.",
     examples: [
       [
         "init admin@192.168.1.{11,12,13} --virtual-ip 192.168.1.9",
@@ -21,8 +21,8 @@ export function createCommand(): Command {
         "hosts from ~/.ssh/config, without questions",
       ],
       [
-        "init --from inventory/prod/hosts.yaml --virtual-ip 10.0.1.9 --set protect=true",
-        "the hosts of a kubespray inventory, and one more setting",
+        "init --from inventory/prod/hosts.yaml --virtual-ip 10.0.1.9 --production",
+        "the hosts of a kubespray inventory, hardened and protected",
       ],
     ],
   })
@@ -37,6 +37,10 @@ export function createCommand(): Command {
     .option(
       "-s, --stack <name>",
       `the new stack, and the cluster's name (proposed: ${proposedStack})`,
+    )
+    .option(
+      "--production",
+      "write `profile: hardened` and `protect: true`; without this option, only a terminal asks for them",
     )
     .option(
       "--kubernetes-version <version>",

@@ -24,6 +24,7 @@ import { addOptions, chooseLoadBalancer, chooseRoles, chooseVersion } from "./ch
 import { chooseDualStack } from "./dualStack";
 import { importHosts } from "./from/importHosts";
 import type { InitOptions } from "./options";
+import { chooseProduction } from "./production";
 import { showPlan } from "./report";
 import { reservationComments } from "./reservations";
 import { settingsOf } from "./settings";
@@ -59,6 +60,7 @@ export async function init(addresses: readonly string[], options: InitOptions): 
   await chooseVersion(questions, overrides, surveyed.hosts);
   const isDualStack = await chooseDualStack(surveyed.hosts, context, options.dualStack === true);
   await offerBuiltInAddons(options, context);
+  await chooseProduction(options.production === true, context);
   // `text` is the new stack file. `reservationComments` explain in that file the resources that are reserved on the nodes.
   const text = stackText(
     settingsOf(surveyed, overrides, isDualStack),
@@ -71,7 +73,7 @@ export async function init(addresses: readonly string[], options: InitOptions): 
 
   writeProject(project);
   await withProgress("creating the stack", createStack(stack, text));
-  showResult(project, stack, "create the cluster");
+  showResult(project, stack, surveyed.access.keyFile, "create the cluster");
 }
 
 /** Returns all hosts with their roles. They come from the command line, or from the file that --from names, plus the load balancers. */

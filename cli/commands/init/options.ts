@@ -5,6 +5,7 @@ export interface InitOptions extends SetupOptions {
   readonly from?: string;
   readonly kubernetesVersion?: string;
   readonly podNetwork?: "cilium" | "flannel";
+  readonly production?: boolean;
   readonly dualStack?: boolean;
   readonly ingress?: boolean;
   readonly localStorage?: boolean;

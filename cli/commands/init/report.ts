@@ -12,6 +12,7 @@ import {
   loadBalancerHostsOf,
   managedLoadBalancerOf,
 } from "../../../config/facts/topology";
+import type { Spec } from "../../../config/schema/spec";
 import type { StackSettings } from "../../../config/settings/stackSettings";
 import { loginOf } from "../../../config/sources/logins";
 import { keyText } from "../../shared/setup/loginKeys";
@@ -49,6 +50,7 @@ export function showPlan(settings: StackSettings, { hosts, access }: Survey): vo
       ]),
       ["pod network", network.cni.plugin],
       ["firewall", hasFirewall(spec) ? "closes the inner ports to strangers" : "none"],
+      ["production", productionText(spec)],
       ["containerd", `the package ${spec.containerd.package}`],
       ["login", `${keyText(access.keyFile)}${through}`],
     ]),
@@ -85,4 +87,14 @@ export function showPlan(settings: StackSettings, { hosts, access }: Survey): vo
     );
   }
   if (advice.length > 0) say(...advice.map((text) => `warning: ${text}`));
+}
+
+function productionText({ profile, protect }: Spec): string {
+  const isHardened = profile === "hardened";
+  if (isHardened && protect) return "hardened, and protected from `pulumi destroy`";
+  const missing = [
+    ...(isHardened ? [] : ["`profile: hardened`"]),
+    ...(protect ? [] : ["`protect: true`"]),
+  ];
+  return `no: that takes ${missing.join(" and ")} (--production)`;
 }

@@ -2,6 +2,7 @@
 // system, and requests for the control plane's pods (docs/configure/failover.md#keep-pods-from-starving-a-node).
 import type { Tree } from "../../../config/common/tree";
 import { isKubernetesNode } from "../../../config/facts/topology";
+import { leastReservedMib } from "../../../config/presets/withReservation";
 import type { SurveyFacts } from "../../shared/setup/facts";
 import type { Overrides } from "../../shared/setup/overrides";
 import type { SurveyedHost } from "../../shared/setup/survey";
@@ -11,8 +12,9 @@ export type Size = Pick<SurveyFacts, "memoryMib" | "cpus">;
 
 /** The comments that `init` writes above these settings in the stack file. */
 export const reservationComments = {
-  "kubernetes.kubelet":
-    "Pods leave this much memory to the system, and a shutdown waits for them: docs/configure/failover.md.",
+  "kubernetes.kubelet.systemReserved":
+    "Pods leave this much memory to the system: docs/configure/failover.md.",
+  "kubernetes.kubelet.shutdownGracePeriod": "A shutdown of the machine waits for its pods.",
   "kubernetes.patches": "The control plane's share of the nodes on which your pods run too.",
 } as const;
 
@@ -34,12 +36,13 @@ export function reservationsFor(
   const nodes = hosts.filter(({ role }) => isKubernetesNode(role));
   const reservesMemory = !hasChosen("kubelet.systemReserved", "kubeletArguments.system-reserved");
   const smallestReservation = systemReservation(smallestOf(nodes));
+  const isDefault = smallestReservation.systemReserved.memory === `${leastReservedMib}Mi`;
   const delaysShutdown = !hasChosen(
     "kubelet.shutdownGracePeriod",
     "kubelet.shutdownGracePeriodByPodPriority",
   );
   const kubelet = {
-    ...(reservesMemory && smallestReservation),
+    ...(reservesMemory && !isDefault && smallestReservation),
     ...(delaysShutdown && gracefulShutdown),
   };
   // Only a control plane node that also runs the user's pods is `schedulable`. On the others, no such pods compete with the control plane.
@@ -77,8 +80,10 @@ export const gracefulShutdown = {
 
 /** The kubelet's setting that keeps memory for everything outside of pods: the kernel, the kubelet, containerd and its shims, and SSH. */
 export function systemReservation(size: Size): { readonly systemReserved: { memory: string } } {
-  // The system gets 256 MiB and 5 % of the memory, but at least 384 MiB and at most 2 GiB.
-  return { systemReserved: { memory: clampedQuantity(256 + shareOf(size, 0.05), 384, 2048) } };
+  // The system gets 256 MiB and 5 % of the memory, but at least the default and at most 2 GiB.
+  return {
+    systemReserved: { memory: clampedQuantity(256 + shareOf(size, 0.05), leastReservedMib, 2048) },
+  };
 }
 
 /**

@@ -22,6 +22,9 @@ import { reservationsFor } from "./reservations";
 /** The load balancer's port if it runs on the control plane nodes. It cannot have 6443 there, because the API servers do. */
 const portOnControlPlanes = 8443;
 
+/** The defaults of the section `network`, which the new file leaves out. */
+const defaults = network.parse({});
+
 /**
  * Returns the settings of the new stack file, before validation: the proposals, overridden by the user's choices.
  *
@@ -63,7 +66,7 @@ export function settingsOf(
   const endpoints = ["endpoint", "loadBalancer.endpoint", "loadBalancer.virtualIp"].flatMap(
     (path) => networkIn(overrides.get(path, hostOrAddress) ?? ""),
   );
-  const subnets = freeSubnets(
+  const { podSubnet, serviceSubnet } = freeSubnets(
     [...hosts.flatMap(({ facts }) => facts.networks), ...endpoints],
     hosts.length,
     {
@@ -79,9 +82,18 @@ export function settingsOf(
   // `failover: fast` shortens Kubernetes' timers for a dead node. It is proposed if no single machine's failure takes the API down.
   const survivesMachineFailure =
     virtualIp !== undefined && controlPlanes.length > 1 && balancerCount > 1;
+  const plugin = podNetworkFor(hosts, overrides);
+  // The user's own settings of a pod network need its name beside them.
+  const namesPlugin = plugin !== defaults.cni.plugin || overrides.has("network.cni");
+  const ownNetwork = {
+    ...(podSubnet !== defaults.podSubnet && { podSubnet }),
+    ...(serviceSubnet !== defaults.serviceSubnet && { serviceSubnet }),
+    ...(isDualStack && { ipv6: randomIpv6Subnets() }),
+    ...(namesPlugin && { cni: { plugin } }),
+  };
   const proposed = {
     ...(survivesMachineFailure && { failover: "fast" }),
-    kubernetes: { version, kubeletServingCertificates: true, ...reservations.shared },
+    kubernetes: { version, ...reservations.shared },
     ...(hasContainerdIo && { containerd: { package: "containerd.io" } }),
     ssh: commonLogin(hosts.map(({ login }) => login)),
     loadBalancer: {
@@ -91,12 +103,7 @@ export function settingsOf(
     ...(etcdHosts.length > 0 && { etcd: { topology: "external", hosts: etcdHosts } }),
     controlPlanes,
     workers: entriesOf("worker"),
-    network: {
-      ...subnets,
-      ...(isDualStack && { ipv6: randomIpv6Subnets() }),
-      cni: { plugin: podNetworkFor(hosts, overrides) },
-    },
-    firewall: { enabled: true },
+    ...(Object.keys(ownNetwork).length > 0 && { network: ownNetwork }),
   };
   // `withAccess` adds the SSH key and the jump host with which we have logged in.
   return withAccess(overrides.applyTo(proposed), access);
@@ -124,7 +131,6 @@ function freeSubnets(
   nodes: number,
   chosen: { readonly [K in keyof Subnets]?: string | undefined },
 ): Subnets {
-  const defaults = network.parse({});
   // Returns the first free network that is large enough, beginning with the default. `other` is the service network if the pod network is
   // being picked, and vice versa. A smaller `bitmask` (prefix length) means a larger network.
   const pick = (key: keyof Subnets, prefixLength: number, other: string | undefined): string => {

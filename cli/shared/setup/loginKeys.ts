@@ -4,7 +4,7 @@ import { homedir } from "node:os";
 
 import { z } from "zod";
 
-import { Failure } from "../../../config/common/failure";
+import { Failure, failureText } from "../../../config/common/failure";
 import { localPath } from "../../../config/schema/values";
 import { absolutePath, readLocalFile } from "../../../config/sources/readLocalFile";
 import { shellPath } from "../../../config/sources/shellPath";
@@ -21,7 +21,8 @@ const addToAgentAdvice = (file: string): string =>
   `run \`${process.platform === "win32" ? "Start-Service ssh-agent" : 'eval "$(ssh-agent)"'}\` unless an agent is running, and \`ssh-add ${shellPath(file)}\``;
 
 /**
- * Returns the key that the user has chosen. Without a choice, returns the key files that Pulumi can use, and then the agent.
+ * Returns the key that the user has chosen. Without a choice, returns the agent, and then the key files that Pulumi can use. The agent
+ * comes first, because Pulumi copies a key file into the state, where colleagues and pipelines can read it.
  *
  * @param files the key files that are named in ssh's configuration, or in a file that `init` imports, such as an Ansible inventory.
  * @param overrides the settings that the user has chosen on the command line.
@@ -43,7 +44,7 @@ export function loginKeys(files: readonly string[], overrides: Overrides): Login
   }
   // A file such as `id_ed25519_sk` is left out. It only refers to a hardware security key, which Pulumi can only use through the agent.
   const usable = files.filter((file) => keyFileFault(file) === undefined && !file.endsWith("_sk"));
-  const keys = [...new Set(usable.map(withTilde)), ...(hasAgent ? [sshAgent] : [])];
+  const keys = [...(hasAgent ? [sshAgent] : []), ...new Set(usable.map(withTilde))];
   if (keys.length > 0) return keys;
   const encrypted = files.find((file) => keyFileFault(file) === "encrypted");
   if (encrypted !== undefined) throw passphraseFailure(encrypted);
@@ -56,6 +57,14 @@ export function loginKeys(files: readonly string[], overrides: Overrides): Login
 function passphraseFailure(file: string, furtherAdvice = ""): Failure {
   const fix = addToAgentAdvice(file) + furtherAdvice;
   return new Failure(`${file} has a passphrase, which Pulumi cannot ask for`, fix);
+}
+
+/** Says that a key file goes into the state, and how to prevent that. */
+export function keyInStateText(file: string): string {
+  return failureText(
+    `\`pulumi up\` will copy the private key ${file} into Pulumi's state, where everybody with the state and its passphrase can read it`,
+    `if the key also opens other machines, ${addToAgentAdvice(file)}, and replace \`privateKeyFile\` with \`agent: true\` in the stack file first`,
+  );
 }
 
 /** Names a key in a message. */

@@ -27,7 +27,7 @@ export function withLoginOptions(command: Command): Command {
   return command
     .option(
       "--ssh-key <file>",
-      "the private key (default: the first that ssh finds and that works)",
+      "the private key, which goes into Pulumi's state (default: the agent, or else the first key of ssh that works)",
     )
     .addOption(new Option("--ssh-agent", "use the keys of the SSH agent").conflicts("sshKey"))
     .option("--jump <host>", "the jump host, as [USER@]ADDRESS[:PORT] (default: ssh's ProxyJump)");

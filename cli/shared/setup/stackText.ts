@@ -10,12 +10,15 @@ import type { Secrets } from "./secrets";
 /** The comment above each setting, by the setting's path. */
 type Comments = Readonly<Record<string, string>>;
 
+const subnetComment =
+  "This cannot change later. It must not hide a network that the hosts or pods have to reach.";
+
 const usualComments: Comments = {
+  profile: "The CIS benchmark. Pods must not run as root: docs/configure/hardening.md.",
+  protect: "`pulumi destroy` fails until you remove this, and run `pulumi up`.",
   failover:
     "When a machine dies, its pods are replaced within a minute: docs/configure/failover.md.",
   "kubernetes.version": "A new value upgrades the cluster, one minor version at a time.",
-  "kubernetes.kubeletServingCertificates":
-    "The cluster's CA signs the kubelets' certificates, so that their clients can verify them.",
   "containerd.package": "Kubernetes needs containerd 2 from 1.38 on: docs/configure/containerd.md.",
   ssh: "How Pulumi logs in, as root or with passwordless sudo. It does not read ~/.ssh/config.",
   "ssh.bastion": "The jump host.",
@@ -29,12 +32,11 @@ const usualComments: Comments = {
     "`address` is the one that the other hosts use. `hostKey` pins the machine: change it after a reinstallation.\n" +
     "With `schedulable`, your pods run there too.",
   workers: "Add or delete an entry, and run `pulumi up`.",
-  network:
-    "These networks cannot change later. They must not hide any that the hosts or pods have to reach.",
+  "network.podSubnet": subnetComment,
+  "network.serviceSubnet": subnetComment,
   "network.ipv6": "Dual stack: docs/configure/pod-networks.md#dual-stack.",
   "network.cni": "The pod network: docs/configure/pod-networks.md.",
-  firewall:
-    "Only the hosts and pods reach etcd, the kubelets and the pod network: docs/configure/firewall.md.",
+  firewall: "Who reaches etcd, the kubelets and the pod network: docs/configure/firewall.md.",
   ingress: "Traefik, behind the ports 80 and 443: docs/start/first-application.md.",
   localStorage: "The default StorageClass. Its volumes are lost with their nodes.",
 };

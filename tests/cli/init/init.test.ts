@@ -47,12 +47,10 @@ describe("the project", () => {
       failover: "fast",
       kubernetes: {
         version: proposedVersion,
-        kubeletServingCertificates: true,
         // reservations.test.ts has their values.
         kubelet: expect.any(Object),
         patches: expect.any(Object),
       },
-      firewall: { enabled: true },
       ssh: { user: "admin", privateKeyFile: "~/.ssh/id_a" },
       loadBalancer: {
         kind: "haproxy",
@@ -67,11 +65,6 @@ describe("the project", () => {
         ssh: { hostKey: hostKey(`192.168.1.${n}:22`) },
       })),
       workers: [],
-      network: {
-        podSubnet: "10.244.0.0/16",
-        serviceSubnet: "10.96.0.0/12",
-        cni: { plugin: "cilium" },
-      },
     });
     expect(world.files).toEqual([".gitignore", "Pulumi.prod.yaml", "Pulumi.yaml", "index.js"]);
     expect(world.read("project/Pulumi.prod.yaml")).toMatch(
@@ -93,7 +86,7 @@ describe("the project", () => {
     expect(await world.init("-y", "-s", "acme/test", ...world.hosts(1))).toContain(
       "clusterFromStackFile()",
     );
-    expect(world.files).toEqual(["Pulumi.test.yaml", "Pulumi.yaml"]);
+    expect(world.files).toEqual([".gitignore", "Pulumi.test.yaml", "Pulumi.yaml"]);
     expect(world.read("calls")).toMatch(/--project mine .*\nstack init acme\/test /);
   });
 
@@ -107,13 +100,15 @@ describe("the project", () => {
     expect(world.files).toEqual(["Pulumi.yaml", "index.ts"]);
   });
 
-  it("a package of ES modules gets index.cjs, and keeps its .gitignore", async () => {
+  it("a package of ES modules gets index.cjs, and its .gitignore the missing lines", async () => {
     world.write("project/package.json", '{ "type": "module" }');
-    world.write("project/.gitignore", "mine\n");
+    world.write("project/.gitignore", "node_modules\r\nmine");
     await world.settings(...world.hosts(1));
     expect(world.read("project/Pulumi.yaml")).toContain("main: index.cjs");
     expect(world.read("project/index.cjs")).toContain("clusterFromStackFile()");
-    expect(world.read("project/.gitignore")).toBe("mine\n");
+    expect(world.read("project/.gitignore")).toBe(
+      "node_modules\r\nmine\n/backups/\n/monitoring/\n/backup.env\n",
+    );
   });
 
   it.each([
@@ -157,6 +152,15 @@ describe("the project", () => {
     await world.settings(...world.hosts(1));
     expect(world.read("calls")).toMatch(/\nlogin --local\nstack init /);
     expect(process.env["PULUMI_BACKEND_URL"]).toBeUndefined();
+  });
+
+  it.each(["", "…"])("the passphrase %j is refused, unless it is not used", async (passphrase) => {
+    process.env["PULUMI_CONFIG_PASSPHRASE"] = passphrase;
+    expect(await world.init("-y", ...world.hosts(1))).toContain(
+      "would not protect the cluster's keys",
+    );
+    expect([world.files, world.read("logins")]).toEqual([[], ""]);
+    await world.settings(...world.hosts(1), "--secrets-provider", "awskms://key");
   });
 
   it("a stored login is kept", async () => {
@@ -256,13 +260,13 @@ describe("the topology", () => {
   });
 
   it.each([
-    [["route 0.0.0.0/1 dev tun0"], "10.244.0.0/16", "10.96.0.0/12"],
-    [["nameserver 10.100.0.2"], "10.244.0.0/16", "10.128.0.0/16"],
-    [["route 10.244.7.0/24 via 192.168.1.1"], "10.128.0.0/16", "10.96.0.0/12"],
+    [["route 0.0.0.0/1 dev tun0"], undefined, undefined],
+    [["nameserver 10.100.0.2"], undefined, "10.128.0.0/16"],
+    [["route 10.244.7.0/24 via 192.168.1.1"], "10.128.0.0/16", undefined],
     [["route 10.0.0.0/8 via 192.168.1.1"], "172.24.0.0/16", "172.25.0.0/16"],
   ])("the networks avoid %j", async (facts, podSubnet, serviceSubnet) => {
-    const { network } = await world.settings(world.host("192.168.1.11", { facts }));
-    expect(network).toMatchObject({ podSubnet, serviceSubnet });
+    const { network = {} } = await world.settings(world.host("192.168.1.11", { facts }));
+    expect(network).toEqual({ podSubnet, serviceSubnet });
   });
 });
 
@@ -318,6 +322,24 @@ describe("SSH", () => {
     process.env["SSH_AUTH_SOCK"] = `${world.root}/agent`;
     const { ssh } = await world.settings(world.host(host, { accepts: `admin ${key}` }));
     expect(ssh).toEqual({ user: "admin", ...setting });
+  });
+
+  it("the agent is taken before a key file, so that no key goes into the state", async () => {
+    process.env["SSH_AUTH_SOCK"] = `${world.root}/agent`;
+    const printed = await world.init(
+      "-y",
+      world.host(host, { accepts: "admin id_a\nadmin agent" }),
+    );
+    expect(world.read("project/Pulumi.prod.yaml")).toContain("agent: true");
+    expect(printed + world.read("logins")).not.toContain("id_a");
+  });
+
+  it("a key file that the user names wins, and is said to go into the state", async () => {
+    process.env["SSH_AUTH_SOCK"] = `${world.root}/agent`;
+    world.host(host, { accepts: "admin id_a\nadmin agent" });
+    expect(await world.init("-y", host, "--ssh-key=~/.ssh/id_a")).toMatch(
+      /copy the private key ~\/.ssh\/id_a into Pulumi's state.*\n {2}fix: .*`agent: true`/,
+    );
   });
 
   it("a key with a passphrase needs the agent", async () => {
@@ -555,6 +577,26 @@ describe("questions", () => {
     );
   });
 
+  it.each([
+    [[], [true], "hardened", true],
+    [[], [false], undefined, undefined],
+    [["--production"], [], "hardened", true],
+    [["--set=protect=false"], [true], "hardened", false],
+    [["--set=protect=true", "--set=profile=default"], [], "default", true],
+  ])("production with %j and the answers %j", async (options, answers, profile, protect) => {
+    answer(true, ...answers, Symbol("cancel"));
+    const others = ["--stack=prod", "--kubernetes-version=1.36.8", "--ingress", "--local-storage"];
+    expect(await world.init(...world.hosts(1), ...others, ...options)).toContain("Wrote ");
+    const { config }: any = load(world.read("project/Pulumi.prod.yaml"));
+    expect([config.profile, config.protect]).toEqual([profile, protect]);
+  });
+
+  it("without a terminal a cluster is not for production, and the summary says so", async () => {
+    expect(await world.init("-y", ...world.hosts(1))).toMatch(
+      /production +no: that takes `profile: hardened` and `protect: true` \(--production\)/,
+    );
+  });
+
   it("the ingress and the local storage are off unless an option asks for them", async () => {
     const settings = await world.settings(...world.hosts(3), ...virtualIp, "--ingress");
     expect(settings.ingress).toEqual({ enabled: true });
@@ -571,7 +613,7 @@ describe("questions", () => {
       ["localStorage"],
     ],
   ])("of these, a terminal offers %s", async (_, options, answers, expected) => {
-    answer(true, ...answers, Symbol("cancel"));
+    answer(true, ...answers, false, Symbol("cancel"));
     const others = ["--stack=prod", "--control-planes=3", "--kubernetes-version=1.37.2"];
     expect(await world.init(...world.hosts(3), ...others, ...options)).toContain("`pulumi up`");
     expect(world.read("project/Pulumi.prod.yaml").match(/(ingress|localStorage)(?=:)/g)).toEqual(
@@ -592,7 +634,7 @@ describe("questions", () => {
 });
 
 describe("the pod network", () => {
-  const cniOf = async (...args: string[]) => (await world.settings(...args)).network.cni;
+  const cniOf = async (...args: string[]) => (await world.settings(...args)).network?.cni;
 
   it.each([[["kernel 5.4.0-216-generic", "btf"]], [["kernel 6.12.25+rpt-rpi-2712"]]])(
     "is flannel if a node has %j",
@@ -606,7 +648,7 @@ describe("the pod network", () => {
   it("does not depend on the kernel of a load balancer", async () => {
     const balancer = world.host("192.168.1.10", { kernel: ["kernel 4.19.0"] });
     const node = world.host("192.168.1.11", { kernel: ["kernel 5.10.0-8-arm64", "btf"] });
-    expect(await cniOf(node, "--load-balancer-host", balancer)).toEqual({ plugin: "cilium" });
+    expect(await cniOf(node, "--load-balancer-host", balancer)).toBeUndefined();
   });
 
   it.each([

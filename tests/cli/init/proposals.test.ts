@@ -23,10 +23,9 @@ describe("the version", () => {
   ])("is upstream's newest for the pod network that the hosts get, %s", async (plugin, kernel) => {
     const minorVersion = `1.${minor(knownProposal(plugin, new Date()))}`;
     world.releases.answers = { [minorVersion]: `v${minorVersion}.77` };
-    expect(await world.settings(world.host("192.168.1.11", { kernel }))).toMatchObject({
-      kubernetes: { version: `${minorVersion}.77` },
-      network: { cni: { plugin } },
-    });
+    const { kubernetes, network } = await world.settings(world.host("192.168.1.11", { kernel }));
+    expect(kubernetes.version).toBe(`${minorVersion}.77`);
+    expect(network?.cni.plugin ?? "cilium").toBe(plugin);
   });
 
   it("is the newest known one with a mirror, and nobody is asked", async () => {

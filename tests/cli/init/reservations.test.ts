@@ -46,12 +46,12 @@ it.each<[string, string | undefined, () => string[]]>([
 });
 
 it.each([
-  [2, 2, "384Mi", "250m", "512Mi", "128Mi"],
+  [2, 2, undefined, "250m", "512Mi", "128Mi"],
   [8, 4, "640Mi", "500m", "832Mi", "384Mi"],
   [256, 64, "2048Mi", "500m", "2048Mi", "1024Mi"],
 ])("a machine with %i GiB and %i cores reserves %s", async (gib, cpus, memory, cpu, api, etcd) => {
   const { kubernetes, controlPlanes } = await world.settings(host(11, gib, cpus));
-  expect(kubernetes.kubelet).toEqual({ systemReserved: { memory }, ...shutdown });
+  expect(kubernetes.kubelet).toEqual({ systemReserved: memory && { memory }, ...shutdown });
   expect(kubernetes.patches).toEqual({
     ...request("kube-apiserver", cpu, api),
     ...request("etcd", cpu, etcd),
@@ -71,6 +71,12 @@ it("a larger node gets its own reservation, and a control plane without pods no 
     undefined,
   ]);
   expect(kubernetes.patches).toBeUndefined();
+});
+
+it("beside a node for which the default is enough, a larger one gets its own reservation", async () => {
+  const { kubernetes, workers } = await world.settings(host(11, 2), host(12, 32));
+  expect(kubernetes.kubelet).toEqual(shutdown);
+  expect(workers[0].kubelet).toEqual({ systemReserved: { memory: "1920Mi" } });
 });
 
 it("an external etcd gets no request", async () => {
