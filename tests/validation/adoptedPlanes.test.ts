@@ -1,8 +1,11 @@
 import type { Description, Finding } from "../../cli/commands/adopt/description";
 import {
+  encryptionArguments,
   encryptionConfiguration,
   encryptionKeyOf,
 } from "../../components/render/kubernetes/encryption";
+import { withControlPlaneFilesVolume } from "../../components/render/kubernetes/controlPlaneFiles";
+import { kubeletVerification } from "../../components/render/kubernetes/kubeadmCluster";
 import { currentReleases, otherReleases } from "../../lab/build/versions";
 import { buildReleasesFirst } from "../support/builtPrograms";
 import { HandBuiltPlanes } from "../support/handBuiltPlanes";
@@ -162,7 +165,6 @@ describe.each([oldest, newest])("with kubeadm %s", (version) => {
         "audit-policy-file": "/etc/kubernetes/files/audit.yaml",
         "audit-log-path": "/var/log/audit/api.log",
         "admission-control-config-file": "/etc/kubernetes/files/config.yaml",
-        "encryption-provider-config": "/etc/kubernetes/files/encryption.yaml",
       },
       extraVolumes: [
         {
@@ -181,13 +183,34 @@ describe.each([oldest, newest])("with kubeadm %s", (version) => {
     expect(description.secrets).toEqual({
       pki: { "encryption.key": key },
       secretFiles: {
-        "encryption.yaml": encryption,
         "hook.yaml": 'kubeConfigFile: "/etc/kubernetes/files/hook.conf"\n',
         "hook.conf": "kind: Config\nusers: [{ user: { token: abc } }]\n",
       },
     });
     expect(patches).toBeUndefined();
     expect(said(description, "obstacle", "loss")).toEqual([]);
+  });
+
+  it("keeps a stack's verification of kubelets and its key for Secrets, and restarts no API server", async () => {
+    const key = encryptionKeyOf("generated");
+    const args = {
+      "shutdown-watch-termination-grace-period": "3s",
+      ...kubeletVerification,
+      ...encryptionArguments,
+    };
+    const asList = Object.entries(args).map(([name, value]) => ({ name, value }));
+    const apiServer = { extraArgs: version === oldest ? args : asList };
+    build(version, withControlPlaneFilesVolume({ apiServer }));
+    planes.write(encryptionArguments["encryption-provider-config"], encryptionConfiguration([key]));
+    const description = await planes.describe();
+    expect(kubernetesOf(description).kubeletServingCertificates).toBe(true);
+    expect(kubernetesOf(description).cluster?.apiServer).toBeUndefined();
+    expect(description.secrets).toEqual({ pki: { "encryption.key": key } });
+    // Only the etcd is as plain kubeadm leaves it.
+    expect(said(description, "obstacle", "loss", "restart")).toEqual([
+      expect.stringMatching(/^\[cp1\] kube-apiserver: its etcd restarts;/),
+      expect.stringMatching(/^\[cp1\] etcd: /),
+    ]);
   });
 
   it("names what it cannot keep, and never a secret's value", async () => {

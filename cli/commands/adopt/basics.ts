@@ -54,8 +54,8 @@ function basicSettings(cluster: FoundCluster): Tree {
     ...(settingsWithoutLoadBalancer(cluster) ?? {
       loadBalancer: { kind: "existing", endpoint: host, ...(port !== apiServerPort && { port }) },
     }),
-    // With the plugin `none`, the user keeps managing the pod network. Networks that equal our defaults are left out.
-    network: { ...Object.fromEntries(networks), cni: { plugin: "none" } },
+    // Networks that equal our defaults are left out.
+    ...(networks.length > 0 && { network: Object.fromEntries(networks) }),
     // With `true`, the stack would replace the SSH user's ~/.kube/config if that file has only this cluster, and so lose its user and
     // its namespace.
     loginUserKubeconfig: false,
@@ -71,8 +71,8 @@ export function describeBasics(cluster: FoundCluster): Description {
     findings: [
       note(
         settingsWithoutLoadBalancer(cluster)
-          ? `the cluster has no load balancer, and you still manage the pod network: after the takeover, one edit gives it a virtual IP and more control planes (kubeadm-ha/docs/operate/endpoint.md)`
-          : `you still manage the load balancer at ${host}:${port} and the pod network: tell the load balancer of every control plane that you add or remove, unless staticPods does that`,
+          ? `the cluster has no load balancer: after the takeover, one edit gives it a virtual IP and more control planes (kubeadm-ha/docs/operate/endpoint.md)`
+          : `you still manage the load balancer at ${host}:${port}: tell it of every control plane that you add or remove, unless staticPods does that`,
       ),
     ],
   };

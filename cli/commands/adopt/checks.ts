@@ -19,7 +19,9 @@ import { unchangeableSettings } from "./basics";
 import type { WholeDescription } from "./describeCluster";
 import type { Finding } from "./description";
 import { findingIn, obstacle, obstacleOf } from "./findings";
+import { openedPortLosses } from "./firewall";
 import type { FoundCluster } from "./foundCluster";
+import { podNetworkLosses } from "./podNetwork";
 
 /**
  * Checks the new stack file as `pulumi up` will: its settings, and then the hosts.
@@ -56,7 +58,11 @@ export async function checkPlannedStackFile(
   // The hosts are only checked against settings that the takeover could apply.
   const hostFindings =
     forbiddenChanges.length > 0 ? [] : await preflightFindings(settings, sshRoute, connections);
-  return [...fileConflicts, ...forbiddenChanges, ...warnings, ...hostFindings];
+  const losses = [
+    ...(await openedPortLosses(cluster, settings.spec)),
+    ...(await podNetworkLosses(cluster, settings.spec)),
+  ];
+  return [...fileConflicts, ...forbiddenChanges, ...losses, ...warnings, ...hostFindings];
 }
 
 /** Validates the stack file. A missing local file is no problem if it is one of those that `adopt` will write beside the stack file. */

@@ -13,6 +13,7 @@ import type { Describer, Description } from "./description";
 import { describeDualStack } from "./dualStack";
 import { describeEtcd } from "./etcd/describe";
 import { obstacleOf } from "./findings";
+import { describeFirewall } from "./firewall";
 import { describeFormerStack } from "./formerStack";
 import type { FoundCluster } from "./foundCluster";
 import { describeIdentity, digestOf } from "./identity";
@@ -20,7 +21,9 @@ import { describeKeys } from "./keys";
 import { describeLocalClients } from "./localClients";
 import { describeLocalProxy } from "./localProxy";
 import { describeNodes } from "./nodes/describe";
+import { describePodNetwork } from "./podNetwork";
 import { describePodSubnet, withPodSubnet } from "./podSubnet";
+import { withSafeDefaults } from "./safeDefaults";
 import { describeStackedMembers } from "./stackedMembers";
 import { describeStaticPods } from "./staticPods/describe";
 import { describeWayToApi } from "./wayToApi";
@@ -79,28 +82,37 @@ export async function describeCluster(
     await withProgress("asking the nodes for their settings", pendingDigests),
   );
   const readNodes = async (): Promise<void> => {
-    // A "former stack" is a stack of kubeadm-ha that has released this cluster, or has lost its state and its stack file.
+    // A "former stack" is a stack of kubeadm-ha that has lost its state and its stack file.
     await add(describeFormerStack(cluster, overrides));
     await add(describePodSubnet(cluster, overrides));
+    await add(describePodNetwork(cluster, overrides));
     for (const describe of describers) await add(describe(clusterWithPodSubnet));
   };
   await withProgress("reading the nodes", readNodes());
   // This describer runs without a progress line, because it may log in to further hosts, and ask whether to trust them.
   await add(describeEtcd(cluster, { overrides, caKeyFile: etcdCaKey }));
   const hosts = [...nodes, ...parts.flatMap((part) => part.hosts ?? [])];
+  await add(describeFirewall(cluster, hosts, overrides));
   // This writes the section `adopt`, with the cluster id and the digests. It comes last, because it needs all hosts.
   await add(describeIdentity(hosts, digests));
 
   const mergedField = <T extends Tree>(pick: (part: Description) => T | undefined): T =>
     parts.map((part) => pick(part) ?? {}).reduce(combined, {}) as T;
-  return {
-    hosts,
-    isComplete,
+  const found = {
     settings: mergedField((part) => part.settings),
     entries: mergedField((part) => part.entries),
     secrets: mergedField((part) => part.secrets),
+  };
+  const nodeNames = nodes.map(({ name }) => name);
+  const { settings, findings } = withSafeDefaults({ ...found, nodeNames }, overrides);
+  return {
+    ...found,
+    hosts,
+    isComplete,
+    settings,
     files: mergedField((part) => part.files),
-    findings: parts.flatMap((part) => part.findings),
+    // If a describer has failed, a default may only seem to be off.
+    findings: [...parts.flatMap((part) => part.findings), ...(isComplete ? findings : [])],
   };
 }
 

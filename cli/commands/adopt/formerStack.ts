@@ -1,20 +1,15 @@
-// Handles `kubeadm-ha adopt HOST` for a cluster that a stack of kubeadm-ha has managed before. That stack has either released the cluster,
-// or has lost both its state and its stack file. The hosts do not reveal all settings of that stack, so this file reports the features
-// that would be lost, and those that prevent the adoption.
+// Handles `kubeadm-ha adopt HOST` for a cluster whose stack has lost both its state and its stack file. The hosts do not reveal all
+// settings of that stack, so this file reports the features that would be lost, and those that prevent the adoption.
 import type { Overrides } from "../../shared/setup/overrides";
 import type { Description, Finding } from "./description";
 import { loss, obstacle } from "./findings";
 import type { FoundCluster, FoundNode } from "./foundCluster";
-import { isReleased, ownerOf } from "./identity";
+import { ownerOf } from "./identity";
+import { ourPodNetworkIn } from "./podNetwork";
 import { textAt } from "./record";
 
 const fetchStackFileFix =
   "fetch Pulumi.STACK.yaml from git, or from the copy that `kubeadm-ha backup` has made, and run `kubeadm-ha adopt --stack STACK`";
-
-const firewallLoss =
-  "the settings of the firewall are unknown, so the first run removes it, and opens the inner ports to everybody";
-
-const givePodNetworkFix = "give `network.cni` as it was, such as --set network.cni.plugin=flannel";
 
 /** Files on a control plane node that reveal a feature of the lost stack, or that kubeadm-ha's first version has created the cluster. */
 const revealingFiles = {
@@ -22,7 +17,6 @@ const revealingFiles = {
   backup: "/var/lib/kubeadm-ha/backup.env",
   firstVersion: "/usr/local/lib/kubeadm-ha/run",
   failover: "/var/lib/kubeadm-ha/failover-server",
-  firewall: "/etc/kubeadm-ha-firewall.nft",
   monitoring: "/etc/kubeadm-ha-metrics.nft",
 } as const;
 
@@ -30,7 +24,7 @@ const revealingFiles = {
 const builtInPrograms = { ingress: "traefik", localStorage: "local-path-provisioner" };
 
 /**
- * Reports what the former stack had installed. For a cluster that kubeadm-ha has never managed, the result is empty.
+ * Reports what the former stack had installed. For a cluster that kubeadm-ha does not manage, the result is empty.
  * An `obstacle` prevents the adoption, and a `loss` is something that the takeover would end.
  *
  * @param overrides the settings that the user has given with `--set` or `--settings`.
@@ -40,9 +34,6 @@ export async function describeFormerStack(
   overrides: Overrides,
 ): Promise<Description> {
   const [first] = cluster.controlPlanes;
-  if (first !== undefined && (await isReleased(first))) {
-    return { settings: {}, findings: await releasedFirewallLosses(first, overrides) };
-  }
   const clusterId = first && (await ownerOf(first));
   if (first === undefined || clusterId === undefined) return { settings: {}, findings: [] };
   const record = await cluster.get("/api/v1/namespaces/kube-system/configmaps/kubeadm-ha");
@@ -52,7 +43,6 @@ export async function describeFormerStack(
   const hostFiles = await first.readFiles([
     revealingFiles.backup,
     revealingFiles.failover,
-    revealingFiles.firewall,
     revealingFiles.monitoring,
     revealingFiles.firstVersion,
   ]);
@@ -86,11 +76,13 @@ export async function describeFormerStack(
       "kubeadm-ha has installed the external etcd, whose settings only the stack file has";
     findings.push(obstacle(what, fetchStackFileFix));
   }
-  if (hasObjectsOf("pod-network") && !overrides.has("network.cni.plugin")) {
+  const isNetworkKnown =
+    overrides.has("network.cni.plugin") || (await ourPodNetworkIn(cluster)) !== undefined;
+  if (hasObjectsOf("pod-network") && !isNetworkKnown) {
     findings.push(
       obstacle(
         "kubeadm-ha has installed the pod network, whose settings only the stack file has",
-        `use the previous stack file, or ${givePodNetworkFix}`,
+        "use the previous stack file, or give `network.cni` as it was, with --settings",
       ),
     );
   }
@@ -105,7 +97,6 @@ export async function describeFormerStack(
       hostFiles.has(revealingFiles.failover),
       "the fast failover's short timers stay, but the rest of it is no longer managed, so healthy nodes can lose their pods when an API server dies",
     ),
-    ...lossUnlessSet("firewall", hostFiles.has(revealingFiles.firewall), firewallLoss),
     ...lossUnlessSet(
       "monitoring",
       hostFiles.has(revealingFiles.monitoring),
@@ -130,23 +121,6 @@ export async function describeFormerStack(
     ),
   );
   return { settings: {}, entries: generationsIn(textAt(record, "data.members")), findings };
-}
-
-/** Reports the ports that the takeover of a released cluster would open. A release keeps the firewall, and the first run replaces it. */
-async function releasedFirewallLosses(host: FoundNode, overrides: Overrides): Promise<Finding[]> {
-  const rules = (await host.readFiles([revealingFiles.firewall])).get(revealingFiles.firewall);
-  if (rules === undefined) return [];
-  const losses: Finding[] = [];
-  if (!overrides.has("firewall")) {
-    losses.push(loss(firewallLoss, "give `firewall` again with --settings or before `pulumi up`"));
-  }
-  // The only UDP ports that the firewall always closes are those of the pod network's tunnel.
-  if (/^\s*udp dport .* drop$/m.test(rules) && !overrides.has("network.cni.plugin")) {
-    const what =
-      "the firewall only protects a pod network that the stack manages, so the first run opens the pod network's tunnel to everybody";
-    losses.push(loss(what, givePodNetworkFix));
-  }
-  return losses;
 }
 
 /** Reports an obstacle if kubeadm-ha has written the configuration of HAProxy or nginx on this control plane node. */

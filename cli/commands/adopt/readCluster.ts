@@ -33,7 +33,7 @@ export interface ClusterReading {
   readonly cluster?: FoundCluster;
   /** Whether a stack file can express the cluster's endpoint and its nodes. If not, the caller skips its checks of the stack file. */
   readonly isDescribable: boolean;
-  /** The obstacles, and the notes about the Nodes. */
+  /** The obstacles, and the other findings about the Nodes. */
   readonly findings: readonly Finding[];
 }
 

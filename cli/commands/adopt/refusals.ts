@@ -10,7 +10,7 @@ import { supportedMinors, unknownMinor } from "../../../config/constants/version
 import { dottedName } from "../../../config/schema/values";
 import type { Finding } from "./description";
 import { familyRefusals } from "./dualStack";
-import { obstacle } from "./findings";
+import { loss, note, obstacle } from "./findings";
 import {
   converting,
   installCommand,
@@ -172,8 +172,8 @@ export function nodeRefusals(configuration: Tree, nodes: readonly NodeFacts[]): 
 }
 
 /**
- * Reports kubelets whose version is not the cluster's. Another minor version means a half-done upgrade, and is an obstacle. Another patch
- * release is only a note: the node's first update replaces it, without a drain.
+ * Reports kubelets whose version is not the cluster's. Another minor version means a half-done upgrade, and is an obstacle. The node's first
+ * update replaces another patch release, without a drain. That is a loss if the kubelet is newer, because it loses its fixes.
  */
 export function versionDifferences(version: string, nodes: readonly NodeFacts[]): Finding[] {
   const minorOf = (text: string): string => text.split(".", 2).join(".");
@@ -190,19 +190,15 @@ export function versionDifferences(version: string, nodes: readonly NodeFacts[])
       }
       const what = `the kubelet has version ${node.version}, and the ConfigMap kubeadm-config has ${version}`;
       const isNewer = node.version.localeCompare(version, "en", { numeric: true }) > 0;
+      const upgrade = `upgrade the control planes: on a control plane, run \`${installCommand(node.version, "kubeadm")} && kubeadm upgrade apply v${node.version}\`, and on the others the same with \`kubeadm upgrade node\``;
       if (minorOf(node.version) === minorOf(version)) {
-        const fix = `to return to ${node.version}, raise kubernetes.version after the takeover`;
-        return {
-          kind: "note",
-          hosts: [node.name],
-          what: `${what}, which the takeover installs; containers keep running`,
-          ...(isNewer && { fix }),
-        };
+        return isNewer
+          ? loss(`${what}, to which the takeover would downgrade it`, upgrade, [node.name])
+          : note(`${what}, which the takeover installs; containers keep running`, undefined, [
+              node.name,
+            ]);
       }
-      if (isNewer) {
-        const upgrade = `on a control plane, run \`${installCommand(node.version, "kubeadm")} && kubeadm upgrade apply v${node.version}\`, and on the others the same with \`kubeadm upgrade node\``;
-        return obstacle(what, `upgrade the control planes: ${upgrade}`, [node.name]);
-      }
+      if (isNewer) return obstacle(what, upgrade, [node.name]);
       const install = installCommand(version, "kubeadm", "kubelet", "kubectl");
       const upgradeKubelet = whileDrained(
         `put v${minorOf(version)} into apt's source of pkgs.k8s.io, run \`apt-get update && ${install} && kubeadm upgrade node\``,

@@ -1,7 +1,7 @@
 // Writes the text of the stack file for `kubeadm-ha adopt`, from the description of the running cluster and the user's --set options.
 import { conflictWarnings } from "../../../config/checks/rules/all";
 import { validPartOf } from "../../../config/checks/validPart";
-import { isTree, type Tree } from "../../../config/common/tree";
+import { asTree, isTree, type Tree } from "../../../config/common/tree";
 import type { Role } from "../../../config/facts/topology";
 import { specSchema } from "../../../config/schema/spec";
 import { commonLogin, withAccess } from "../../shared/setup/loginSettings";
@@ -19,6 +19,12 @@ const comments = {
   protect: "`pulumi destroy` refuses to erase the cluster.",
   controlPlanes:
     "`address` is the one that the other hosts use. `hostKey` pins the machine: change it after a reinstallation.",
+  "kubernetes.kubeletServingCertificates":
+    "Without this line, the kubelets get certificates of the cluster's CA, which the API servers verify.",
+  "kubernetes.kubelet.systemReserved":
+    "What pods leave to the node's system. Without this setting, they leave a minimum of memory.",
+  firewall:
+    "Who reaches etcd, the kubelets and the pod network. By default, only the hosts and pods do: docs/configure/firewall.md.",
   staticPods:
     "Your static pods on all control planes: docs/configure/load-balancers.md#static-pods-of-your-own.",
   loginUserKubeconfig:
@@ -78,8 +84,8 @@ export function lossesText(losses: readonly Finding[]): string {
  * with such networks, but a running cluster cannot change them. Only the sections that pass the schema (`validPartOf`) are examined.
  */
 function withConflictsAllowed(settings: Tree): Tree {
-  const { network } = settings;
-  if (!isTree(network) || conflictWarnings(validPartOf(settings)).length === 0) return settings;
+  const network = asTree(settings["network"]);
+  if (conflictWarnings(validPartOf(settings)).length === 0) return settings;
   return {
     ...settings,
     network: { ...network, allowConflicts: network["allowConflicts"] ?? true },

@@ -161,14 +161,17 @@ export function apiServerNames(cluster: KubeadmCluster): readonly string[] {
   return [...new Set([...cluster.certificateNames, ...userNames])];
 }
 
+/** The argument with which an API server verifies the kubelets' serving certificates. */
+export const kubeletVerification = {
+  "kubelet-certificate-authority": "/etc/kubernetes/pki/ca.crt",
+} as const;
+
 /** Returns the API server's `extraArgs`: the user's, and our defaults. */
 function apiServerArguments(cluster: KubeadmCluster): unknown {
   return withDefaultArguments(cluster.api, userApiServer(cluster)["extraArgs"], {
     // Without this argument an API server takes a minute to end, because it waits for its watches.
     "shutdown-watch-termination-grace-period": "3s",
-    ...(cluster.verifiesKubelets && {
-      "kubelet-certificate-authority": "/etc/kubernetes/pki/ca.crt",
-    }),
+    ...(cluster.verifiesKubelets && kubeletVerification),
     ...(cluster.encryptsSecrets && encryptionArguments),
   });
 }

@@ -1,15 +1,18 @@
 import { rmSync } from "node:fs";
 
-import { load } from "js-yaml";
+import { load, loadAll } from "js-yaml";
 
 import { createCommand } from "../../../cli/commands/adopt/command";
 import { describeEtcd } from "../../../cli/commands/adopt/etcd/describe";
 import { describeNodes } from "../../../cli/commands/adopt/nodes/describe";
 import { adoptOwnCluster } from "../../../cli/commands/adopt/own/adoptOwnCluster";
+import { podNetworkOf } from "../../../components/network/podNetwork";
 import { firewallRules } from "../../../components/render/hosts/firewallRules";
+import { encryptionKeyOf } from "../../../components/render/kubernetes/encryption";
 import { Failure } from "../../../config/common/failure";
 import { unknownMinor } from "../../../config/constants/versions";
 import { etcdAccessFiles } from "../../../config/facts/topology";
+import type { SpecInput } from "../../../config/schema/spec";
 import { ecdsaKey, entriesOf, issue, openssl, rsaKey } from "../../support/companyPki";
 import { specOf } from "../../support/spec";
 import { stackFile as stackFileWith } from "../../support/stackFile";
@@ -84,7 +87,12 @@ describe("the stack file", () => {
     expect(written).toEqual({
       name: "kubernetes",
       protect: true,
-      kubernetes: { version: "1.34.1" },
+      kubernetes: {
+        version: "1.34.1",
+        kubeletServingCertificates: false,
+        kubelet: { systemReserved: {} },
+      },
+      firewall: { enabled: false },
       ssh: { user: "admin", privateKeyFile: "~/.ssh/id_a" },
       loadBalancer: { kind: "existing", endpoint: "192.168.1.9" },
       controlPlanes: [entry("cp2", 12), entry("cp1", 11), entry("cp3", 13)],
@@ -427,15 +435,15 @@ describe("what only a new cluster is refused", () => {
     });
   });
 
-  it("kubelets of other patch releases get the cluster's", async () => {
+  it("an older kubelet gets the cluster's patch release, and a newer one only as a loss", async () => {
     cluster.host("w1").node.status.nodeInfo.kubeletVersion = "v1.34.0";
     cluster.host("cp3").node.status.nodeInfo.kubeletVersion = "v1.34.10";
-    const printed = await cluster.adopt();
-    expect(printed).toMatch(
-      /cp3: the kubelet has version 1.34.10.*installs.*\n +fix: to return to 1.34.10/,
+    const [notes, losses] = (await refusal()).split("Losses, ");
+    expect(notes).toMatch(/w1: the kubelet has version 1.34.0.*installs/);
+    expect(losses).toMatch(
+      /cp3: the kubelet has version 1.34.10.*downgrade it\n +fix: .*kubeadm upgrade apply v1.34.10/,
     );
-    expect(printed).toMatch(/w1: the kubelet has version 1.34.0.*installs.*\n(?! +fix)/);
-    expect(stackFile()).toContain("version: 1.34.1");
+    expect((await settings("--accept-losses")).kubernetes.version).toBe("1.34.1");
   });
 });
 
@@ -473,6 +481,16 @@ describe("an endpoint whose name leads to localhost", () => {
 describe("the report", () => {
   it("ends with the advice to make a backup", async () => {
     expect(await cluster.adopt()).toContain("`kubeadm-ha status` and `kubeadm-ha backup`.");
+  });
+
+  it("says which safe defaults stay off, except for those that the user has chosen", async () => {
+    const printed = await cluster.adopt("--set", "firewall.trustedNetworks=[10.8.0.0/16]");
+    expect(printed).toMatch(
+      /safe defaults.*\n +- .*kubeletServingCertificates`\n +- .*systemReserved`\n +- .*encryptSecrets: true`/,
+    );
+    expect((load(stackFile()) as any).config.firewall).toEqual({
+      trustedNetworks: ["10.8.0.0/16"],
+    });
   });
 
   it("advises an export instead if etcd stays the user's, for which `backup` is refused", async () => {
@@ -573,17 +591,14 @@ describe("a cluster of kubeadm-ha", () => {
     ]);
   });
 
-  it("names the fast failover and the firewall as lost, unless they are given again", async () => {
+  it("names the fast failover as lost, unless it is given again", async () => {
     mark(id);
     record({});
-    Object.assign(cluster.host("cp2").files, {
-      "/var/lib/kubeadm-ha/failover-server": "192.168.1.100:6443\n",
-      "/etc/kubeadm-ha-firewall.nft": "table inet kubeadm-ha {}\n",
-    });
-    expect(await refusal()).toMatch(/the fast failover's short timers[^]*opens the inner ports/);
-    const given = await refusal("--set", "failover=fast", "--set", "firewall.enabled=true");
+    cluster.host("cp2").files["/var/lib/kubeadm-ha/failover-server"] = "192.168.1.100:6443\n";
+    expect(await refusal()).toContain("the fast failover's short timers");
+    const given = await refusal("--set", "failover=fast");
     expect(given).toContain("its hosts do not tell all of its stack file");
-    expect(given).not.toMatch(/short timers|inner ports/);
+    expect(given).not.toContain("short timers");
   });
 
   it("needs that file for what kubeadm-ha has installed", async () => {
@@ -603,18 +618,76 @@ describe("a cluster of kubeadm-ha", () => {
     expect(Object.keys(adopt.hosts)).toHaveLength(4);
   });
 
-  it("names the ports that the takeover of a released cluster would open", async () => {
+  /** Gives the cluster what a stack with these settings has installed. Its hosts are the cluster's, and the load balancer 192.168.1.9. */
+  const install = (more: Partial<SpecInput> = {}) => {
+    const spec = specOf(stackFileWith({}, more));
+    const admitted = [9, 11, 12, 13, 21].map(
+      (n) => `add element inet kubeadm-ha-firewall hosts_ip { 192.168.1.${n} }\n`,
+    );
+    for (const [name, { files }] of Object.entries(cluster.hosts)) {
+      const rules = firewallRules(name === "w1" ? "worker" : "control-plane", spec, 22);
+      files["/etc/kubeadm-ha-firewall.nft"] = rules + admitted.join("");
+    }
+    const objects = loadAll(podNetworkOf(spec).manifest(undefined) ?? "") as any[];
+    for (const object of objects) {
+      const { apiVersion, kind, metadata } = object;
+      const group = apiVersion === "v1" ? "api/v1" : `apis/${apiVersion}`;
+      const path = `/${group}/namespaces/${metadata.namespace}/${kind.toLowerCase()}s/${metadata.name}`;
+      cluster.objects[path] = object;
+    }
+    return objects.find(({ kind }) => kind === "ConfigMap");
+  };
+
+  it.each([`released-${id}`, id])("keeps the defaults of a cluster marked %s", async (owner) => {
+    mark(owner);
+    record({ "objects.pod-network": "DaemonSet apps kube-system cilium\n" });
+    install({ network: { cni: { plugin: "cilium" } } });
+    const kubelet = { serverTLSBootstrap: true, systemReserved: { memory: "384Mi" } };
+    describes({
+      settings: { kubernetes: { kubeletServingCertificates: true, kubelet } },
+      secrets: { pki: { "encryption.key": encryptionKeyOf("generated") } },
+    });
+    const printed = await cluster.adopt(...(owner === id ? ["--accept-losses"] : []));
+    expect(printed).not.toMatch(/safe defaults|manage the pod network|approving|first run opens/);
+    const { kubernetes, network, firewall } = (load(stackFile()) as any).config;
+    expect([kubernetes, network, firewall]).toEqual([
+      { version: "1.34.1" },
+      undefined,
+      { trustedNetworks: ["192.168.1.9"] },
+    ]);
+  });
+
+  it.each<NonNullable<NonNullable<SpecInput["network"]>["cni"]>>([
+    { plugin: "flannel" },
+    { plugin: "flannel", mtu: 1400, image: "example.com/flannel:1" },
+    { plugin: "cilium", routing: "native", encryption: "wireguard", mtu: 1400, exclusive: false },
+  ])("reads the firewall's settings and the pod network %j back", async (cni) => {
     mark(`released-${id}`);
-    const spec = specOf(stackFileWith({}, { firewall: { enabled: true } }));
-    const rules = firewallRules("control-plane", spec, 22);
-    cluster.host("cp2").files["/etc/kubeadm-ha-firewall.nft"] = rules;
-    expect(await refusal()).toMatch(/opens the inner ports[^]*opens the pod network's tunnel/);
-    const withFirewall = ["--set", "firewall.enabled=true"];
-    const refused = await refusal(...withFirewall);
-    expect(refused).toMatch(/tunnel to everybody\s+fix: give `network.cni` as it was/);
-    expect(refused).not.toContain("inner ports");
-    const { network } = await settings(...withFirewall, "--set", "network.cni.plugin=flannel");
-    expect(network.cni).toEqual({ plugin: "flannel" });
+    const limits = { apiFrom: ["10.8.0.0/16", "2001:db8::/64"], nodePortsFrom: [] };
+    install({ firewall: { trustedNetworks: ["10.9.0.0/24"], ...limits }, network: { cni } });
+    const { firewall, network } = await settings();
+    expect(firewall).toEqual({ trustedNetworks: ["10.9.0.0/24", "192.168.1.9"], ...limits });
+    expect(network).toEqual({ cni });
+  });
+
+  it("names an edit of the pod network as a loss, and the ports that open without that network", async () => {
+    mark(`released-${id}`);
+    install({ network: { cni: { plugin: "flannel" } } }).data["cni-conf.json"] = "{}";
+    expect(await refusal()).toContain("loses what its ConfigMap kube-flannel-cfg has in cni-conf");
+    expect(await refusal("--set", "network.cni.plugin=none")).toContain(
+      "cp2, cp1, cp3, w1: the firewall only protects what the stack manages, so the first run opens 8472/udp",
+    );
+  });
+
+  it("names the port of a load balancer's metrics as opened, unless only the host reaches it", async () => {
+    mark(`released-${id}`);
+    const virtualIp = "192.168.1.9";
+    install({ loadBalancer: { kind: "haproxy", onControlPlanes: true, port: 8443, virtualIp } });
+    const { files } = cluster.host("cp2");
+    files["/etc/haproxy/haproxy.cfg"] = "  bind 127.0.0.1:8405\n  bind 192.168.1.12:8405\n";
+    expect(await refusal()).toContain("the first run opens 8405/tcp to everybody");
+    files["/etc/haproxy/haproxy.cfg"] = "  bind 127.0.0.1:8405\n";
+    expect((await settings()).firewall).toEqual({ trustedNetworks: [virtualIp] });
   });
 
   it("returns to the stack that has released it, once that is empty and has no settings", async () => {

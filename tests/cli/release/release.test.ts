@@ -125,7 +125,7 @@ describe("the user is told", () => {
 
   it("only what concerns this cluster", () => {
     expect(texts(small)).toContain("hosts: lb1, cp1, w1\n");
-    expect(texts(small)).not.toMatch(/etcd's CA|serving|unprotect|exporter|patches|false/);
+    expect(texts(small)).not.toMatch(/etcd's CA|unprotect|exporter|patches|false/);
   });
 
   it("to save the key of an external etcd's CA before the state is emptied", () => {

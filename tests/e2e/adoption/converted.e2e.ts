@@ -148,6 +148,9 @@ describe("a cluster with kubespray's defaults, with the commands of adopting.md,
       "77 77 77 77",
     );
     expect(await cluster.outputOf("w1", "ps -o args= -C kubelet")).toContain("--v=2");
+    expect(await cluster.outputOf("w1", "ss -Hltn 'sport = :10250'")).toContain(
+      `${cluster.addressOf("w1")}:10250`,
+    );
     await eventually(60, () => adoption.expectContent());
     await expectAnswers(cluster, hosts, endpoint());
   });

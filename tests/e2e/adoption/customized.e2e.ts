@@ -136,6 +136,7 @@ describe("kubeadm-ha adopt", () => {
     const text = adoption.stackFile();
     console.log(text.replace(/(secure: ).*/g, "$1…"));
     expect(text).toMatch(/#.*DaemonSet kube-proxy/);
+    expect(stdout).toMatch(/safe defaults.*\n.*firewall.*\n.*ServingCertificates.*\n.*Reserved/);
     for (const part of ["topology: existing", "cpu: 321m", `port: ${port}`])
       expect(text).toContain(part);
     for (const part of ["PRIVATE KEY", encryptionKey]) expect(text).not.toContain(part);
@@ -148,6 +149,14 @@ describe("the takeover", () => {
     expect(await running()).toEqual(before);
     const snapshot = "/var/lib/kubeadm-ha/before-adoption/etcd.db";
     await cluster.outputOf("cp1", `etcdutl snapshot status ${snapshot}`);
+  });
+
+  it("turns no safe default on", async () => {
+    const added =
+      "ls /etc/kubeadm-ha-firewall.nft; grep -E 'serverTLSBootstrap|systemReserved' /var/lib/kubelet/config.yaml";
+    for (const host of ["cp1", "w1"]) expect((await cluster.onHost(host, added)).stdout).toBe("");
+    const apiServer = await cluster.outputOf("cp1", "ps -o args= -C kube-apiserver");
+    expect(apiServer).not.toContain("--kubelet-certificate-authority");
   });
 
   it("keeps the patch, the encryption and the audit log, without the former files", async () => {

@@ -139,7 +139,9 @@ describe("a released cluster", () => {
     const units = `systemctl list-units --all --no-legend 'kubeadm-ha*'
       find /etc/systemd/system -name 'kubeadm-ha-*' ! -name '*.conf'
       grep -r lib/kubeadm-ha /etc/{systemd/system,kubernetes} 2>/dev/null || true`;
-    expect(await onAll(units)).toEqual({ lb: [], cp1: [], w1: [] });
+    const others = `{ ${units}; } | grep -v kubeadm-ha-firewall.service || true`;
+    expect(await onAll(others)).toEqual({ lb: [], cp1: [], w1: [] });
+    await onAll("nft list table inet kubeadm-ha-firewall");
   });
 
   it("has none of our roles, records and annotations, and keeps its labels", async () => {
@@ -198,6 +200,12 @@ describe("a released cluster", () => {
     const join = await pair.outputOf("cp1", "kubeadm token create --print-join-command");
     await pair.outputOf("w1", `${join} --ignore-preflight-errors=SystemVerification`);
     await expectWorking("joined");
+    // The API server verifies the kubelet, whose request nobody else approves now.
+    await eventually(60, async () => {
+      const requests = await pair.kubectl("get csr -o name");
+      await pair.kubectl(`certificate approve ${requests.replaceAll("\n", " ")}`);
+      await pair.kubectl("logs joined");
+    });
     expect((await nodes(pair)).get("w1")?.uid).not.toBe(uid);
   });
 
@@ -227,6 +235,10 @@ describe("a new stack, with the commands of adopting.md,", () => {
     );
     console.log(report);
     expect(report).toContain(reader.own(steps.wrote));
+    expect(report).not.toMatch(/safe defaults|first run opens|kube-apiserver: (--|kubeadm writes)/);
+    const text = adoption.stackFile();
+    for (const part of ["plugin: flannel", "encryption.key"]) expect(text).toContain(part);
+    expect(text).not.toMatch(/enabled: false|kubeletServingCertificates|secretFiles/);
     expect(await reader.run(steps.preview)).toMatch(/^ +\+ \d+ to create$/m);
     const was = await pair.kubectl(pod);
     await reader.run(steps.takeOver);

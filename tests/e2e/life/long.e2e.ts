@@ -524,8 +524,7 @@ stage("the same stack adopts it again", async () => {
     file.delete("config");
     project.write(reader.stackFile, file.toString());
     const login = `admin@${cluster.addressOf("cp1")}`;
-    // The firewall only closes the ports of a pod network that the stack manages.
-    const options = ["--set", "network.cni.plugin=cilium", "--yes", "--accept-losses"];
+    const options = ["--yes", "--accept-losses"];
     say(await kubeadmHa("adopt", login, "--stack", stack, ...options));
     set({ nodes: poolNeeds, ...safeguards });
   });

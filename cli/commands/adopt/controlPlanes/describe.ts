@@ -14,7 +14,7 @@ import type { Describer, Description } from "../description";
 import { Findings, type Report } from "../findings";
 import type { FoundCluster } from "../foundCluster";
 import { certificateNameSettings, reportRenewals } from "./certificates";
-import { checkAndRecoverEncryptionKeys } from "./encryption";
+import { checkAndRecoverEncryptionKeys, generatedFile } from "./encryption";
 import { copyFilesIntoStack, reportMovedFiles, StackFiles } from "./files";
 import { imageSettings, withRenderedImage } from "./images";
 import { intentOf, withDerivedProbes } from "./intent";
@@ -69,7 +69,7 @@ async function describeManifests(
 ): Promise<Omit<Description, "findings">> {
   const { version } = cluster;
   // `files` collects the files that the pods' flags name, such as an audit policy, for the stack's `files` and `secretFiles`.
-  const files = new StackFiles();
+  const files = new StackFiles(baseSettings.encryptsSecrets ? [generatedFile] : []);
   // The nodes are read one after the other, so that the files get the same names every time.
   const nodesWithExtras: NodeWithExtras[] = [];
   for (const node of nodes) nodesWithExtras.push(await withExtras(node, baseSettings, files));
@@ -154,7 +154,13 @@ async function describeManifests(
     }),
   );
   return {
-    settings: withoutEmpty({ kubernetes: shared }),
+    settings: withoutEmpty({
+      kubernetes: {
+        ...shared,
+        // safeDefaults.ts settles this, together with the kubelets' settings.
+        ...(baseSettings.verifiesKubelets && { kubeletServingCertificates: true }),
+      },
+    }),
     entries: withoutEmpty(Object.fromEntries(entries)),
     secrets: withoutEmpty({ secretFiles: files.ofKind("secret"), pki }),
   };

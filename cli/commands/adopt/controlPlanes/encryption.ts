@@ -14,10 +14,25 @@ import {
   normalizedEncryptionKeys,
 } from "../../../../config/sources/encryptionKey";
 import type { Report } from "../findings";
+import type { FoundHost } from "../foundCluster";
 import { flagOf, type StaticPod } from "./staticPod";
 
 /** Where kubeadm-ha writes the EncryptionConfiguration that it generates. A cluster that it has managed before may still have that file. */
-const generatedFile = `${controlPlaneFilesPath}/${encryptionFile}`;
+export const generatedFile = `${controlPlaneFilesPath}/${encryptionFile}`;
+
+/** Whether all API servers use the generated file, with the very text that a new stack would generate from the keys in it. */
+export async function usesGeneratedFile(
+  hosts: readonly FoundHost[],
+  apiServers: readonly StaticPod[],
+): Promise<boolean> {
+  if (apiServers.some((pod) => flagOf(pod, encryptionArgument) !== generatedFile)) return false;
+  const copies = await Promise.all(
+    hosts.map(async (host) => (await host.readFiles([generatedFile])).get(generatedFile) ?? ""),
+  );
+  const keys = validKeysOf(copies[0] ?? "");
+  const generated = keys && encryptionConfiguration(keys.split(" ")).trimEnd();
+  return copies.every((copy) => copy.trimEnd() === generated);
+}
 
 /**
  * Reports an obstacle unless the new stack can give all API servers the same EncryptionConfiguration. It also recovers the keys of a

@@ -29,8 +29,12 @@ export class StackFiles {
   /** For each path on the hosts, its names in the stack: several, if the hosts have different texts. */
   private readonly names = new Map<string, ReadonlySet<string>>();
 
+  /** @param generatedPaths the files that the stack generates again as they are, and of which it needs no copy. */
+  constructor(private readonly generatedPaths: readonly string[] = []) {}
+
   /** Adds a file under its base name, with a number in front if another text has that name. @returns the file's new path on the hosts. */
   add(path: string, text: string): string {
+    if (this.generatedPaths.includes(path)) return path;
     // The name gets only characters that are safe in a file name, and is shortened to its last 90.
     const baseName =
       posix
@@ -65,6 +69,7 @@ export class StackFiles {
    */
   reportReplacing(directory: ReadonlyMap<string, string>, report: Report): boolean {
     const isKept = (path: string): boolean =>
+      this.generatedPaths.includes(path) ||
       this.texts.get(posix.basename(path)) === directory.get(path);
     const deletedPaths = [...directory.keys()].filter((path) => !isKept(path));
     for (const path of deletedPaths) {
@@ -77,7 +82,7 @@ export class StackFiles {
       );
     }
     // The directory also changes if it lacks one of the collected files.
-    return deletedPaths.length > 0 || directory.size < this.texts.size;
+    return deletedPaths.length > 0 || directory.size < this.texts.size + this.generatedPaths.length;
   }
 
   /** Reports the files that are not the same on all hosts. */

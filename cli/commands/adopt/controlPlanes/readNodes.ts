@@ -2,7 +2,10 @@
 // that its kubeadm would write ("render"). The differences between the running and the default manifests show the user's settings.
 import { minor, valid } from "semver";
 
-import type { KubeadmCluster } from "../../../../components/render/kubernetes/kubeadmCluster";
+import {
+  kubeletVerification,
+  type KubeadmCluster,
+} from "../../../../components/render/kubernetes/kubeadmCluster";
 import { asFailure, failureText } from "../../../../config/common/failure";
 import { staticPods } from "../../../../config/facts/ownSettings";
 import { controlPlaneFilesPath } from "../../../../config/sources/controlPlaneFiles";
@@ -11,6 +14,7 @@ import { installCommand } from "../fixes";
 import type { FoundCluster, FoundHost } from "../foundCluster";
 import { isStacked } from "../record";
 import { certificatesOf, type CertifiedNode } from "./certificates";
+import { usesGeneratedFile } from "./encryption";
 import { baseKubeadmCluster, Renderer, type Rendering } from "./rendering";
 import { runningManifests, type Manifest } from "./running";
 import { flagOf, type Component } from "./staticPod";
@@ -57,7 +61,15 @@ export async function readControlPlaneNodes(
   const [firstNodeManifests] = manifests;
   const apiServer = firstNodeManifests?.[0];
   const etcdServers = (apiServer && flagOf(apiServer, "etcd-servers")?.split(",")) ?? [];
-  const baseSettings = baseKubeadmCluster(cluster, stacked ? undefined : etcdServers);
+  const apiServers = manifests.flatMap((running) => running?.[0] ?? []);
+  const baseSettings = {
+    ...baseKubeadmCluster(cluster, stacked ? undefined : etcdServers),
+    // A stack adds the arguments for these two by itself, so they do not become the user's.
+    verifiesKubelets: Object.entries(kubeletVerification).every(([name, value]) =>
+      apiServers.every((pod) => flagOf(pod, name) === value),
+    ),
+    encryptsSecrets: await usesGeneratedFile(cluster.controlPlanes, apiServers),
+  };
   const nodes = await Promise.all(
     cluster.controlPlanes.map(async (host, i) => {
       const running = manifests[i];

@@ -68,27 +68,19 @@ export function readKubelet(inventory: Inventory, cluster: FoundCluster): Progra
     ...substitutesForEmptyValues(fileConfig),
     ...evictionThresholdsIn(args),
   };
-  // The node's own address is left out like a default. In a stack file, it would keep the kubelet of any other machine from starting.
-  const nodeAddress = { keys: ["address"], value: inventory.host.address };
-  const defaultLeaves = [...leavesOf(kubeletConfiguration(kubeadmDefaults(cluster))), nodeAddress];
+  const defaultLeaves = leavesOf(kubeletConfiguration(kubeadmDefaults(cluster)));
   const leaves = leavesOf(configuration).filter(
     (leaf) =>
       !isUnset(leaf) &&
       !isAmong(leaf, defaultLeaves) &&
       !uncopiedKeys.some((key) => isAt(leaf, key)),
   );
-  const listensEverywhere = note(
-    "the kubelet listens only on its Node's address, and will listen on all of the host's, as with kubeadm",
-    "to keep that, set kubelet.address in each node's entry",
-  );
-  const addressNotes = fileConfig["address"] === nodeAddress.value ? [listensEverywhere] : [];
   const resolverNotes = resolverRemarks(inventory, fileConfig);
   return {
     leaves,
     remarks: [
       ...obstacles(fileConfig, args),
       ...lossesAndNotes(fileConfig, args),
-      ...addressNotes,
       ...resolverNotes,
     ],
   };
@@ -206,7 +198,7 @@ function obstacles(fileConfig: Tree, args: ReadonlyMap<string, string>): Finding
   return findings;
 }
 
-/** Reports the settings that the takeover adds or drops, and a serving certificate that the user must keep approving. */
+/** Reports the settings that the takeover adds or drops. */
 function lossesAndNotes(fileConfig: Tree, args: ReadonlyMap<string, string>): Finding[] {
   const addedKeys = addedByKubeadm.filter((path) => isZero(valueAt(fileConfig, path)));
   const findings = findingIfAny(addedKeys, (list) =>
@@ -228,15 +220,5 @@ function lossesAndNotes(fileConfig: Tree, args: ReadonlyMap<string, string>): Fi
   if (textAt(fileConfig, "memorySwap.swapBehavior") !== "") swapKeys.push("memorySwap");
   if (swapKeys.length > 0)
     findings.push(note(`the kubelet's ${swapKeys.join(", ")} ends, because no node has swap`));
-  const requestsServingCertificate =
-    (args.get("rotate-server-certificates") ?? String(fileConfig["serverTLSBootstrap"])) === "true";
-  if (requestsServingCertificate) {
-    findings.push(
-      note(
-        "the kubelet requests a serving certificate, and approving that stays your job, also for new nodes",
-        "after the takeover, set kubernetes.kubeletServingCertificates: true to leave it to the control planes",
-      ),
-    );
-  }
   return findings;
 }

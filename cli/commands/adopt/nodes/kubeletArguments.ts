@@ -157,10 +157,11 @@ function addressFindings(
   const internal = listAt(host.node, "status.addresses").filter(
     (entry) => textAt(entry, "type") === "InternalIP",
   );
-  const mayChange = internal.length > families || args.get("cloud-provider") === "external";
-  if (args.has("node-ip") || !mayChange) return [];
+  const losesAddresses = internal.length > families;
+  if (args.has("node-ip") || !(losesAddresses || args.get("cloud-provider") === "external"))
+    return [];
   return [
-    note(
+    (losesAddresses ? loss : note)(
       `the kubelet gets --node-ip with the host's address, which becomes the Node's only InternalIP${families > 1 ? ", in each family" : ""}`,
       `to choose otherwise, put your own --node-ip into ${kubeadmFile} first`,
     ),

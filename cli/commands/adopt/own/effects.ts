@@ -41,8 +41,9 @@ export function effectsOf(
   const runsOtherVersion = (node: HostIdentity): boolean =>
     !sectionOf(node, "api-server").includes(`:v${version}\n`);
   const beginsToEncrypt = (node: HostIdentity): boolean => {
-    // The run encrypts Secrets if the host has our encryption configuration (the section "encryption"), or with the profile `hardened`.
-    const runEncrypts = sectionOf(node, "encryption") !== "" || spec.profile === "hardened";
+    // The run encrypts Secrets if the host has our encryption configuration (the section "encryption"), or if the stack file asks for it.
+    const isAsked = spec.kubernetes.encryptSecrets ?? spec.profile === "hardened";
+    const runEncrypts = sectionOf(node, "encryption") !== "" || isAsked;
     return usesOurKey && runEncrypts && !sectionOf(node, "api-server").includes(encryptionFile);
   };
   // HAProxy's configuration names another `ca-file` if the cluster's CA is in the secret `pki`. So adding the CA there causes a reload.

@@ -5,7 +5,7 @@ import { restoreId } from "../../../../components/state/restoreProgress";
 import { firstControlPlaneOf, hostEntriesOf } from "../../../../config/facts/topology";
 import type { StackSettings } from "../../../../config/settings/stackSettings";
 import type { Finding } from "../description";
-import { note } from "../findings";
+import { note, obstacle } from "../findings";
 import type { HostIdentity } from "./hostIdentity";
 
 /** The id in the marker of the first control plane that has one; `undefined` if none has. */
@@ -50,6 +50,20 @@ export function ownerFindings(
       ? memberFindings(settings, hosts, "etcd-members")
       : []),
     ...restoreFindings(settings, hosts),
+    ...podNetworkFindings(settings, hosts),
+  ];
+}
+
+/** Refuses Cilium, the default, for a cluster with flannel. Without a state the plan cannot, and the firewall would cut the pods off. */
+function podNetworkFindings({ spec }: StackSettings, hosts: readonly HostIdentity[]): Finding[] {
+  const files = hosts.map(({ sections }) => sections.get("pod-networks") ?? "").join("\n");
+  const hasFlannel = /^10-flannel\.conflist$/m.test(files) && !files.includes("05-cilium");
+  if (spec.network.cni.plugin !== "cilium" || !hasFlannel) return [];
+  return [
+    obstacle(
+      "flannel is the cluster's pod network, and the stack file has cilium, or names none and so gets that default",
+      "write the line `cni: { plugin: flannel }` below `network:`",
+    ),
   ];
 }
 
@@ -60,16 +74,14 @@ function markerFindings(
   { host: { name }, role, marker }: HostIdentity,
 ): Finding[] {
   const hosts = [name];
-  const obstacle = (what: string, fix: string): Finding[] => [
-    { kind: "obstacle", hosts, what, fix },
-  ];
+  const refusal = (what: string, fix: string): Finding[] => [obstacle(what, fix, hosts)];
   const isReleased = marker !== undefined && marker.cluster.startsWith("released-");
   // `adopt.hosts` lists the hosts that the next run takes over, so they need not have this cluster's marker yet.
   if ((marker === undefined || isReleased) && spec.adopt?.hosts[name] !== undefined) {
     return [{ kind: "note", hosts, what: "is still to be taken over, as `adopt.hosts` says" }];
   }
   if (marker === undefined && name === firstControlPlaneOf(spec).name) {
-    return obstacle(
+    return refusal(
       "is not of this cluster yet, and the first run starts from the first control plane",
       "put a control plane of the cluster first in controlPlanes",
     );
@@ -78,7 +90,7 @@ function markerFindings(
     return [{ kind: "note", hosts, what: "is not of this cluster yet, and joins as a new host" }];
   }
   if (marker.cluster !== clusterId) {
-    return obstacle(
+    return refusal(
       isReleased
         ? "was released to plain kubeadm"
         : `belongs to the cluster ${marker.cluster}, and the first control plane to ${clusterId}`,
@@ -86,7 +98,7 @@ function markerFindings(
     );
   }
   if (marker.name === name && marker.role === role) return [];
-  return obstacle(
+  return refusal(
     `is ${marker.name} (${marker.role}) of the cluster, and ${name} (${role}) in the stack file`,
     "give its entry that name and that role",
   );

@@ -14,7 +14,10 @@ main() {
   for file in $FILES; do optional "pki/$file" "cat /etc/kubernetes/pki/$file"; done
   optional encryption "cat /etc/kubernetes/files/kubeadm-ha-encryption.yaml"
   optional api-server "grep -e 'image: ' -e --encryption-provider-config= /etc/kubernetes/manifests/kube-apiserver.yaml"
-  if [[ -f /etc/kubernetes/kubelet.conf ]]; then optional kubelet "kubelet --version"; fi
+  if [[ -f /etc/kubernetes/kubelet.conf ]]; then
+    optional kubelet "kubelet --version"
+    optional pod-networks "ls /etc/cni/net.d"
+  fi
   if [[ -f $KUBECONFIG ]]; then
     optional nodes "kubectl --server=https://$ADDRESS:6443 --request-timeout=10s \
       get --raw /api/v1/namespaces/kube-system/configmaps/kubeadm-ha | jq -r .data.members"

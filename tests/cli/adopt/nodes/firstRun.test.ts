@@ -75,14 +75,13 @@ const internal = (...all: string[]) => ({
   status: { addresses: all.map((address) => ({ type: "InternalIP", address })) },
 });
 
-it.each<[FakeNode, number]>([
-  [{ node: internal("192.168.1.31") }, 0],
-  [{ node: internal("192.168.1.31", "10.0.0.31") }, 1],
-  [{ args: ["--cloud-provider=external"] }, 1],
-  [{ args: ["--cloud-provider=external", "--node-ip=192.168.1.31"] }, 0],
-])("%j has %i notes about --node-ip", async (w1, count) => {
-  const notes = said(await described({ w1 }), "note");
-  expect(notes.filter((one) => one.startsWith("w1: the kubelet gets --node-ip"))).toHaveLength(
-    count,
-  );
+it.each<[FakeNode, string[]]>([
+  [{ node: internal("192.168.1.31") }, []],
+  [{ node: internal("192.168.1.31", "10.0.0.31") }, ["loss"]],
+  [{ args: ["--cloud-provider=external"] }, ["note"]],
+  [{ args: ["--cloud-provider=external", "--node-ip=192.168.1.31"] }, []],
+])("%j has the findings %j about --node-ip", async (w1, kinds) => {
+  const { findings } = await described({ w1 });
+  const about = findings.filter(({ what }) => what.startsWith("the kubelet gets --node-ip"));
+  expect(about.map(({ kind }) => kind)).toEqual(kinds);
 });

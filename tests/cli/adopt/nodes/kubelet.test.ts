@@ -59,12 +59,6 @@ it("lets all nodes start on cgroup v1 if one has it", async () => {
   expect(older.settings.kubernetes.ignorePreflightErrors).toBeUndefined();
 });
 
-it("leaves the approval of serving certificates to the user", async () => {
-  const found = await described({ all: { kubelet: { serverTLSBootstrap: true } } });
-  expect(found.settings).toEqual({ kubernetes: { kubelet: { serverTLSBootstrap: true } } });
-  expect(said(found, "note")).toContainEqual(text("approving that stays your job"));
-});
-
 it("swap is a loss, and its settings are left out", async () => {
   const kubelet = { failSwapOn: false, memorySwap: { swapBehavior: "LimitedSwap" } };
   const found = await described({ w1: { kubelet, facts: ["swap /swap.img"] } });
@@ -179,11 +173,12 @@ describe("arguments", () => {
 });
 
 describe("the address at which the kubelets listen", () => {
-  it("is left out if it is the Node's, and a note says so", async () => {
+  it("stays in the node's entry if it is the Node's", async () => {
     const at = (address: string) => ({ kubelet: { address } });
-    const found = await described({ cp1: at("192.168.1.21"), w1: at("192.168.1.31") });
-    expect([found.settings, found.entries, troubles(found)]).toEqual([{}, {}, []]);
-    expect(said(found, "note")).toContainEqual(text("cp1,w1: the kubelet listens only on its"));
+    const entries = { cp1: at("192.168.1.21"), w1: at("192.168.1.31") };
+    const found = await described(entries);
+    expect([found.settings, found.entries, troubles(found)]).toEqual([{}, entries, []]);
+    expect(said(found, "note")).toContainEqual(text("cp1,w1: the node's entry has address"));
   });
 
   it("is only shared if every host has it", async () => {

@@ -68,6 +68,16 @@ describe("the hosts and the stack file", () => {
   const check = (changes: Changes, settings = stacked) =>
     lines(ownerFindings(settings, id, found(settings, changes)));
 
+  it("a cluster with flannel needs a stack file that names it", () => {
+    const having = (file: string) => ({ w1: { sections: { "pod-networks": `${file}\n` } } });
+    const cilium = settingsOf({}, { network: { cni: { plugin: "cilium" } } });
+    expect(check(having("10-flannel.conflist"), cilium)).toEqual([
+      expect.stringMatching(/^obstacle : flannel is the cluster's/),
+    ]);
+    expect(check(having("10-flannel.conflist"))).toEqual([]);
+    expect(check(having("05-cilium.conflist"), cilium)).toEqual([]);
+  });
+
   it("fit in a healthy cluster, whose id is that of the first control plane that has one", () => {
     expect([check({}), check({}, external)]).toEqual([[], []]);
     const changes = { lb1: { marker: { cluster: "00000000000000c2" } }, cp1: { marker: null } };
