@@ -13,6 +13,7 @@ import { inBatches } from "./engine/batches";
 import { EtcdCluster } from "./etcdCluster";
 import { LoadBalancer } from "./loadBalancer";
 import { rolloutOrder } from "./render/turns/order";
+import { extendIngress } from "./resources/addons/ingress";
 import { applyManifests } from "./resources/addons/manifests";
 import { scheduleBackups } from "./resources/etcd/etcdBackups";
 import { dismissFormerHosts } from "./resources/hosts/firewall";
@@ -72,11 +73,18 @@ export async function createCluster(
   // The load balancer gives the API its endpoint. While the endpoint moves, the former load balancer keeps working. It gets a component of
   // its own (`formerSpec`) if it has other hosts than the new load balancer.
   const shared = { spec, config: run.config, state, hosts, pki };
-  const loadBalancer = new LoadBalancer(`${name}-load-balancer`, shared, { parent });
+  // If Traefik moves to other nodes, it must answer there before the load balancers switch.
+  const backendsReady = extendIngress(shared, run.plan.ingressMove, parent);
+  const balancing = { ...shared, backendsReady };
+  const loadBalancer = new LoadBalancer(`${name}-load-balancer`, balancing, { parent });
   const formerSpec = specOfSeparateFormer(spec);
   const formerLoadBalancer =
     formerSpec &&
-    new LoadBalancer(`${name}-former-load-balancer`, { ...shared, spec: formerSpec }, { parent });
+    new LoadBalancer(
+      `${name}-former-load-balancer`,
+      { ...balancing, spec: formerSpec },
+      { parent },
+    );
   const endpointReady = loadBalancer.configured;
 
   // Only an external etcd has a component. A stacked etcd runs on the control plane nodes.

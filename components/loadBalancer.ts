@@ -31,6 +31,8 @@ export interface LoadBalancerArgs {
   readonly hosts: Hosts;
   /** The cluster's CA. An API server only counts as healthy if this CA has issued its certificate. */
   readonly pki: Pick<ClusterPki, "clusterId" | "caCertificate" | "hasOwnCa" | "droppedKeys">;
+  /** The step after which new nodes behind the forwarded ports answer. Default: none. */
+  readonly backendsReady?: remote.Command | undefined;
 }
 
 /**
@@ -86,7 +88,7 @@ export class LoadBalancer extends pulumi.ComponentResource {
   }
 
   private configure(balancer: ManagedLoadBalancerSpec): remote.Command[] {
-    const { spec, state, pki } = this.args;
+    const { spec, state, pki, backendsReady } = this.args;
     // New hosts come last, so that the running hosts, including the host with the virtual IP, already know a new host when it starts.
     // In the state, the step `configure-load-balancer` has the name `<host>-configure`.
     // A host counts as new again if a failed run has let it leave, because the others may have forgotten it.
@@ -99,7 +101,8 @@ export class LoadBalancer extends pulumi.ComponentResource {
     for (const host of [...runningHosts, ...newHosts]) {
       const parameters = balancerParameters(balancer, spec, host, pki);
       // Each step waits for the step of the previous host.
-      const options = { parent: this, dependsOn: [host.prepared, configured.at(-1) ?? lastLeft] };
+      const dependsOn = [host.prepared, backendsReady, configured.at(-1) ?? lastLeft];
+      const options = { parent: this, dependsOn };
       configured.push(runStep(host, "configure-load-balancer", { parameters, ...options }));
     }
     return configured;

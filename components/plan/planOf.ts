@@ -26,6 +26,7 @@ import { restoreActions } from "./actions/restore";
 import { staticPodActions } from "./actions/staticPods";
 import { downloadersOf, type Downloaders } from "./downloads";
 import { endpointActions, endpointRefusals, endpointWarnings } from "./endpoint";
+import { ingressMoveOf, ingressRefusals, type IngressMove } from "./ingressMove";
 import { action, withActions, type Action, type Plan } from "./plan";
 import { liveQuestions, type LiveQuestions } from "./questions";
 import { firewallRefusals } from "./refusals/firewall";
@@ -62,6 +63,7 @@ const refusalSources = [
   restoreRefusals,
   keyRefusals,
   firewallRefusals,
+  ingressRefusals,
 ];
 
 const warningSources = [
@@ -84,8 +86,8 @@ const warningSources = [
  * Compares what the stack has with what the stack file asks for. It reads nothing but its arguments.
  *
  * @param unfinished the parts that an interrupted or failed run may have left half done. A part is a host, the cluster or the add-ons.
- * @returns `plan`, which the user sees, and `rollout`, which has the nodes' turns. The other two are for `kubeadm-ha plan --live`:
- *   `downloaders` are the hosts that download something, and `questions` are what to ask the running cluster.
+ * @returns `plan`, which the user sees, `rollout`, which has the nodes' turns, and `ingressMove`. The other two are for
+ *   `kubeadm-ha plan --live`: `downloaders` are the hosts that download something, and `questions` are what to ask the running cluster.
  */
 export function planOf(
   state: StackState,
@@ -94,6 +96,7 @@ export function planOf(
 ): {
   readonly plan: Plan;
   readonly rollout: Rollout;
+  readonly ingressMove: IngressMove | undefined;
   readonly downloaders: Downloaders | undefined;
   readonly questions: LiveQuestions;
 } {
@@ -116,7 +119,8 @@ export function planOf(
   // A run that starts pods may download images.
   const startsPods = appliesAddons || drains || restartsNetwork;
   const downloaders = downloadersOf(situation, unfinished, startsPods);
-  return { plan, rollout, downloaders, questions: liveQuestions(situation) };
+  const ingressMove = ingressMoveOf(situation);
+  return { plan, rollout, ingressMove, downloaders, questions: liveQuestions(situation) };
 }
 
 /**

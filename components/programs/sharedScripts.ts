@@ -96,7 +96,7 @@ const sharedScripts: readonly (readonly [roles: readonly Role[], ...names: strin
   ],
   [controlPlanes, "manifests", "fields", "prune", "pod-security", "workloads", "charts"],
   [controlPlanes, "applied-addons", "uninstall", "helm-release", "metrics-server", "readings"],
-  [controlPlanes, "built-in-addons", "ingress", "pod-paths"],
+  [controlPlanes, "built-in-addons", "ingress.jq", "ingress", "pod-paths"],
   [nodes, "teardown-node"],
   [controlPlanes, "teardown-control-plane"],
 

@@ -193,6 +193,16 @@ export const clusterSteps = defineSteps({
     } satisfies WithEffects<"pod-network">,
     runsAgainFor: afterRestore,
   },
+  /** Starts Traefik on the nodes that it moves to, before the load balancers send connections there. */
+  "extend-ingress": {
+    roles: controlPlanes,
+    parameters: {
+      /** The names of Traefik's future nodes, separated by spaces. */
+      NODES: required(),
+    },
+    /** The digest of Traefik's add-on before the move. */
+    runsAgainFor: { FORMER_ADDON: required() },
+  },
   /** Installs metrics-server and the user's add-ons. */
   "apply-manifests": {
     roles: controlPlanes,

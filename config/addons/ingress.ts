@@ -10,6 +10,7 @@ import { clientEnvironmentOf } from "../facts/failover";
 import { ingressPorts } from "../facts/ports";
 import type { IngressSpec, Spec } from "../schema/spec";
 import { ingressPolicies } from "./ingressPolicies";
+import { controlPlaneAffinity, ownTaintTolerations } from "./onControlPlanes";
 import { classLabels, grant, namespace, read, unprivileged } from "./parts";
 import {
   entryPoints,
@@ -133,14 +134,35 @@ function healthRoute(): object[] {
   ];
 }
 
-function daemonSet(spec: Spec, settings: IngressSpec): object {
-  // With `ingress.pool`, Traefik only runs on the workers of that pool, and tolerates their taints.
+/** The fields of Traefik's pods that choose their nodes: the workers of `ingress.pool`, or else the control plane nodes. */
+function placement(spec: Spec, settings: IngressSpec): object {
   const pool = spec.pools?.find((candidate) => candidate.name === settings.pool);
-  const tolerations = (pool?.taints ?? []).map(({ key, effect }) => ({
+  const nodeSelector = { "kubernetes.io/os": "linux", ...pool?.labels };
+  if (pool === undefined) {
+    const tainted = { key: "node-role.kubernetes.io/control-plane", operator: "Exists" };
+    const tolerations = [tainted, ...ownTaintTolerations(spec)];
+    return { nodeSelector, affinity: controlPlaneAffinity, tolerations };
+  }
+  const tolerations = (pool.taints ?? []).map(({ key, effect }) => ({
     key,
     effect,
     operator: "Exists",
   }));
+  return { nodeSelector, ...(tolerations.length > 0 && { tolerations }) };
+}
+
+/**
+ * The MiB of its memory limit that Traefik has for the files in which it buffers bodies. On a control plane node these files must not use
+ * etcd's disk. A volume on that disk could have no limit either, because a kubelet never evicts a critical pod for its volume's size.
+ */
+function bufferMibOf(settings: IngressSpec): number {
+  if (settings.nginxClass === undefined || settings.pool !== undefined) return 0;
+  return Math.ceil(coresOrMibOf(traefikResources(settings).limits.memory) / 4);
+}
+
+function daemonSet(spec: Spec, settings: IngressSpec): object {
+  const bufferMib = bufferMibOf(settings);
+  const emptyDir = bufferMib === 0 ? {} : { medium: "Memory", sizeLimit: `${bufferMib}Mi` };
   return {
     apiVersion: "apps/v1",
     kind: "DaemonSet",
@@ -154,8 +176,7 @@ function daemonSet(spec: Spec, settings: IngressSpec): object {
         spec: {
           serviceAccountName: name,
           priorityClassName: "system-cluster-critical",
-          nodeSelector: { "kubernetes.io/os": "linux", ...pool?.labels },
-          ...(tolerations.length > 0 && { tolerations }),
+          ...placement(spec, settings),
           // In a shutdown, Traefik goes on accepting requests for a while, and then finishes the open ones. It gets five seconds to spare.
           terminationGracePeriodSeconds: stopSeconds.accepting + stopSeconds.finishing + 5,
           securityContext: {
@@ -165,7 +186,7 @@ function daemonSet(spec: Spec, settings: IngressSpec): object {
           containers: [container(spec, settings)],
           volumes: [
             { name: "config", projected: { sources: configSources(settings) } },
-            ...(settings.nginxClass ? [{ name: "buffers", emptyDir: {} }] : []),
+            ...(settings.nginxClass ? [{ name: "buffers", emptyDir }] : []),
           ],
         },
       },
@@ -194,6 +215,7 @@ function container(spec: Spec, settings: IngressSpec): object {
     timeoutSeconds: 5,
   });
   const resources = traefikResources(settings);
+  const heapMib = coresOrMibOf(resources.limits.memory) - bufferMibOf(settings);
   const volumeMounts: object[] = [{ name: "config", mountPath: traefikDirectory, readOnly: true }];
   // If an Ingress asks for buffering with ingress-nginx's annotations, Traefik writes bodies to files, and needs a writable /tmp.
   if (settings.nginxClass) volumeMounts.push({ name: "buffers", mountPath: "/tmp" });
@@ -201,12 +223,9 @@ function container(spec: Spec, settings: IngressSpec): object {
     name,
     image: settings.image ?? traefikImage,
     args: traefikArguments(spec, settings),
-    // With GOMEMLIMIT at 88 % of the memory limit (1800 MiB of the default 2 GiB), Go collects garbage before the pod reaches that limit.
+    // With GOMEMLIMIT at 88 % of the memory that the buffers leave, Go collects garbage before the pod reaches its limit.
     env: [
-      {
-        name: "GOMEMLIMIT",
-        value: `${Math.floor((coresOrMibOf(resources.limits.memory) * 1800) / 2048)}MiB`,
-      },
+      { name: "GOMEMLIMIT", value: `${Math.floor((heapMib * 1800) / 2048)}MiB` },
       // With `failover: fast`, these variables make Traefik give up a dead connection to the Kubernetes API sooner.
       ...clientEnvironmentOf(spec),
     ],

@@ -38,15 +38,17 @@ const deadPodTimeouts = { dialTimeout: "500ms", idleConnTimeout: "2s" } as const
  */
 const requestReadTimeout = "1h";
 
-/** The resources of a Traefik pod, with the defaults for what the user leaves out. */
-export function traefikResources({ resources }: IngressSpec): {
+/** The resources of a Traefik pod, with the defaults for what the user leaves out. Beside etcd, on a control plane node, it gets less. */
+export function traefikResources({ resources, pool }: IngressSpec): {
   readonly requests: { readonly cpu: string; readonly memory: string };
   readonly limits: { readonly cpu: string | undefined; readonly memory: string };
 } {
   const { requests, limits } = resources ?? {};
+  const memory = requests?.memory ?? "100Mi";
+  const defaultLimit = pool === undefined && coresOrMibOf(memory) <= 1024 ? "1Gi" : "2Gi";
   return {
-    requests: { cpu: requests?.cpu ?? "100m", memory: requests?.memory ?? "100Mi" },
-    limits: { cpu: limits?.cpu, memory: limits?.memory ?? "2Gi" },
+    requests: { cpu: requests?.cpu ?? "100m", memory },
+    limits: { cpu: limits?.cpu, memory: limits?.memory ?? defaultLimit },
   };
 }
 

@@ -1,8 +1,9 @@
 // Names and images of the two add-ons that kubeadm-ha ships: Traefik (`ingress`) and local-path-provisioner (`localStorage`).
 //
-// The program writes their manifests, and they share the code of the user's add-ons, with three special cases in components/scripts/addons:
+// The program writes their manifests, and they share the code of the user's add-ons, with these special cases in components/scripts/addons:
 // - prune.sh deletes Traefik's GatewayClass without the consent that other custom resources need;
 // - ingress.sh checks the Ingresses, and unblocks Traefik's rollout;
+// - steps/extend-ingress.sh starts Traefik on the nodes that it moves to;
 // - workloads.sh does not advise `timeoutSeconds`, which built-in add-ons lack.
 
 /** The name of the add-on that the setting `ingress` makes. The names of the user's add-ons have no dot. */

@@ -61,16 +61,26 @@ function portsOfIngress({ ingress }: Pick<Spec, "ingress">): PortEntry[] {
   ];
 }
 
+/** The nodes that get the connections of `ingress`. Traefik reads all Secrets, so without a pool it stays on the control plane nodes. */
+export function ingressNodesOf(spec: Spec): readonly NodeSpec[] {
+  if (spec.ingress?.enabled !== true) return [];
+  return workersOfPool(spec, spec.ingress.pool) ?? spec.controlPlanes;
+}
+
+function workersOfPool(spec: Spec, pool: string | undefined): readonly NodeSpec[] | undefined {
+  return pool === undefined ? undefined : spec.workers.filter((worker) => worker.pool === pool);
+}
+
 /**
- * Lists all forwarded ports with their nodes: the workers of the port's pool, or without a pool all nodes that run ordinary pods.
+ * Lists all forwarded ports with their nodes. An item of `loadBalancer.ports` without a pool has all nodes that run ordinary pods.
  * A node in maintenance stays in the list, and the load balancer's health checks find that it is down.
  */
 export function forwardedPortsOf(spec: Spec): ForwardedPort[] {
-  return portEntriesOf(spec).map(({ entry }) => ({
+  return portEntriesOf(spec).map(({ path, entry }) => ({
     ...entry,
     nodes:
-      entry.pool === undefined
-        ? nodesForPods(spec)
-        : spec.workers.filter(({ pool }) => pool === entry.pool),
+      path === "ingress"
+        ? ingressNodesOf(spec)
+        : (workersOfPool(spec, entry.pool) ?? nodesForPods(spec)),
   }));
 }

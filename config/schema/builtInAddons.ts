@@ -77,10 +77,17 @@ export const ingress = z.strictObject({
       "Traefik also serves the Ingresses of the class `nginx`, with ingress-nginx's annotations. `beside` leaves the IngressClass and the Ingresses' status to ingress-nginx, and `instead` takes both over: see kubeadm-ha/docs/start/ingress-nginx.md.",
     )
     .meta({ examples: ["instead"] }),
+  onOneControlPlane: z
+    .boolean()
+    .optional()
+    .describe(
+      "Lets a run move Traefik from the workers to a cluster's only control plane node. The ingress is then down whenever that node is. Default: false.",
+    )
+    .meta({ examples: [true] }),
   pool: dnsLabel
     .optional()
     .describe(
-      "Only the workers of this pool get the connections. Traefik runs on the nodes with the pool's labels, and tolerates its taints. Default: all nodes that take ordinary pods.",
+      "Only the workers of this pool get the connections. Traefik runs on the nodes with the pool's labels, and tolerates its taints. Root on these nodes can read all Secrets. Default: the control plane nodes.",
     )
     .meta({ examples: ["edge"] }),
   resources: z
@@ -88,7 +95,9 @@ export const ingress = z.strictObject({
       requests: amounts
         .optional()
         .describe("What the scheduler sets aside. Default: 100m and 100Mi."),
-      limits: amounts.optional().describe("What a pod may use. Default: any CPU, and 2Gi."),
+      limits: amounts
+        .optional()
+        .describe("What a pod may use. Default: any CPU, and 1Gi, or 2Gi with `pool`."),
     })
     .optional()
     .describe("The resources of each pod of Traefik.")

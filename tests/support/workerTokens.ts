@@ -55,6 +55,16 @@ export async function rightsOf(kubectl: Kubectl, account: string): Promise<Right
   return { reads: [...reads].sort(), writes: writes.sort() };
 }
 
+/** The rights with which an account reads Secrets outside of the namespace `cilium-secrets`. */
+export async function secretsReadBy(kubectl: Kubectl, account: string): Promise<string[]> {
+  const { reads, writes } = await rightsOf(kubectl, account);
+  const withAllVerbs = writes.flatMap((write) => /^\*\S* (.*)/.exec(write)?.[1] ?? []);
+  return [...reads, ...withAllVerbs].filter(
+    (target) =>
+      /^(secrets\b|\* of (\*| |,|$))/.test(target) && !target.endsWith(" in cilium-secrets"),
+  );
+}
+
 interface Rule {
   readonly verbs: string[];
   readonly apiGroups?: string[];

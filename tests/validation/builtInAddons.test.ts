@@ -21,7 +21,7 @@ import { succeeded, type Outcome } from "../support/sandbox";
 import { applyAddons } from "../support/sentAddons";
 import { specOf } from "../support/spec";
 import { stackFile } from "../support/stackFile";
-import { documentedRights, rightsOf } from "../support/workerTokens";
+import { documentedRights, rightsOf, secretsReadBy } from "../support/workerTokens";
 
 jest.setTimeout(600_000);
 const releases = currentReleases.slice(0, 1);
@@ -184,7 +184,11 @@ it("flannel's token annotates its own Node, but changes no label and no other No
 });
 
 it("SECURITY.md lists the rights of each account of ours whose pods can run on a worker", async () => {
-  const settings = { ingress: { gatewayApi: true }, localStorage: {} };
+  const settings = {
+    ingress: { gatewayApi: true, pool: "edge" },
+    pools: [{ name: "edge" }],
+    localStorage: {},
+  };
   const specs = (["flannel", "cilium"] as const).map((plugin) =>
     specOf(stackFile({}, { ...settings, network: { cni: { plugin } } })),
   );
@@ -223,4 +227,9 @@ it("SECURITY.md lists the rights of each account of ours whose pods can run on a
     ([name]) => !/coredns|kube-proxy/.test(name),
   );
   expect(found).toEqual(Object.fromEntries(ours));
+  const readers: string[] = [];
+  for (const account of accounts)
+    if ((await secretsReadBy(api.kubectl.bind(api), account)).length > 0) readers.push(account);
+  // Traefik is only on workers because of `ingress.pool`.
+  expect(readers).toEqual(["kube-system/traefik"]);
 });

@@ -78,7 +78,7 @@ it.each(["haproxy", "nginx"] as const)("%s accepts forwarded ports, also without
     loadBalancer.kind === "haproxy"
       ? haproxyConfig(loadBalancer, controlPlanes, { etcdTopology: "stacked", forwarded })
       : nginxConfig({ port: 6443 }, controlPlanes, forwarded);
-  expect(text).toContain("192.168.1.101:10443");
+  expect(text).toContain("192.168.1.21:10443");
   expect(validate(kind, text)).toEqual({ code: 0, stdout: "", stderr: "" });
 });
 

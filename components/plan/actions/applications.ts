@@ -4,46 +4,44 @@
 import type { Objection } from "../../../config/common/failure";
 import { ingressAddon, storageAddon } from "../../../config/constants/builtInAddons";
 import { forwardedPortsOf } from "../../../config/facts/forwardedPorts";
+import { ingressPorts } from "../../../config/facts/ports";
 import { appliedAddons } from "../../state/addonSummaries";
+import { appliedPorts, ingressMoveOf, type IngressMove } from "../ingressMove";
 import { action, type Action } from "../plan";
 import type { Situation } from "../situation";
 import { formatList } from "../words";
 
-/** Lists the ports that open or close, and what stops working because a built-in add-on is turned off. */
+/** Lists the ports that open or close, a move of Traefik, and what stops working because a built-in add-on is turned off. */
 export function applicationActions(situation: Situation): Action[] {
-  return [...portActions(situation), ...switchedOffActions(situation)];
+  const move = ingressMoveOf(situation);
+  return [
+    ...portActions(situation, move),
+    ...(move ? [moveAction(move)] : []),
+    ...switchedOffActions(situation),
+  ];
 }
 
-interface AppliedPort {
-  readonly name: string;
-  readonly nodes: readonly string[];
+function moveAction({ from, to }: IngressMove): Action {
+  const text = `move Traefik from ${formatList(from, 3)} to ${formatList(to, 3)}: its new pods answer before the load balancers switch, and the former pods stop last`;
+  const pause = `; the ingress pauses when its only pod is replaced at the end`;
+  return to.length > 1
+    ? action("change", text, [])
+    : action("change", text + pause, [], { interrupts: true });
 }
 
-/** Returns the ports that the load balancers forward now, by number. */
-function appliedPorts(state: Situation["state"]): Map<number, AppliedPort> {
-  const ports = new Map<number, AppliedPort>();
-  for (const host of state.hosts) {
-    // `applied` returns the parameters with which a step last succeeded. A load balancer's step `configure` has FORWARDED_PORTS, with a
-    // line for each port: its name, its number and its nodes, such as "http 80 w1 w2".
-    const lines = state.applied(`${host.name}-configure`)?.FORWARDED_PORTS?.split("\n") ?? [];
-    for (const line of lines) {
-      const [name = "", port, ...nodes] = line.split(" ");
-      ports.set(Number(port), { name, nodes });
-    }
-  }
-  return ports;
-}
+const ingressNodePorts: readonly number[] = [ingressPorts.http, ingressPorts.https];
 
 /** Lists the ports that open or close, and the ports whose nodes are all replaced. A port that keeps one of its nodes gets no line. */
-function portActions({ state, wanted }: Situation): Action[] {
-  const previousPorts = appliedPorts(state);
+function portActions({ state, wanted }: Situation, move: IngressMove | undefined): Action[] {
+  const previousPorts = appliedPorts(state, state.hosts);
   const actions: Action[] = [];
   for (const { name, port, nodePort, nodes } of forwardedPortsOf(wanted.spec)) {
     const previousNodes = previousPorts.get(port)?.nodes ?? [];
     // The ports that remain in this map after the loop are no longer wanted.
     previousPorts.delete(port);
     const names = nodes.map((node) => node.name);
-    const keepsServing = names.some((node) => previousNodes.includes(node));
+    const isMoved = move !== undefined && ingressNodePorts.includes(nodePort);
+    const keepsServing = isMoved || names.some((node) => previousNodes.includes(node));
     const staysWithoutNodes = names.length === 0 && previousNodes.length === 0;
     if (keepsServing || staysWithoutNodes) continue;
     const text = `forward port ${port} (${name}) of the load balancers to port ${nodePort} of ${formatList(names, 3) || "no node"}`;

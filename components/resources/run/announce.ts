@@ -14,6 +14,7 @@ import { isMocked } from "../../engine/isMocked";
 import { digestOf, hasPlaceholder, withPlaceholdersNamed } from "../../engine/placeholders";
 import { settle } from "../../engine/settle";
 import type { Downloaders } from "../../plan/downloads";
+import type { IngressMove } from "../../plan/ingressMove";
 import type { KeyChange } from "../../plan/keys/keyChange";
 import { planFileVariable, type Plan } from "../../plan/plan";
 import { planOf } from "../../plan/planOf";
@@ -32,6 +33,7 @@ import { registryFilesOf } from "../hosts/registries";
  */
 export type AnnouncedPlan = Unfinished["next"] & {
   readonly rollout: Rollout;
+  readonly ingressMove: IngressMove | undefined;
   readonly hasWork: boolean;
 };
 
@@ -73,6 +75,7 @@ export async function announcePlan(
   const {
     plan: planWithPlaceholders,
     rollout,
+    ingressMove,
     downloaders,
     questions,
   } = planOf(state, wanted, unfinished);
@@ -99,7 +102,7 @@ export async function announcePlan(
   // Steps that must be repeated after a failed run are postponed if their host does not answer. This run's records keep them unfinished.
   const postponed = await partsToPostpone(config, unfinished);
   const { next } = unfinishedOf(runs, asked, postponed);
-  return { ...next, rollout, hasWork: plan.actions.length > 0 };
+  return { ...next, rollout, ingressMove, hasWork: plan.actions.length > 0 };
 }
 
 /** Awaits an Output. The result is `undefined` if a preview does not know the value. */

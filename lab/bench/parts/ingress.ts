@@ -67,7 +67,11 @@ async function createCluster(): Promise<void> {
   bench.writeStackFile(({ config }) => {
     config["kubeadm-ha:controlPlanes"].splice(1);
     config["kubeadm-ha:workers"].splice(1);
-    config["kubeadm-ha:ingress"] = { nginxClass: "instead", maxConnectionsPerClient: 8192 };
+    // Both Traefiks run on the worker.
+    const pool = "edge";
+    config["kubeadm-ha:pools"] = [{ name: pool }];
+    for (const worker of config["kubeadm-ha:workers"]) worker["pool"] = pool;
+    config["kubeadm-ha:ingress"] = { pool, nginxClass: "instead", maxConnectionsPerClient: 8192 };
   });
   await prepareHosts(bench.lab, {}, lines());
   await bench.pulumiUp();

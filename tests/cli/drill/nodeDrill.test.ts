@@ -78,7 +78,7 @@ it("opens connections to the ingress only if there is one, two for each node", (
   expect(watchValues(spec, "w1", 90)).not.toHaveProperty("INGRESS");
   expect(watchValues(specOf(stackFile({}, { ingress: {} })), "w1", 90)).toMatchObject({
     INGRESS: "192.168.1.11:80",
-    INGRESS_CONNECTIONS: "4",
+    INGRESS_CONNECTIONS: "6",
   });
 });
 

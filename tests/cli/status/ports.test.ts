@@ -7,7 +7,7 @@ beforeEach(() => {
 });
 
 function reaches(balancer: string, ...nodes: string[]): void {
-  const forwardedPorts = ["w1", "w2"].map((node) => ({
+  const forwardedPorts = ["cp1", "cp2"].map((node) => ({
     name: "https",
     node,
     up: nodes.includes(node),
@@ -16,20 +16,20 @@ function reaches(balancer: string, ...nodes: string[]): void {
 }
 
 it("shows a node that does not answer, which is no problem", () => {
-  reaches("lb1", "w1", "w2");
-  reaches("lb2", "w1");
-  expect(cluster.picture()).toContain("443 (https): 1 of 2 nodes answer; not w2");
+  reaches("lb1", "cp1", "cp2");
+  reaches("lb2", "cp1");
+  expect(cluster.picture()).toContain("443 (https): 1 of 2 nodes answer; not cp2");
   expect(cluster.status().ports).toContainEqual({
     name: "https",
     port: 443,
-    up: ["w1"],
-    down: ["w2"],
+    up: ["cp1"],
+    down: ["cp2"],
   });
   expect(cluster.problems()).toEqual([]);
 });
 
 it("names the load balancer that reaches no node", () => {
-  reaches("lb1", "w1");
+  reaches("lb1", "cp1");
   reaches("lb2");
   expect(cluster.problems()).toEqual([
     "ForwardedPortDown: no node answers behind port 443 (https) of lb2",

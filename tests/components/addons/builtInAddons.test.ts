@@ -20,6 +20,19 @@ testGoldens("builtInAddons", {
   "local-storage.yaml": () => objectsOf({ localStorage: {} }),
 });
 
+it("on a control plane node, Traefik's buffers are a part of its memory, and in a pool on the disk", () => {
+  const podOf = (settings: object) =>
+    (loadAll(objectsOf(settings)).at(-1) as any).spec.template.spec;
+  const ingress = { nginxClass: "instead" };
+  expect(podOf({ ingress })).toMatchObject({
+    containers: [{ env: [{ value: "675MiB" }], resources: { limits: { memory: "1Gi" } } }],
+    volumes: [{}, { emptyDir: { medium: "Memory", sizeLimit: "256Mi" } }],
+  });
+  const inPool = podOf({ ingress: { ...ingress, pool: "edge" }, pools: [{ name: "edge" }] });
+  expect(inPool.containers[0].resources.limits).toEqual({ memory: "2Gi" });
+  expect(inPool.volumes[1].emptyDir).toEqual({});
+});
+
 it("Traefik gets the user's arguments in place of ours, and collects garbage below the user's limit", () => {
   const ingress = { extraArgs: { "log.Level": "INFO" }, resources: { limits: { memory: "4Gi" } } };
   const daemonSet: any = loadAll(objectsOf({ ingress })).at(-1);

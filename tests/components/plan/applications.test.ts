@@ -10,7 +10,7 @@ import { beginRun, stateAfter, type State } from "../../support/plans";
 import { specOf } from "../../support/spec";
 import { agent, stackFile } from "../../support/stackFile";
 
-const plain = stackFile({ controlPlanes: 1 }, agent);
+const plain = stackFile({ controlPlanes: 3 }, agent);
 const withBoth = { ...plain, ingress: { gatewayApi: true }, localStorage: {} };
 let before: State;
 let after: State;
@@ -25,7 +25,7 @@ const linesOf = async (state: State, file: object): Promise<string> =>
 it("switching on opens the ports without a node's turn, and then nothing is left to do", async () => {
   const { plan, rollout } = await beginRun(before, withBoth);
   expect(plan.actions.map(({ text }) => text)).toContain(
-    "forward port 443 (https) of the load balancers to port 10443 of w1 and w2",
+    "forward port 443 (https) of the load balancers to port 10443 of cp1, cp2 and cp3",
   );
   expect(rollout.turns).toEqual([]);
   expect(await linesOf(after, withBoth)).toBe("");
@@ -53,10 +53,11 @@ it("warns of a port that loses all its nodes", async () => {
 });
 
 it("tells only the nodes behind the ports what to close, and whom to ask first", () => {
-  expect(readAssignments(after["w1-update"].stdin)).toMatchObject({
-    SERVED_PORTS: "192.168.1.101 10080 192.168.1.102\n192.168.1.101 10443 192.168.1.102",
+  const peers = "192.168.1.22 192.168.1.23";
+  expect(readAssignments(after["cp1-update"].stdin)).toMatchObject({
+    SERVED_PORTS: `192.168.1.21 10080 ${peers}\n192.168.1.21 10443 ${peers}`,
   });
-  expect(after["cp1-update"].stdin).not.toContain("SERVED_PORTS");
+  expect(after["w1-update"].stdin).not.toContain("SERVED_PORTS");
 });
 
 it("lists the images for mirrors and bundles", () => {

@@ -193,7 +193,7 @@ stages.add("a new worker has what its pool needs, and no request fails", async (
     await up();
     await moveReplicaTo("w1");
   });
-  expect(await reader.healthy("npx kubeadm-ha status")).toContain("4 of 4 nodes answer");
+  expect(await reader.healthy("npx kubeadm-ha status")).toContain("3 of 3 nodes answer");
   await expectNeeds(three, "w1");
 });
 

@@ -34,7 +34,12 @@ import { LocalReader } from "../support/manual/localReader";
 import { tasks } from "../support/manual/tasks";
 import { read, save, type Edit } from "../support/suite/stackFile";
 import { machines, three, threeMachines, virtualIp } from "../support/suite/threeMachines";
-import { accountsOfPodsOn, expectDocumentedRights, tokensOn } from "../support/trust/tokens";
+import {
+  accountsOfPodsOn,
+  expectDocumentedRights,
+  expectNoSecretsFor,
+  tokensOn,
+} from "../support/trust/tokens";
 
 const nodes = [...machines, "w1"];
 const classes = [hostsOfClass("traefik"), hostsOfClass("nginx")];
@@ -185,7 +190,7 @@ stages.add("the cluster serves both classes", async () => {
     };
     await eventually(30, () => Promise.all([...nodes, ...nodes].map(visit)));
   }
-  const metrics = await (await fetch(`http://${proxy.address}:10081/metrics`)).text();
+  const metrics = await (await fetch(`http://${three.addressOf("cp1")}:10081/metrics`)).text();
   expect(metrics).toContain("traefik_entrypoint_requests_total{");
 });
 
@@ -244,8 +249,9 @@ stages.add(
     expect(accounts).not.toContainEqual(expect.stringMatching(/^cert-manager\//));
     await expectDocumentedRights(
       three,
-      accounts.filter((account) => !/cilium|traefik/.test(account)),
+      accounts.filter((account) => !account.includes("cilium")),
     );
+    await expectNoSecretsFor(three, ["w1"]);
 
     // Without its ACME server, the next certificate expires.
     await three.outputOf("w1", "systemctl stop kha-pebble");

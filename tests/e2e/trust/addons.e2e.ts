@@ -34,6 +34,7 @@ import {
   accountsOfPodsOn,
   duringHelperPod,
   expectDocumentedRights,
+  expectNoSecretsFor,
   tokensOn,
 } from "../support/trust/tokens";
 
@@ -99,6 +100,16 @@ stages.add("the checks of this scenario see the faults of that release", async (
   expect(await readAsNobody(small, "old", "w1")).toBe("hello");
   await small.kubectl("apply -f -", { input: unsafeManifest("protected") });
   for (const name of exposed) await expectVisit(small, name);
+});
+
+stages.add("with one control plane node, the plan asks where Traefik is to run", async () => {
+  expect(await small.failingUp()).toContain("cp1 alone would serve the ingress");
+  const file = read(small.lab.stackFile);
+  const labels = { "node-restriction.kubernetes.io/ingress": "true" };
+  file.config["kubeadm-ha:pools"] = [{ name: "ingress", labels }];
+  for (const entry of [file.config["kubeadm-ha:ingress"], ...file.config["kubeadm-ha:workers"]])
+    entry.pool = "ingress";
+  save(small.lab.stackFile, file);
 });
 
 stages.add("the exposed Ingresses stop today's run, and status names them", async () => {
@@ -189,6 +200,19 @@ stages.add("the firewall keeps a stranger from Cilium's ports, also after a rebo
     expect({ code, stdout }).toMatchObject({ code: 0 });
   });
   await expectOnlyOpen(small, "w1", worker, [22]);
+});
+
+stages.add("without the pool, Traefik moves, and no token on a worker reads Secrets", async () => {
+  const file = read(small.lab.stackFile);
+  file.config["kubeadm-ha:ingress"] = { enabled: true, onOneControlPlane: true };
+  save(small.lab.stackFile, file);
+  await small.pulumiUp();
+  await expectVisit(small, "ordinary");
+  // The former pods finish their requests first.
+  await eventually(120, async () =>
+    expect(await tokensOn(small, workers)).not.toContain("kube-system/traefik"),
+  );
+  await eventually(60, () => expectNoSecretsFor(small, workers));
 });
 
 stages.add("the cluster is healthy, and nothing has drifted", async () => {

@@ -388,6 +388,16 @@ spec:
       priorityClassName: system-cluster-critical
       nodeSelector:
         kubernetes.io/os: linux
+      affinity:
+        nodeAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            nodeSelectorTerms:
+              - matchExpressions:
+                  - key: node-role.kubernetes.io/control-plane
+                    operator: Exists
+      tolerations:
+        - key: node-role.kubernetes.io/control-plane
+          operator: Exists
       terminationGracePeriodSeconds: 40
       securityContext:
         sysctls:
@@ -428,7 +438,7 @@ spec:
             - '--providers.kubernetesgateway.crossprovidernamespaces=kube-system'
           env:
             - name: GOMEMLIMIT
-              value: 1800MiB
+              value: 900MiB
           ports:
             - name: web
               containerPort: 80
@@ -444,7 +454,7 @@ spec:
               cpu: 100m
               memory: 100Mi
             limits:
-              memory: 2Gi
+              memory: 1Gi
           readinessProbe:
             httpGet:
               port: health

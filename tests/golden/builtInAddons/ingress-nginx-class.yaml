@@ -373,6 +373,16 @@ spec:
       priorityClassName: system-cluster-critical
       nodeSelector:
         kubernetes.io/os: linux
+      affinity:
+        nodeAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            nodeSelectorTerms:
+              - matchExpressions:
+                  - key: node-role.kubernetes.io/control-plane
+                    operator: Exists
+      tolerations:
+        - key: node-role.kubernetes.io/control-plane
+          operator: Exists
       terminationGracePeriodSeconds: 40
       securityContext:
         sysctls:
@@ -424,7 +434,7 @@ spec:
             - '--providers.kubernetesingressnginx.publishstatusaddress=192.168.1.11'
           env:
             - name: GOMEMLIMIT
-              value: 1800MiB
+              value: 675MiB
           ports:
             - name: web
               containerPort: 80
@@ -440,7 +450,7 @@ spec:
               cpu: 100m
               memory: 100Mi
             limits:
-              memory: 2Gi
+              memory: 1Gi
           readinessProbe:
             httpGet:
               port: health
@@ -480,4 +490,6 @@ spec:
                     - key: middlewares.yaml
                       path: middlewares.yaml
         - name: buffers
-          emptyDir: {}
+          emptyDir:
+            medium: Memory
+            sizeLimit: 256Mi

@@ -290,6 +290,16 @@ spec:
       priorityClassName: system-cluster-critical
       nodeSelector:
         kubernetes.io/os: linux
+      affinity:
+        nodeAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            nodeSelectorTerms:
+              - matchExpressions:
+                  - key: node-role.kubernetes.io/control-plane
+                    operator: Exists
+      tolerations:
+        - key: node-role.kubernetes.io/control-plane
+          operator: Exists
       terminationGracePeriodSeconds: 40
       securityContext:
         sysctls:
@@ -328,7 +338,7 @@ spec:
             - '--providers.kubernetesingress.ingressendpoint.ip=192.168.1.11'
           env:
             - name: GOMEMLIMIT
-              value: 1800MiB
+              value: 900MiB
           ports:
             - name: web
               containerPort: 80
@@ -344,7 +354,7 @@ spec:
               cpu: 100m
               memory: 100Mi
             limits:
-              memory: 2Gi
+              memory: 1Gi
           readinessProbe:
             httpGet:
               port: health

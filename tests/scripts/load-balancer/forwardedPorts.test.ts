@@ -32,8 +32,10 @@ it("reports HAProxy's health checks", () => {
 });
 
 it("tries the nodes of nginx itself", () => {
-  const spec = specOf(stackFile({ kind: "nginx" }, { ingress: {} }));
-  const https = forwardedPortsOf(spec).slice(1);
+  const file = stackFile({ kind: "nginx" });
+  Object.assign(file.loadBalancer, { ports: [{ name: "https", port: 443, nodePort: 10443 }] });
+  const spec = specOf(file);
+  const https = forwardedPortsOf(spec);
   machine.write("/etc/nginx/nginx.conf", nginxConfig({ port: 6443 }, spec.controlPlanes, https));
   machine.listen("192.168.1.101", 10443);
   expectOnlyFirstWorker();

@@ -1,5 +1,5 @@
 // The ServiceAccounts whose tokens a worker has, or can ask for.
-import { documentedRights, rightsOf } from "../../../support/workerTokens";
+import { documentedRights, rightsOf, secretsReadBy } from "../../../support/workerTokens";
 import type { Suite } from "../suite/suite";
 
 /** Prints the claims of each token in a pod's volume, without the signature. Pods may end meanwhile. */
@@ -58,6 +58,18 @@ export async function duringHelperPod(
     work(),
   ]);
   return { tokens: accountsIn(claims), account: `kube-system/${helper.split(" ")[1]}` };
+}
+
+/** Expects that no token that these workers have, or can ask for, reads Secrets outside of the namespace `cilium-secrets`. */
+export async function expectNoSecretsFor(suite: Suite, workers: readonly string[]): Promise<void> {
+  const kubectl = (args: string, input = ""): Promise<string> => suite.kubectl(args, { input });
+  const mounted = await tokensOn(suite, workers);
+  const accounts = distinct([...mounted, ...(await accountsOfPodsOn(suite, workers))]);
+  expect(accounts).not.toEqual([]);
+  const found: string[] = [];
+  for (const account of accounts)
+    for (const read of await secretsReadBy(kubectl, account)) found.push(`${account}: ${read}`);
+  expect(found).toEqual([]);
 }
 
 /** Expects that each account has exactly the rights that SECURITY.md lists, and none if it is not listed. */
