@@ -1,5 +1,19 @@
 // Builds a ValidatingAdmissionPolicy with its binding, for the manifests of the built-in add-ons.
 
+/** The `apiVersion` of admission policies. */
+export const admissionApi = "admissionregistration.k8s.io/v1";
+
+/** Writes a string or a list as a literal of CEL, which has the same literals as JSON. */
+export const celLiteral = (value: string | readonly string[]): string => JSON.stringify(value);
+
+/** The CEL expression for the annotations of `object` or `oldObject`. */
+export const annotationsOf = (object: string): string =>
+  `${object}.metadata.?annotations.orValue({})`;
+
+/** The same for the class of an Ingress, which is in `spec.ingressClassName`, or in the older annotation. */
+export const ingressClassOf = (ingress: string): string =>
+  `${ingress}.spec.?ingressClassName.orValue(${annotationsOf(ingress)}[?"kubernetes.io/ingress.class"].orValue(""))`;
+
 /** The resources whose requests an admission policy checks. */
 export interface CheckedResources {
   readonly apiGroups: readonly string[];
@@ -17,13 +31,14 @@ export interface PolicyRules {
   }[];
 }
 
-/** A policy that refuses to create or update objects, and its binding for the whole cluster. It never refuses a deletion. */
+/** A policy that refuses to create or update objects, or only warns, and its binding for the whole cluster. It never refuses a deletion. */
 export function admissionPolicy(
   nameSuffix: string,
   { apiGroups, resources }: CheckedResources,
   demands: PolicyRules,
+  action: "Deny" | "Warn" = "Deny",
 ): object[] {
-  const apiVersion = "admissionregistration.k8s.io/v1";
+  const apiVersion = admissionApi;
   const metadata = { name: `kubeadm-ha-${nameSuffix}` };
   const operations = ["CREATE", "UPDATE"];
   const resourceRules = [{ apiGroups, apiVersions: ["*"], operations, resources }];
@@ -38,7 +53,7 @@ export function admissionPolicy(
       apiVersion,
       kind: "ValidatingAdmissionPolicyBinding",
       metadata,
-      spec: { policyName: metadata.name, validationActions: ["Deny"] },
+      spec: { policyName: metadata.name, validationActions: [action] },
     },
   ];
 }

@@ -46,7 +46,7 @@ export function ingressObjects(spec: Spec, settings: IngressSpec, hasNginxClass 
   if (settings.gatewayApi) accessRules.push(...gatewayAccess);
   return [
     // The policies come first, so that they are in force when Traefik starts.
-    ...ingressPolicies(settings),
+    ...ingressPolicies(settings, spec.kubernetes.version),
     { apiVersion: "v1", kind: "ServiceAccount", metadata },
     // `grant` returns a role with these rules, and its binding to the ServiceAccount.
     ...grant("ClusterRole", name, accessRules),

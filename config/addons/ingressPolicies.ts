@@ -5,12 +5,13 @@
 // `a?.b ?? c`. A validation's expression must be true, or else the API refuses the object.
 import { nginxAnnotationPrefix, traefikClass } from "../constants/builtInAddons";
 import type { IngressSpec } from "../schema/spec";
-import { admissionPolicy } from "./admission";
+import { admissionPolicy, annotationsOf, celLiteral, ingressClassOf } from "./admission";
+import { redirectPolicy } from "./httpsRedirect";
 import { ingressRulesOf, type AnnotationRule } from "./ingressRules";
 import { entryPoints, gatewayGroup } from "./traefik";
 
-/** Returns the Kubernetes objects of all policies: each ValidatingAdmissionPolicy, and its binding. */
-export function ingressPolicies(settings: IngressSpec): object[] {
+/** Returns the Kubernetes objects of all policies: each policy, and its binding. */
+export function ingressPolicies(settings: IngressSpec, kubernetesVersion: string): object[] {
   // `annotations` has the rules for Traefik's own IngressClass. `nginx` is set if Traefik also serves the class of ingress-nginx.
   const { className, isDefault, own: healthIngress, annotations, nginx } = ingressRulesOf(settings);
   // If Traefik's class is the default, Traefik also serves Ingresses that name no class. The empty string stands for those.
@@ -18,6 +19,7 @@ export function ingressPolicies(settings: IngressSpec): object[] {
   const policies = [
     ...annotationPolicy("ingresses", classes, healthIngress, annotations),
     ...secretPolicy(),
+    ...redirectPolicy(kubernetesVersion, classes),
   ];
   if (nginx)
     policies.push(
@@ -26,9 +28,6 @@ export function ingressPolicies(settings: IngressSpec): object[] {
   if (settings.gatewayApi) policies.push(...listenerPolicy(), ...configMapPolicy());
   return policies;
 }
-
-/** Writes a string or a list as a literal of CEL, which has the same literals as JSON. */
-const celLiteral = (value: string | readonly string[]): string => JSON.stringify(value);
 
 /**
  * Refuses Ingresses of these classes with forbidden annotations. An Ingress that is older than the policy may keep such annotations while
@@ -42,12 +41,7 @@ function annotationPolicy(
   healthIngress: string,
   annotations: readonly AnnotationRule[],
 ): object[] {
-  // These two helpers build CEL expressions. Their argument is the name of a CEL variable: "object" or "oldObject".
-  const annotationsOf = (ingress: string): string => `${ingress}.metadata.?annotations.orValue({})`;
-  // An Ingress names its class in `spec.ingressClassName`, or in the older annotation.
-  const classOf = (ingress: string): string =>
-    `${ingress}.spec.?ingressClassName.orValue(${annotationsOf(ingress)}[?"kubernetes.io/ingress.class"].orValue(""))`;
-  const hasSameRoutes = `oldObject != null && oldObject.spec == object.spec && ${classOf("oldObject")} == ${classOf("object")}`;
+  const hasSameRoutes = `oldObject != null && oldObject.spec == object.spec && ${ingressClassOf("oldObject")} == ${ingressClassOf("object")}`;
   return admissionPolicy(
     nameSuffix,
     // An update of the status can change annotations, too.
@@ -56,7 +50,7 @@ function annotationPolicy(
       matchConditions: [
         {
           name: "served-by-traefik",
-          expression: `${classOf("object")} in ${celLiteral(classes)}`,
+          expression: `${ingressClassOf("object")} in ${celLiteral(classes)}`,
         },
         {
           name: "not-the-health-check",

@@ -33,6 +33,8 @@ export interface IngressRules {
   /** kubeadm-ha's own Ingress, which answers the load balancers' health check, as `namespace/name`. No rule applies to it. */
   readonly own: string;
   readonly annotations: readonly AnnotationRule[];
+  /** The annotations with which an Ingress of Traefik's class decides for itself about plain HTTP. */
+  readonly httpChoices: readonly Pick<AnnotationRule, "key" | "value">[];
   /** The rules for the class of ingress-nginx, if Traefik also serves that class. */
   readonly nginx?: {
     readonly className: string;
@@ -58,6 +60,23 @@ const allControllers = String.raw`([a-z]+\.)?ingress\.kubernetes\.io|haproxy\.or
 /** The pattern for one of Traefik's annotations `router.NAME`. It ignores case, as Traefik does. */
 const routerAnnotation = (name: string): string =>
   String.raw`(?i)\Atraefik\.ingress\.kubernetes\.io/router\.${name}`;
+
+/** With this annotation set to "true", an Ingress with `spec.tls` is also served by plain HTTP. */
+export const allowHttpAnnotation = "kubeadm-ha/allow-http";
+
+/** The pattern for the annotation that names an Ingress's middlewares, such as the redirect to HTTPS. */
+export const middlewaresPattern = routerAnnotation(String.raw`middlewares\z`);
+
+/** The annotations with which an Ingress asks for plain HTTP, or is only served on one of the two ports. */
+export const plainHttpChoices: IngressRules["httpChoices"] = [
+  { key: String.raw`\A${allowHttpAnnotation}\z`, value: String.raw`\Atrue\z` },
+  {
+    key: String.raw`\A(nginx\.)?ingress\.kubernetes\.io/ssl-redirect\z`,
+    value: String.raw`\Afalse\z`,
+  },
+  { key: routerAnnotation(String.raw`tls\z`), value: String.raw`\Atrue\z` },
+  { key: routerAnnotation(String.raw`entrypoints\z`), value: String.raw`\A[^,]+\z` },
+];
 
 const ignoredByTraefik = "which Traefik ignores, so it serves the Ingress to everybody";
 /** The end of a rule's `fix`. */
@@ -208,6 +227,7 @@ export function ingressRulesOf(settings: IngressSpec): IngressRules {
     isDefault: settings.defaultClass !== false,
     own: `${namespace}/${healthIngress}`,
     annotations: [...ignoredProtections(allControllers), healthCheck, ...outranking],
+    httpChoices: [...plainHttpChoices, { key: middlewaresPattern, value: "" }],
     ...(settings.nginxClass && {
       nginx: {
         className: nginxClass,

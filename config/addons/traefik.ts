@@ -143,7 +143,7 @@ export function traefikFiles(): Record<"middlewares.yaml" | "certificate.yaml", 
   const middlewares = {
     // This retries a request on another pod, but only while no pod has got any part of it.
     "next-pod": { retry: { attempts: 10 } },
-    // An Ingress can ask for this redirect with an annotation.
+    // An Ingress gets this redirect with an annotation (httpsRedirect.ts).
     "https-only": { redirectScheme: { scheme: "https", permanent: true } },
     // The health check in ingress.ts passes through the next two middlewares. `not-stopping` asks Traefik's own /ping, which fails during a
     // shutdown. If that succeeds, `to-ping` answers with a redirect, so the check needs no backend.

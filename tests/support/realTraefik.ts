@@ -43,7 +43,10 @@ export const specWith = (ingress: Settings, addons: SpecInput["addons"] = []): S
   specOf(stackFile({}, { ingress, addons }));
 
 export function apply(ingress: Settings, addons?: SpecInput["addons"]): Promise<Outcome> {
-  const spec = specWith(ingress, addons);
+  return applySpec(specWith(ingress, addons));
+}
+
+export function applySpec(spec: Spec): Promise<Outcome> {
   return applyAddons(api, allAddonsOf(spec, undefined, "applied"), {
     before: "wait_for_workloads() { :; }",
     ingressRules: ingressRulesParameter(spec.ingress),

@@ -1,6 +1,7 @@
 // The check before a rollback, with real API servers.
 import { minor } from "semver";
 
+import { redirectPolicy } from "../../config/addons/httpsRedirect";
 import { servedKinds } from "../../config/facts/servedKinds";
 import { etcd } from "../../lab/build/recipes/programs";
 import { currentReleases, otherReleases } from "../../lab/build/versions";
@@ -42,6 +43,19 @@ describe.each(releases)("Kubernetes $version", ({ version }) => {
     expect(kinds.sort()).toEqual(servedKinds(version));
     expect(await check(`1.${minor(version) - 1}.0`)).toEqual({ code: 0, stdout: "", stderr: "" });
   });
+});
+
+it("the policy that redirects Ingresses stops no rollback to 1.35, but a user's does", async () => {
+  const [{ version }] = currentReleases;
+  await start(version);
+  try {
+    const ours = redirectPolicy(version, ["traefik"]).map((object) => JSON.stringify(object));
+    const theirs = ours[0]!.replace("kubeadm-ha-https-redirect", "theirs");
+    await api.kubectl("create -f -", [...ours, theirs].join("\n"));
+    expect((await check("1.35.0")).stderr).toContain('accept: ["MutatingAdmissionPolicy/theirs"]');
+  } finally {
+    await api.stop();
+  }
 });
 
 describe("before a rollback from 1.34", () => {

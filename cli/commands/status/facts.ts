@@ -95,6 +95,8 @@ export interface HostFacts {
   }[];
   /** A sentence for each Ingress that Traefik cannot serve as the Ingress asks. Only there with the setting `ingress`. */
   readonly unsafeIngresses?: readonly string[];
+  /** The Ingresses that have `tls`, but no redirect of plain HTTP, each as `namespace/name`. Only there with the setting `ingress`. */
+  readonly plainIngresses?: readonly string[];
   /** The certificates that Traefik serves, in PEM, each with its Secret as `namespace/name`. Only there with the setting `ingress`. */
   readonly ingressCertificates?: readonly Readonly<Record<"secret" | "certificate", string>>[];
   /** Only there if the host was asked for it. */

@@ -1,6 +1,8 @@
-// Finds the expiring certificates that Ingresses serve. They belong to applications, so `kubeadm-ha status` only warns of them.
+// Finds the expiring certificates that Ingresses serve, and names the Ingresses that do not insist on theirs. Both belong to applications,
+// so `kubeadm-ha status` only warns of them.
 import { X509Certificate } from "node:crypto";
 
+import { formatList } from "../../../components/plan/words";
 import { duration } from "../../shared/terminal/duration";
 import type { HostFacts } from "./facts";
 import { ingressExpiryMarginOf } from "./limits";
@@ -58,4 +60,13 @@ export function expiringLines(expiring: readonly ExpiringCertificate[], now: num
       "renew them: kubeadm-ha/docs/start/first-application.md#if-a-certificate-is-not-renewed",
     );
   return lines;
+}
+
+/** Returns the lines about the Ingresses that have `tls`, but no redirect of plain HTTP. */
+export function plainIngressLines(names: readonly string[]): string[] {
+  if (names.length === 0) return [];
+  return [
+    `also served by plain HTTP, in spite of tls: ${formatList(names, 10)}`,
+    "redirect or allow that: kubeadm-ha/docs/start/first-application.md#the-redirect-to-https",
+  ];
 }

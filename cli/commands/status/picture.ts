@@ -7,7 +7,7 @@ import { behindLines } from "./behind";
 import { isUp, namesOf, type Part, type PartState } from "./cluster";
 import { findingLines } from "./diagnosis";
 import { slowDiskLine } from "./diskProblems";
-import { expiringLines } from "./ingressCertificates";
+import { expiringLines, plainIngressLines } from "./ingressCertificates";
 import { keyReplacementLines } from "./keyReplacement";
 import { portLines } from "./ports";
 import type { SmokeTestResult } from "./probe";
@@ -44,7 +44,8 @@ export function picture(status: Status, now: Date, paint: Paint): string {
   if (status.keyReplacement) addRow("keys", keyReplacementLines(status.keyReplacement));
   if (newerPatch !== null) addRow("upgrade", [`Kubernetes ${newerPatch} is available`]);
   addRow("slow disk", (status.slowDisks ?? []).map(slowDiskLine).map(yellow));
-  addRow("ingress", expiringLines(status.expiringCertificates ?? [], now.getTime()).map(yellow));
+  const expiring = expiringLines(status.expiringCertificates ?? [], now.getTime());
+  addRow("ingress", [...expiring, ...plainIngressLines(status.plainIngresses ?? [])].map(yellow));
   addRow("version", status.warnings?.map(({ problem }) => yellow(problem)) ?? []);
   if (status.waiting) addRow("maintenance", waitingLines(status.waiting, paint));
   if (probe !== null) addRow("probe", smokeTestLines(probe, paint));

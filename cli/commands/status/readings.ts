@@ -20,6 +20,7 @@ export interface Readings extends Pick<
   | "unapprovedKubelets"
   | "unavailableApis"
   | "unsafeIngresses"
+  | "plainIngresses"
   | "ingressCertificates"
   | "keyReplacement"
 > {
@@ -77,6 +78,7 @@ export function readingsOf(spec: Spec, answers: Answers, cluster: Cluster): Read
     unapprovedKubelets: firstReading("unapprovedKubelets"),
     unavailableApis: firstReading("unavailableApis"),
     unsafeIngresses: firstReading("unsafeIngresses"),
+    plainIngresses: firstReading("plainIngresses"),
     ingressCertificates: firstReading("ingressCertificates"),
     keyReplacement: firstReading("keyReplacement"),
   };

@@ -57,6 +57,8 @@ export interface Status extends Cluster {
   readonly slowDisks?: readonly SlowDisk[];
   /** Only there while the certificate of an Ingress is about to expire. An application's certificate is no problem of the cluster. */
   readonly expiringCertificates?: readonly ExpiringCertificate[];
+  /** Only there while Ingresses with `tls` lack their redirect to HTTPS. As a problem, that would hold up the upgrade that adds it. */
+  readonly plainIngresses?: readonly string[];
 }
 
 /** Formats problems for an error message, one on each line. */
@@ -116,6 +118,7 @@ export function statusOf(input: StatusInput): Status {
   const warnings = versionWarnings(spec, now);
   const slowDisks = slowDisksIn(answers);
   const expiringCertificates = expiringCertificatesIn(readings.ingressCertificates, now);
+  const { plainIngresses = [] } = readings;
   const operation = heldLockOf(answers);
   const expiryTimes = [...answers.keys()].flatMap(
     (name) => factsOf(answers, name).certificatesExpire ?? [],
@@ -146,6 +149,7 @@ export function statusOf(input: StatusInput): Status {
     ...(warnings.length > 0 && { warnings }),
     ...(slowDisks.length > 0 && { slowDisks }),
     ...(expiringCertificates.length > 0 && { expiringCertificates }),
+    ...(plainIngresses.length > 0 && { plainIngresses }),
   };
 }
 

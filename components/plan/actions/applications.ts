@@ -1,11 +1,13 @@
 // Writes the lines of a plan about what applications rely on: the ports that the load balancers forward to nodes, the ingress controller
 // and the local storage. An "action" is one such line. A `Situation` has what earlier runs have applied (`state`), and what the stack file
 // asks for (`wanted`).
+import { redirectPolicyKind } from "../../../config/addons/httpsRedirect";
+import { allowHttpAnnotation } from "../../../config/addons/ingressRules";
 import type { Objection } from "../../../config/common/failure";
 import { ingressAddon, storageAddon } from "../../../config/constants/builtInAddons";
 import { forwardedPortsOf } from "../../../config/facts/forwardedPorts";
 import { ingressPorts } from "../../../config/facts/ports";
-import { appliedAddons } from "../../state/addonSummaries";
+import { appliedAddons, summariesOf, type AddonSummary } from "../../state/addonSummaries";
 import { appliedPorts, ingressMoveOf, type IngressMove } from "../ingressMove";
 import { action, type Action } from "../plan";
 import type { Situation } from "../situation";
@@ -17,16 +19,29 @@ export function applicationActions(situation: Situation): Action[] {
   return [
     ...portActions(situation, move),
     ...(move ? [moveAction(move)] : []),
+    ...redirectActions(situation),
     ...switchedOffActions(situation),
   ];
 }
 
 function moveAction({ from, to }: IngressMove): Action {
   const text = `move Traefik from ${formatList(from, 3)} to ${formatList(to, 3)}: its new pods answer before the load balancers switch, and the former pods stop last`;
-  const pause = `; the ingress pauses when its only pod is replaced at the end`;
+  const pause = "; the ingress pauses when its only pod is replaced at the end";
   return to.length > 1
     ? action("change", text, [])
     : action("change", text + pause, [], { interrupts: true });
+}
+
+/** Says that a running Traefik begins to redirect, as with the upgrade to Kubernetes 1.36. */
+function redirectActions({ state, wanted }: Situation): Action[] {
+  const redirects = (addons: readonly AddonSummary[]): boolean | undefined =>
+    addons
+      .find(({ name }) => name === ingressAddon)
+      ?.objects.some(([, kind]) => kind === redirectPolicyKind);
+  if (redirects(appliedAddons(state).summaries) !== false || !redirects(summariesOf(wanted)))
+    return [];
+  const text = `redirect plain HTTP to HTTPS for each Ingress with tls, unless it has the annotation ${allowHttpAnnotation}: "true"`;
+  return [action("change", text, [])];
 }
 
 const ingressNodePorts: readonly number[] = [ingressPorts.http, ingressPorts.https];

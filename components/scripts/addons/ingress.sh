@@ -8,10 +8,12 @@
 # - `annotations`: the rules for refusing annotations. A rule applies if the annotation's name matches `key`, and its value matches `value`
 #   but not `unless`. The rule skips the namespaces in `exempt`. `onlyWith` limits it to Ingresses that have one of the features in
 #   `ingress_features` below. `problem` and `fix` go into the message.
+# - `httpChoices`: the annotations, by `key` and `value`, with which an Ingress with `tls` decides for itself about plain HTTP.
 # - `nginx`: only there if Traefik also serves the IngressClass of ingress-nginx. It has that `className`, and separate `annotations`.
 #   If `needsClass` is true, the IngressClass must exist already. Otherwise our add-on creates the class, with the given `controller`.
-# Uses addons/manifests.sh (apply_manifest), cluster/cluster.sh (nodes_down), cluster/readings.sh (read_lists).
-# Uses lib/commands.sh (run_logged), lib/lib.sh (die), lib/words.sh (last_error_line), node/node.sh (kube).
+# Uses addons/manifests.sh (apply_manifest), addons/workloads.sh (pause_unless), cluster/cluster.sh (nodes_down).
+# Uses cluster/readings.sh (read_lists), lib/commands.sh (run_logged), lib/lib.sh (die, warn), lib/wait.sh (wait_until).
+# Uses lib/words.sh (last_error_line), node/node.sh (kube).
 
 # This jq program takes one list of all Ingresses and IngressClasses, and gives a list of sentences about faults. An admission policy could
 # not replace it, because admission never looks at the objects that exist already. Its last line joins four checks:
@@ -67,6 +69,21 @@ apply_ingress() {
   [[ $1 != *'"kind":"GatewayClass"'* ]] || require_gateway_api
   apply_manifest addons "the add-on kubeadm-ha.ingress" "$1"
   unblock_traefik_rollout
+  # The add-on only has this policy from Kubernetes 1.36 on (config/addons/httpsRedirect.ts).
+  [[ $1 != *'"kind":"MutatingAdmissionPolicy"'* ]] || wait_until 60 "the redirects to HTTPS" pause_unless redirect_existing_ingresses ||
+    warn "some Ingresses with tls are still served by plain HTTP, because they could not be updated" \
+      "\`kubeadm-ha status\` names them; see that no webhook or policy refuses them, and apply them again"
+}
+
+# redirect_existing_ingresses: succeeds if no Ingress lacks its redirect to HTTPS. Otherwise it sends these Ingresses through admission with
+# an empty patch, and fails. That may have to be repeated, because an API server takes a moment to load a new policy.
+redirect_existing_ingresses() {
+  local plain
+  plain=$(kube get ingresses -A -o json | jq -c --argjson wanted "$INGRESS_RULES" "$JQ_INGRESS"'
+    .items | plain_ingresses($wanted) | {apiVersion, kind, metadata: (.metadata | {namespace, name})}') || return 1
+  [[ -n $plain ]] || return 0
+  kube patch --type merge -p '{}' -f - <<<"$plain"
+  return 1
 }
 
 # refuse_unsafe_ingresses: ends the step with the first twenty faults, if there are any. The assignment exports INGRESS_RULES to jq.
@@ -78,10 +95,13 @@ refuse_unsafe_ingresses() {
 $faults" "correct or delete them (kubeadm-ha/docs/start/first-application.md#refused-annotations), then $RUN_AGAIN"
 }
 
-# read_unsafe_ingresses: prints the same faults as JSON, for `kubeadm-ha status`. `read_lists NAME FILTER PATH...` fetches these lists of
-# the API, and runs the jq filter on one list of all their items. With resourceVersion=0, the API server answers from its cache.
+# read_unsafe_ingresses: prints the same faults as JSON, for `kubeadm-ha status`, and the Ingresses that lack their redirect to HTTPS.
+# `read_lists NAME FILTER PATH...` fetches these lists of the API, and runs the jq filter on one list of all their items.
+# With resourceVersion=0, the API server answers from its cache.
 read_unsafe_ingresses() {
-  INGRESS_RULES=$INGRESS_RULES read_lists unsafeIngresses "$INGRESS_FAULTS | {unsafeIngresses: .}" \
+  # shellcheck disable=SC2016 # This variable is jq's.
+  INGRESS_RULES=$INGRESS_RULES read_lists unsafeIngresses "$JQ_INGRESS {unsafeIngresses: ($INGRESS_FAULTS),"'
+    plainIngresses: [plain_ingresses($ENV.INGRESS_RULES | fromjson).metadata | "\(.namespace)/\(.name)"]}' \
     /apis/networking.k8s.io/v1/{ingressclasses,ingresses}'?resourceVersion=0'
 }
 

@@ -36,3 +36,9 @@ it("warns of the most urgent certificate first, and still calls the cluster heal
   });
   expect(cluster.picture()).toMatch(/shop\/expired expired [^]* shop\/late expires in /);
 });
+
+it("names the Ingresses without their redirect, and still calls the cluster healthy", () => {
+  const cluster = new ObservedCluster(stackFile()).read(() => ({ plainIngresses: ["shop/web"] }));
+  expect(cluster.status()).toMatchObject({ problems: [], plainIngresses: ["shop/web"] });
+  expect(cluster.picture()).toContain("plain HTTP, in spite of tls: shop/web");
+});

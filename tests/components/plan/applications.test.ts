@@ -121,3 +121,10 @@ it("asks about the Ingresses of the class nginx before Traefik changes, and whil
   const both = { ...withBoth, ingress: { nginxClass: "beside" } };
   expect((await beginRun(await stateAfter(both), both)).ingresses).toBeDefined();
 });
+
+it("says that the redirect to HTTPS begins, once Kubernetes can add it", async () => {
+  const at = (version: string) => ({ ...withBoth, kubernetes: { version } });
+  const state = await stateAfter(at("1.35.12"));
+  expect(await linesOf(state, at("1.36.7"))).toContain("redirect plain HTTP to HTTPS");
+  expect(await linesOf(state, at("1.35.13"))).not.toContain("redirect plain HTTP");
+});

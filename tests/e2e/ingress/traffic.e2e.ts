@@ -220,9 +220,6 @@ stages.add(
       /^[^]*?(?=---\napiVersion: v1\nkind: PersistentVolumeClaim)/.exec(tasks.publish().manifest) ??
       [];
     await three.kubectl("apply -f -", { input: application });
-    await three.kubectl(
-      "annotate ingress hello --overwrite traefik.ingress.kubernetes.io/router.middlewares=https-only@file",
-    );
     await three.kubectl("rollout status deployment/hello --timeout=100s");
     writeFileSync(path.join(reader.project, "pebble.crt"), `${pebble.root}\n`);
     const curl = `${page.curl} --noproxy '*' --cacert pebble.crt --resolve ${site}:443:${virtualIp}`;
@@ -230,6 +227,9 @@ stages.add(
     expect(await eventually(10, () => reader.run(curl))).toContain(
       `X-Real-Ip: ${reserved.gateway}`,
     );
+
+    const plain = `curl -sS --noproxy '*' -w '%{redirect_url}' --resolve ${site}:80:${virtualIp} http://${site}`;
+    expect(await reader.run(plain)).toContain(`https://${site}/`);
 
     const serial = (): Promise<string> =>
       reader.run(

@@ -109,6 +109,8 @@ stages.add("with one control plane node, the plan asks where Traefik is to run",
   file.config["kubeadm-ha:pools"] = [{ name: "ingress", labels }];
   for (const entry of [file.config["kubeadm-ha:ingress"], ...file.config["kubeadm-ha:workers"]])
     entry.pool = "ingress";
+  // A later stage shows what the firewall closes.
+  file.config["kubeadm-ha:firewall"] = { enabled: false };
   save(small.lab.stackFile, file);
 });
 

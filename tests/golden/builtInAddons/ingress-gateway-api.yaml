@@ -89,6 +89,43 @@ spec:
     - Deny
 ---
 apiVersion: admissionregistration.k8s.io/v1
+kind: MutatingAdmissionPolicy
+metadata:
+  name: kubeadm-ha-https-redirect
+spec:
+  failurePolicy: Fail
+  reinvocationPolicy: IfNeeded
+  matchConstraints:
+    resourceRules:
+      - apiGroups:
+          - networking.k8s.io
+        resources:
+          - ingresses
+        apiVersions:
+          - '*'
+        operations:
+          - CREATE
+          - UPDATE
+  variables:
+    - name: all
+      expression: object.metadata.?annotations.orValue({})
+    - name: isOwed
+      expression: object.spec.?ingressClassName.orValue(object.metadata.?annotations.orValue({})[?"kubernetes.io/ingress.class"].orValue("")) in ["traefik",""] && size(object.spec.?tls.orValue([])) > 0 && !variables.all.exists(key, key.matches("\\Akubeadm-ha/allow-http\\z") && variables.all[key].matches("\\Atrue\\z") || key.matches("\\A(nginx\\.)?ingress\\.kubernetes\\.io/ssl-redirect\\z") && variables.all[key].matches("\\Afalse\\z") || key.matches("(?i)\\Atraefik\\.ingress\\.kubernetes\\.io/router\\.tls\\z") && variables.all[key].matches("\\Atrue\\z") || key.matches("(?i)\\Atraefik\\.ingress\\.kubernetes\\.io/router\\.entrypoints\\z") && variables.all[key].matches("\\A[^,]+\\z"))
+    - name: isMissing
+      expression: variables.isOwed && !variables.all.exists(key, key.matches("(?i)\\Atraefik\\.ingress\\.kubernetes\\.io/router\\.middlewares\\z"))
+  mutations:
+    - patchType: JSONPatch
+      jsonPatch:
+        expression: '(variables.isMissing && size(variables.all) == 0 ? [JSONPatch{op: "add", path: "/metadata/annotations", value: {}}] : []) + (variables.isMissing ? [JSONPatch{op: "add", path: "/metadata/annotations/traefik.ingress.kubernetes.io~1router.middlewares", value: "https-only@file"}, JSONPatch{op: "add", path: "/metadata/annotations/kubeadm-ha~1added-redirect", value: "true"}] : []) + (!variables.isOwed && "kubeadm-ha/added-redirect" in variables.all ? [JSONPatch{op: "remove", path: "/metadata/annotations/kubeadm-ha~1added-redirect"}] : []) + (!variables.isOwed && "kubeadm-ha/added-redirect" in variables.all && variables.all[?"traefik.ingress.kubernetes.io/router.middlewares"].orValue("") == "https-only@file" ? [JSONPatch{op: "remove", path: "/metadata/annotations/traefik.ingress.kubernetes.io~1router.middlewares"}] : [])'
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: MutatingAdmissionPolicyBinding
+metadata:
+  name: kubeadm-ha-https-redirect
+spec:
+  policyName: kubeadm-ha-https-redirect
+---
+apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
   name: kubeadm-ha-gateways

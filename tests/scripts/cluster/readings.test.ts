@@ -217,6 +217,12 @@ it("with the ingress, the Ingresses that lack their protection are read", () => 
   expect(observed("", rules).unsafeIngresses).toEqual([
     expect.stringContaining("auth-type of the Ingress shop/admin asks for a login"),
   ]);
+  const secure = (name: string, annotations = {}): object => {
+    const { metadata, spec } = ingress(name, annotations) as Record<string, object>;
+    return { metadata, spec: { ...spec, tls: [{}] } };
+  };
+  list("ingresses", secure("plain"), secure("both", { "kubeadm-ha/allow-http": "true" }));
+  expect(observed("", rules).plainIngresses).toEqual(["shop/plain"]);
 });
 
 it("only pods that the scheduler should have looked at wait for it", () => {

@@ -13,6 +13,8 @@ export WITHOUT_LOCK=yes
 ADMIN_CONF=$STATE/admin.conf
 # Kubernetes creates these objects for itself, and the previous version does without them.
 BUILT_IN_OBJECTS='^(IPAddress/|ServiceCIDR/kubernetes$|ClusterTrustBundle/kubernetes\.io:kube-apiserver-serving:)'
+# For the previous version, the add-on of the setting `ingress` has a policy that warns in place of these two.
+BUILT_IN_OBJECTS+='|^MutatingAdmissionPolicy(Binding)?/kubeadm-ha-https-redirect$'
 
 main() {
   local findings
