@@ -22,7 +22,12 @@ export interface RunLock {
 }
 
 /** The steps that change nothing. */
-const readOnlySteps: readonly StepOnHost["step"][] = ["host-key", "preflight", "check-registries"];
+const readOnlySteps: readonly StepOnHost["step"][] = [
+  "host-key",
+  "preflight",
+  "check-registries",
+  "list-node-addresses",
+];
 
 /**
  * Takes the cluster's lock, now or before the first step that runs. A preview takes no lock, and neither does the creation of a cluster.

@@ -28,11 +28,10 @@ export interface PodNetwork {
   readonly innerPorts: readonly number[];
   /** The UDP ports of the network's tunnels. */
   readonly overlayPorts: readonly number[];
-  /**
-   * The interfaces through which the packets of all pods reach a node, as nftables' patterns. The firewall admits these interfaces. The
-   * list is empty if such packets may arrive on a network card, and the firewall then admits the pod subnets instead.
-   */
+  /** The network's own interfaces on a node, as nftables' patterns. The firewall admits what arrives through them. */
   readonly podInterfaces: readonly string[];
+  /** How the packets of other nodes' pods arrive: through one of `podInterfaces`, on a network card, or in a way that we do not know. */
+  readonly podsArriveBy: "tunnel" | "card" | "unknown";
   /** Whether a node's address must be on a network card, not on the loopback interface. The preflight checks that. */
   readonly needsNetworkCard: boolean;
   /** Whether `kubeadm-ha status` and the alerts expect kube-proxy even where they find none of its pods. */
@@ -55,6 +54,11 @@ interface NetworkBuilder<P extends Plugin> {
 const vxlanPort = 8472;
 const wireguardPort = 51871;
 
+const flannelInterfaces = ["cni0", "flannel.1", "flannel-v6.1"];
+/** The interfaces of Cilium on a node, as nftables' patterns. */
+export const ciliumInterfaces: readonly string[] = ["lxc*", "cilium_*"];
+const calicoInterfaces = ["cali*", "vxlan.calico", "vxlan-v6.calico", "tunl0"];
+
 // These two texts say what each mode of the network needs between the hosts. They are the end of `help`.
 const flannelNeeds =
   "vxlan by UDP 8472; host-gw in one layer-2 network that forwards pods' addresses; on VMware: ethtool -K INTERFACE tx-checksum-ip-generic off";
@@ -62,7 +66,7 @@ const flannelNeeds =
 const ciliumNeeds =
   "tunnel by UDP 8472; native in one layer-2 network that forwards pods' addresses; wireguard by UDP 51871. `kubectl -n kube-system exec ds/cilium -- cilium-health status` shows what an agent reaches";
 
-/** kubeadm-ha assumes nothing about a network that the user provides. */
+/** kubeadm-ha assumes next to nothing about a network that the user provides. */
 const userProvided = {
   enforcesPolicies: false,
   images: [],
@@ -70,7 +74,9 @@ const userProvided = {
   kernelNeeds: [],
   innerPorts: [],
   overlayPorts: [],
-  podInterfaces: [],
+  // Calico and Cilium can give their pods addresses outside of `network.podSubnet`, so the firewall also knows them by their interfaces.
+  podInterfaces: [...flannelInterfaces, ...ciliumInterfaces, ...calicoInterfaces],
+  podsArriveBy: "unknown",
   needsNetworkCard: false,
   needsKubeProxy: false,
   daemonSets: [],
@@ -93,7 +99,8 @@ const plugins: { readonly [P in Plugin]: NetworkBuilder<P> } = {
       kernelNeeds: [],
       innerPorts: [],
       overlayPorts: cni.backend === "vxlan" ? [vxlanPort] : [],
-      podInterfaces: cni.backend === "vxlan" ? ["cni0", "flannel.1", "flannel-v6.1"] : [],
+      podInterfaces: flannelInterfaces,
+      podsArriveBy: cni.backend === "vxlan" ? "tunnel" : "card",
       needsNetworkCard: true,
       needsKubeProxy: true,
       daemonSets: [flannelDaemonSet.name],
@@ -113,7 +120,8 @@ const plugins: { readonly [P in Plugin]: NetworkBuilder<P> } = {
         ...(cni.routing === "tunnel" ? [vxlanPort] : []),
         ...(cni.encryption === "wireguard" ? [wireguardPort] : []),
       ],
-      podInterfaces: cni.routing === "tunnel" ? ["lxc*", "cilium_*"] : [],
+      podInterfaces: ciliumInterfaces,
+      podsArriveBy: cni.routing === "tunnel" ? "tunnel" : "card",
       needsNetworkCard: false,
       needsKubeProxy: !cni.replaceKubeProxy,
       daemonSets: [ciliumDaemonSet.name],

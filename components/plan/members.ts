@@ -18,8 +18,11 @@ export interface Members {
   readonly lost: readonly StackHost[];
 }
 
+/** What the stack file says about its hosts. */
+type WantedHosts = Pick<Wanted, "spec" | "lostHosts" | "logins">;
+
 /** Sorts the hosts into the lists of {@link Members}. Hosts in maintenance are in none of them. */
-export function membersOf(state: StackState, wanted: Wanted): Members {
+export function membersOf(state: StackState, wanted: WantedHosts): Members {
   // Entries with `gone: true` are not in `spec`, but in `lostHosts`. So they count as removed below.
   const entries = hostEntriesOf(wanted.spec);
   const stateHosts = new Map(state.hosts.map((host) => [host.name, host]));
@@ -59,7 +62,11 @@ export function namesOf(entries: readonly HostEntry[], ...roles: readonly Role[]
  * Whether an entry now describes another machine. The plan cannot ask the host, so it compares the entry with the state. The user raises
  * `generation` after reinstalling a machine, and a new host key is the usual sign of a reinstallation, too.
  */
-function isAnotherMachine(before: StackHost, { host, role }: HostEntry, wanted: Wanted): boolean {
+function isAnotherMachine(
+  before: StackHost,
+  { host, role }: HostEntry,
+  wanted: WantedHosts,
+): boolean {
   const differs = (was: string | undefined, is: string | undefined): boolean =>
     was !== undefined && is !== undefined && was !== is;
   // A host key is written as "ssh-ed25519 AAAA…", and only the key itself is compared.

@@ -29,7 +29,6 @@ import { endpointActions, endpointRefusals, endpointWarnings } from "./endpoint"
 import { ingressMoveOf, ingressRefusals, type IngressMove } from "./ingressMove";
 import { action, withActions, type Action, type Plan } from "./plan";
 import { liveQuestions, type LiveQuestions } from "./questions";
-import { firewallRefusals } from "./refusals/firewall";
 import { encryptionWarnings, fixedSettingRefusals, parentRefusals } from "./refusals/fixedSettings";
 import { keyRefusals } from "./refusals/keys";
 import { kubeletRefusals } from "./refusals/kubelets";
@@ -62,7 +61,6 @@ const refusalSources = [
   memberRefusals,
   restoreRefusals,
   keyRefusals,
-  firewallRefusals,
   ingressRefusals,
 ];
 

@@ -231,6 +231,16 @@ export const hostSteps = defineSteps({
   },
   /** Writes the file that keeps the teardown from erasing a host. `claimProgram` builds its script. Only this step gets no `HOST_NAME`. */
   claim: { parameters: { CLUSTER_ID: required() } },
+  /** Prints the cluster's Nodes with their addresses, before the firewall first loads. It does not wait for `prepare` to install scripts. */
+  "list-node-addresses": {
+    program: "short",
+    needs: ["lib", "commands", "wait", "words", "node"],
+    resources: ["firewall-check"],
+    /** `API_SERVER` is this node's own API server, as `address:port`. */
+    parameters: { API_SERVER: required() },
+    /** `ATTEMPT` is a counter that makes each run ask again, until a host has the firewall. */
+    runsAgainFor: { ATTEMPT: required() },
+  },
   /** Loads the rules of the setting `firewall`, now and at each boot. */
   "configure-firewall": {
     roles: everyHost,

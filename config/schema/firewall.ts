@@ -21,7 +21,7 @@ export const firewall = z.strictObject({
   trustedNetworks: networks
     .optional()
     .describe(
-      "Addresses or networks that reach all of the cluster's ports, as its hosts do. A new host in such a network changes nothing on the other hosts.",
+      "Addresses or networks that reach all of the cluster's ports, and may route to pods and Services, as its hosts do. A new host in such a network changes nothing on the other hosts.",
     )
     .meta({ examples: [["192.168.1.0/24"]] }),
   apiFrom: networks

@@ -4,13 +4,14 @@
 import type { Objection } from "../../../config/common/failure";
 import { configOfHost } from "../../../config/facts/formerLoadBalancer";
 import { hostsOf, type HostEntry } from "../../../config/facts/topology";
-import { firewallParameters, hasFirewall } from "../../render/hosts/firewall";
+import { bringsFirewall, firewallParameters, hasFirewall } from "../../render/hosts/firewall";
 import { groupByNonEmptyKey } from "../groupByNonEmptyKey";
 import { action, type Action } from "../plan";
 import type { Situation } from "../situation";
 import { formatList } from "../words";
 
-const closePortsText = "close the inner ports to all but the cluster's hosts and pods";
+const closePortsText =
+  "close the inner ports to all but the cluster's hosts and pods, and drop what strangers route to pods and Services";
 const loadRulesText = "load its new rules";
 
 /** Returns a line for each group of hosts whose firewall changes in the same way. New and removed hosts get no line. */
@@ -44,13 +45,25 @@ function firewallChangeOf(entry: HostEntry, { state, wanted }: Situation): strin
   return changes.join(", and ");
 }
 
+/** Warns of hosts that the firewall may shut out. */
+export function firewallWarnings(situation: Situation): Objection[] {
+  return [...uncheckedNodes(situation), ...missedAdmissions(situation)];
+}
+
+/** Warns if a restore brings the firewall. The run cannot ask a cluster that is down for its Nodes. */
+function uncheckedNodes({ state, wanted, isRestoring }: Situation): Objection[] {
+  if (!isRestoring || !bringsFirewall(state, wanted.spec)) return [];
+  return [
+    {
+      problem:
+        "the restore also brings the firewall, and cannot check first whether the cluster has Nodes outside of the stack file, which the firewall shuts out",
+      fix: "add the addresses of such Nodes to firewall.trustedNetworks",
+    },
+  ];
+}
+
 /** Warns if hosts are added while others are in maintenance. The run skips the latter, so their firewalls keep blocking the new hosts. */
-export function firewallWarnings({
-  state,
-  wanted,
-  addedHosts,
-  replacedHosts,
-}: Situation): Objection[] {
+function missedAdmissions({ state, wanted, addedHosts, replacedHosts }: Situation): Objection[] {
   const [newcomer] = [...addedHosts, ...replacedHosts];
   if (newcomer === undefined || !hasFirewall(wanted.spec)) return [];
   // All hosts get the same list of addresses, so the parameters of any new host will do.

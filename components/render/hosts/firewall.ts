@@ -6,12 +6,24 @@ import { hostsOf, type HostEntry } from "../../../config/facts/topology";
 import type { HostAddress, Spec } from "../../../config/schema/spec";
 import type { StackSettings } from "../../../config/settings/stackSettings";
 import { loginOf } from "../../../config/sources/logins";
+import type { StackState } from "../../state/state";
 import type { Values } from "../../steps/steps";
 import { firewallRules } from "./firewallRules";
 
 /** Whether the stack file asks for the firewall. */
 export function hasFirewall({ firewall }: Pick<Spec, "firewall">): boolean {
   return firewall.enabled;
+}
+
+/** Whether an earlier run has loaded the firewall on any host. */
+export function hasLoadedFirewall(state: StackState): boolean {
+  return state.hosts.some(({ name }) => state.applied(`${name}-firewall`) !== undefined);
+}
+
+/** Whether this run brings the firewall to a running cluster, of whose hosts none has it yet. */
+export function bringsFirewall(state: StackState, spec: Spec): boolean {
+  const isRunning = state.applied("init") !== undefined || spec.adopt !== undefined;
+  return hasFirewall(spec) && isRunning && !hasLoadedFirewall(state);
 }
 
 /** Builds the parameters of a host's firewall, for the run and for the plan alike. */

@@ -1,9 +1,10 @@
 import { argumentValues } from "../../../config/common/extraArgs";
+import { valueAt } from "../../../config/common/tree";
 import { familiesOf } from "../../../config/facts/dualStack";
 import { metricsPorts } from "../../../config/facts/ports";
 import { isKubernetesNode, type Role } from "../../../config/facts/topology";
 import type { Spec } from "../../../config/schema/spec";
-import { podNetworkOf } from "../../network/podNetwork";
+import { ciliumInterfaces, podNetworkOf } from "../../network/podNetwork";
 import { rolePortsOf } from "./ports";
 
 const table = "inet kubeadm-ha-firewall";
@@ -11,14 +12,14 @@ const standardSshPort = 22;
 
 /**
  * Builds a host's nftables table for the setting `firewall`. The rules first accept the allowed sources, and then drop all other packets
- * for the cluster's own ports. Packets for any other port pass.
+ * for pods, for Services and for the cluster's own ports. Packets for any other port pass.
  *
  * The sets `hosts_ip` and `hosts_ip6` are empty here. The step that loads the table fills them with the addresses of the cluster's hosts.
  * The address of a host that is leaving the cluster gets a timeout.
  *
  * Three details:
  *
- * - The chain runs before DNAT, because afterwards a packet for a node port or a host port has a pod's address.
+ * - The chain runs before DNAT, because afterwards a packet for a node port, a host port or an external IP has a pod's address.
  * - The rules that drop do not ask for `ct state new`, because the packets of Cilium's tunnel are not tracked, and would get through.
  * - The sets are declared with `typeof` instead of `type`. The nft in older kube-proxy images crashes at a set with `type` that a newer nft
  *   has written (kubernetes/kubernetes#136786).
@@ -31,7 +32,7 @@ export function firewallRules(role: Role, spec: Spec, sshPort: number): string {
   // These are the ports of the Kubernetes API, those that a load balancer forwards to applications, and those that Prometheus reads.
   const { api, forwarded, metrics } = ports;
   const isNode = isKubernetesNode(role);
-  const { podInterfaces } = podNetworkOf(spec);
+  const { podInterfaces, podsArriveBy } = podNetworkOf(spec);
   const sets = ["ip", "ip6"].map(
     (family) => `set hosts_${family} { typeof ${family} saddr; flags timeout; }`,
   );
@@ -40,8 +41,6 @@ export function firewallRules(role: Role, spec: Spec, sshPort: number): string {
     // table fills up, which drops packets of SSH too. Those hosts accept every TCP packet that does not open a connection.
     isNode ? "ct state established,related accept" : "tcp flags & (syn | ack) != syn accept",
     "iif lo accept",
-    // A packet passes if it is not addressed to this host, which only routes it.
-    "fib daddr type != local accept",
     "ip saddr @hosts_ip accept",
     "ip6 saddr @hosts_ip6 accept",
   ];
@@ -57,12 +56,16 @@ export function firewallRules(role: Role, spec: Spec, sshPort: number): string {
   };
 
   admit("trusted", trustedNetworks);
-  // A node admits pods by the interfaces through which their packets arrive. If those are not known, every host admits the pod subnets.
+  // Anybody can forge a pod's address. So a node knows pods by their interfaces, and addresses only count where there is no tunnel.
   if (isNode) rules.push(...podInterfaces.map((name) => `iifname "${name}" accept`));
-  if (podInterfaces.length === 0) {
+  if (podsArriveBy !== "tunnel") {
     const podSubnets = familiesOf(spec.network).map(({ podSubnet }) => podSubnet);
-    admit("pods", podSubnets);
+    // The packet must come from where the host would send the answer. A network of the user's may rightly take different ways.
+    admit("pods", podSubnets, podsArriveBy === "card" ? "fib saddr . iif oif exists " : "");
   }
+  if (isNode) rules.push(...routingRules(spec));
+  // Any other packet passes if it is not addressed to this host, such as one for a Service's external IP.
+  rules.push("fib daddr type != local accept");
   if (spec.monitoring !== undefined)
     admit("scrapers", spec.monitoring.scrapers, `tcp dport ${listOf([...metrics, ...api])} `);
 
@@ -102,6 +105,26 @@ table ${table} {
   }
 }
 `;
+}
+
+/** Returns the rules that keep a stranger from using a node as a router to pods and Services. */
+function routingRules(spec: Spec): string[] {
+  // What replaces kube-proxy translates node ports in eBPF, before nftables sees a packet. The packet then has a pod's address, and looks
+  // like one that a stranger has routed there. So pods must stay open without kube-proxy, and behind a Cilium of the user's, which may
+  // do that work beside kube-proxy.
+  const hasKubeProxy = valueAt(spec.kubernetes.cluster, "proxy.disabled") !== true;
+  const openInterfaces = podNetworkOf(spec).podsArriveBy === "unknown" ? ciliumInterfaces : [];
+  const drops = familiesOf(spec.network).flatMap(({ section, podSubnet, serviceSubnet }) => {
+    const family = section === "network" ? "ip" : "ip6";
+    const closed = hasKubeProxy ? [podSubnet, serviceSubnet] : [serviceSubnet];
+    return [
+      // An address of the receiving card is spared, because SSH may use it. Those of `cni0` and of kube-proxy's `kube-ipvs0` are not.
+      `${family} daddr ${listOf(closed)} fib daddr . iif type != local drop`,
+      // The node would give a packet with a forged pod's address its own address, which the other hosts admit.
+      `${family} saddr ${podSubnet} fib daddr type != local drop`,
+    ];
+  });
+  return [...openInterfaces.map((name) => `fib daddr oifname "${name}" accept`), ...drops];
 }
 
 function listOf(items: readonly (string | number)[]): string {

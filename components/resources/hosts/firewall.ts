@@ -4,17 +4,26 @@
 // One script, `configure-firewall`, runs as three Commands, which are Pulumi's resources for steps. Their names in the state are:
 //
 //   <host>-firewall        early in a run, loads the rules and admits new hosts
-//   <host>-admit-hosts     does the same on a host that this run removes
+//   <host>-admit-hosts     in a run that removes hosts, lets those and the others admit each other, where they do not yet
 //   <host>-dismiss-hosts   at the end of a run, stops admitting the removed hosts
+//
+// A host that is down keeps the previous parameters of these Commands, so Pulumi does not contact it (postponedFirewalls.ts).
 import type { remote } from "@pulumi/command";
 
 import type { ClusterConfig } from "../../../config/clusterConfig";
 import { hostsOf } from "../../../config/facts/topology";
 import { inBatches } from "../../engine/batches";
 import { runStep, type Dependencies, type StepOptions } from "../../engine/command";
-import { addressesOf, firewallParameters, hasFirewall } from "../../render/hosts/firewall";
-import type { StackState } from "../../state/state";
+import {
+  addressesOf,
+  firewallParameters,
+  hasFirewall,
+  hasLoadedFirewall,
+  isTrusted,
+} from "../../render/hosts/firewall";
+import type { Applied, StackState } from "../../state/state";
 import { clusterPart } from "../../steps/repeats";
+import type { Values } from "../../steps/steps";
 import type { Machine } from "./machine";
 import { removedHostsOf, siteOfRemoved } from "./removedHosts";
 
@@ -25,19 +34,60 @@ export function configureFirewall(
 ): remote.Command | undefined {
   const { args } = machine;
   if (!hasFirewall(args.config.spec)) return undefined;
+  const wanted = firewallParameters(args, args.config);
+  const kept = args.isFirewallPostponed
+    ? args.state.applied(`${machine.name}-firewall`)
+    : undefined;
   return runStep(machine, "configure-firewall", {
-    parameters: firewallParameters(args, args.config),
-    // The step runs again when this value changes. The state also keeps the value, for `awaitingAdmission` in the next run.
+    parameters: { ...wanted, HOSTS: kept?.HOSTS ?? wanted.HOSTS },
+    // The step runs again when this value changes. The state also keeps the value, for `awaitsAdmission` in the next run.
     runsAgainFor: { ADDRESS: machine.address },
+    parent: machine,
+    dependsOn: [...dependsOn, admitRemovedHosts(machine, wanted, dependsOn)],
+  });
+}
+
+/**
+ * Lets a host admit the hosts that this run removes, if it does not yet, as a new host or a new firewall. They work until they are
+ * drained. `<host>-firewall` then finds them on the host, and keeps them until `<host>-dismiss-hosts`.
+ */
+function admitRemovedHosts(
+  machine: Machine,
+  { RULES, HOSTS }: Values<"configure-firewall">,
+  dependsOn: Dependencies,
+): remote.Command | undefined {
+  const { state, config, isFirewallPostponed } = machine.args;
+  const dismissal = lastDismissalOf(machine);
+  // After the dismissal, only the teardown is left of a removal.
+  const hasDismissed = dismissal?.RULES === RULES && dismissal.HOSTS === HOSTS;
+  if (hasDismissed || isFirewallPostponed || machine.target.isOutOfReach) return undefined;
+  const loaded = state.applied(`${machine.name}-firewall`);
+  const admitted = `${loaded?.HOSTS ?? ""} ${dismissal?.HOSTS ?? ""}`.split(" ");
+  const removed = removedHostsOf(state, config)
+    .filter(({ isMember }) => isMember)
+    .flatMap(({ name }) => {
+      const { ADDRESS, IPV6_ADDRESS } = state.applied(`${name}-preflight`) ?? {};
+      return [ADDRESS, IPV6_ADDRESS].filter((address) => address !== undefined);
+    })
+    .filter((address) => !isTrusted(address, config.spec));
+  if (removed.every((address) => admitted.includes(address))) return undefined;
+  return runStep(machine, "configure-firewall", {
+    resource: "admit-hosts",
+    parameters: { RULES, HOSTS: [HOSTS, ...removed].join(" ").trim() },
     parent: machine,
     dependsOn,
   });
 }
 
-/** Lets the hosts that this run removes admit the new hosts. A new etcd member, for example, must reach the member that it replaces. */
+/**
+ * Lets the hosts that this run removes admit the new hosts. A new etcd member, for example, must reach the member that it replaces.
+ *
+ * @param postponed the names of the hosts that are down, and are left out.
+ */
 export function admitOnRemovedHosts(
   state: StackState,
   config: ClusterConfig,
+  postponed: ReadonlySet<string>,
   options: StepOptions,
 ): remote.Command[] {
   const HOSTS = hostsOf(config.spec).flatMap(addressesOf).toSorted().join(" ");
@@ -45,7 +95,7 @@ export function admitOnRemovedHosts(
     // `applied` returns the parameters with which a Command has last succeeded. A removed host keeps the rules that it got then. If it
     // never got any, it has no firewall.
     const RULES = state.applied(`${host.name}-firewall`)?.RULES;
-    if (RULES === undefined) return [];
+    if (RULES === undefined || postponed.has(host.name)) return [];
     // The stack file no longer has the host's SSH login, so `siteOfRemoved` takes the login of `<host>-firewall` from the state.
     return runStep(siteOfRemoved(host, "firewall", state, config), "configure-firewall", {
       resource: "admit-hosts",
@@ -66,27 +116,34 @@ export function dismissFormerHosts(
 ): Promise<remote.Command[]> {
   const dismiss = (machine: Machine): remote.Command => {
     const { args } = machine;
+    const kept = args.isFirewallPostponed ? lastDismissalOf(machine) : undefined;
+    const { RULES, HOSTS } = { ...firewallParameters(args, args.config), ...kept };
+    const repeated = args.config.repeats?.[clusterPart]?.toString();
     return runStep(machine, "configure-firewall", {
       resource: "dismiss-hosts",
-      parameters: { ...firewallParameters(args, args.config), DISMISS: "yes" },
+      parameters: { RULES, HOSTS, DISMISS: "yes" },
       // Suppose that a run admits a new host and fails, and the user takes that host out of the stack file again. The parameters are then
       // the same as before, so Pulumi would skip this step, and the host would stay admitted. `repeats[clusterPart]` is a counter that
       // grows after such a revert, and so makes the step run.
-      runsAgainFor: { CLUSTER_REPEATED: args.config.repeats?.[clusterPart]?.toString() },
+      runsAgainFor: { CLUSTER_REPEATED: kept ? kept.CLUSTER_REPEATED : repeated },
       parent: machine,
       dependsOn,
     });
   };
-  const withFirewall = machines.filter(({ args }) => hasFirewall(args.config.spec));
+  const withFirewall = machines
+    .filter(({ args }) => hasFirewall(args.config.spec))
+    // A host that is down has no previous parameters to keep if the run that gave it the firewall has failed.
+    .filter((machine) => !machine.args.isFirewallPostponed || lastDismissalOf(machine));
   // This is `withFirewall.map(dismiss)` in batches, which saves memory in a preview. The last argument picks the resource to wait for.
   return inBatches(withFirewall, dismiss, (command) => command);
 }
 
-/** Returns the machines that the other hosts' firewalls have yet to admit: the new machines, and those with a new address. */
-export function awaitingAdmission(machines: readonly Machine[], state: StackState): Set<Machine> {
-  const admittedAddressOf = (name: string): string | undefined =>
-    state.applied(`${name}-firewall`)?.ADDRESS;
-  // No host has a firewall yet, so nobody has to wait.
-  if (state.hosts.every(({ name }) => admittedAddressOf(name) === undefined)) return new Set();
-  return new Set(machines.filter(({ name, address }) => admittedAddressOf(name) !== address));
+function lastDismissalOf({ name, args }: Machine): Applied<"configure-firewall"> | undefined {
+  return args.state.applied(`${name}-dismiss-hosts`);
+}
+
+/** Whether the other hosts' firewalls have yet to admit this machine, because it is new or has a new address. */
+export function awaitsAdmission({ name, address, args: { state } }: Machine): boolean {
+  // As long as no host has a firewall, nobody has to wait.
+  return state.applied(`${name}-firewall`)?.ADDRESS !== address && hasLoadedFirewall(state);
 }

@@ -21,6 +21,8 @@ export interface HostArgs extends HostEntry {
   readonly state: StackState;
   /** The cluster's id. A file on the host, the marker, has this id, so that no other stack changes the host. */
   readonly clusterId: pulumi.Input<string>;
+  /** Whether the host is down, and its firewall only learns in a later run which hosts have come and gone (postponedFirewalls.ts). */
+  readonly isFirewallPostponed?: boolean;
 }
 
 /**

@@ -20,10 +20,12 @@ import { firewallAdvice } from "../../render/hosts/firewallAdvice";
 import type { StackState } from "../../state/state";
 import { supersededHosts } from "../../state/supersededHosts";
 import { suspectedConflicts } from "./conflicts";
-import { admitOnRemovedHosts, awaitingAdmission } from "./firewall";
+import { admitOnRemovedHosts, awaitsAdmission } from "./firewall";
+import { checkFirewall } from "./firewallCheck";
 import { Host } from "./host";
 import type { HostArgs } from "./hostArgs";
 import { Machine } from "./machine";
+import { postponeFirewalls } from "./postponedFirewalls";
 import { checkRegistries } from "./registries";
 import { claimMachine, LostHost, protectAdopted } from "./removable";
 import { checkRollback } from "./rollbackCheck";
@@ -80,8 +82,12 @@ export class Hosts {
    * @param name the prefix of the logical names of all resources.
    */
   static async create(name: string, args: HostsArgs): Promise<Hosts> {
-    const { config, workersWait, parent } = args;
-    const allHosts = hostEntriesOf(config.spec).map((entry) => hostArgsOf(entry, args));
+    const { config, state, workersWait, parent } = args;
+    const postponed = await postponeFirewalls(state, config);
+    const allHosts = hostEntriesOf(config.spec).map((entry) => ({
+      ...hostArgsOf(entry, args),
+      isFirewallPostponed: postponed.has(entry.host.name),
+    }));
     const waiting = new Map(
       allHosts
         .filter(({ role }) => workersWait && role === "worker")
@@ -89,7 +95,7 @@ export class Hosts {
     );
     const notWaiting = allHosts.filter(({ host }) => !waiting.has(host.name));
     const checked = await checkMachines(name, notWaiting, parent);
-    const hosts = await prepareMachines(name, args, checked);
+    const hosts = await prepareMachines(name, args, checked, postponed);
     registerLostHosts(name, args, checked.ready);
     warnOfMaintenance(allHosts);
     return new Hosts(name, parent, checked, hosts, waiting);
@@ -115,13 +121,21 @@ export class Hosts {
     const { name, parent } = this;
     const earlier = { ...this.checked, after };
     const checked = await checkMachines(name, [...this.waiting.values()], parent, earlier);
-    const workers = await inBatches(
-      checked.machines,
-      // `[]` stands for no resource that protects a takeover (see `prepareMachines`). Workers never wait in a takeover.
-      (machine) => new Host(machine, claimMachine(machine, checked.ready), []),
-      (host) => host.prepared,
+    const prepare = (machines: readonly Machine[], dependsOn: pulumi.Resource[]): Promise<Host[]> =>
+      inBatches(
+        machines,
+        // `[]` stands for no resource that protects a takeover (see `prepareMachines`). Workers never wait in a takeover.
+        (machine) => new Host(machine, claimMachine(machine, checked.ready), [], dependsOn),
+        (host) => host.prepared,
+      );
+    // New workers come last, when the other workers' firewalls admit them.
+    const admitted = await prepare(
+      checked.machines.filter((machine) => !awaitsAdmission(machine)),
+      [],
     );
-    return new Hosts(name, parent, checked, [...this.byName.values(), ...workers]);
+    const admissions = admitted.map((host) => host.prepared);
+    const newcomers = await prepare(checked.machines.filter(awaitsAdmission), admissions);
+    return new Hosts(name, parent, checked, [...this.byName.values(), ...admitted, ...newcomers]);
   }
 
   /** The preparation of each host. */
@@ -167,11 +181,12 @@ async function checkMachines(
   );
   const results = checkTogether(machines, earlier);
   const preflights = machines.map(({ preflight }) => preflight);
-  // Some machines have two more checks: of the logins in `registries`, and of a rollback of Kubernetes. The others get `undefined`.
+  // Some machines have more checks: of the logins in `registries`, of a rollback of Kubernetes, and of the Nodes before a new firewall.
   const checks = [
     ...preflights,
     ...machines.flatMap((machine) => checkRegistries(machine) ?? []),
     ...machines.flatMap((machine) => checkRollback(machine) ?? []),
+    ...(await checkFirewall(machines)),
   ];
   // All hosts wait for this one resource, whose random value is not used. If each host depended on every preflight, a thousand hosts would
   // have a million dependencies.
@@ -233,6 +248,7 @@ async function prepareMachines(
   name: string,
   { config, state, isAdopted, parent }: HostsArgs,
   { machines, ready }: CheckedMachines,
+  postponed: ReadonlySet<string>,
 ): Promise<Host[]> {
   // In a takeover, `protectAdopted` registers the resource through which the setting `protect` keeps the hosts from being erased. That
   // resource depends on all claims, and must exist before any preparation. So a takeover registers all claims first. In any other
@@ -253,8 +269,8 @@ async function prepareMachines(
   const isCanary = (machine: Machine): boolean => machine.name === firstName && machine.wasPrepared;
   // With the setting `firewall`, a host drops the packets of a new host until its own preparation has added the new host to its rules.
   // `notAdmitted` are the new hosts that must wait for this.
-  const notAdmitted = awaitingAdmission(machines, state);
-  const admitted = machines.filter((machine) => !notAdmitted.has(machine));
+  const notAdmitted = machines.filter(awaitsAdmission);
+  const admitted = machines.filter((machine) => !awaitsAdmission(machine));
   const canaries = admitted.filter(isCanary).map((machine) => prepare(machine));
   const canariesPrepared = canaries.map((host) => host.prepared);
   const others = await inBatches(
@@ -266,10 +282,12 @@ async function prepareMachines(
   // New hosts come last, when the other hosts' firewalls admit them. Even the hosts that this run removes must admit them: a new etcd
   // member, for example, must reach the member that it replaces.
   const admissions = [...canaries, ...others].map((host) => host.prepared);
-  if (notAdmitted.size > 0)
-    admissions.push(...admitOnRemovedHosts(state, config, { parent, dependsOn: [ready] }));
+  if (notAdmitted.length > 0)
+    admissions.push(
+      ...admitOnRemovedHosts(state, config, postponed, { parent, dependsOn: [ready] }),
+    );
   const newcomers = await inBatches(
-    [...notAdmitted],
+    notAdmitted,
     (machine) => prepare(machine, admissions),
     (host) => host.prepared,
   );

@@ -92,7 +92,7 @@ export class Machine extends pulumi.ComponentResource {
 
   /** Registers a preflight, whose name in Pulumi ends with `resource`. The host's own settings count for its requirements. */
   private check(resource: "preflight" | "recheck", suspected: string): remote.Command {
-    const { host, role, config, clusterId } = this.args;
+    const { host, role, config, clusterId, state, isFirewallPostponed } = this.args;
     const parameters = preflightParameters(role, specWithOverrides(config.spec, host));
     return runPreflight(this, {
       resource,
@@ -101,6 +101,10 @@ export class Machine extends pulumi.ComponentResource {
         ROLE: role,
         CLUSTER_ID: clusterId,
         ...parameters,
+        // With its previous list of peers, the preflight has no reason to contact a host that is down.
+        ...(isFirewallPostponed && {
+          FIREWALL_PEERS: state.applied(`${host.name}-${resource}`)?.FIREWALL_PEERS,
+        }),
         IPV6_ADDRESS: ipv6AddressOf(host),
         // In a takeover, the preflight recognizes the machine by this digest.
         ADOPT: adoptionDigestOf(config.spec, host.name),

@@ -14,8 +14,9 @@ import { supersededHosts } from "../../state/supersededHosts";
 export function removedHostsOf(state: StackState, config: ClusterConfig): StackHost[] {
   const entries = [...hostEntriesOf(config.spec), ...config.lostHosts];
   const listedOrLost = [...entries.map(({ host }) => host), ...supersededHosts(state, entries)];
+  const names = new Set(listedOrLost.map(({ name }) => name));
   return state.hosts
-    .filter(({ name }) => !listedOrLost.some((other) => other.name === name))
+    .filter(({ name }) => !names.has(name))
     .sort((first, second) => (first.name < second.name ? -1 : 1));
 }
 

@@ -1,4 +1,5 @@
 import { clusterStatus } from "../../../lab/pulumi";
+import { addStranger, expectClosedToStranger } from "../support/cluster/firewall";
 import { askServer, expectPodNetwork } from "../support/cluster/podNetwork";
 import { eventually } from "../support/eventually";
 import { kubernetes, type Edit } from "../support/suite/stackFile";
@@ -10,6 +11,7 @@ const cilium =
   (settings: object = {}): Edit =>
   ({ config }) => {
     config["kubeadm-ha:network"] = { cni: { plugin: "cilium", ...settings } };
+    config["kubeadm-ha:firewall"] = {};
   };
 
 /** The kubelets' setting lets each node prove itself with a static pod, which Cilium must accept. */
@@ -67,6 +69,12 @@ it("pods reach each other and Services, and a hostPort works", async () => {
   await expectPodNetwork(pair, 2);
   const url = `http://${pair.addressOf("w1")}:8081/`;
   expect(await pair.outputOf("cp1", `curl -sSf -m 5 ${url}`)).toMatch(/^server /);
+});
+
+it("a host outside of the stack reaches SSH and the endpoint, and no pod, Service or inner port", async () => {
+  await addStranger(pair);
+  await expectClosedToStranger(pair);
+  await pair.removeSurplus();
 });
 
 it("a NetworkPolicy blocks, and allows the pods that it names", async () => {

@@ -5,6 +5,7 @@ import { dualStack } from "../support/cluster/dualStack";
 import {
   addStranger,
   answeringPorts,
+  expectClosedToStranger,
   expectOnlyOpen,
   reachesTunnel,
   stranger,
@@ -86,6 +87,7 @@ beforeAll(async () => {
     const hosts = [cluster.hostEntry("lb1", 7), cluster.hostEntry("lb2", 8)];
     config["kubeadm-ha:loadBalancer"] = { kind: "haproxy", virtualIp, hosts };
     config["kubeadm-ha:ingress"] = { enabled: true };
+    config["kubeadm-ha:firewall"] = { enabled: false };
   });
   await cluster.freshHosts();
   await addStranger(cluster);
@@ -106,10 +108,26 @@ it("without the firewall, a stranger reaches etcd, the kubelet and the tunnel", 
   expect(await reachesTunnel(cluster, "cp1", ipv6Of(address))).toBe(true);
 });
 
-it("with the firewall, the stranger reaches SSH, the endpoint and the ingress, and no inner port", async () => {
-  edit(({ config }) => (config["kubeadm-ha:firewall"] = { enabled: true }));
+it("the firewall does not come while it would shut a Node out", async () => {
+  const { address } = cluster.hostEntry("by-hand", 98);
+  const status = { addresses: [{ type: "InternalIP", address }] };
+  const input = JSON.stringify({
+    apiVersion: "v1",
+    kind: "Node",
+    metadata: { name: "by-hand" },
+    status,
+  });
+  await cluster.kubectl("create -f -", { input });
+  edit(({ config }) => (config["kubeadm-ha:firewall"] = {}));
+  const output = await cluster.failingUp();
+  await cluster.kubectl("delete node by-hand");
+  expect(output).toContain(`the firewall would shut out the Node by-hand (${address})`);
+  for (const host of ["lb1", "cp1", "w1"]) expect(await filesOn(host)).toBe("");
+});
+
+it("with the firewall, the stranger reaches SSH, the endpoint and the ingress, and no pod, Service or inner port", async () => {
   await underClients("the firewall is switched on", () => cluster.pulumiUp());
-  await expectClosed("cp1", "w1");
+  await expectClosedToStranger(cluster);
   expect(await innerPortsFor("w1")).toEqual(inner);
   expect(await statusOf(cluster, "--probe")).toMatchObject({ problems: [] });
 });
@@ -133,28 +151,24 @@ it("a worker joins", async () => {
   await expectClosed("cp2", "w2");
 });
 
-it("a control plane node is replaced while a worker is in maintenance", async () => {
+it("a control plane node is replaced while a worker is down", async () => {
   await cluster.kubectl("drain w2 --ignore-daemonsets --delete-emptydir-data --timeout=100s");
-  edit(({ config }) => {
-    config["kubeadm-ha:workers"][1]["maintenance"] = true;
-    config["kubeadm-ha:controlPlanes"][2] = node("cp4", 14);
-  });
+  edit(({ config }) => (config["kubeadm-ha:controlPlanes"][2] = node("cp4", 14)));
   await cluster.addHosts();
   await powerOff(cluster, "w2");
   await cluster.kubectl("wait --for=condition=Ready=Unknown node/w2 --timeout=100s");
   const { output } = await underClients("a control plane node is replaced", () =>
     cluster.pulumiUp(),
   );
-  expect(output).toContain("the firewall of w2 drops the packets of the new hosts");
+  expect(output).toContain("w2 does not answer, so this run leaves its firewall as it is");
   expect(await cluster.stackOutput("health")).toMatchObject({ etcdMembers: 3 });
   await expectClosed("cp4", "w1");
 });
 
-it("the worker returns from its maintenance, and admits the new node", async () => {
+it("the worker returns, and with the next run admits the new node", async () => {
   await powerOn(cluster, "w2");
   await cluster.kubectl("uncordon w2");
-  edit(({ config }) => delete config["kubeadm-ha:workers"][1]["maintenance"]);
-  await underClients("a host returns from maintenance", () => cluster.pulumiUp());
+  await underClients("a host catches up", () => cluster.pulumiUp());
   expect(await innerPortsFor("cp4", "w2")).toEqual(inner);
   await eventually(150, async () => expect(await innerPortsFor("cp3")).toEqual([]));
   expect(await filesOn("cp3")).toBe("");
@@ -181,8 +195,8 @@ it("the API and the node ports can be limited", async () => {
   expect(await statusOf(cluster, "--probe")).toMatchObject({ problems: [] });
 });
 
-it("without the setting, the rules are gone", async () => {
-  edit(({ config }) => delete config["kubeadm-ha:firewall"]);
+it("with enabled: false, the rules are gone", async () => {
+  edit(({ config }) => (config["kubeadm-ha:firewall"] = { enabled: false }));
   await cluster.pulumiUp();
   expect(await innerPortsFor(stranger)).toEqual(inner);
   expect(await filesOn("lb1")).toBe("");

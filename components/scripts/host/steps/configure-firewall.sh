@@ -15,7 +15,8 @@ main() {
   wanted=$(admissions)
   # `leaving` gets the lines of the present files that admit a host which is no longer wanted. grep fails if there are none.
   leaving=$(grep -hs '^add element ' "$FIREWALL_RULES" "$FIREWALL_LEAVING" | grep -vxFf <(echo "$wanted") | sort -u) || true
-  run_or_die "nftables rejects the firewall's rules; nothing was changed" "use a kernel with nftables' modules nft_ct and nft_fib_inet" \
+  run_or_die "nftables rejects the firewall's rules; nothing was changed" \
+    "use a kernel with nftables' modules nft_ct and nft_fib_inet, or set firewall: { enabled: false }" \
     nft --check -f - <<<"$RULES$wanted"
   # The leaving hosts get a file of their own, which the rules include. DRAFT='' keeps that temporary file out of the step's baseline.
   [[ -z $leaving ]] || DRAFT='' write_if_changed "$FIREWALL_LEAVING" 0644 "$leaving"
