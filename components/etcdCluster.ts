@@ -25,6 +25,7 @@ import type { ExternalEtcd } from "./resources/kubernetes/clusterContext";
 import type { Leaf } from "./resources/pki/certificates";
 import type { ClusterPki } from "./resources/pki/clusterPki";
 import { intermediateEtcd, type IntermediateEtcd } from "./state/intermediateEtcd";
+import { removedMembers } from "./state/removedMembers";
 import { lastRestoreId } from "./state/restoreProgress";
 import type { StackState } from "./state/state";
 import { yesIf } from "./steps/definition";
@@ -138,6 +139,7 @@ export class EtcdCluster extends pulumi.ComponentResource implements ExternalEtc
       parameters: {
         CLUSTER_ID: this.args.pki.clusterId,
         MEMBERS: pulumi.output(members).apply(joinedEtcdLines),
+        REMOVED: removedMembers(this.args.state, this.args, "etcd-check-members"),
       },
       parent: this,
       dependsOn: [...this.joined, ...apiServersUpdated],
@@ -246,6 +248,7 @@ export class EtcdCluster extends pulumi.ComponentResource implements ExternalEtc
         KUBERNETES_VERSION: this.args.spec.kubernetes.version,
         MEMBERS: this.wantedMembers(),
         INTERMEDIATE_ETCD: this.intermediate?.release,
+        REMOVED: removedMembers(this.args.state, this.args, "etcd-check-members"),
       },
       parent: this,
       runsAgainFor: { RESTORED: this.restoreId },

@@ -5,6 +5,7 @@ import { AsyncResource } from "node:async_hooks";
 import * as pulumi from "@pulumi/pulumi";
 
 import type { ClusterConfig } from "../../config/clusterConfig";
+import { hostEntriesOf } from "../../config/facts/topology";
 import { missingSshAgent } from "../../config/sources/sshAgent";
 import type { StepOnHost } from "../engine/connectionHook";
 import { whenEngineEnds } from "../engine/engineEnd";
@@ -13,7 +14,8 @@ import { settle } from "../engine/settle";
 import type { StackState } from "../state/state";
 import { ClusterLock } from "./clusterLock";
 import { holderVariable } from "./holder";
-import { lockHostsOf } from "./lockHosts";
+import { lockHostsOf, type LockHost } from "./lockHosts";
+import { unknownMembersRefusal } from "./unknownMembers";
 
 /** The lock of a run. */
 export interface RunLock {
@@ -34,7 +36,8 @@ const readOnlySteps: readonly StepOnHost["step"][] = [
  *
  * @param component the cluster's component.
  * @param hasWork whether the plan has any action. If so, the lock is taken now, before the state records that a run has begun.
- * @throws RunError if another operation is under way, or if the login for the lock needs an SSH agent and there is none.
+ * @throws RunError if another operation is under way, if the cluster has members that the run does not know, or
+ *   if the login for the lock needs an SSH agent and there is none.
  */
 export async function lockForRun(
   component: pulumi.Resource,
@@ -66,7 +69,13 @@ export async function lockForRun(
   // The result is `false` if the API is down, and the run then goes on without the lock.
   let taken: Promise<boolean> | undefined;
   const takeOnce = (): Promise<boolean> =>
-    (taken ??= lock.take().finally(() => whenEngineEnds(engine, releaseAsUnfinished)));
+    (taken ??= lock
+      .take()
+      .finally(() => whenEngineEnds(engine, releaseAsUnfinished))
+      .then(async (hasLock) => {
+        if (hasLock) await refuseUnknownMembers(hosts, state, config);
+        return hasLock;
+      }));
   beforeEachStep(component, async (step) => {
     const hasLock = await takeOnce();
     if (readOnlySteps.includes(step)) return;
@@ -77,4 +86,23 @@ export async function lockForRun(
   });
   if (hasWork) await takeOnce();
   return { endsWith: ({ urn }) => void urn.apply(() => lock.close(true)) };
+}
+
+/** Throws if the state is an old copy that lacks members. A restore may bring back an older record, so it leaves the check to its steps. */
+async function refuseUnknownMembers(
+  hosts: readonly LockHost[],
+  state: StackState,
+  { spec, lostHosts }: ClusterConfig,
+): Promise<void> {
+  if (spec.restore !== undefined) return;
+  // Only members are asked, because a new machine has no record, or that of another cluster.
+  const groups = ["control-plane", "etcd"].map((role) =>
+    hosts.filter(({ name }) =>
+      state.hosts.some((host) => host.name === name && host.role === role && host.isMember),
+    ),
+  );
+  const listed = [...hostEntriesOf(spec), ...lostHosts].map(({ host }) => host);
+  const known = new Set([...state.hosts, ...listed].map(({ name }) => name));
+  const refusal = await unknownMembersRefusal(groups, known);
+  if (refusal !== undefined) throw new pulumi.RunError(refusal);
 }

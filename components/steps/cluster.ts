@@ -15,6 +15,7 @@ import {
   controlPlanes,
   existingEtcd,
   keysStage,
+  removedMembers,
   rollbackFrom,
   turnRules,
   userCommands,
@@ -96,6 +97,7 @@ export const clusterSteps = defineSteps({
       /** Cilium's version, `routing`, `replaceKubeProxy` and `encryption`, separated by spaces; empty with another pod network. */
       CILIUM_SETTINGS: required(),
       ...rollbackFrom,
+      ...removedMembers,
     },
     /** `ROLLED_BACK_TO` is the target version of the last rollback. */
     runsAgainFor: { ...afterRestore, ROLLED_BACK_TO: optional() },
@@ -148,6 +150,7 @@ export const clusterSteps = defineSteps({
       CONTROL_PLANES: required(),
       /** Given by `kubeadm-ha repair`, with a single node: the step removes no node. */
       ONLY_METADATA: optional<"yes">(),
+      ...removedMembers,
     },
     /** `CHECKED` is the output of `check-members`, so this step runs again whenever that step has run. */
     runsAgainFor: { CHECKED: required(), ...afterRestore },
@@ -155,13 +158,22 @@ export const clusterSteps = defineSteps({
   /** Takes or gives up the lock that allows only one disruptive operation at a time. */
   "lock-cluster": {
     program: "lock",
-    needs: ["lib", "words", "lock", "maintenance", "turn-record", "cluster-lock"],
+    needs: [
+      "lib",
+      "words",
+      "lock",
+      "maintenance",
+      "turn-record",
+      "cluster-lock",
+      "records",
+      "etcdctl",
+    ],
     parameters: {
       /**
        * `take` takes or renews the lock, and `end` releases it. `leave` releases it for an operation that is unfinished, and `look` prints
-       * what such an operation has left.
+       * what such an operation has left. `members` prints the recorded members.
        */
-      ACTION: required<"take" | "end" | "leave" | "look">(),
+      ACTION: required<"take" | "end" | "leave" | "look" | "members">(),
       /** Who holds the lock for which command: see `newHolder`. */
       HOLDER: required(),
       LEASE_SECONDS: required(),

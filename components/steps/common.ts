@@ -90,3 +90,6 @@ export const nodeServices = {
   /** Lines `NAME=VALUE` for the kubelet's environment, which shorten its wait for a dead connection. Only given with `failover: fast`. */
   CLIENT_ENVIRONMENT: restarts("kubelet", "its time limit for dead connections", optional()),
 };
+
+/** `REMOVED` names the members that the user has taken out of the stack file, separated by spaces. A step removes no other member. */
+export const removedMembers = { REMOVED: optional() };

@@ -11,6 +11,7 @@ import {
   etcdMember,
   etcdMembers,
   keysStage,
+  removedMembers,
 } from "./common";
 import {
   defineSteps,
@@ -100,6 +101,7 @@ export const etcdSteps = defineSteps({
       MEMBERS: required(),
       /** A patch release that the members must run before etcd's next minor version. It is only given if they need that upgrade first. */
       INTERMEDIATE_ETCD: optional(),
+      ...removedMembers,
     },
     runsAgainFor: afterRestore,
   },
@@ -125,7 +127,7 @@ export const etcdSteps = defineSteps({
     roles: etcdHosts,
     resources: ["etcd-reconcile-members"],
     /** `MEMBERS` has the wanted members, a line `NAME ADDRESS ID MODE` each (`joinedEtcdLines`). */
-    parameters: { CLUSTER_ID: required(), MEMBERS: required() },
+    parameters: { CLUSTER_ID: required(), MEMBERS: required(), ...removedMembers },
     runsAgainFor: { CHECKED: required(), ...afterRestore },
   },
   /** Installs the service that keeps a control plane node's API server away from the sick members of an external etcd. */

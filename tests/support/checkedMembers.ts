@@ -6,3 +6,9 @@ export const checked: Outcome = {
   stdout: expect.stringMatching(/^\d{10}( [\w ]+)?$/) as string,
   stderr: "",
 };
+
+/** The parameter REMOVED of a state that is up to date: the names that begin a line of the record, but none of the wanted members. */
+export function removedFrom(record: string | undefined, wanted: string): string {
+  const namesIn = (lines = ""): Set<string> => new Set(lines.match(/^\S+/gm));
+  return [...namesIn(record).difference(namesIn(wanted))].join(" ");
+}

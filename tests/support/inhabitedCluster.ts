@@ -4,6 +4,7 @@ import { rulesParameter, type TurnRules } from "../../components/render/turns/ru
 import type { StepParameters } from "../../components/steps/steps";
 import type { TurnKind } from "../../components/steps/turn";
 import { assignments } from "../../components/text/assignments";
+import { removedFrom } from "./checkedMembers";
 import { FakeCluster } from "./fakeCluster";
 import { Sandbox, type Outcome } from "./sandbox";
 
@@ -50,7 +51,11 @@ export class InhabitedCluster extends Sandbox {
     const NODES = ["cp1", ...workers].map((name) => `${name} uid - -\n`).join("");
     const outcome = this.step("reconcile-members", {
       ...{ ...this.shared(), NODES, ETCD_TOPOLOGY: "stacked", CONTROL_PLANES: "cp1 dedicated\n" },
-      ...{ DRAIN_SECONDS: "20", ...more },
+      ...{
+        DRAIN_SECONDS: "20",
+        REMOVED: removedFrom(this.cluster.record("members"), NODES),
+        ...more,
+      },
     });
     return this.withoutProgress(outcome);
   }

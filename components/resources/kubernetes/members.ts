@@ -19,6 +19,7 @@ import { imagesConfiguration } from "../../render/kubernetes/kubeadm";
 import { networkCheckParameters } from "../../render/kubernetes/networkCheck";
 import { metadataParameter, schedulingParameter } from "../../render/kubernetes/nodeMetadata";
 import { turnRulesOf, rulesParameter, userCommandsOf } from "../../render/turns/rules";
+import { removedMembers } from "../../state/removedMembers";
 import { rolledBackTo } from "../../state/rollbackProgress";
 import { yesIf } from "../../steps/definition";
 import { memberLines, poolLines } from "../../text/records";
@@ -76,6 +77,7 @@ export function checkMembers(
       INTERMEDIATE_ETCD: stackedIntermediate(cluster)?.release,
       ...networkCheckParameters(cluster.spec, cluster.config.cniManifest),
       ROLLBACK_FROM: kubernetes.rollback?.from,
+      REMOVED: removedMembers(cluster.state, cluster.config, "check-members"),
     },
     parent: cluster.beforeJoins,
     // Pulumi's state keeps these two values, and later runs read there which restore and which rollback came last.
@@ -162,6 +164,7 @@ export function reconcileMembers(cluster: Cluster, members: ClusterMembers): rem
         .all(nodes.map(({ uid }) => uid))
         .apply((uids) => metadataParameter(nodeSpecs, uids)),
       CONTROL_PLANES: schedulingParameter(spec),
+      REMOVED: removedMembers(cluster.state, cluster.config, "check-members"),
     },
     parent: cluster.afterJoins,
     dependsOn: [...nodes.map(({ joined }) => joined), ...updated],

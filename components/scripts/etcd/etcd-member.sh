@@ -2,9 +2,10 @@
 # systemd service. MEMBERS is the steps' parameter with a line `NAME ADDRESS …` for each member in the stack file.
 # etcdctl.sh has the functions that also suit a stacked etcd. Its find_healthy_member searches the hosts in ETCD_HOSTS, and sets
 # HEALTHY_MEMBER to the address that later requests go to.
-# Uses etcd/etcdctl.sh (etcd_members, etcd_record, etcdctl_at, find_healthy_member, has_data), etcd/former-etcd.sh (refuse_former_etcd).
-# Uses lib/commands.sh (cannot_check, run_logged, run_or_die), lib/files.sh (write_if_changed), lib/lib.sh (die), lib/records.sh (pick).
-# Uses lib/reload.sh (need_reload, write_unit), lib/wait.sh (wait_until).
+# Uses etcd/etcdctl.sh (etcd_members, etcd_record, etcdctl_at, find_healthy_member, has_data, recorded_etcd_members).
+# Uses etcd/former-etcd.sh (refuse_former_etcd), lib/commands.sh (cannot_check, run_logged, run_or_die), lib/files.sh (write_if_changed).
+# Uses lib/lib.sh (die), lib/members.sh (refuse_unknown_members), lib/records.sh (pick), lib/reload.sh (need_reload, write_unit).
+# Uses lib/wait.sh (wait_until).
 
 ETCD_PKI=/etc/etcd/pki
 ETCD_SETTINGS=/etc/etcd/etcd.env
@@ -42,6 +43,13 @@ die_without_majority() {
   ((${#running[@]} > 0)) || die "no etcd member answers; nothing was started" "$advice"
   die "etcd has no quorum: ${#running[@]} of the $count members in the stack file can be reached (${running[*]});\
  nothing was changed" "$advice"
+}
+
+# refuse_unknown_etcd_members NAMES: ends the step if etcd has a recorded member that is not among these names.
+refuse_unknown_etcd_members() {
+  local recorded
+  recorded=$(recorded_etcd_members)
+  refuse_unknown_members "$recorded" "$1"
 }
 
 # write_etcd_record FIELD TEXT: writes the key kubeadm-ha/FIELD. It tries twice, because a leader that dies does not confirm a write.

@@ -62,6 +62,14 @@ etcd_members() {
     awk -F', ' '{ print $1, $2, ($3 == "" ? "-" : $3), $4, ($5 == "" ? "-" : $5), $6 }'
 }
 
+# recorded_etcd_members: prints the lines of an external etcd's record whose members etcd has. The record of a restored snapshot also lists
+# members that have left since.
+recorded_etcd_members() {
+  local recorded members
+  { recorded=$(etcd_record members) && members=$(etcd_members); } || return 1
+  among member name "$(pick etcd name <<<"$members")" <<<"$recorded"
+}
+
 # member_ids ADDRESS...: prints the ids of the members with these peer addresses.
 member_ids() {
   etcd_members | among etcd peer "$(printf 'https://%s:2380 ' "$@")" | pick etcd id

@@ -3,7 +3,7 @@
 # each member. The identity changes when the machine is replaced. In MEMBERS, a host in maintenance has the identity `-`.
 # The helpers of records.sh work on such lists, and their argument `member` selects the column names above. `pick member name` prints one
 # column. `among member name WORDS` keeps the lines whose name is one of the words, and `except` drops those lines.
-# Uses lib/records.sh (among, except, index_by_name, pick).
+# Uses lib/lib.sh (die), lib/records.sh (among, except, index_by_name, pick).
 
 # Other scripts advise switching a replaced machine off, and append this text. A machine also looks replaced after a mere change of its
 # identity, such as a new /etc/machine-id. If the user switched such a machine off, the next run would fail.
@@ -36,6 +36,17 @@ replaced_members() {
 # removed_members RECORD [NAMES]: prints the recorded lines of the members that are not among NAMES, by default the names in MEMBERS.
 removed_members() {
   except member name "${2-$(pick member name <<<"$MEMBERS")}" <<<"$1"
+}
+
+# refuse_unknown_members RECORD-LINES NAMES: ends the step if one of these members, which the stack file lacks, is not among the NAMES that
+# the user has removed from it. Such a member has joined after the run's copy of Pulumi's state was made.
+refuse_unknown_members() {
+  local unknown
+  unknown=$(except member name "$2" <<<"$1" | pick member 'name address' | sed 's/ \(.*\)/ (\1)/' | paste -sd ,)
+  [[ -z $unknown ]] ||
+    die "the cluster has members that neither the stack file nor Pulumi's state knows, so the state is an old copy: ${unknown//,/, }" \
+      "to keep them, add their entries to the stack file. To remove one, add its entry for one run, and then delete it; if its machine is\
+ lost, add it with \`gone: true\` (kubeadm-ha/docs/repair/disaster-recovery.md#pulumis-state-is-lost)"
 }
 
 # superseded_members RECORD: prints the names of the removed members whose address belongs to a wanted member now.

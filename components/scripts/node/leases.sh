@@ -42,6 +42,16 @@ kubelet_runs() {
   [[ -n $now && $now != "$2" ]]
 }
 
+# has_running_kubelet NODE: succeeds if the node's kubelet still renews its lease. kubelet_runs has to wait for a renewal, so it is skipped
+# for a lease that is older than one and a half times its duration.
+has_running_kubelet() {
+  local lease renewed duration
+  lease=$(lease_of "$1") || cannot_check "whether the kubelet of $1 runs" "see that the API answers"
+  read -r renewed duration <<<"$lease"
+  [[ -n $renewed ]] || return 1
+  (($(date +%s) - $(date -d "$renewed" +%s) < $(as_number "${duration:-0}") * 3 / 2)) && kubelet_runs "$1" "$lease"
+}
+
 # own_lease: prints the lease of this node, or `unknown` if the API does not answer.
 own_lease() {
   lease_of "$HOST_NAME" 2>>"$LOG" || printf unknown

@@ -65,7 +65,9 @@ describe("a permanently lost host", () => {
       "etcd-check-members",
       "lb1-configure",
     ]) {
-      const { LOST_HOSTS = "", ...others } = standardInput(after.command(name)).parameters;
+      const { parameters } = standardInput(after.command(name));
+      const { LOST_HOSTS = "" } = parameters;
+      const others = { ...parameters, LOST_HOSTS: undefined, REMOVED: undefined };
       expect([name, /\b(cp1|w1|etcd1)\b/.exec(JSON.stringify(others))]).toEqual([name, null]);
       // The volumes of a lost node do not hold its removal up.
       expect(LOST_HOSTS.split(" ").includes("w1")).toBe(name === "reconcile-members");

@@ -46,6 +46,17 @@ export function failingSteps(site: Site): void {
     expect(erased.filter((host) => host !== "w3")).toEqual(file === "same" ? ["w2"] : []);
   }
 
+  it("a run from an old copy of the state begins no step while it lacks a node", async () => {
+    const { state } = site.now();
+    await site.goOn(site.workers("w1", "w2", "w3"));
+    site.returnTo({ ...site.now(), state });
+    const { ran, output } = await site.fail("up", { edit: site.workers("w1") });
+    expect(output).toContain("so the state is an old copy: w3 (");
+    expect(ran).toEqual([]);
+    await site.goOn(site.workers("w1", "w2", "w3"));
+    expect([...site.hosts.world.nodes].sort()).toEqual(["cp1", "w1", "w2", "w3"]);
+  });
+
   describe("a run that replaces w2 with w3 keeps w2", () => {
     it.each(site.sample(failures))(
       "with --continue-on-error if `%s` fails; the %s file gives a green run",

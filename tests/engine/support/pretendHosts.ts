@@ -69,6 +69,8 @@ export class PretendHosts {
 
   /** Answers `lock-cluster`, which the program runs itself. It does not count among the steps. */
   private lock(action: string | undefined, holder: string): string {
+    if (action === "members")
+      return [...this.world.nodes].map((name) => `member\t${name}\t192.0.2.1\n`).join("");
     if (action !== "look") this.holder = action === "take" ? holder : undefined;
     return action === "take" ? "taken\n" : "";
   }

@@ -3,7 +3,7 @@ import { backupSettings } from "../../../components/render/etcd/backup";
 import { backup } from "../../../config/schema/backup";
 import { FakeCluster } from "../../support/fakeCluster";
 import { FakeEtcd } from "../../support/fakeEtcd";
-import { checked } from "../../support/checkedMembers";
+import { checked, removedFrom } from "../../support/checkedMembers";
 import { Sandbox, type Outcome } from "../../support/sandbox";
 
 let machine: Sandbox;
@@ -45,6 +45,7 @@ const check = (members: string, more = {}): Outcome =>
     OTHER_NETWORKS: "",
     CILIUM_SETTINGS: "",
     ETCD_TOPOLOGY: "stacked",
+    REMOVED: removedFrom(cluster.record("members"), members),
     ...more,
   });
 const changes = (): string[] => [
@@ -67,6 +68,27 @@ it("takes a snapshot before the only member of etcd gets a second one", () => {
   cluster.setRecord("members", (cp(1) + w(1)).trimEnd());
   expect([check(all), check(all)]).toEqual([checked, checked]);
   expect(machine.list(snapshots)).toHaveLength(1);
+});
+
+describe("with an old copy of the state", () => {
+  const unknown = "the cluster has members that neither the stack file nor Pulumi's state knows";
+
+  it("refuses to go on without the nodes that have joined since", () => {
+    etcd.stop(address(3));
+    const outcome = check(cp(1) + cp(2), { REMOVED: "w7" });
+    expectRefused(outcome, unknown);
+    expect(outcome.stderr).toContain(": cp3 (192.168.1.23), w1 (192.168.1.101)\n");
+  });
+
+  it("does not give such a node's address to another", () => {
+    const members = `${cp(1) + cp(2) + cp(3)}w2 192.168.1.101 key/2 worker\n`;
+    expectRefused(check(members, { REMOVED: "" }), unknown);
+  });
+
+  it("passes over a node that a restored snapshot has brought back", () => {
+    cluster.setRecord("unconfirmed", "w1");
+    expect(check(cp(1) + cp(2) + cp(3), { REMOVED: "" })).toEqual(checked);
+  });
 });
 
 describe("the record of members", () => {

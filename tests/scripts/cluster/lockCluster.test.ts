@@ -1,5 +1,7 @@
 import { programOf } from "../../../components/programs/bundle";
 import { assignments } from "../../../components/text/assignments";
+import { FakeCluster } from "../../support/fakeCluster";
+import { FakeEtcd } from "../../support/fakeEtcd";
 import { Sandbox } from "../../support/sandbox";
 
 let host: Sandbox;
@@ -9,8 +11,8 @@ beforeEach(() => {
 });
 afterEach(() => host.remove());
 
-function look(before: readonly string[] = []): string {
-  const parameters = { HOST_NAME: "h1", ACTION: "look", HOLDER: "a", LEASE_SECONDS: "45" };
+function look(before: readonly string[] = [], ACTION = "look"): string {
+  const parameters = { HOST_NAME: "h1", ACTION, HOLDER: "a", LEASE_SECONDS: "45" };
   const { code, stdout, stderr } = host.run(
     [...before, "bash", "-s"],
     assignments(parameters) + programOf("lock-cluster"),
@@ -54,5 +56,25 @@ describe("the look for what an operation has left", () => {
     host.write("/etc/kubernetes/admin.conf", "");
     host.stub("kubectl", `echo '${JSON.stringify({ items })}'`);
     expect(look()).toBe("out\tw2\tpulumi up\n");
+  });
+});
+
+describe("the list of members", () => {
+  it("has the recorded nodes, but not those that only a restored snapshot knows", () => {
+    const cluster = new FakeCluster(host);
+    host.write("/etc/kubernetes/admin.conf", "");
+    cluster.setRecord("clusterId", "c1");
+    cluster.setRecord("members", "cp1 192.0.2.1 a/1 control-plane\nw1 192.0.2.2 b/1 worker");
+    expect(look([], "members")).toBe("member\tcp1\t192.0.2.1\nmember\tw1\t192.0.2.2\n");
+    cluster.setRecord("unconfirmed", "w1");
+    expect(look([], "members")).toBe("member\tcp1\t192.0.2.1\n");
+  });
+
+  it("has the recorded members that an external etcd still has", () => {
+    const etcd = new FakeEtcd(host);
+    host.write("/var/lib/kubeadm-ha/etcd-member", "c1 id-etcd1");
+    etcd.add("etcd1", "127.0.0.1");
+    etcd.setRecord("members", "etcd1 192.0.2.1 a/1\netcd2 192.0.2.2 b/1");
+    expect(look([], "members")).toBe("member\tetcd1\t192.0.2.1\n");
   });
 });

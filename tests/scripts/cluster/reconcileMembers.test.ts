@@ -1,3 +1,4 @@
+import { removedFrom } from "../../support/checkedMembers";
 import { FakeCluster } from "../../support/fakeCluster";
 import { FakeEtcd } from "../../support/fakeEtcd";
 import { Sandbox, succeeded, type Outcome } from "../../support/sandbox";
@@ -49,6 +50,7 @@ function reconcile(
       .map((name) => `${name} ${schedulable.includes(name) ? "schedulable" : "dedicated"}\n`)
       .join(""),
     DRAIN_SECONDS: "300",
+    REMOVED: removedFrom(cluster.record("members"), nodes.map(({ name }) => name).join("\n")),
     ...more,
     NODES: nodes
       .map(({ name, uid = "uid", labels = "-", taints = "-" }) => [name, uid, labels, taints])
@@ -71,6 +73,29 @@ const changes = (): string[] =>
 it("changes nothing if everything is as in the stack file", () => {
   expect(reconcile(all)).toEqual(succeeded);
   expect(changes()).toEqual([]);
+});
+
+describe("a recorded node that the state does not know", () => {
+  const withoutWorker = (): Outcome => reconcile(all.slice(0, 2), [], { REMOVED: "w7" });
+  const expectRefused = ({ code, stderr }: Outcome): void => {
+    expect([code, changes()]).toEqual([1, []]);
+    expect(stderr).toContain("so the state is an old copy: w1 (192.168.1.101)\n  fix: to keep");
+  };
+
+  it("is not removed", () => expectRefused(withoutWorker()));
+
+  it("is removed if it only comes from a restored snapshot", () => {
+    cluster.setRecord("unconfirmed", "w1");
+    cluster.setLease("w1", new Date(0));
+    expect(withoutWorker().code).toBe(0);
+    expect(cluster.nodes()).toEqual(["cp1", "cp2"]);
+  });
+
+  it("is not removed after a restore if its kubelet runs", () => {
+    cluster.setRecord("unconfirmed", "w1");
+    cluster.setAlive("w1");
+    expectRefused(withoutWorker());
+  });
 });
 
 describe("an annotation that a worker has written", () => {

@@ -1,6 +1,6 @@
 import { addressOf } from "../../support/etcdHost";
 import { FakeEtcdHost } from "../../support/fakeEtcdHost";
-import { checked } from "../../support/checkedMembers";
+import { checked, removedFrom } from "../../support/checkedMembers";
 import { Sandbox, type Outcome } from "../../support/sandbox";
 
 let machine: Sandbox;
@@ -28,6 +28,7 @@ const check = (members: string, more = {}): Outcome =>
     ETCD_VERSION: "3.7.3",
     KUBERNETES_VERSION: "1.37.2",
     MEMBERS: members,
+    REMOVED: removedFrom(etcd.record("members"), members),
     ...more,
   });
 const expectRefused = (outcome: Outcome, message: string): void => {
@@ -36,6 +37,21 @@ const expectRefused = (outcome: Outcome, message: string): void => {
   expect(outcome.stderr).toContain("\n  fix: ");
   expect(etcd.changes()).toEqual([]);
 };
+
+describe("a recorded member that the state does not know", () => {
+  it("is not removed, even if it is down", () => {
+    etcd.stop(addressOf("etcd3"));
+    expectRefused(
+      check(line("etcd1") + line("etcd2"), { REMOVED: "" }),
+      `the cluster has members that neither the stack file nor Pulumi's state knows, so the state is an old copy: etcd3 (${addressOf("etcd3")})`,
+    );
+  });
+
+  it("is no obstacle if only the record of a restored snapshot has it", () => {
+    etcd.setRecord("members", five.trimEnd());
+    expect(check(three, { REMOVED: "" }).code).toBe(0);
+  });
+});
 
 describe("the record of members", () => {
   it("is not written if it is up to date", () => {

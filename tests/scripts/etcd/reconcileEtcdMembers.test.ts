@@ -1,3 +1,4 @@
+import { removedFrom } from "../../support/checkedMembers";
 import { addressOf } from "../../support/etcdHost";
 import { FakeEtcd } from "../../support/fakeEtcd";
 import { Sandbox, type Outcome } from "../../support/sandbox";
@@ -18,10 +19,15 @@ afterEach(() => machine.remove());
 
 const record = (recorded: readonly string[]): void =>
   etcd.setRecord("members", recorded.map((name) => `${name} ${addressOf(name)} key/1`).join("\n"));
-const reconcile = (wanted: readonly string[], more = ""): Outcome =>
+const reconcile = (
+  wanted: readonly string[],
+  more = "",
+  REMOVED = removedFrom(etcd.record("members"), wanted.join("\n") + `\n${more}`),
+): Outcome =>
   machine.step("reconcile-etcd-members", {
     HOST_NAME: "etcd1",
     CLUSTER_ID: "c1",
+    REMOVED,
     MEMBERS: wanted.map((name) => `${name} ${addressOf(name)} id-${name} normal\n`).join("") + more,
   });
 /** The outcome for members that are all healthy. */
@@ -34,6 +40,12 @@ const verified = (wanted: readonly string[]): Outcome => ({
 it("verifies the members of the stack file, and prints their ids", () => {
   expect(reconcile(names)).toEqual(verified(names));
   expect(etcd.changes()).toEqual([]);
+});
+
+it("removes no member that the state does not know", () => {
+  const { code, stderr } = reconcile(["etcd1", "etcd2"], "", "");
+  expect([code, etcd.changes()]).toEqual([1, []]);
+  expect(stderr).toContain(`so the state is an old copy: etcd3 (${addressOf("etcd3")})`);
 });
 
 describe("a member that does not serve", () => {

@@ -1,3 +1,4 @@
+import { removedFrom } from "../../support/checkedMembers";
 import { FakeCluster } from "../../support/fakeCluster";
 import { Sandbox, succeeded, type Outcome } from "../../support/sandbox";
 
@@ -26,6 +27,7 @@ const reconcile = (more = {}): Outcome =>
     CONTROL_PLANES: "cp1 dedicated\n",
     DRAIN_SECONDS: "20",
     NODES: "cp1 uid - -\n",
+    REMOVED: removedFrom(cluster.record("members"), "cp1"),
     ...more,
   });
 const evicted = (): string[] => cluster.applications.evicted();

@@ -8,15 +8,15 @@
 # Uses cluster/check-pod-security.sh (check_pod_security, warn_of_pods_after_restore), cluster/check-upgrade.sh (check_upgrade).
 # Uses cluster/cluster.sh (cluster_record, find_stacked_etcd, unconfirmed_members, write_cluster_record).
 # Uses etcd/etcdctl.sh (etcd_members, leaving_ids, refuse_majority_loss, remove_members_at, serves).
-# Uses etcd/existing-members.sh (require_existing_majority), keys/cluster-keys.sh (grant_access), lib/lib.sh (as_number, die, note).
-# Uses lib/members.sh (new_record, recorded_address, removed_members, replaced_members, staying_members, superseded_members).
-# Uses lib/members.sh (wanted_members), lib/records.sh (among, except, index_by_name, pick), lib/wait.sh (wait_until).
-# Uses node/leases.sh (kubelet_runs, lease_of), node/node.sh (delete_node, kube), smoke-test/kubelet-smoke-test.sh (allow_node_smoke_tests).
+# Uses etcd/existing-members.sh (require_existing_majority), keys/cluster-keys.sh (grant_access), lib/lib.sh (die, note).
+# Uses lib/members.sh (new_record, recorded_address, refuse_unknown_members, removed_members, replaced_members, staying_members).
+# Uses lib/members.sh (superseded_members, wanted_members), lib/records.sh (among, except, index_by_name, pick), lib/wait.sh (wait_until).
+# Uses node/leases.sh (has_running_kubelet), node/node.sh (delete_node, kube), smoke-test/kubelet-smoke-test.sh (allow_node_smoke_tests).
 # Uses turns/leaving-volumes.sh (check_volumes).
 : "${HOST_NAME:?}" "${CLUSTER_ID:?}" "${SETTINGS:?}" "${MEMBERS:?}" "${ETCD_TOPOLOGY:?}"
 : "${KUBERNETES_VERSION:?}" "${KUBEADM_CONFIG:?}" "${IGNORED_CHECKS?}" "${NETWORK_PLUGIN:?}" "${OTHER_NETWORKS?}" "${CILIUM_SETTINGS?}"
 : "${EXEMPT_NAMESPACES:=}" "${ONLY_POD_SECURITY:=}" "${CREDENTIALS:=}" "${ACCESS_RBAC:=}" "${INTERMEDIATE_ETCD:=}"
-: "${ETCD_ENDPOINTS:=}" "${ETCD_PREFIX:=}" "${ROLLBACK_FROM:=}"
+: "${ETCD_ENDPOINTS:=}" "${ETCD_PREFIX:=}" "${ROLLBACK_FROM:=}" "${REMOVED:=}"
 
 main() {
   # After a restore, the step runs once more with this parameter, only to warn of pods that Pod Security would refuse.
@@ -40,12 +40,17 @@ main() {
   # - `replaced` names the members whose machine is not the recorded one, and STAYING names the other wanted members.
   # - `removed` has the recorded lines of the members that have left the stack file.
   # - `superseded` names those removed members whose address a wanted member has now.
-  local in_stack_file=$MEMBERS replaced removed superseded leaving name
+  local in_stack_file=$MEMBERS replaced removed superseded unconfirmed leaving name
   MEMBERS=$(wanted_members "$recorded")
   replaced=$(replaced_members "$recorded")
   removed=$(removed_members "$recorded")
   superseded=$(superseded_members "$recorded")
   STAYING=$(staying_members "$recorded")
+  # A restored snapshot brings back members that have left long ago. The step reconcile-members tells those from unknown members.
+  if [[ -n $removed ]]; then
+    unconfirmed=$(unconfirmed_members)
+    refuse_unknown_members "$removed" "$REMOVED $unconfirmed"
+  fi
   refuse_changed_ipv6 "$recorded"
   # `leaving` names the members whose recorded machines leave the cluster: the replaced and the removed members.
   leaving=$replaced$'\n'$(pick member name <<<"$removed")
@@ -197,16 +202,9 @@ remove_dead_members() {
   done < <(pick member 'name address' role=control-plane <<<"$1")
 }
 
-# refuse_running_machine NAME RECORD: ends the step if the old machine's kubelet still renews its Node's lease. kubelet_runs has to wait for
-# a renewal, so it is skipped for a lease that ended long ago.
+# refuse_running_machine NAME RECORD: ends the step if the old machine's kubelet still renews its Node's lease.
 refuse_running_machine() {
-  local lease renewed duration
-  lease=$(lease_of "$1")
-  read -r renewed duration <<<"$lease"
-  [[ -n $renewed ]] || return 0
-  # A lease counts as ended long ago after one and a half times its duration.
-  (($(date +%s) - $(date -d "$renewed" +%s) < $(as_number "${duration:-0}") * 3 / 2)) || return 0
-  kubelet_runs "$1" "$lease" || return 0
+  has_running_kubelet "$1" || return 0
   if [[ -z $(pick member name name="$1" <<<"$MEMBERS") ]]; then
     die "$1 still runs, and the stack file now has another machine at its address" "switch $1 off, then $RUN_AGAIN"
   elif is_same_machine "$1" "$2"; then

@@ -4,7 +4,9 @@
 # - `end` gives the lock up, and `leave` does so for an operation that has not finished.
 # - `look` prints what an unfinished operation has left behind: `busy` while this host still works for it, and `out HOST COMMAND` for each
 #   host that COMMAND has left out of service. This action also runs on load balancers and etcd hosts.
-# Uses cluster/cluster-lock.sh (ask_own_api, end_cluster_lock, take_cluster_lock).
+# - `members` prints `member NAME ADDRESS` for each recorded node, or on the host of an external etcd for each of its recorded members.
+# Uses cluster/cluster-lock.sh (ask_own_api, end_cluster_lock, own_api_server, take_cluster_lock), etcd/etcdctl.sh (recorded_etcd_members).
+# Uses lib/records.sh (except, pick).
 : "${HOST_NAME:?}" "${ACTION:?}" "${HOLDER:?}" "${LEASE_SECONDS:?}"
 
 main() {
@@ -13,7 +15,25 @@ main() {
     end) end_cluster_lock "$HOLDER" ;;
     leave) end_cluster_lock "$HOLDER" unfinished ;;
     look) look_for_work ;;
+    members) recorded_members | pick member 'name address' | sed 's/^/member /' | tr ' ' '\t' ;;
   esac
+}
+
+# recorded_members: leaves out the nodes that are only known from a restored snapshot, because they may have left long ago.
+recorded_members() {
+  local recorded unconfirmed
+  if [[ -f $ETCD_MEMBER ]]; then
+    HEALTHY_MEMBER=127.0.0.1 recorded_etcd_members
+    return
+  fi
+  { recorded=$(recorded_field members) && unconfirmed=$(recorded_field unconfirmed); } || return 1
+  except member name "$unconfirmed" <<<"$recorded"
+}
+
+# recorded_field NAME: does without ask_own_api, which would mix kubectl's warnings into the record.
+recorded_field() {
+  kubectl --kubeconfig "$LEASE_CREDENTIAL" --request-timeout=5s --server="$(own_api_server)" \
+    -n kube-system get configmap kubeadm-ha -o "go-template={{ index .data \"$1\" }}"
 }
 
 look_for_work() {

@@ -4,6 +4,7 @@
 # - CONTROL_PLANES has a line `name schedulable` or `name dedicated` for each control plane node.
 # - POOLS has a line `name limit workers…` for each pool of workers. The limit says how many of them may be drained at once.
 # - NODES_IN_MAINTENANCE names the nodes in maintenance, and LOST_HOSTS those that were given up with `gone: true`.
+# - REMOVED names the nodes that the user has taken out of the stack file.
 # - ONLY_METADATA is set by `kubeadm-ha repair`, and keeps the step from removing nodes.
 #
 # `pick LAYOUT COLUMNS [CONDITION]` prints columns of such a list, where the column `line` is the whole line. `among LAYOUT COLUMN WORDS`
@@ -11,13 +12,13 @@
 # is for NODES, and `member` for the lines of the cluster's record (RECORD-LINES).
 # Uses cluster/cluster.sh (cluster_record, find_stacked_etcd, mark_node_dedicated, node_states, nodes_down, unconfirmed_members).
 # Uses cluster/cluster.sh (write_cluster_record), etcd/etcdctl.sh (remove_members_at), lib/commands.sh (repair_advice, run_logged).
-# Uses lib/lib.sh (as_number, die, note), lib/members.sh (removed_members), lib/records.sh (among, except, index_by_name, pick).
-# Uses lib/wait.sh (wait_until), network/cilium.sh (has_own_cilium, wait_for_cilium), node/node.sh (delete_node, kube).
-# Uses turns/leaving-volumes.sh (check_volumes), turns/turn-record.sh (close_turn, cordon_node, return_node).
-# Uses turns/turn.sh (await_clearance, begin_turn, describe_turn, end_turn).
+# Uses lib/lib.sh (as_number, die, note), lib/members.sh (refuse_unknown_members, removed_members).
+# Uses lib/records.sh (among, except, index_by_name, pick), lib/wait.sh (wait_until), network/cilium.sh (has_own_cilium, wait_for_cilium).
+# Uses node/leases.sh (has_running_kubelet), node/node.sh (delete_node, kube), turns/leaving-volumes.sh (check_volumes).
+# Uses turns/turn-record.sh (close_turn, cordon_node, return_node), turns/turn.sh (await_clearance, begin_turn, describe_turn, end_turn).
 : "${HOST_NAME:?}" "${NODES:?}" "${CONTROL_PLANES:?}" "${ETCD_TOPOLOGY:?}" "${DRAIN_SECONDS:?}"
 : "${WORKERS_AT_ONCE:=}" "${NODES_IN_MAINTENANCE:=}" "${POOLS:=}" "${LOST_HOSTS:=}" "${RULES:=}" "${BEFORE_NODE:=}" "${AFTER_NODE:=}"
-: "${ONLY_METADATA:=}"
+: "${ONLY_METADATA:=}" "${REMOVED:=}"
 
 # The functions of turns/turn.sh record CALLER as the command that drains a node, and with SHOWS_PROGRESS print what they wait for.
 # shellcheck disable=SC2034 # turn.sh reads them.
@@ -94,16 +95,22 @@ record_pools() {
 # remove_unwanted_nodes: removes the recorded nodes that the stack file no longer has. A Node that somebody else has joined is not in the
 # record, and stays.
 remove_unwanted_nodes() {
-  local recorded removed names
+  local recorded removed names unconfirmed name
   # LEAVING has the nodes that are cordoned for their removal, and still exist.
   declare -gA LEAVING=()
   recorded=$(cluster_record members)
   removed=$(removed_members "$recorded" "$(pick node-metadata name <<<"$NODES")")
   [[ -n $removed ]] || return 0
   names=$(pick member name <<<"$removed")
+  unconfirmed=$(unconfirmed_members)
+  refuse_unknown_members "$removed" "$REMOVED $unconfirmed"
+  # A node that had left before a restore was erased or lost. If its kubelet runs, it is a member that the state does not know.
+  for name in $(among host name "$unconfirmed" <<<"$names" | except host name "$REMOVED $LOST_HOSTS"); do
+    if has_running_kubelet "$name"; then refuse_unknown_members "$(pick member line name="$name" <<<"$removed")" ''; fi
+  done
   # FORCED_REMOVALS names the nodes whose applications and volumes cannot block their removal: lost hosts, and nodes of a restored snapshot,
   # which may have left long ago.
-  FORCED_REMOVALS="$LOST_HOSTS $(unconfirmed_members | xargs)"
+  FORCED_REMOVALS="$LOST_HOSTS $(xargs <<<"$unconfirmed")"
   # check_volumes takes the nodes that leave, and those of them that are lost already. The layout `host` also fits a list of names.
   check_volumes "$names" "$(among host name "$FORCED_REMOVALS" <<<"$names")"
   trap uncordon_leaving_nodes EXIT

@@ -9,16 +9,18 @@
 # - ETCD-MEMBERS is etcd's own list, or a part of that list.
 # `pick LAYOUT COLUMNS COLUMN=VALUE...` prints columns of the matching lines. `except LAYOUT COLUMN WORDS` drops the matching lines.
 # The layout `member` names the columns of the first two lists, and the layout `etcd` those of the third (lib/records.sh).
-# Uses backup/upgrade-snapshots.sh (snapshot_before_version), etcd/etcd-member.sh (require_majority, write_etcd_record).
+# Uses backup/upgrade-snapshots.sh (snapshot_before_version).
+# Uses etcd/etcd-member.sh (refuse_unknown_etcd_members, require_majority, write_etcd_record).
 # Uses etcd/etcd-upgrade.sh (make_etcd_ready_for, release_before_upgrade, running_versions).
 # Uses etcd/etcdctl.sh (etcd_members, etcd_record, host_of, refuse_majority_loss, remove_etcd_member, serves).
 # Uses lib/commands.sh (cannot_check), lib/lib.sh (die).
 # Uses lib/members.sh (new_record, recorded_address, removed_members, replaced_members, staying_members, wanted_members).
 # Uses lib/records.sh (except, pick), lib/versions.sh (lowest_etcd_before, minor_of, older).
-: "${HOST_NAME:?}" "${CLUSTER_ID:?}" "${ETCD_VERSION:?}" "${KUBERNETES_VERSION:?}" "${MEMBERS:?}" "${INTERMEDIATE_ETCD:=}"
+: "${HOST_NAME:?}" "${CLUSTER_ID:?}" "${ETCD_VERSION:?}" "${KUBERNETES_VERSION:?}" "${MEMBERS:?}" "${INTERMEDIATE_ETCD:=}" "${REMOVED:=}"
 
 main() {
   require_majority
+  refuse_unknown_etcd_members "$(pick member name <<<"$MEMBERS") $REMOVED"
   refuse_unsafe_etcd_version
   snapshot_before_kubernetes_change
   # `recorded` is our record, and `members` is etcd's own list. `replaced` names the members whose machine differs from the recorded one,

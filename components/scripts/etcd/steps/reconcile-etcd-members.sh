@@ -2,15 +2,16 @@
 # and prints them. MEMBERS has a line `NAME ADDRESS ID MODE` for each wanted member (the layout `joined-etcd`). MODE is `maintenance` for a
 # host in maintenance, and ID is `-` if such a host has never joined.
 # `pick LAYOUT COLUMNS CONDITION...` prints the named columns of the lines that meet the conditions. The column `line` is the whole line.
-# Uses etcd/etcd-member.sh (refuse_alarms, require_majority, write_etcd_record).
+# Uses etcd/etcd-member.sh (refuse_alarms, refuse_unknown_etcd_members, require_majority, write_etcd_record).
 # Uses etcd/etcdctl.sh (etcd_members, etcd_record, etcdctl_at, peer_urls, remove_members_at), lib/commands.sh (repair_advice).
 # Uses lib/lib.sh (die), lib/members.sh (removed_members), lib/ports.sh (is_silent), lib/records.sh (except, pick).
 # Uses lib/wait.sh (wait_until).
-: "${HOST_NAME:?}" "${CLUSTER_ID:?}" "${MEMBERS:?}"
+: "${HOST_NAME:?}" "${CLUSTER_ID:?}" "${MEMBERS:?}" "${REMOVED:=}"
 
 main() {
   # require_majority ends the step unless etcd has quorum.
   require_majority
+  refuse_unknown_etcd_members "$(pick joined-etcd name <<<"$MEMBERS") $REMOVED"
   refuse_alarms
   wait_until 120 "every member to be healthy" all_healthy ||
     die "not every etcd member is healthy: $(unhealthy | paste -sd ' ')" \
