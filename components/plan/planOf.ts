@@ -33,6 +33,7 @@ import { encryptionWarnings, fixedSettingRefusals, parentRefusals } from "./refu
 import { keyRefusals } from "./refusals/keys";
 import { kubeletRefusals } from "./refusals/kubelets";
 import { memberRefusals } from "./refusals/members";
+import { providerRefusals } from "./refusals/providers";
 import { restoreRefusals } from "./refusals/restore";
 import { rollbackRefusals } from "./refusals/rollback";
 import { versionRefusals } from "./refusals/versions";
@@ -45,7 +46,6 @@ import {
   emergencyWarnings,
   finishedSections,
   lostRunRecords,
-  providerWarnings,
   removedInMaintenance,
   untestedNetwork,
 } from "./warnings";
@@ -61,11 +61,11 @@ const refusalSources = [
   memberRefusals,
   restoreRefusals,
   keyRefusals,
+  providerRefusals,
   ingressRefusals,
 ];
 
 const warningSources = [
-  providerWarnings,
   encryptionWarnings,
   endpointWarnings,
   removedInMaintenance,

@@ -5,10 +5,7 @@ import { minor } from "semver";
 
 import { podNetworkWarnings, versionWarnings } from "../../config/checks/versionWarnings";
 import type { Objection } from "../../config/common/failure";
-import { establishedEndpoint } from "../state/endpointMove";
-import { certificateSuffix, keysInUse, type KeyState } from "../state/keyState";
 import type { Situation } from "./situation";
-import { formatList } from "./words";
 
 /** Warns of the sections `restore`, `adopt` and `keys.replace` when they have done their work. */
 export function finishedSections({ state, wanted, isRestoring }: Situation): Objection[] {
@@ -83,34 +80,4 @@ export function untestedNetwork({ state, wanted: { spec } }: Situation): Objecti
   const runsThisMinorAlready =
     verified !== undefined && minor(verified) === minor(spec.kubernetes.version);
   return runsThisMinorAlready ? [] : podNetworkWarnings(spec);
-}
-
-/**
- * Warns if this run would make Pulumi replace the user's @pulumi/kubernetes resources. When a provider's kubeconfig gets another server or
- * other CAs, the provider assumes another cluster, and Pulumi replaces all its resources. A constant `clusterIdentifier` prevents that.
- */
-export function providerWarnings({ state, wanted }: Situation): Objection[] {
-  const presentEndpoint = establishedEndpoint(state);
-  const wantedEndpoint = wanted.kubeadm.endpoint;
-  // A suffix identifies one version of a CA's certificate. So this text changes when the CAs in the kubeconfig change.
-  const trustedCasOf = (keys: KeyState): string =>
-    keysInUse(keys, "ca").trusted.map(certificateSuffix).join(" ");
-  const changes: string[] = [];
-  if (presentEndpoint !== wantedEndpoint && !wanted.isUnknown(wantedEndpoint))
-    changes.push("endpoint");
-  if (trustedCasOf(wanted.keys.former) !== trustedCasOf(wanted.keys.next)) changes.push("CAs");
-  // `surroundings` are the stack's resources outside of the cluster's component.
-  const providerNames = state.surroundings.kubernetesProviders
-    .filter(
-      ({ hasIdentifier, kubeconfig }) =>
-        !hasIdentifier && kubeconfig.includes(`https://${presentEndpoint}`),
-    )
-    .map(({ name }) => name);
-  if (changes.length === 0 || providerNames.length === 0) return [];
-  return [
-    {
-      problem: `this run changes the kubeconfig's ${formatList(changes)}, so Pulumi will DELETE AND CREATE AGAIN all resources of the @pulumi/kubernetes provider${providerNames.length > 1 ? "s" : ""} ${formatList(providerNames)}`,
-      fix: "first give the provider a constant `clusterIdentifier`, and run `pulumi up` with only that change (kubeadm-ha/docs/start/component.md#with-pulumikubernetes)",
-    },
-  ];
 }

@@ -112,10 +112,9 @@ describe("a provider of @pulumi/kubernetes", () => {
     loadBalancer: { kind: "haproxy", hosts: hosts("lb", 2, 10).slice(1) },
     formerLoadBalancer: { ...file.loadBalancer, endpoint: "192.168.1.11" },
   };
-  const warnings = async (program: Program): Promise<string[]> => {
+  const refusals = async (program: Program): Promise<string[]> => {
     const plan = await planOf({ more: provider({ kubeconfig }), ...program });
-    expect(plan.refusals).toEqual([]);
-    return plan.warnings.map(({ problem }) => problem).filter((one) => one.includes("@pulumi"));
+    return plan.refusals.map(({ problem }) => problem);
   };
 
   it.each<[string, Program, string]>([
@@ -123,8 +122,8 @@ describe("a provider of @pulumi/kubernetes", () => {
     ["the phase trust", { stack: inPhase("trust") }, "CAs"],
     ["the phase switch", { stack: inPhase("switch"), keys: after(["trust"]) }, "CAs"],
     ["the phase drop", { stack: inPhase("drop"), keys: after(["trust", "switch"]) }, "CAs"],
-  ])("gets a warning before %s", async (_what, program, part) => {
-    expect(await warnings(program)).toEqual([
+  ])("makes the plan refuse %s", async (_what, program, part) => {
+    expect(await refusals(program)).toEqual([
       expect.stringMatching(new RegExp(`kubeconfig's ${part}, .* provider apps$`)),
     ]);
   });
@@ -135,7 +134,7 @@ describe("a provider of @pulumi/kubernetes", () => {
     ["no kubeconfig", { stack: moved, more: provider({}) }],
     ["a revocation", { stack: { ...file, keys: { credentials: 2 } } }],
     ["a new key for service accounts", { stack: inPhase("trust", ["sa"]) }],
-  ])("gets none with %s", async (_what, program) => {
-    expect(await warnings(program)).toEqual([]);
+  ])("is no obstacle with %s", async (_what, program) => {
+    expect(await refusals(program)).toEqual([]);
   });
 });
