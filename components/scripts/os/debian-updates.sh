@@ -17,7 +17,8 @@ apt_patterns_of() {
   local service
   for service; do
     case $service in
-      containerd) printf '%s\n' 'containerd$' 'containerd.io$' 'runc$' ;;
+      # runc is no daemon, so its update restarts nothing, and each new container gets its fixes at once.
+      containerd) printf '%s\n' 'containerd$' 'containerd.io$' ;;
       nginx) printf '%s\n' 'nginx$' nginx- libnginx-mod- ;;
       # An etcd host that was adopted may have its etcd from this package, whose update restarts etcd.service.
       etcd) printf '%s\n' 'etcd-server$' ;;

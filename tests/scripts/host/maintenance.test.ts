@@ -348,7 +348,7 @@ describe("what the system has held back", () => {
     const refreshes = () => machine.calls("apt-get").filter((call) => / update /.test(call));
     offerUpdates(machine, ["libc6"]);
     expect([plan({ PACKAGES: "held" }), refreshes()]).toEqual([nothing, []]);
-    offerUpdates(machine, ["libc6", "containerd", "runc"]);
+    offerUpdates(machine, ["libc6", "containerd", "containerd.io", "runc"]);
     runWithReplacedFiles(machine, ["haproxy"]);
     expect(plan({ PACKAGES: "held" })).toEqual({ ...nothing, updates: 2, restarts: ["haproxy"] });
     expect(refreshes()).toHaveLength(1);

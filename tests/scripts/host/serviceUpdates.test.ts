@@ -50,7 +50,7 @@ describe("automatic updates", () => {
 
   it("leave a node's services alone, and nothing else", () => {
     expect(host.prepare()).toEqual(succeeded);
-    expect(skipped()).toEqual(["own", "containerd", "containerd.io", "runc", "nftables"]);
+    expect(skipped()).toEqual(["own", "containerd", "containerd.io", "nftables"]);
     expect(spared()).toEqual([
       "dbus",
       "containerd",
@@ -137,11 +137,11 @@ describe("what is waiting on a worker", () => {
   });
 
   it("are held updates, services with replaced libraries, and a reboot", () => {
-    offerUpdates(machine, ["runc", "libc6", "containerd"]);
+    offerUpdates(machine, ["runc", "containerd.io", "libc6", "containerd"]);
     runWithReplacedFiles(machine, ["kubelet", "ssh"]);
     machine.write("/run/reboot-required", "");
     expect(observed()).toEqual({
-      updates: ["containerd", "runc"],
+      updates: ["containerd", "containerd.io"],
       restarts: ["kubelet"],
       reboot: true,
     });
@@ -151,16 +151,16 @@ describe("what is waiting on a worker", () => {
   it("costs a simulation only after apt's files have changed, and never a download", () => {
     observed();
     observed();
-    offerUpdates(machine, ["runc"]);
-    expect(observed()?.updates).toEqual(["runc"]);
+    offerUpdates(machine, ["containerd"]);
+    expect(observed()?.updates).toEqual(["containerd"]);
     expect(machine.calls("apt-get")).toEqual(Array(2).fill(expect.stringMatching(/ --simulate$/)));
   });
 
   it("comes with the other parts only while apt need not be asked", () => {
     expect([observed("load-balancer waiting"), machine.calls("apt-get")]).toEqual([undefined, []]);
-    offerUpdates(machine, ["runc"]);
+    offerUpdates(machine, ["containerd"]);
     observed();
-    expect(observed("load-balancer waiting")?.updates).toEqual(["runc"]);
+    expect(observed("load-balancer waiting")?.updates).toEqual(["containerd"]);
   });
 
   it("are no updates if the system installs them", () => {
