@@ -9,6 +9,7 @@ import type { StackState } from "../state/state";
 import { addonsPart, clusterPart } from "../steps/repeats";
 import { addonActions } from "./actions/addons";
 import { applicationActions, portWarnings } from "./actions/applications";
+import { certificateActions } from "./actions/certificates";
 import { chartWarnings, hookActions } from "./actions/charts";
 import { failoverActions, failoverWarnings, serverMoveActions } from "./actions/failover";
 import { firewallActions, firewallWarnings } from "./actions/firewall";
@@ -44,6 +45,7 @@ import type { Wanted } from "./wanted";
 import {
   agingWarnings,
   emergencyWarnings,
+  expiringAuthorities,
   finishedSections,
   lostRunRecords,
   removedInMaintenance,
@@ -76,6 +78,7 @@ const warningSources = [
   portWarnings,
   firewallWarnings,
   failoverWarnings,
+  expiringAuthorities,
   agingWarnings,
   untestedNetwork,
 ];
@@ -149,6 +152,7 @@ function actionsOf(
     ...restoreActions(situation),
     ...hostChanges,
     ...disturbing.keys,
+    ...certificateActions(situation),
     ...disturbing["intermediate-etcd"],
     ...failoverActions(situation),
     ...nodeChanges,

@@ -5,6 +5,9 @@ import { minor } from "semver";
 
 import { podNetworkWarnings, versionWarnings } from "../../config/checks/versionWarnings";
 import type { Objection } from "../../config/common/failure";
+import { authorityNames, pkiPathOf } from "../../config/sources/ownKeys";
+import { certificateIn } from "../state/certificateLifetime";
+import { certificateSuffix, generatedNames, keysInUse } from "../state/keyState";
 import type { Situation } from "./situation";
 
 /** Warns of the sections `restore`, `adopt` and `keys.replace` when they have done their work. */
@@ -66,6 +69,27 @@ export function emergencyWarnings({ wanted }: Situation): Objection[] {
   const fix =
     "remove `kubernetes.rollout.emergency` from the stack file when the emergency is over";
   return wanted.spec.kubernetes.rollout.emergency === true ? [{ problem, fix }] : [];
+}
+
+/** Warns of CAs in their last year. A generated CA that this run creates or extends is not in the state yet, and needs no warning. */
+export function expiringAuthorities({ state, wanted }: Situation): Objection[] {
+  const inAYear = wanted.now.getTime() + 365 * 24 * 3_600_000;
+  const keys = wanted.keys.next;
+  return authorityNames.flatMap((name) => {
+    const { newest } = keysInUse(keys, name);
+    const pem =
+      newest.given?.publicPart ??
+      state.publicPart(generatedNames[name] + certificateSuffix(newest));
+    const certificate = typeof pem === "string" ? certificateIn(pem) : undefined;
+    if (certificate === undefined || certificate.validToDate.getTime() >= inAYear) return [];
+    const [subject, fix] = newest.given
+      ? [pkiPathOf(`${name}.crt`), "set a renewed certificate for the same key"]
+      : [`the generated CA ${name}`, `set keys.extensions to ${keys.extensions + 1}`];
+    return {
+      problem: `${subject} expires on ${certificate.validTo}, and the cluster stops working then`,
+      fix: `${fix} (kubeadm-ha/docs/operate/replacing-keys.md#extend-the-cas)`,
+    };
+  });
 }
 
 /** Warns of a version or a setting whose support ends soon or has ended, or that kubeadm-ha does not know. */

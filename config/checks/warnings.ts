@@ -2,7 +2,6 @@ import { weakenedControls } from "../presets/weakenedControls";
 import type { NamedSpec } from "../schema/spec";
 import { parseSecretFiles } from "../sources/controlPlaneFiles";
 import { etcdAccessWarnings } from "../sources/etcdAccess";
-import { ownKeysWarnings } from "../sources/ownKeys";
 import type { StackFile } from "../sources/stackFile";
 import { addonWarnings } from "./addonWarnings";
 import { adviceOf } from "./advice";
@@ -37,7 +36,6 @@ export function warningsOf(file: StackFile, spec: NamedSpec): string[] {
     ...addonWarnings(spec),
     ...registryAdvice(spec),
     ...weakened,
-    ...ownKeysWarnings(file),
     ...(spec.etcd.topology === "existing" ? etcdAccessWarnings(file) : []),
   ];
 }

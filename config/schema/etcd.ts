@@ -98,12 +98,14 @@ export const externalEtcd = z.strictObject({
   certificates: z
     .strictObject({
       validityHours: hours
-        .default(3 * 365 * 24)
-        .describe("How long etcd's certificates are valid, in hours."),
+        .optional()
+        .describe(
+          "How long etcd's certificates are valid, in hours. **Only `pulumi up` renews them.** Unset, they last as long as etcd's CA.",
+        ),
       earlyRenewalHours: hours
         .default(365 * 24)
         .describe(
-          "How long before their expiry `pulumi up` renews the certificates, in hours; less than `validityHours`.",
+          "With `validityHours`: how long before their expiry `pulumi up` renews the certificates, in hours.",
         ),
       serverNames: z
         .array(serverName)

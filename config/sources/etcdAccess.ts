@@ -60,21 +60,24 @@ export function etcdAccessProblems(file: StackFile): Problem[] {
   ];
 }
 
-/** Warns of certificates in their last 60 days. Nobody but the user can renew them. */
+/** Warns of CAs in their last year, and of a client's certificate in its last 60 days. Nobody but the user can renew them. */
 export function etcdAccessWarnings(file: StackFile): string[] {
-  const soon = Date.now() + 60 * 24 * 3_600_000;
   const { authorities, chain } = parseAccessFiles(pkiFilesIn(file.pki) ?? {});
-  const warningsOf = (name: string, certificates: readonly X509Certificate[]): string[] =>
+  const warningsOf = (
+    name: string,
+    certificates: readonly X509Certificate[],
+    days: number,
+  ): string[] =>
     certificates
-      .filter(({ validTo }) => Date.parse(validTo) < soon)
+      .filter(({ validTo }) => Date.parse(validTo) < Date.now() + days * 24 * 3_600_000)
       .slice(0, 1)
       .map(
         ({ validTo }) =>
           `${pkiPathOf(name)} has a certificate that is only valid until ${validTo}. The API servers need a valid one for your etcd, and kubeadm-ha cannot renew it.\n  fix: replace the file with ${setPkiFileCommand(name)}, and run \`pulumi up\``,
       );
   return [
-    ...warningsOf(etcdAccessFiles.authorities, authorities),
-    ...warningsOf(etcdAccessFiles.certificate, chain),
+    ...warningsOf(etcdAccessFiles.authorities, authorities, 365),
+    ...warningsOf(etcdAccessFiles.certificate, chain, 60),
   ];
 }
 

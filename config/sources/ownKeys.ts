@@ -109,18 +109,6 @@ function contentProblems(files: PkiFiles): Problem[] {
   ];
 }
 
-/** Warns of CAs in their last year. Getting a renewed certificate may take longer than the notice that `status` and the alerts give. */
-export function ownKeysWarnings(file: StackFile): string[] {
-  const inAYear = Date.now() + 365 * 24 * 3_600_000;
-  return parsePairs(pkiFilesIn(file.pki) ?? {})
-    .pairs.filter(isAuthority)
-    .filter(({ certificate }) => Date.parse(certificate.validTo) < inAYear)
-    .map(
-      ({ name, certificate }) =>
-        `${pkiPathOf(`${name}.crt`)} expires on ${certificate.validTo}. The cluster stops working then, whatever the dates of the certificates that this CA has issued.\n  fix: set a renewed certificate for the same key (kubeadm-ha/docs/operate/replacing-keys.md)`,
-    );
-}
-
 /** The texts of the secret, by the names of their files. */
 export type PkiFiles = Readonly<Record<string, string>>;
 

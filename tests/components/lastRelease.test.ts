@@ -79,6 +79,14 @@ function loosened(value: unknown, isFree: (single: unknown) => boolean): unknown
   return Object.fromEntries(Object.entries(value).map(([k, one]) => [k, loosened(one, isFree)]));
 }
 
+/** These certificates were valid for three years, and now last as long as their CA. They keep their keys. */
+function isExternalEtcdCertificate({ type, name }: Registration): boolean {
+  return (
+    type.endsWith(":LocallySignedCert") &&
+    /^etcd-(etcd\d-(server|peer)|api-server-client|client)$/.test(name)
+  );
+}
+
 describe.each<[string, string, string, KeptState]>([
   ["the last release", "stacked", "", stacked],
   ["the last release", "external", "", external],
@@ -118,14 +126,17 @@ describe.each<[string, string, string, KeptState]>([
     expect(pairs.map(({ is }) => is.urn)).toEqual(state.resources.map(({ urn }) => urn));
   });
 
-  it("no key, certificate or id is replaced", () => {
+  it("no key or id is replaced, and no certificate but those of an external etcd", () => {
     // Any other input replaces them, unless Pulumi ignores it.
     const held = pairs.filter(({ is }) => /^(tls|random):/.test(is.type));
     expect(held.map(({ is }) => is.name)).toEqual(
       expect.arrayContaining(["ca", "etcd-ca", "front-proxy-ca", "service-account", "id"]),
     );
     for (const { was, is } of held.filter(({ is }) => !is.options.ignoreChanges.includes("*"))) {
-      expect([is.urn, is.inputs]).toEqual([was.urn, loosened(was.inputs, isLeftOut)]);
+      const inputs = isExternalEtcdCertificate(is)
+        ? { ...was.inputs, validityPeriodHours: 87_600, earlyRenewalHours: undefined }
+        : was.inputs;
+      expect([is.urn, is.inputs]).toEqual([was.urn, loosened(inputs, isLeftOut)]);
     }
   });
 

@@ -170,6 +170,8 @@ const healthy: Series = {
   [latency("+Inf")]: rising(100),
   [unhealthyNodes]: constant(0),
   [onHost("kubeadm_ha_certificate_expiry_timestamp_seconds")]: constant(300 * 24 * hour),
+  [onHost("kubeadm_ha_ca_notice_timestamp_seconds")]: constant(24 * hour),
+  [onHost("kubeadm_ha_ca_expiry_timestamp_seconds")]: constant(366 * 24 * hour),
   [onHost("kubeadm_ha_newest_backup_timestamp_seconds")]: constant(0),
   ...Object.fromEntries(
     [...members, "cp1", "cp2", "cp3"].map((host) => [ownMetrics(host), rising(60)]),
@@ -294,6 +296,11 @@ function expectAlerts(series: Series, names: readonly string[]): void {
 
 describe("alerts", () => {
   it("do not fire in a healthy cluster", () => expectAlerts(healthy, []));
+
+  it("give a year's notice of a CA", () =>
+    expectAlerts({ ...healthy, [onHost("kubeadm_ha_ca_notice_timestamp_seconds")]: constant(0) }, [
+      "CertificateExpiresSoon",
+    ]));
 
   it.each(Object.entries(faults))("%s fires alone", (name, fault) =>
     expectAlerts({ ...healthy, ...fault }, [name]),

@@ -77,7 +77,7 @@ export function hostRules(spec: NamedSpec): Rules {
       summary: "no control plane reaches {{ $labels.node }} through the pod network",
     },
     CertificateExpiresSoon: {
-      expr: `${series("kubeadm_ha_certificate_expiry_timestamp_seconds")} - time() < ${expiryMarginOf(spec) / 1000}`,
+      expr: `${series("kubeadm_ha_certificate_expiry_timestamp_seconds")} - time() < ${expiryMarginOf(spec) / 1000} or (${series("kubeadm_ha_ca_expiry_timestamp_seconds")} - time() and ${series("kubeadm_ha_ca_notice_timestamp_seconds")} < time())`,
       for: "1h",
       severity: "warning",
       summary: `a certificate on ${host} expires in {{ $value | humanizeDuration }}`,

@@ -13,6 +13,7 @@ import type { Observations } from "./observations";
 export function certificateProblems(seen: Observations): readonly string[] {
   return [
     ...expiringCertificates(seen),
+    ...expiringAuthorities(seen),
     ...staleCertificates(seen),
     ...expiringKubeletCertificates(seen),
     ...unapprovedKubelets(seen),
@@ -55,6 +56,22 @@ function expiringCertificates({ spec, answers, now }: Observations): readonly st
   const shortestTimeLeft = Math.min(...expiring.map((host) => host.left));
   return [
     `certificates on ${namesOf(expiring)} ${shortestTimeLeft > 0 ? `expire in ${duration(shortestTimeLeft)}` : "have expired"}`,
+  ];
+}
+
+function expiringAuthorities({ answers, now }: Observations): readonly string[] {
+  const expiring = [...answers.keys()].flatMap((name) => {
+    const { authority } = factsOf(answers, name);
+    if (authority === undefined || authority.noticeBegins * 1000 > now.getTime()) return [];
+    return [{ name, left: authority.expires * 1000 - now.getTime() }];
+  });
+  if (expiring.length === 0) return [];
+  const left = Math.min(...expiring.map((host) => host.left));
+  return [
+    failureText(
+      `a CA on ${namesOf(expiring)} ${left > 0 ? `expires in ${duration(left)}` : "has expired"}`,
+      "extend it; `kubeadm-ha plan` names it (kubeadm-ha/docs/operate/replacing-keys.md#extend-the-cas)",
+    ),
   ];
 }
 

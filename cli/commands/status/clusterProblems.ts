@@ -53,7 +53,7 @@ export const clusterProblems = {
   ClockWrong:
     "A host's clock is wrong or not synchronized, or a certificate or a backup has a date in the future.",
   CertificateExpiresSoon:
-    "A certificate expires within 21 days, a kubelet gets no new one, or a component still runs with its old one.",
+    "A certificate expires within 21 days or a CA within a year, a kubelet gets no new one, or a component still runs with its old one.",
   BackupTooOld: "etcd has no backup, or the newest one is older than three intervals.",
   LastRunFailed:
     "The last run of Pulumi has failed, so the cluster may differ from its stack file.",

@@ -127,6 +127,8 @@ export interface HostFacts {
   readonly certificatesBegin?: number;
   /** The time at which the first of the same certificates expires. */
   readonly certificatesExpire?: number;
+  /** The CA that must be extended first: from when on that is reported, and when the CA expires, in seconds since 1970. */
+  readonly authority?: { readonly noticeBegins: number; readonly expires: number };
   /** The validity of the kubelet's client certificate, in seconds since 1970. */
   readonly kubeletCertificate?: { readonly begins: number; readonly expires: number };
   /** The static pods that started before their certificates were renewed. Only there if there are any. */

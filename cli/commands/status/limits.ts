@@ -47,7 +47,7 @@ export function ingressExpiryMarginOf(validity: number): number {
 export function expiryMarginOf({ kubernetes, etcd }: Spec): number {
   const validities = [
     kubernetes.certificates.validityHours,
-    ...(etcd.topology === "external" ? [etcd.certificates.validityHours] : []),
+    ...(etcd.topology === "external" ? [etcd.certificates.validityHours ?? Infinity] : []),
   ];
   return Math.min(21 * day, (Math.min(...validities) * hour) / 3);
 }

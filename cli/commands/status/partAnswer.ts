@@ -27,6 +27,7 @@ const lineSchema = z
     largestVolumes: z.array(z.object({ claim: word, kib: number })).max(5),
     certificatesBegin: number,
     certificatesExpire: number,
+    authority: z.object({ noticeBegins: number, expires: number }),
     kubeletCertificate: z.object({ begins: number, expires: number }),
     kubeletCrashes: number,
     waiting: z.object({ updates: z.array(word), restarts: z.array(word), reboot: z.boolean() }),

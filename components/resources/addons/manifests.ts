@@ -16,9 +16,10 @@ import {
   previewOf,
 } from "../../render/addons/parameters";
 import { appliedAddons, contentsOf, summariesOf } from "../../state/addonSummaries";
+import { issuedHoursOf } from "../../state/certificateLifetime";
 import { certificateSuffix, keysInUse } from "../../state/keyState";
 import type { Cluster } from "../kubernetes/cluster";
-import { caValidityHours, Certificates } from "../pki/certificates";
+import { Certificates } from "../pki/certificates";
 import { sendingHooks } from "./send";
 
 /**
@@ -100,7 +101,7 @@ export function applyManifests(
  * certificate of the cluster's CA as a user's login.
  *
  * The API server's connection to metrics-server is secured by this CA, and by the front proxy's CA. So whenever the front proxy's CA is
- * rotated or extended, metrics-server gets a new CA too.
+ * rotated or extended, metrics-server gets a new CA too, which lasts at least as long.
  */
 function createMetricsServerManifest(
   { name: prefix, pki }: Cluster,
@@ -109,14 +110,15 @@ function createMetricsServerManifest(
 ): pulumi.Output<string> {
   const certificates = new Certificates({ parent, prefix, isDeletable: true });
   // The suffix changes with the front proxy's CA. Pulumi then sees resources with new names, and generates new keys and certificates.
-  const suffix = certificateSuffix(keysInUse(pki.keys, "front-proxy-ca").signer);
-  const ca = certificates.authority(`metrics-server-ca${suffix}`, "metrics-server-ca");
+  const { signer } = keysInUse(pki.keys, "front-proxy-ca");
+  const suffix = certificateSuffix(signer);
+  const caName = `metrics-server-ca${suffix}`;
+  const ca = certificates.authority(caName, "metrics-server-ca", caName, issuedHoursOf(signer));
   const leaf = certificates.leaf(`metrics-server${suffix}`, ca, {
     commonName: metricsServerHost,
     dnsNames: [metricsServerHost],
     // The certificate is valid both for a server and for a client.
     use: "both",
-    validityHours: caValidityHours,
   });
   return pulumi
     .output({ ...leaf, caCertificate: ca.certificate })

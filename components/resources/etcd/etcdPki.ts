@@ -25,7 +25,7 @@ interface MemberCertificates {
 
 /**
  * The certificates of an external etcd: a server and a peer certificate for each member, a client certificate for the API servers, and
- * another for etcdctl on the members' hosts. A run renews each certificate that expires within `earlyRenewalHours`. The CA is not renewed.
+ * another for etcdctl on the members' hosts. They last as long as the CA, unless the user sets `validityHours`.
  */
 export class EtcdPki extends pulumi.ComponentResource {
   /** The client certificate with which the API servers log in to etcd (the key is secret). */
@@ -43,15 +43,14 @@ export class EtcdPki extends pulumi.ComponentResource {
     this.trust = trust;
     const certificates = new Certificates({ parent: this, prefix: name, after: [hostsReady] });
     const { validityHours, earlyRenewalHours, serverNames } = etcd.certificates;
-    const leaf = (
-      leafName: string,
-      leafArgs: Omit<LeafArgs, "validityHours" | "earlyRenewalHours">,
-    ): Leaf =>
+    const shortValidity =
+      validityHours === undefined ? undefined : { validityHours, earlyRenewalHours };
+    const leaf = (leafName: string, leafArgs: LeafArgs): Leaf =>
       // The suffix changes with the CA's version. So a rotation of the CA renames the resources, and Pulumi issues new certificates.
       certificates.leaf(leafName + trust.signer.suffix, trust.signer, {
         ...leafArgs,
-        validityHours,
-        earlyRenewalHours,
+        isReplaceable: true,
+        shortValidity,
       });
 
     const serverIps = serverNames.filter(isIPv4);

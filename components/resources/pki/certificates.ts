@@ -4,16 +4,19 @@ import * as tls from "@pulumi/tls";
 
 import type { Spec } from "../../../config/schema/spec";
 import { hooksOption } from "../../engine/hooks";
+import { caValidityHours } from "../../state/certificateLifetime";
 
 /** A certificate authority of the stack. Its key and its certificate are PEM; the key is secret. */
 export interface Authority {
   readonly key: pulumi.Output<string>;
   readonly certificate: pulumi.Output<string>;
+  /** The validity of the certificates that this CA issues, with which they outlast the CA. */
+  readonly issuedHours: number;
   /** The resource of the CA's certificate, for `dependsOn`; `undefined` if the user has supplied the CA. */
   readonly resource?: pulumi.Resource;
 }
 
-/** The subject, the use and the lifetime of a certificate that is no CA. */
+/** The subject and the use of a certificate that is no CA. */
 export interface LeafArgs {
   readonly commonName: string;
   readonly organization?: string;
@@ -21,12 +24,10 @@ export interface LeafArgs {
   readonly ipAddresses?: readonly string[];
   /** `client` makes a client certificate, and `both` a certificate for a client and a server. */
   readonly use: "client" | "both";
-  readonly validityHours: number;
-  /**
-   * How many hours before its expiry a run renews the certificate. Without this value, the certificate is never replaced, not even when
-   * another argument changes.
-   */
-  readonly earlyRenewalHours?: number;
+  /** Whether a run replaces the certificate when another argument changes. Default: it is never replaced. */
+  readonly isReplaceable?: boolean;
+  /** For a replaceable certificate that is not to last as long as its CA: its validity, and how long before its end a run renews it. */
+  readonly shortValidity?: Spec["kubernetes"]["certificates"] | undefined;
 }
 
 /** A key and its certificate, both PEM; the key is secret. */
@@ -34,9 +35,6 @@ export interface Leaf {
   readonly key: pulumi.Output<string>;
   readonly certificate: pulumi.Output<string>;
 }
-
-/** Ten years, kubeadm's own validity for CAs. */
-export const caValidityHours = 10 * 365 * 24;
 
 /** What all keys and certificates of {@link Certificates} have in common. */
 export interface CertificatesArgs {
@@ -91,14 +89,19 @@ export class Certificates {
   }
 
   /**
-   * A CA that is valid for ten years and never replaced.
+   * A CA that is never replaced.
    *
    * @param certificateName the name of the certificate's resource. With a new name, the same key gets a new certificate.
    */
-  authority(name: string, commonName: string, certificateName = name): Authority {
+  authority(
+    name: string,
+    commonName: string,
+    certificateName = name,
+    hours = caValidityHours,
+  ): Authority {
     const key = this.privateKey(name);
     const certificate = new tls.SelfSignedCert(
-      this.resourceNameOf(certificateName),
+      this.resourceNameOf(certificateName + lifetimeSuffix(hours)),
       {
         privateKeyPem: key.privateKeyPem,
         subject: { commonName },
@@ -106,23 +109,26 @@ export class Certificates {
         isCaCertificate: true,
         setSubjectKeyId: true,
         allowedUses: ["cert_signing", "crl_signing", "digital_signature", "key_encipherment"],
-        validityPeriodHours: caValidityHours,
+        validityPeriodHours: hours,
       },
       // To extend the CA's validity, a run creates a certificate under a new `certificateName`, and deletes this one.
       this.deletable().permanent(),
     );
-    return { key: key.privateKeyPem, certificate: certificate.certPem, resource: certificate };
+    return {
+      key: key.privateKeyPem,
+      certificate: certificate.certPem,
+      issuedHours: hours,
+      resource: certificate,
+    };
   }
 
   /** A key and a certificate that the authority issues for it. */
   leaf(name: string, ca: Authority, args: LeafArgs): Leaf {
-    const { commonName, organization, dnsNames, ipAddresses, validityHours, earlyRenewalHours } =
-      args;
-    const isRenewable = earlyRenewalHours !== undefined;
+    const { commonName, organization, dnsNames, ipAddresses, isReplaceable, shortValidity } = args;
     const { parent, after = [] } = this.args;
     const options = {
-      // A renewal replaces the certificate, which Pulumi refuses if the certificate has inherited its component's protection.
-      ...(isRenewable ? { parent, protect: false } : this.deletable().permanent()),
+      // Pulumi refuses to replace a certificate that has inherited its component's protection.
+      ...(isReplaceable ? { parent, protect: false } : this.deletable().permanent()),
       dependsOn: [...after],
     };
     const key = this.deletable().privateKey(name);
@@ -137,7 +143,7 @@ export class Certificates {
       options,
     );
     const certificate = new tls.LocallySignedCert(
-      this.resourceNameOf(name),
+      this.resourceNameOf(isReplaceable ? name : name + lifetimeSuffix(ca.issuedHours)),
       {
         certRequestPem: request.certRequestPem,
         caPrivateKeyPem: ca.key,
@@ -148,8 +154,8 @@ export class Certificates {
           ...(args.use === "both" ? ["server_auth"] : []),
           "client_auth",
         ],
-        validityPeriodHours: validityHours,
-        ...(isRenewable && { earlyRenewalHours }),
+        validityPeriodHours: shortValidity?.validityHours ?? ca.issuedHours,
+        ...(shortValidity && { earlyRenewalHours: shortValidity.earlyRenewalHours }),
       },
       options,
     );
@@ -159,6 +165,11 @@ export class Certificates {
   private resourceNameOf(name: string): string {
     return `${this.args.prefix}-${name}`;
   }
+}
+
+/** Releases before 2.0.0 issued each certificate for ten years. Pulumi ignores a changed validity, so a longer one needs another name. */
+function lifetimeSuffix(hours: number): string {
+  return hours > caValidityHours ? "-lasting" : "";
 }
 
 /**

@@ -14,7 +14,7 @@ import type { StackState } from "../../state/state";
 import { droppedKeys } from "../../steps/common";
 import { yesIf } from "../../steps/definition";
 import type { CertificatesStep, ValuesOf } from "../../steps/steps";
-import { caValidityHours, Certificates, type Leaf, type LeafArgs } from "./certificates";
+import { Certificates, type Leaf, type LeafArgs } from "./certificates";
 import { identityDigests } from "./identity";
 import { keyRecordOf } from "./keyRecord";
 import { secretKeysOf } from "./secretKeys";
@@ -47,9 +47,6 @@ export interface ClusterPkiArgs {
   /** What earlier runs have done. */
   readonly state: StackState;
 }
-
-/** Client certificates are valid for as long as a generated CA. A renewal would change an input of every host's join. */
-const clientValidityHours = caValidityHours;
 
 const administratorName = "kubernetes-admin";
 const joinerName = "kubeadm-ha-joiner";
@@ -262,13 +259,8 @@ export class ClusterPki extends RecordKeeper {
     ca: Signer,
     subject: Pick<LeafArgs, "commonName" | "organization">,
   ): Leaf {
-    const validityHours = clientValidityHours;
     // The suffix differs for each version of the CA, so a new CA gives a new resource.
-    return this.clientCertificates.leaf(name + ca.suffix, ca, {
-      ...subject,
-      use: "client",
-      validityHours,
-    });
+    return this.clientCertificates.leaf(name + ca.suffix, ca, { ...subject, use: "client" });
   }
 }
 

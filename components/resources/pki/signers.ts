@@ -3,6 +3,7 @@
 import * as pulumi from "@pulumi/pulumi";
 
 import type { OwnKeyName } from "../../../config/sources/ownKeys";
+import { caValidityHours, issuedHoursOf } from "../../state/certificateLifetime";
 import {
   certificateSuffix,
   generatedNames,
@@ -53,7 +54,12 @@ export function trustOf(certificates: Certificates, state: KeyState, name: OwnKe
 
 /** Describes CAs whose keys the stack does not have, such as those of an existing etcd. */
 export function trustWithoutKey(authorities: pulumi.Output<string>): Trust {
-  const signer = { key: pulumi.output(""), certificate: authorities, suffix: "" };
+  const signer = {
+    key: pulumi.output(""),
+    certificate: authorities,
+    issuedHours: caValidityHours,
+    suffix: "",
+  };
   return { signer, newest: signer, bundle: authorities };
 }
 
@@ -61,12 +67,25 @@ export function trustWithoutKey(authorities: pulumi.Output<string>): Trust {
 function signerOf(certificates: Certificates, name: OwnKeyName, version: KeyVersion): Signer {
   const { given } = version;
   const suffix = certificateSuffix(version);
-  if (given) return { key: given.privateKey, certificate: pulumi.output(given.publicPart), suffix };
+  const issuedHours = issuedHoursOf(version);
+  if (given)
+    return {
+      key: given.privateKey,
+      certificate: pulumi.output(given.publicPart),
+      issuedHours,
+      suffix,
+    };
   const keyName = generatedNames[name] + keySuffix(version);
   if (name === "sa") {
     // The key is RSA, as kubeadm's default is, because some clouds' identity services only accept tokens that are signed with RS256.
     const resource = certificates.rsaKey(keyName);
-    return { key: resource.privateKeyPem, certificate: resource.publicKeyPem, resource, suffix };
+    return {
+      key: resource.privateKeyPem,
+      certificate: resource.publicKeyPem,
+      issuedHours,
+      resource,
+      suffix,
+    };
   }
   // Each version gets its own common name, such as `kubernetes-3`, because two CAs in one file are told apart by their names.
   const commonName = commonNames[name] + keySuffix(version);

@@ -35,32 +35,45 @@ keepalived_in_fault() {
 }
 
 # read_certificate_dates: prints the period of validity of the kubelet's client certificate. For all other certificates together, it prints
-# the latest beginning and the earliest expiry.
+# the latest beginning and the earliest expiry. It also prints the dates of first_authority.
 read_certificate_dates() {
-  certificate_dates | awk '
-    { begins = $1; expires = $2; is_kubelet = $3 }
+  local dates
+  dates=$(certificate_dates)
+  awk '
+    !NF { next }
+    { begins = $1; expires = $2; is_kubelet = $3 == 1 }
     is_kubelet { print "{\"kubeletCertificate\":{\"begins\":" begins ",\"expires\":" expires "}}"; next }
     !count++ { latest_begin = begins; first_expiry = expires }
     begins > latest_begin { latest_begin = begins }
     expires < first_expiry { first_expiry = expires }
-    END { if (count) print "{\"certificatesBegin\":" latest_begin "}\n{\"certificatesExpire\":" first_expiry "}" }'
+    END { if (count) print "{\"certificatesBegin\":" latest_begin "}\n{\"certificatesExpire\":" first_expiry "}" }' <<<"$dates"
+  first_authority <<<"$dates" | awk '{ print "{\"authority\":{\"noticeBegins\":" $1 ",\"expires\":" $2 "}}" }'
 }
 
-# first_expiry: prints when the first certificate of the control plane or etcd on this host expires, or nothing if there is none.
+# first_expiry < DATES: prints when the first certificate of the control plane or etcd expires, or nothing if there is none.
 first_expiry() {
-  certificate_dates | awk '!$3 { print $2 }' | sort -n | sed -n 1p
+  awk 'NF && $3 != 1 { print $2 }' | sort -n | sed -n 1p
 }
 
-# certificate_dates: prints a line `BEGINS EXPIRES IS-KUBELET` for each certificate of Kubernetes and etcd on this host. The dates are in
-# seconds since 1970. IS-KUBELET is 1 for the kubelet's client certificate, and otherwise 0. A single openssl process reads them all,
+# first_authority < DATES: prints `NOTICE EXPIRES` for the CA that must be extended first. The notice begins a year before the expiry. For a
+# CA that is valid for less than two years, it begins halfway, so that it does not last forever.
+first_authority() {
+  awk -v year=31536000 '$3 == 2 { half = int(($2 - $1) / 2); printf "%.0f %s\n", $2 - (half < year ? half : year), $2 }' |
+    sort -n | sed -n 1p
+}
+
+# certificate_dates: prints DATES, a line `BEGINS EXPIRES KIND` for each certificate of Kubernetes and etcd on this host. The dates are in
+# seconds since 1970. KIND is 1 for the kubelet's client certificate, 2 for a CA, and otherwise 0. A single openssl process reads them all,
 # because a process for each would be too slow for `kubeadm-ha status`.
 certificate_dates() {
-  # sed reduces openssl's text to three lines for each certificate: its two dates, and `@1` for a kubelet's subject or `@0` for any other.
-  # epoch_seconds converts each line to seconds. `@N` is the notation for N seconds since 1970, so the third line becomes 1 or 0.
-  # paste joins the three lines into one.
-  host_certificates 2>>"$LOG" | openssl storeutl -noout -text -certs /dev/stdin 2>>"$LOG" |
-    sed -nE 's/^ {12}Not (Before|After ): //p; s/^ {8}Subject:.*system:node:.*/@1/p; s/^ {8}Subject:.*/@0/p' |
-    epoch_seconds | paste -d ' ' - - - || true
+  # awk reduces openssl's text to three lines for each certificate: its two dates, and `@KIND`. epoch_seconds converts each line to seconds.
+  # `@N` is the notation for N seconds since 1970, so the third line becomes KIND. paste joins the three lines into one.
+  host_certificates 2>>"$LOG" | openssl storeutl -noout -text -certs /dev/stdin 2>>"$LOG" | awk '
+    sub(/^ +Not Before: /, "") { if (count++) print "@" kind; kind = 0; print }
+    sub(/^ +Not After : /, "") { print }
+    /^ +Subject:.*system:node:/ { kind = 1 }
+    /^ +CA:TRUE/ && !kind { kind = 2 }
+    END { if (count) print "@" kind }' | epoch_seconds | paste -d ' ' - - - || true
 }
 
 # host_certificates: prints in PEM the certificates in the PKI directories and in the control plane's kubeconfigs, and the kubelet's client

@@ -69,7 +69,7 @@ export function etcdTimingProblems({ etcd }: Settings<"etcd">): Problem[] {
 export function etcdCertificateProblems({ etcd }: Settings<"etcd">): Problem[] {
   if (etcd.topology !== "external") return [];
   const { validityHours, earlyRenewalHours } = etcd.certificates;
-  if (earlyRenewalHours < validityHours) return [];
+  if (validityHours === undefined || earlyRenewalHours < validityHours) return [];
   const message = `${earlyRenewalHours} is too high; it must be less than etcd.certificates.validityHours, ${validityHours}`;
   return [{ path: "etcd.certificates.earlyRenewalHours", message }];
 }

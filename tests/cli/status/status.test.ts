@@ -197,6 +197,13 @@ describe("a problem is reported once, by its cause", () => {
       ["CertificateExpiresSoon: certificates on cp1, cp2 expire in 12 d"],
     ],
     [
+      "a CA in its last year",
+      stacked()
+        .change("cp1", { authority: { noticeBegins: inHours(1), expires: inHours(365 * 24 + 1) } })
+        .change("cp2", { authority: { noticeBegins: inHours(-24), expires: inHours(364 * 24) } }),
+      [expect.stringMatching(/^CertificateExpiresSoon: a CA on cp2 expires in 364 d/) as string],
+    ],
+    [
       "an expired certificate",
       stacked().change("cp1", { certificatesExpire: inHours(-1) }),
       ["CertificateExpiresSoon: certificates on cp1 have expired"],

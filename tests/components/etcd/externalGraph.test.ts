@@ -96,13 +96,11 @@ describe("etcd's certificates", () => {
     ]);
   });
 
-  it("are renewed before they expire, and when their settings change", () => {
+  it("last as long as their CA, and are replaced when their settings change", () => {
     for (const name of ["etcd1-server", "etcd1-peer", "api-server-client", "client"]) {
       expect(certificate(name).options.ignoreChanges).toEqual([]);
-      expect(certificate(name).inputs).toMatchObject({
-        validityPeriodHours: 26_280,
-        earlyRenewalHours: 8_760,
-      });
+      expect(certificate(name).inputs["validityPeriodHours"]).toBe(87_600);
+      expect(certificate(name).inputs).not.toHaveProperty("earlyRenewalHours");
     }
   });
 

@@ -99,6 +99,13 @@ it("checks only the names of a secret that it cannot read", () => {
   expect(unread(names)).toEqual([expect.stringContaining('pki["etcd/ca.crt"]: is missing')]);
 });
 
+it("warns of a CA in its last year", () => {
+  const bundle = ca.certificate + issue("/CN=other", { days: 364 }).certificate;
+  expect(warnings(fileWith({ ...pki, "etcd/ca.crt": bundle }))).toEqual([
+    expect.stringContaining('ca.crt"] has a certificate that is only valid until'),
+  ]);
+});
+
 it("warns of a certificate in its last 60 days", () => {
   expect(warnings(fileWith({ ...pki, ...clientWith({ days: 61 }) }))).toEqual([]);
   expect(warnings(fileWith({ ...pki, ...clientWith({ days: 59 }) }))).toEqual([

@@ -1,4 +1,4 @@
-import { ownKeysProblems, ownKeysWarnings, parseOwnKeys } from "../../../config/sources/ownKeys";
+import { ownKeysProblems, parseOwnKeys } from "../../../config/sources/ownKeys";
 import { stackFileOf, type StackFile } from "../../../config/sources/stackFile";
 import { parseStackText } from "../../../config/sources/stackText";
 import { ecdsaKey, entriesOf, issue, ofCa, openssl, rsaKey } from "../../support/companyPki";
@@ -25,7 +25,7 @@ it("accepts all keys, also CAs of the same root", () => {
     ...entriesOf("etcd/ca", issue("/CN=etcd")),
     "sa.key": ecdsa,
   };
-  expect([linesOf(fileWith(pki)), ownKeysWarnings(fileWith(pki))]).toEqual([[], []]);
+  expect(linesOf(fileWith(pki))).toEqual([]);
   expect([...parsed(pki).keys()]).toEqual(["ca", "front-proxy-ca", "etcd/ca", "sa"]);
   expect(parsed(pki).get("sa")?.publicPart).toBe(openssl("pkey -pubout", ecdsa));
 });
@@ -106,10 +106,4 @@ it("checks only the names of a secret that is not decrypted", () => {
     expect.stringContaining('pki["ca.key"]: is missing'),
   ]);
   expect(linesOf({ ...file, pki: "[secret]", unreadSecrets: ["pki"] })).toEqual([]);
-});
-
-it("warns of a CA in its last year", () => {
-  expect(ownKeysWarnings(fileWith(caWith({ days: 364 })))).toEqual([
-    expect.stringMatching(/^pki\["ca.crt"\] expires on .*\n {2}fix: /),
-  ]);
 });

@@ -1,26 +1,7 @@
-import { readFileSync, writeFileSync } from "node:fs";
-import path from "node:path";
-
 import { etcdPki } from "../support/cluster/etcd";
 import { stepTimes } from "../support/cluster/journal";
 import { controlPlanes, etcdHosts, external, healthy } from "../support/suite/external";
-import { exportState, importState } from "../support/suite/stateCopy";
 import { startWriter } from "../support/writes/writer";
-
-/** Lets Pulumi's state say that etcd's certificates expire in a day, as it does when nobody has run Pulumi for a year. */
-async function letCertificatesBeDue(): Promise<void> {
-  const file = path.join(external.lab.directory, "certificates-due.json");
-  await exportState(external, file);
-  const state = JSON.parse(readFileSync(file, "utf8")) as {
-    deployment: { resources: { type: string; outputs: Record<string, unknown> }[] };
-  };
-  const tomorrow = new Date(Date.now() + 24 * 3_600_000).toISOString();
-  for (const { type, outputs } of state.deployment.resources) {
-    if (type.endsWith(":LocallySignedCert")) outputs["validityEndTime"] = tomorrow;
-  }
-  writeFileSync(file, JSON.stringify(state));
-  await importState(external, file);
-}
 
 const ports = { server: 2379, peer: 2380 } as const;
 
@@ -52,12 +33,18 @@ async function inUse(): Promise<Map<string, string>> {
 
 beforeAll(async () => {
   await external.ensureCluster();
+  // Releases before 2.0.0 issued the certificates for three years.
+  external.writeStackFile(({ config }) => {
+    const etcd = config["kubeadm-ha:etcd"];
+    etcd.certificates = { ...etcd.certificates, validityHours: 3 * 365 * 24 };
+  });
+  await external.pulumiUp();
   await healthy();
-  await letCertificatesBeDue();
+  external.writeStackFile();
 });
 
-describe("etcd's certificates, due for renewal", () => {
-  it("are renewed one member at a time, with a short interruption of writes", async () => {
+describe("etcd's certificates of three years", () => {
+  it("are replaced one member at a time, with a short interruption of writes", async () => {
     const before = await inUse();
     const writer = await startWriter(external, { on: "w1" });
     const begin = Date.now();
@@ -67,6 +54,7 @@ describe("etcd's certificates, due for renewal", () => {
     console.log(
       `etcd's certificates renewed: ${run.seconds.toFixed(1)} s; gap: ${gap.toFixed(1)} s, ${acknowledged} acknowledged, ${lost.length} lost`,
     );
+    expect(run.output).toContain("certificates that last as long as etcd's CA");
     expect(lost).toEqual([]);
     expect(gap).toBeLessThan(10);
     const after = await inUse();
@@ -81,7 +69,19 @@ describe("etcd's certificates, due for renewal", () => {
     await healthy();
   });
 
-  it("are not due any more", async () => {
+  it("then last as long as their CA", async () => {
+    const endOf = async (host: string, file: string): Promise<number> => {
+      const printed = await external.outputOf(host, `openssl x509 -in ${file} -noout -enddate`);
+      return Date.parse(printed.replace("notAfter=", ""));
+    };
+    const caEnd = await endOf("etcd1", `${etcdPki}/ca.crt`);
+    for (const name of ["server", "peer", "client"])
+      expect(await endOf("etcd1", `${etcdPki}/${name}.crt`)).toBeGreaterThanOrEqual(caEnd);
+    const client = "/etc/kubernetes/pki/apiserver-etcd-client.crt";
+    expect(await endOf("cp1", client)).toBeGreaterThanOrEqual(caEnd);
+  });
+
+  it("are not replaced again", async () => {
     expect((await external.pulumiUp(["--expect-no-changes"])).changed).toEqual([]);
   });
 });

@@ -140,11 +140,13 @@ describe("the metrics that a host writes", () => {
     etcd.setRecord("backup/cp2", "1750000000 b.db");
     etcd.setRecord("backup/cp3", "4000000000 future.db");
     const dates = ["Not Before: Mar  1 12:00:00 2026 GMT", "Not After : Mar  1 12:00:00 2027 GMT"];
-    const text = `${dates.map((line) => `${" ".repeat(12)}${line}\n`).join("")}        Subject: CN=a`;
+    const text = `${dates.map((line) => `${" ".repeat(12)}${line}\n`).join("")}        Subject: CN=a\n                CA:TRUE`;
     machine.stub("openssl", `echo '${text}'`);
     machine.write("/etc/kubernetes/pki/apiserver.crt", "");
     expect(write()).toEqual([
       "kubeadm_ha_certificate_expiry_timestamp_seconds 1803902400",
+      "kubeadm_ha_ca_notice_timestamp_seconds 1788134400",
+      "kubeadm_ha_ca_expiry_timestamp_seconds 1803902400",
       "kubeadm_ha_newest_backup_timestamp_seconds 1750000000",
     ]);
     const parameters = { HOST_NAME: "cp1", ADDRESS: "192.168.1.21", PARTS: "etcd" };

@@ -1,4 +1,5 @@
 import { certificate, datedCertificate, kubeconfigWith } from "../../support/certificate";
+import { issue } from "../../support/companyPki";
 import { factsIn, type HostFacts } from "../../../cli/commands/status/facts";
 import type { StepParameters } from "../../../components/steps/steps";
 import type { Role } from "../../../config/facts/topology";
@@ -259,6 +260,19 @@ describe("on a worker", () => {
     expect(machine.calls("df").join()).toContain("/var/lib/kubelet /data/images ");
     machine.delete("/stubs/df");
     expect(observed().disks).toMatchObject([{ freeKib: expect.any(Number) as number }]);
+  });
+
+  it("prints the CA that must be extended first, a year ahead or halfway", () => {
+    machine.write("/etc/kubernetes/pki/apiserver.crt", datedCertificate(-9, 40));
+    expect(observed().authority).toBeUndefined();
+    machine.write("/etc/kubernetes/pki/ca.crt", issue("/CN=a", { days: 3650 }).certificate);
+    machine.write("/etc/kubernetes/pki/etcd/ca.crt", issue("/CN=b", { days: 1000 }).certificate);
+    expect(observed()).toMatchObject({
+      authority: { noticeBegins: inDays(635), expires: inDays(1000) },
+      certificatesExpire: inDays(40),
+    });
+    machine.write("/etc/kubernetes/pki/ca.crt", issue("/CN=a", { days: 300 }).certificate);
+    expect(observed().authority).toEqual({ noticeBegins: inDays(150), expires: inDays(300) });
   });
 
   it("prints the validity of the kubelet's client certificate apart from the others", () => {

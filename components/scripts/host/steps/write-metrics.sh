@@ -4,10 +4,10 @@
 # - which nodes serve the forwarded ports, and which servers the guards have taken out of service;
 # - on a control plane node, the state of the cluster's own pods, and whether the nodes take pods and can be reached.
 # Uses backup/snapshots.sh (backup_records, newest_record), cluster/readings.sh (read_nodes, read_system_pods, read_waiting_pods).
-# Uses guard/guards.sh (stopped_guards, taken_out), host/firewall.sh (firewall_is_missing), host/host-readings.sh (first_expiry).
-# Uses host/service-updates.sh (outdated_services), lib/files.sh (write_if_changed), lib/lib.sh (owner).
-# Uses load-balancer/forwarded-ports.sh (port_metrics), network/pod-paths.sh (read_pod_paths).
-# Uses os/debian-updates.sh (exempted_updates, reboot_needed).
+# Uses guard/guards.sh (stopped_guards, taken_out), host/firewall.sh (firewall_is_missing).
+# Uses host/host-readings.sh (certificate_dates, first_authority, first_expiry), host/service-updates.sh (outdated_services).
+# Uses lib/files.sh (write_if_changed), lib/lib.sh (owner), load-balancer/forwarded-ports.sh (port_metrics).
+# Uses network/pod-paths.sh (read_pod_paths), os/debian-updates.sh (exempted_updates, reboot_needed).
 : "${HOST_NAME:?}" "${ADDRESS:?}"
 
 # The step does not take the host's lock, so that metrics are also written while another step runs. ETCDCTL_SECONDS and READ_SECONDS are the
@@ -22,7 +22,7 @@ main() {
 }
 
 metrics() {
-  local expiry newest
+  local dates expiry notice newest
   waiting_metrics
   if [[ -f $FIREWALL_RULES ]]; then firewall_metrics; fi
   # Only a load balancer has this program, and forwarded ports.
@@ -31,8 +31,14 @@ metrics() {
   if declare -F taken_out >/dev/null; then guard_metrics; fi
   # `owner` prints the host's marker, whose last word is the role. The rest is for control plane nodes and etcd hosts.
   if [[ $(owner) == *" "@(worker|load-balancer) ]]; then return 0; fi
-  expiry=$(first_expiry)
+  dates=$(certificate_dates)
+  expiry=$(first_expiry <<<"$dates")
   [[ -z $expiry ]] || gauge certificate_expiry "When the first certificate on this host expires." "$expiry"
+  read -r notice expiry <<<"$(first_authority <<<"$dates")"
+  if [[ -n $expiry ]]; then
+    gauge ca_notice "From when on a CA on this host should be extended." "$notice"
+    gauge ca_expiry "When that CA expires." "$expiry"
+  fi
   # The file existing-etcd says that the user runs etcd, so there are no backups of ours. newest_record prints `TIME NAME`. Without any
   # backup, the metric is 0.
   if [[ ! -f $STATE/existing-etcd ]] && newest=$(backup_records "$ADDRESS" 2>>"$LOG" | newest_record); then
