@@ -32,6 +32,7 @@ import { leaveEndpoint, prepareEndpoint, publishEndpoint } from "./resources/kub
 import { guardApiServers } from "./resources/kubernetes/etcdGuards";
 import { useLoadBalancer } from "./resources/kubernetes/failover";
 import { initializeCluster } from "./resources/kubernetes/initialize";
+import { issueJoinCredentials } from "./resources/kubernetes/joinCredentials";
 import { endKeyChange, publishKeys } from "./resources/kubernetes/keys";
 import {
   checkMembers,
@@ -235,6 +236,7 @@ async function joinWorkers(
 ): Promise<ClusterMembers> {
   // In a restore, the workers are only checked and prepared now. In any other run, this returns the cluster as it is.
   const { cluster, membersChecked, joinsAfter } = await admitWorkers(clusterBeforeWorkers, before);
+  const credentials = issueJoinCredentials(cluster, joinsAfter);
   // For each worker, this has the names of the nodes whose updates must have ended before its own.
   const predecessorsByWorker = rolloutOrder(cluster.spec, cluster.spec.workers);
   const updates = new Map<string, remote.Command>();
@@ -250,8 +252,8 @@ async function joinWorkers(
       ];
       const worker = new WorkerNode(
         host.resourceName,
-        { cluster, spec, host, updatesAfter },
-        { parent: cluster.parent, dependsOn: [joinsAfter] },
+        { cluster, spec, host, credential: credentials.of(spec), updatesAfter },
+        { parent: cluster.parent, dependsOn: [joinsAfter, ...credentials.issued] },
       );
       updates.set(spec.name, worker.updated);
       return worker;

@@ -7,7 +7,7 @@ import type { OrderedOptions } from "./engine/orderedOptions";
 import { workerUpdate } from "./render/kubernetes/updateParameters";
 import type { Host } from "./resources/hosts/host";
 import type { Cluster } from "./resources/kubernetes/cluster";
-import { afterMaintenance, joinCluster, type JoinedNode } from "./resources/kubernetes/join";
+import { joinCluster, type JoinedNode } from "./resources/kubernetes/join";
 
 /** What a {@link WorkerNode} needs. */
 export interface WorkerNodeArgs {
@@ -17,12 +17,14 @@ export interface WorkerNodeArgs {
   readonly spec: NodeSpec;
   /** The worker's machine, with its packages and images installed. */
   readonly host: Host;
+  /** The kubeconfig with which the worker joins (secret); `undefined` for a member that has never needed one of its own. */
+  readonly credential: pulumi.Input<string | undefined>;
   /** What the update waits for besides the join: the pod network, and the workers that come earlier in a rollout. */
   readonly updatesAfter: readonly remote.Command[];
 }
 
 /**
- * A worker. The component installs the join credential, and runs `kubeadm join` after the resources of `opts.dependsOn`. Its last step,
+ * A worker. The component installs the CA's certificate, and runs `kubeadm join` after the resources of `opts.dependsOn`. Its last step,
  * `update`, applies the stack file's version and settings to the kubelet and containerd, in this run and after each later change.
  */
 export class WorkerNode extends pulumi.ComponentResource implements JoinedNode {
@@ -37,16 +39,18 @@ export class WorkerNode extends pulumi.ComponentResource implements JoinedNode {
 
   constructor(name: string, args: WorkerNodeArgs, { dependsOn, ...opts }: OrderedOptions) {
     super("kubeadm-ha:index:WorkerNode", name, {}, opts);
-    const { cluster, spec, host } = args;
+    const { cluster, spec, host, credential } = args;
 
-    const secretsInstalled = installJoinCredential(args, dependsOn);
-    // The join deletes the credential from the host, so it must run again whenever the credential has been installed again. The output of
-    // the installation changes each time, and does not contain the credential.
-    const installationOutput = pulumi.unsecret(secretsInstalled.stdout);
+    const secretsInstalled = host.installSecrets(
+      "certificates-worker",
+      { CA_CERTIFICATE: cluster.pki.caCertificate },
+      // In a restore this step waits as long as the join does, so that a worker that is down cannot interrupt the restore.
+      { dependsOn: cluster.spec.restore ? dependsOn : [] },
+    );
     const { joined, uid } = joinCluster(
       cluster,
       { spec, host, secretsInstalled },
-      { parent: this, dependsOn, credential: installationOutput },
+      { parent: this, dependsOn, credential },
     );
     const updated = updateWorker(args, joined, this);
 
@@ -57,23 +61,6 @@ export class WorkerNode extends pulumi.ComponentResource implements JoinedNode {
     this.updated = updated;
     this.registerOutputs();
   }
-}
-
-function installJoinCredential(
-  { cluster, host }: WorkerNodeArgs,
-  joinsAfter: readonly pulumi.Resource[],
-): remote.Command {
-  return host.installSecrets("certificates-worker", cluster.pki.workerCertificates, {
-    // The step runs again when one of these values changes: after a restore of etcd or a maintenance, the host may have to join again.
-    runsAgainFor: {
-      RESTORED: cluster.restoreId,
-      AFTER_MAINTENANCE: afterMaintenance(cluster, host),
-    },
-    publicOutput: true,
-    // Usually the credential is installed as early as possible. In a restore this step waits as long as the join does, so that a worker
-    // that is down cannot interrupt the restore.
-    dependsOn: cluster.spec.restore ? joinsAfter : [],
-  });
 }
 
 function updateWorker(

@@ -62,10 +62,10 @@ export function namesOf(entries: readonly HostEntry[], ...roles: readonly Role[]
  * Whether an entry now describes another machine. The plan cannot ask the host, so it compares the entry with the state. The user raises
  * `generation` after reinstalling a machine, and a new host key is the usual sign of a reinstallation, too.
  */
-function isAnotherMachine(
+export function isAnotherMachine(
   before: StackHost,
-  { host, role }: HostEntry,
-  wanted: WantedHosts,
+  { host, role }: Pick<HostEntry, "host" | "role">,
+  wanted: Pick<Wanted, "logins">,
 ): boolean {
   const differs = (was: string | undefined, is: string | undefined): boolean =>
     was !== undefined && is !== undefined && was !== is;

@@ -131,10 +131,9 @@ export const backupSteps = defineSteps({
       ...restoreSource,
       ...credentialAccess,
       ...restoredKeys,
-      /** The next three parameters are described at `take-over` in cluster.ts. They are only given for a cluster that was taken over. */
+      /** The next two parameters are described at `take-over` in cluster.ts. They are only given for a cluster that was taken over. */
       CLUSTER_ID: optional(),
       SETTINGS: optional(),
-      JOIN_RBAC: optional(),
     },
   },
 });

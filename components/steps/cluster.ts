@@ -56,8 +56,6 @@ export const clusterSteps = defineSteps({
       CLUSTER_ID: required(),
       /** The settings that cannot change later, one `key=value` per line. */
       SETTINGS: required(),
-      /** The manifest with the rights of the join credential. */
-      JOIN_RBAC: required(),
       /** The setting `keys.credentials`. */
       CREDENTIALS: optional(),
       ETCD_TOPOLOGY: required<EtcdTopology>(),
@@ -99,8 +97,13 @@ export const clusterSteps = defineSteps({
       ...rollbackFrom,
       ...removedMembers,
     },
-    /** `ROLLED_BACK_TO` is the target version of the last rollback. */
-    runsAgainFor: { ...afterRestore, ROLLED_BACK_TO: optional() },
+    runsAgainFor: {
+      ...afterRestore,
+      /** The target version of the last rollback. */
+      ROLLED_BACK_TO: optional(),
+      /** Missing before release 2.0. So the step runs in an older cluster, and deletes the bindings of the shared join credential. */
+      REMOVES_JOINERS: required<"yes">(),
+    },
   },
   /** Checks what a rollback would lose. It does not wait for `prepare` to install scripts, so it is sent with the scripts in `needs`. */
   "check-rollback": {

@@ -33,8 +33,6 @@ export const controlPlaneSteps = defineSteps({
       SETTINGS: required(),
       KUBEADM_CONFIG: required(),
       ...patches,
-      /** The manifest with the rights of the join credential. */
-      JOIN_RBAC: required(),
       /** Whether this stack sets up the load balancer. */
       BALANCER: required<"built" | "existing">(),
       /** `yes` if the cluster was created or adopted earlier, else empty. With `yes`, the step fails rather than create another cluster. */
@@ -122,11 +120,12 @@ export const controlPlaneSteps = defineSteps({
   "renew-certificates": { roles: controlPlanes, isStartedOnHost: true, parameters: {} },
   /** Watches for the kubelets' requests for serving certificates, and approves those that it can verify. */
   "approve-kubelets": { roles: controlPlanes, isStartedOnHost: true, parameters: {} },
-  /** Prints a kubeconfig with a new key and certificate for a person. */
+  /** Prints a kubeconfig with a new key and certificate for a person, or for each worker that is about to join. */
   "issue-kubeconfig": {
     roles: controlPlanes,
+    resources: ["join-credentials"],
     parameters: {
-      /** The user's name in the cluster. */
+      /** The user's name in the cluster, or a line for each of several users. */
       PERSON: required(),
       /** The user's groups, separated by commas; may be empty. */
       PERSON_GROUPS: required(),
@@ -134,6 +133,8 @@ export const controlPlaneSteps = defineSteps({
       /** kubeadm's configuration with the cluster's name and endpoint. */
       KUBEADM_CONFIG: required(),
     },
+    /** `ROUND` counts the runs that have issued join credentials. */
+    runsAgainFor: { ROUND: optional() },
   },
   /** After a change of keys, writes the trusted CAs into the cluster's ConfigMaps. */
   "publish-keys": {

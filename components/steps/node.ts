@@ -59,8 +59,6 @@ export const nodeSteps = defineSteps({
     hasBaseline: true,
     parameters: {
       CA_CERTIFICATE: required(),
-      /** A kubeconfig with the credential for `kubeadm join`. */
-      JOIN_KUBECONFIG: required(),
       CA_KEY: required(),
       FRONT_PROXY_CA_CERTIFICATE: required(),
       FRONT_PROXY_CA_KEY: required(),
@@ -86,13 +84,12 @@ export const nodeSteps = defineSteps({
     /** `AFTER_MAINTENANCE`, here and below, changes when the node returns from `maintenance: true`. */
     runsAgainFor: { ...afterRestore, AFTER_MAINTENANCE: optional() },
   },
-  /** Installs the cluster's CA certificate and the join credential on a worker. */
+  /** Installs the cluster's CA certificate on a worker. */
   "certificates-worker": {
     roles: workers,
     resources: ["certificates"],
     hasBaseline: true,
-    parameters: { CA_CERTIFICATE: required(), JOIN_KUBECONFIG: required() },
-    runsAgainFor: { ...afterRestore, AFTER_MAINTENANCE: optional() },
+    parameters: { CA_CERTIFICATE: required() },
   },
   /** Runs `kubeadm join`, unless the host is a member already. */
   join: {
@@ -117,15 +114,10 @@ export const nodeSteps = defineSteps({
       ...rollbackFrom,
       KUBELET_ARGUMENTS: optional(),
       CLIENT_ENVIRONMENT: optional(),
+      /** A worker's join credential, which may be that of an earlier run, and have expired. */
+      JOIN_KUBECONFIG: optional(),
     },
-    runsAgainFor: {
-      ...afterRestore,
-      /** Changes whenever the join credential is written to the host, so that the join runs again and deletes it. */
-      CREDENTIAL: required(),
-      /** The setting `keys.credentials`, once it has been raised. */
-      CREDENTIALS: optional(),
-      AFTER_MAINTENANCE: optional(),
-    },
+    runsAgainFor: { ...afterRestore, AFTER_MAINTENANCE: optional() },
   },
   /**
    * Gives a control plane node the stack file's version and settings. The same script backs five resources:

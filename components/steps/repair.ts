@@ -56,9 +56,9 @@ export const repairSteps = defineSteps({
       REMEDIES: required(),
       /** Only runs the remedies' safety checks, and applies no remedy. */
       ONLY_CHECK: optional<"yes">(),
-      // The parameters below are copies of what the host's steps got in earlier runs. Only some remedies need them.
-      /** For a worker that joins again: the join credential. */
+      /** For a worker that joins again: a new join credential. */
       JOIN_KUBECONFIG: optional(),
+      // The parameters below are copies of what the host's steps got in earlier runs. Only some remedies need them.
       /** For a worker that joins again: the configuration of `kubeadm join`. */
       JOIN_CONFIG: optional(),
       // This adds PATCHES: kubeadm's patches, for a node that joins again or issues its certificates again.

@@ -10,7 +10,7 @@ export const keys = z.strictObject({
     .max(9999)
     .default(1)
     .describe(
-      "The number of the stack's kubeconfig and of the join credential. Raise it to revoke both and get new ones. Nothing restarts. The number can never go down.",
+      "The number of the stack's kubeconfig. Raise it to revoke that kubeconfig and get a new one. Nothing restarts. The number can never go down.",
     )
     .meta({ examples: [2] }),
   extensions: z

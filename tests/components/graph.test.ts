@@ -61,7 +61,10 @@ describe("the cluster", () => {
   });
 
   it.each(["cp1", "w1", "w2"])("is joined by %s when all control planes are updated", (name) => {
-    expect(product.edges(`${name}-join`)).toEqual([`${name}-certificates`, "cp3-update"].sort());
+    const credentials = name === "cp1" ? [] : ["join-credentials"];
+    expect(product.edges(`${name}-join`)).toEqual(
+      [`${name}-certificates`, "cp3-update", ...credentials].sort(),
+    );
   });
 
   it("is joined by one control plane at a time, because etcd accepts one new member at a time", () => {
@@ -124,11 +127,7 @@ describe("changes are ignored", () => {
         // A key and a certificate.
         ...["ca", "front-proxy-ca", "etcd-ca"].flatMap((ca) => [ca, ca]),
         // A key, a request and a certificate.
-        ...["administrator", "joiner", "kubeconfig-1", "etcd-client"].flatMap((user) => [
-          user,
-          user,
-          user,
-        ]),
+        ...["administrator", "kubeconfig-1", "etcd-client"].flatMap((user) => [user, user, user]),
       ].sort(),
     );
     for (const { name, options } of identity) {
@@ -161,7 +160,7 @@ describe("certificates", () => {
   });
 
   it("of clients are not valid for servers, and no user is in system:masters", () => {
-    const subjects = ["administrator", "joiner", "etcd-client"].map((name) => {
+    const subjects = ["administrator", "etcd-client"].map((name) => {
       const { allowedUses } = product.get(
         "tls:index/locallySignedCert:LocallySignedCert",
         name,
@@ -171,7 +170,6 @@ describe("certificates", () => {
     });
     expect(subjects).toEqual([
       { commonName: "kubernetes-admin", organization: "kubeadm:cluster-admins" },
-      { commonName: "kubeadm-ha-joiner", organization: "kubeadm-ha:joiners" },
       { commonName: "kubeadm-ha-etcd-client" },
     ]);
   });

@@ -122,8 +122,14 @@ describe.each<[string, string, string, KeptState]>([
     });
   });
 
-  it("no resource is deleted", () => {
-    expect(pairs.map(({ is }) => is.urn)).toEqual(state.resources.map(({ urn }) => urn));
+  it("no resource is deleted but those of the shared join credential", () => {
+    const kept = new Set(pairs.map(({ is }) => is.urn));
+    const deleted = state.resources.map(({ urn }) => urn).filter((urn) => !kept.has(urn));
+    expect(deleted.map((urn) => urn.split("$").at(-1)).sort()).toEqual([
+      "tls:index/certRequest:CertRequest::cluster-joiner",
+      "tls:index/locallySignedCert:LocallySignedCert::cluster-joiner",
+      "tls:index/privateKey:PrivateKey::cluster-joiner",
+    ]);
   });
 
   it("no key or id is replaced, and no certificate but those of an external etcd", () => {

@@ -1,6 +1,6 @@
 // Times are too noisy for a test, so these goldens count their causes: the programs that the steps of a creation and of `kubeadm-ha status`
 // start on a host where nothing goes wrong. After an intended change, run `npm run test:golden:update`.
-import { accessRbac, joinRbac } from "../../components/render/keys/accessRbac";
+import { accessRbac } from "../../components/render/keys/accessRbac";
 import { drainRbac } from "../../components/render/kubernetes/addonParameters";
 import { fixedSettings } from "../../components/render/kubernetes/fixedSettings";
 import {
@@ -86,7 +86,6 @@ testGoldens("programStarts", {
       ENDPOINT: endpoint,
       SETTINGS,
       KUBEADM_CONFIG,
-      JOIN_RBAC: joinRbac(),
       BALANCER: "built",
       EXISTS: "",
       ETCD_TOPOLOGY: "stacked",

@@ -33,8 +33,14 @@ export class ApiServer {
   /**
    * @param programs the folder with kube-apiserver and kubectl.
    * @param admission the configuration of its admission plugins. Default: none.
+   * @param flags further flags of the API server, or other values.
    */
-  async start(programs: string, etcd: string, admission?: object): Promise<void> {
+  async start(
+    programs: string,
+    etcd: string,
+    admission?: object,
+    flags: Readonly<Record<string, string>> = {},
+  ): Promise<void> {
     this.programs = programs;
     const [client, peer, port] = [await freePort(), await freePort(), await freePort()];
     const etcdUrl = `http://127.0.0.1:${client}`;
@@ -79,6 +85,7 @@ export class ApiServer {
       ...(admission && {
         "admission-control-config-file": this.write("admission", JSON.stringify(admission)),
       }),
+      ...flags,
     });
     const { code } = await this.bash(`wait_until 240 API kube get --raw /readyz
       wait_until 60 "the record" kube -n kube-system create configmap kubeadm-ha --from-literal=clusterId=1`);
@@ -86,12 +93,13 @@ export class ApiServer {
   }
 
   /** Starts these controllers of the controller manager. */
-  startControllers(names: readonly string[]): void {
+  startControllers(names: readonly string[], flags: Readonly<Record<string, string>> = {}): void {
     this.spawn(join(this.programs, "kube-controller-manager"), {
       kubeconfig: join(this.folder, "admin.conf"),
       controllers: names.join(","),
       "leader-elect": "false",
       "secure-port": "0",
+      ...flags,
     });
   }
 
@@ -133,7 +141,8 @@ export class ApiServer {
     this.processes.push(spawn(program, args, { stdio: "ignore" }));
   }
 
-  private write(name: string, text: string): string {
+  /** Writes a file into the temporary folder. @returns its path. */
+  write(name: string, text: string): string {
     const file = join(this.folder, name);
     mkdirSync(dirname(file), { recursive: true });
     writeFileSync(file, text);

@@ -20,6 +20,5 @@ export function controlPlaneKeys(
     SERVICE_ACCOUNT_KEY: "service account key",
     SERVICE_ACCOUNT_PUBLIC_KEY: "service account public key",
     ADMIN_KUBECONFIG: "the administrator's kubeconfig",
-    JOIN_KUBECONFIG: "the join credential",
   };
 }

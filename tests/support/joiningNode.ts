@@ -54,7 +54,10 @@ const parametersOf = (
 });
 
 /** The parameters of the worker w1. */
-export const worker = parametersOf("worker", { name: "w1", address: "192.168.1.101" });
+export const worker = {
+  ...parametersOf("worker", { name: "w1", address: "192.168.1.101" }),
+  JOIN_KUBECONFIG: "the join credential of w1",
+};
 
 /** The parameters of the control plane cp2. */
 export const controlPlane = parametersOf("control-plane", { name: "cp2", address: "192.168.1.22" });

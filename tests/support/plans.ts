@@ -26,10 +26,10 @@ export async function stateAfter(
 ): Promise<State> {
   const registered = await register(file, run);
   const state = stateOf(registered);
-  // Pulumi keeps what it has of the steps of a finished turn, which ignore all changes.
+  // Pulumi keeps what it has of the steps of a finished turn and of past join credentials, which ignore all changes.
   const kept = Object.entries(run.state ?? {}).filter(
     ([name]) =>
-      /^(begin|end)-/.test(name) &&
+      /^(begin|end)-|^join-credentials$/.test(name) &&
       registered.commands.get(name)?.options.ignoreChanges.includes("*"),
   );
   return { ...state, ...Object.fromEntries(kept) };

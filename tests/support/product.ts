@@ -7,6 +7,7 @@ import { transformSync } from "@swc/core";
 import type { StackFileCluster } from "../../components/stackFileCluster";
 import type { SpecInput } from "../../config/schema/spec";
 import { fullName, shortName } from "../../lab/resourceNames";
+import { issuedKubeconfigs } from "./issuedKubeconfigs";
 import { projectName, setConfig, stackName } from "./pulumiConfig";
 import { registrations, type Outcome, type Registration } from "./registrations";
 
@@ -176,7 +177,7 @@ export const outputsOf: Outcome = (registration) => {
         options.additionalSecretOutputs.includes(key) ? pulumi.secret(text) : text;
       const step = name.endsWith("-preflight") ? "preflight" : installedStep(registration);
       return {
-        stdout: secret("stdout", printedBy(step ?? "", name)),
+        stdout: secret("stdout", printedBy(step ?? "", registration)),
         stderr: secret("stderr", ""),
       };
     }
@@ -186,13 +187,17 @@ export const outputsOf: Outcome = (registration) => {
 };
 
 /** What a step prints in a healthy cluster. */
-function printedBy(step: string, name: string): string {
-  const host = name.replace(/-join$/, "");
+function printedBy(step: string, command: Registration): string {
+  const host = shortName(command.name).replace(/-join$/, "");
   switch (step) {
     case "preflight":
       return "sftp yes\n";
     case "join":
       return `uid-of-${host}`;
+    case "issue-kubeconfig": {
+      const { PERSON = "", ROUND } = standardInput(command).parameters;
+      return issuedKubeconfigs(PERSON, `round ${ROUND}`);
+    }
     case "join-etcd":
       return `id-of-${host}`;
     case "check-members":

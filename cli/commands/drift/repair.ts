@@ -12,7 +12,8 @@ export const containerdFile = "/etc/containerd/config.toml";
  * @param baselineStep the step in whose baseline the difference was found, such as `prepare`. That step has set up the changed thing.
  */
 export function stepsThatUndo(baselineStep: string, { kind, name }: Difference): string[] {
-  // The node has lost the credential with which it talks to the API, so it must join again. `certificates` brings the join credential.
+  // The node has lost the credential with which it talks to the API, so it must join again. `certificates` allows that on a control
+  // plane node. A worker whose join credential has expired needs `kubeadm-ha repair`, as its step `join` then says.
   if (kind === "credential") return [baselineStep, "certificates", "join"];
   // `prepare` only puts containerd's configuration and these packages on the host. They take effect in `update`, one node after the other.
   if (kind === "file" && name === containerdFile) return [baselineStep, "update"];

@@ -1,9 +1,8 @@
 // `kubeadm-ha kubeconfig --user NAME` issues a client certificate for a person. This file checks the options and prepares the request.
+import { issuerConfiguration } from "../../../components/render/keys/issuedKubeconfigs";
 import type { Values } from "../../../components/steps/steps";
 import { shellQuote } from "../../../components/text/assignments";
-import { yamlDocuments } from "../../../components/text/yaml";
 import { Failure } from "../../../config/common/failure";
-import { kubeadmApi } from "../../../config/constants/versions";
 import { endpointText } from "../../../config/facts/topology";
 import type { HostAddress, NamedSpec } from "../../../config/schema/spec";
 import { secondsIn } from "../../shared/terminal/timeSpan";
@@ -68,22 +67,12 @@ export function issueParameters(
   { address }: HostAddress,
 ): Values<"issue-kubeconfig"> {
   const { version } = spec.kubernetes;
-  const apiVersion = `kubeadm.k8s.io/${kubeadmApi(version)}`;
+  const issuer = { address, version, clusterName: spec.name, endpoint: endpointText(spec) };
   return {
     PERSON: user,
     PERSON_GROUPS: groups.join(","),
     VALID_SECONDS: String(seconds),
-    // kubeadm issues the kubeconfig, and takes the cluster's name and endpoint for it from this configuration.
-    KUBEADM_CONFIG: yamlDocuments([
-      { apiVersion, kind: "InitConfiguration", localAPIEndpoint: { advertiseAddress: address } },
-      {
-        apiVersion,
-        kind: "ClusterConfiguration",
-        kubernetesVersion: `v${version}`,
-        clusterName: spec.name,
-        controlPlaneEndpoint: endpointText(spec),
-      },
-    ]),
+    KUBEADM_CONFIG: issuerConfiguration(issuer),
   };
 }
 

@@ -27,7 +27,7 @@ export function releasePlan(spec: NamedSpec): string {
     "This hands the cluster over to plain kubeadm. Nothing restarts, and it cannot be undone.\n",
     list("Removed:", [
       "kubeadm-ha's timers, scripts and logs, its copies of the keys, and the backups' credentials",
-      "its roles, records and annotations in the cluster, and the rights of the join credential",
+      "its roles, records and annotations in the cluster",
       spec.serviceUpdates === "maintenance" &&
         "the exemptions from automatic updates: the system may then restart the cluster's services on all hosts at once",
     ]),

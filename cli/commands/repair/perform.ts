@@ -3,6 +3,7 @@
 // - A remedy, such as `restart:kubelet`, is a routine of the step `repair`, which gets the remedy's name in the parameter REMEDIES.
 // `patient.values` has the parameters that the step `repair` always needs.
 import { warningsIn } from "../../../components/programs/warnings";
+import { joinCredentialParameters } from "../../../components/render/keys/issuedKubeconfigs";
 import type { Values } from "../../../components/steps/steps";
 import { assignments } from "../../../components/text/assignments";
 import { asFailure, Failure } from "../../../config/common/failure";
@@ -11,7 +12,6 @@ import { guardExistingEtcd } from "../../shared/hosts/existingEtcd";
 import { onFirstWorkingHost } from "../../shared/hosts/firstHost";
 import { stepOf, type Action } from "./actions";
 import { controlPlanesToAsk, type RepairContext } from "./context";
-import type { Patient } from "./patient";
 
 /** Lets the host check that these actions risk neither etcd's quorum nor its last good copy. @throws Failure if they would. */
 export async function checkActions(
@@ -42,7 +42,8 @@ export async function performAction(context: RepairContext, action: Action): Pro
   const step = stepOf(action);
   // The recorded call has the command line and the input with which the step last succeeded on this host.
   const recordedCall = step === undefined ? undefined : patient.callOf(step);
-  if (recordedCall === undefined) return applyRemedies(context, action, valuesFor(patient, action));
+  if (recordedCall === undefined)
+    return applyRemedies(context, action, await valuesFor(context, action));
   // RUN_AGAIN is the advice in the step's error messages, which would otherwise tell the user to run `pulumi up` again.
   const RUN_AGAIN = `run \`kubeadm-ha repair ${patient.name}\` again`;
   await hosts.repeat(patient.name, {
@@ -68,8 +69,11 @@ async function applyRemedies(
 }
 
 /** Returns the further parameters that a remedy needs. `state.applied(STEP)` gives the parameters with which STEP last succeeded. */
-function valuesFor(patient: Patient, action: Action): Partial<Values<"repair">> {
-  const { name, values, applied: state } = patient;
+async function valuesFor(
+  context: RepairContext,
+  action: Action,
+): Promise<Partial<Values<"repair">>> {
+  const { name, values, applied: state } = context.patient;
   if (action === "binaries") {
     const prepare = state.applied(`${name}-prepare`);
     return {
@@ -87,10 +91,26 @@ function valuesFor(patient: Patient, action: Action): Partial<Values<"repair">> 
   if (values.ROLE === "control-plane")
     return { KUBEADM_CONFIG: update?.KUBEADM_CONFIG ?? "", PATCHES: update?.PATCHES ?? "" };
   return {
-    JOIN_KUBECONFIG: state.applied(`${name}-certificates`)?.JOIN_KUBECONFIG ?? "",
+    JOIN_KUBECONFIG: await issueJoinCredential(context),
     JOIN_CONFIG: join?.KUBEADM_CONFIG ?? "",
     PATCHES: join?.PATCHES ?? "",
   };
+}
+
+/** Lets a control plane node issue a join credential for the worker, and returns its kubeconfig. */
+async function issueJoinCredential(context: RepairContext): Promise<string> {
+  const { hosts, patient } = context;
+  const { applied: state } = patient;
+  const { printed } = await onFirstWorkingHost(controlPlanesToAsk(context), ({ name }) => {
+    const parameters = joinCredentialParameters([patient.name], {
+      address: state.applied(`${name}-join`)?.ADDRESS ?? "",
+      version: state.applied(`${name}-prepare`)?.KUBERNETES_VERSION ?? "",
+      clusterName: state.cluster,
+      endpoint: state.applied(`${patient.name}-join`)?.ENDPOINT ?? "",
+    });
+    return hosts.run(name, "issue-kubeconfig", parameters);
+  });
+  return printed;
 }
 
 /** Makes sure that the Node exists, and gives it the labels and taints that the last run's step `reconcile-members` gave it. */

@@ -29,8 +29,8 @@ function revocationActions({ wanted: { keys } }: Situation): Action[] {
   if (next.credentials === former.credentials) return [];
   // In a cluster from before kubeadm-ha 0.8.0, the stack's kubeconfig shares its certificate with the hosts' steps, and cannot be revoked.
   const text = former.sharesKubeconfig
-    ? "revoke the join credential, and give the stack a kubeconfig that can be revoked; THE PRESENT KUBECONFIG STAYS VALID until you rotate the cluster's CA, because an earlier release has issued it"
-    : "revoke the stack's kubeconfig and the join credential, and issue new ones";
+    ? "give the stack a kubeconfig that can be revoked; THE PRESENT KUBECONFIG STAYS VALID until you rotate the cluster's CA, because an earlier release has issued it"
+    : "revoke the stack's kubeconfig, and issue a new one";
   // The line names no hosts. `interrupts` says that clients are locked out, although nothing restarts.
   return [action("change", `${text}; nothing restarts`, [], { interrupts: true })];
 }

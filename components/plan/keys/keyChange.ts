@@ -32,7 +32,7 @@ export function keyChangeOf(former: FormerKeys, asked: AskedKeys): KeyChange {
 }
 
 /**
- * Applies `keys.credentials`, a counter that the user raises to revoke the stack's kubeconfig and the join credential.
+ * Applies `keys.credentials`, a counter that the user raises to revoke the stack's kubeconfig.
  *
  * In a cluster from before version 0.8.0, the stack's kubeconfig has the certificate that the hosts' steps use too (`sharesKubeconfig`),
  * so it cannot be revoked. A higher counter or a new CA ends that sharing.

@@ -19,7 +19,7 @@ export function tokenParameters(keys: KeyState): ValuesOf<typeof newTokens> {
   return renewsTokens ? { NEW_TOKENS: "yes" } : {};
 }
 
-/** Builds the parameters that give the stack's kubeconfig and the join credential their rights, and revoke earlier credentials. */
+/** Builds the parameters that give the stack's kubeconfig its rights, and revoke earlier credentials. */
 export function accessParameters({
   credentials,
   sharesKubeconfig,

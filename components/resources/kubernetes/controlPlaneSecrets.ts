@@ -82,8 +82,8 @@ function installOn(
 ): remote.Command {
   const { spec, etcd, restoreId } = context;
   return host.installSecrets("certificates-control-plane", secrets, {
-    // A join deletes the join credential, which this step installs. After a restore or a maintenance, the host may have to join again. So
-    // the step runs again whenever one of these two values changes.
+    // This step allows one join. After a restore or a maintenance, the host may have to join again. So the step runs again whenever one of
+    // these two values changes.
     runsAgainFor: { RESTORED: restoreId, AFTER_MAINTENANCE: afterMaintenance(context, host) },
     dependsOn: [
       // A running API server uses its new client certificate at once, so an external etcd must accept it first. So the step waits for the

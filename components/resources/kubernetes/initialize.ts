@@ -4,7 +4,6 @@ import type { remote } from "@pulumi/command";
 import { adoptionDigestOf } from "../../../config/facts/topology";
 import { runStep, type StepInputs } from "../../engine/command";
 import { existingEtcdParameters } from "../../render/etcd/existingEtcd";
-import { joinRbac } from "../../render/keys/accessRbac";
 import { fixedSettings } from "../../render/kubernetes/fixedSettings";
 import { initConfiguration } from "../../render/kubernetes/kubeadm";
 import { patchesAtJoin, patchesParameter, withPatches } from "../../render/kubernetes/ownSettings";
@@ -34,8 +33,6 @@ export function initializeCluster(cluster: Cluster): remote.Command {
       SETTINGS: fixedSettings(kubeadm, spec.etcd.topology),
       KUBEADM_CONFIG: initConfiguration(withPatches(kubeadm, patches), host),
       ...patchesParameter(patches),
-      // These are the RBAC bindings of the join credential. `credentials` is a counter that the user raises to revoke that credential.
-      JOIN_RBAC: joinRbac(pki.keys.credentials),
       // `built` means that this stack sets up the load balancer. Only then does the setting `loadBalancer` have the key `hosts`.
       BALANCER: "hosts" in spec.loadBalancer ? "built" : "existing",
       // With EXISTS, the step requires a running cluster, and creates none. That protects against `pulumi up --replace` of this step.
@@ -50,16 +47,15 @@ export function initializeCluster(cluster: Cluster): remote.Command {
   });
 }
 
-/** Returns the parameters with which a takeover or a restore creates the cluster's record and the join credential's RBAC bindings. */
+/** Returns the parameters with which a takeover or a restore creates the cluster's record. */
 export function recordParameters({
   spec,
   kubeadm,
   pki,
-}: Cluster): Pick<StepInputs<"take-over">, "CLUSTER_ID" | "SETTINGS" | "JOIN_RBAC"> {
+}: Cluster): Pick<StepInputs<"take-over">, "CLUSTER_ID" | "SETTINGS"> {
   return {
     CLUSTER_ID: pki.clusterId,
     SETTINGS: fixedSettings(kubeadm, spec.etcd.topology),
-    JOIN_RBAC: joinRbac(pki.keys.credentials),
   };
 }
 

@@ -1,6 +1,6 @@
 // Registers the step `join`, for the components `ControlPlaneNode` and `WorkerNode`.
 import type { remote } from "@pulumi/command";
-import type * as pulumi from "@pulumi/pulumi";
+import * as pulumi from "@pulumi/pulumi";
 
 import { specWithOverrides } from "../../../config/facts/ownSettings";
 import type { NodeSpec } from "../../../config/schema/spec";
@@ -28,32 +28,29 @@ export interface JoinOptions {
   readonly parent: pulumi.Resource;
   /** What must have ended before the join begins. */
   readonly dependsOn: Dependencies;
-  /** A text that changes whenever the join credential is written to the host. The join then runs again, and deletes the credential. */
-  readonly credential?: pulumi.Input<string>;
+  /** A worker's join credential (secret). A control plane node joins with the administrator's kubeconfig, which it has anyway. */
+  readonly credential?: pulumi.Input<string | undefined>;
 }
 
 /** Runs `kubeadm join` on a control plane node or a worker. */
 export function joinCluster(
   cluster: ClusterContext,
   { spec, host, secretsInstalled }: HostWithSecrets & { readonly spec: NodeSpec },
-  { parent, dependsOn, credential = "" }: JoinOptions,
+  { parent, dependsOn, credential }: JoinOptions,
 ): JoinedNode {
-  // The user raises the number `keys.credentials` to revoke the join credential. Its default, 1, is left out of `runsAgainFor`.
-  const credentialGeneration = cluster.pki.keys.credentials;
   const joined = runStep(host, "join", {
-    parameters: joinParameters(cluster, { spec, host }),
+    parameters: { ...joinParameters(cluster, { spec, host }), JOIN_KUBECONFIG: credential },
     parent,
     // The script does not read these values. Pulumi runs the step again when one of them changes.
     runsAgainFor: {
       RESTORED: cluster.restoreId,
-      CREDENTIAL: credential,
-      CREDENTIALS: credentialGeneration > 1 ? String(credentialGeneration) : undefined,
       AFTER_MAINTENANCE: afterMaintenance(cluster, host),
     },
     dependsOn: [secretsInstalled, ...dependsOn],
+    secret: credential !== undefined,
     publicOutput: true,
   });
-  return { spec, host, joined, uid: printedIdOf(joined) };
+  return { spec, host, joined, uid: pulumi.unsecret(printedIdOf(joined)) };
 }
 
 /** Returns the parameters of the step `join` for a node. */
@@ -85,8 +82,8 @@ export function joinParameters(
 }
 
 /**
- * Returns a value for `runsAgainFor` that changes when a node returns from maintenance. The node then gets the join credential and runs its
- * join once more, because its Node may have been deleted meanwhile.
+ * Returns a value for `runsAgainFor` that changes when a node returns from maintenance. The node then runs its join once more,
+ * because its Node may have been deleted meanwhile.
  *
  * If the last smoke test (the step `verify`) has left the node out, the value is new: a digest of that test's output. Otherwise the value
  * is copied from the node's last join in the state, so that the join does not run again.

@@ -80,10 +80,11 @@ export function checkMembers(
       REMOVED: removedMembers(cluster.state, cluster.config, "check-members"),
     },
     parent: cluster.beforeJoins,
-    // Pulumi's state keeps these two values, and later runs read there which restore and which rollback came last.
+    // Pulumi's state keeps these values, and later runs read there which restore and which rollback came last.
     runsAgainFor: {
       RESTORED: cluster.restoreId,
       ROLLED_BACK_TO: rolledBackTo(cluster.state, cluster.spec),
+      REMOVES_JOINERS: "yes",
     },
     dependsOn: [
       ...dependsOn,

@@ -6,7 +6,7 @@ import type { EtcdAccess } from "../../../config/sources/etcdAccess";
 import { ownKeyNames } from "../../../config/sources/ownKeys";
 import type { StepInputs } from "../../engine/command";
 import { RecordKeeper } from "../../engine/recordKeeper";
-import { adminGroup, joinGroup } from "../../render/keys/accessRbac";
+import { adminGroup } from "../../render/keys/accessRbac";
 import { kubeconfig } from "../../render/keys/kubeconfig";
 import { hasUsersCa, type KeyState } from "../../state/keyState";
 import type { ClientAccess } from "../../state/outputs";
@@ -49,12 +49,10 @@ export interface ClusterPkiArgs {
 }
 
 const administratorName = "kubernetes-admin";
-const joinerName = "kubeadm-ha-joiner";
 
 /**
  * The cluster's identity and trust: its id, its CAs (Kubernetes, front proxy, etcd), the service-account key, and the
- * client certificates of the administrator and of joining hosts. All of it is encrypted in the stack's state or its secret `pki`, so no
- * node holds the only copy, and nothing has to be uploaded or fetched for a join.
+ * administrator's client certificates. All of it is encrypted in the stack's state or its secret `pki`, so no node holds the only copy.
  *
  * CAs and keys ignore every change of their inputs: nothing may ever replace them by accident. New keys are new resources.
  * The base class, `RecordKeeper`, keeps Pulumi from replacing this component, because later runs read its outputs.
@@ -83,8 +81,6 @@ export class ClusterPki extends RecordKeeper {
   readonly monitoringAccess: pulumi.Output<ClientAccess> | undefined;
   /** etcd's CA. For a stacked etcd kubeadm signs with it, and for an external etcd the stack does. For an existing etcd it has no key. */
   readonly etcdTrust: Trust;
-  /** What a worker needs to join: the CA's certificate, and the join credential. */
-  readonly workerCertificates: HostCertificates<"certificates-worker">;
   readonly encryptsSecrets: boolean;
   /** The configuration with the keys for Secrets (secret). A stack that has had one keeps it, because its backups need it. */
   readonly encryptionConfiguration: pulumi.Output<string> | undefined;
@@ -145,7 +141,7 @@ export class ClusterPki extends RecordKeeper {
     this.caCertificate = this.ca.bundle;
     this.frontProxyCertificate = this.frontProxyCa.bundle;
     const { signer, newest } = this.ca;
-    // This is the setting `keys.credentials`. A higher number gives new certificates with new groups, and the old groups lose their rights.
+    // This is the setting `keys.credentials`. A higher number gives a new certificate with a new group, and the old group loses its rights.
     const { credentials } = keys;
     const kubeconfigOf = (
       resource: string,
@@ -168,11 +164,6 @@ export class ClusterPki extends RecordKeeper {
           administratorName,
           adminGroup(credentials),
         );
-    const joinerResource = credentials === 1 ? "joiner" : `joiner-credential-${credentials}`;
-    this.workerCertificates = {
-      CA_CERTIFICATE: this.caCertificate,
-      JOIN_KUBECONFIG: kubeconfigOf(joinerResource, signer, joinerName, joinGroup(credentials)),
-    };
     const monitoringSubject = {
       commonName: "kubeadm-ha-monitoring",
       organization: "system:monitoring",
@@ -208,7 +199,7 @@ export class ClusterPki extends RecordKeeper {
         commonName: "kubeadm-ha-etcd-client",
       });
     return {
-      ...this.workerCertificates,
+      CA_CERTIFICATE: this.caCertificate,
       CA_KEY: ca.signer.key,
       FRONT_PROXY_CA_CERTIFICATE: frontProxyCa.bundle,
       FRONT_PROXY_CA_KEY: frontProxyCa.signer.key,

@@ -52,14 +52,13 @@ create_cluster_record() {
   rm -f "$STATE/record.yaml"
 }
 
-# record_adopted_cluster: gives an adopted cluster what the step `init` gives a new one: the record, and the rights of the join credential
-# (JOIN_RBAC). The record names the installed kubeadm as RBAC-VERSION, so kubeadm's roles stay as the user has them until the next upgrade.
+# record_adopted_cluster: gives an adopted cluster the record that the step `init` gives a new one. The record names the installed kubeadm
+# as RBAC-VERSION, so kubeadm's roles stay as the user has them until the next upgrade.
 record_adopted_cluster() {
   local id
   id=$(recorded_id)
   # An existing record is kept, unless it is from kubeadm-ha 0.1.0, whose records have another format. is_former_id recognizes their ids.
   [[ -z $id ]] || is_former_id "$id" || return 0
-  run_logged kube apply -f - <<<"${JOIN_RBAC:?}"
   create_cluster_record "$(kubeadm version -o short)" --from-literal=adopted=yes
 }
 

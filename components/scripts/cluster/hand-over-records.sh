@@ -42,7 +42,7 @@ remove_cluster_records() {
   run_logged kube -n kube-system delete configmap kubeadm-ha --ignore-not-found
 }
 
-# remove_our_roles: deletes our roles and their bindings, after which the join credential has no rights.
+# remove_our_roles: deletes our roles and their bindings. Those of the joiners are left if no run has followed a release before 2.0.
 remove_our_roles() {
   local all ours
   all=$(kube -n kube-system get rolebindings,clusterrolebindings,roles,clusterroles -o name)

@@ -36,7 +36,7 @@ repair_before_change() {
     leave_to_join "its Node was deleted: \`join\` lets it join again"
     return
   fi
-  # JOIN_CONF is the join credential, which the step `certificates` always writes. Normally a join deletes it, but this node will not join.
+  # JOIN_CONF allows a join, and the step `certificates` always creates it. Normally a join deletes it, but this node will not join.
   rm -f "$JOIN_CONF"
   # If this node has lost its etcd member, the member joins again now, because the static pods cannot restart without etcd.
   return_to_etcd

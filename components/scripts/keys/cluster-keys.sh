@@ -3,13 +3,25 @@
 # Uses keys/client-authorities.sh (publish_client_authorities), keys/key-files.sh (trusting), lib/commands.sh (run_logged).
 # Uses lib/lib.sh (as_number, die), node/node.sh (kube).
 
-# grant_access NUMBER BINDINGS: applies the role bindings for the stack's kubeconfig and the join credential. Their certificates name a
-# numbered group, such as kubeadm-ha:admins:2, and NUMBER is the setting `keys.credentials`. The bindings only name the groups with this
-# number, so raising it revokes the earlier certificates. BINDINGS is empty if the stack's kubeconfig is of the kind that cannot be revoked.
+# grant_access NUMBER BINDING: applies the role binding for the stack's kubeconfig. Its certificate names a numbered group, such as
+# kubeadm-ha:admins:2, and NUMBER is the setting `keys.credentials`. The binding only names the group with this number, so raising it
+# revokes the earlier certificates. BINDING is empty if the stack's kubeconfig is of the kind that cannot be revoked.
 grant_access() {
+  revoke_shared_join_credential
   [[ -n $2 ]] || return 0
   refuse_revoked_credentials "$1"
   run_logged kube apply -f - <<<"$2"
+}
+
+# revoke_shared_join_credential: deletes the bindings with which releases before 2.0 let one certificate join under any name. An older
+# snapshot brings them back.
+revoke_shared_join_credential() {
+  local found
+  found=$(kube -n kube-system get --ignore-not-found -o name \
+    rolebinding/kubeadm-ha:joiners:{nodes-kubeadm-config,kubelet-config,kube-proxy} \
+    clusterrolebinding/kubeadm-ha:joiners:{get-nodes,node-bootstrapper,nodeclient})
+  # shellcheck disable=SC2086 # a list of names
+  [[ -z $found ]] || run_logged kube -n kube-system delete --ignore-not-found $found
 }
 
 # refuse_revoked_credentials NUMBER: ends the step if the cluster has a higher number, as it may after an adoption.

@@ -8,7 +8,7 @@ KUBELET_CONF=/etc/kubernetes/kubelet.conf
 KUBELET_RESTART=$STATE/kubelet-restart
 # While there are two Kubernetes CAs, the controller manager signs with this file, which has only the first.
 SIGNER_CERTIFICATE=$KUBEADM_PKI/signer.crt
-# In a rotation's first phase, `trust`, this directory has the new CA, with which the step issue-kubeconfig already signs.
+# In a rotation's first phase, `trust`, this directory has the new CA, with which the step issue-kubeconfig already signs for people.
 NEXT_CA=$PKI/next
 
 # is_signed_by CA-FILE < CERTIFICATE: succeeds if the first CA of the file has issued the certificate. That CA may be an intermediate one.

@@ -26,7 +26,7 @@ delete_outdated_objects() (
   # An alarm CORRUPT may have come with the snapshot, and etcd would then refuse the deletions.
   disarm_former_alarm private_etcdctl
   keys=$(private_etcdctl get '' --prefix --keys-only)
-  # These bindings give the stack's administrator and the join credential their rights. The pattern also matches `clusterrolebindings/`.
+  # These bindings give the stack's administrator and the former joiners their rights. The pattern also matches `clusterrolebindings/`.
   if [[ -n $has_revoked ]]; then pattern+='|rolebindings/(kube-system/)?kubeadm-ha:(admins|joiners:.*)$'; fi
   if [[ -n $cas ]]; then
     has_these_cas "$keys" extension-apiserver-authentication "$cas"$'\n'"$4" ||

@@ -5,6 +5,13 @@
 # Uses node/node-baseline.sh (refresh_baseline_copies), node/node-rollback.sh (delete_former_node_files, run_installed_kubelet).
 # Uses os/debian.sh (has_downloads, hold_packages, install_downloads).
 
+# use_join_credential KUBECONFIG: puts a worker's join credential where kubeadm reads it, until the step ends, however it ends. kubeadm
+# leaves a copy for the kubelet, which needs none once it has its own certificate.
+use_join_credential() {
+  trap 'rm -f "$JOIN_CONF" /etc/kubernetes/bootstrap-kubelet.conf' EXIT
+  write_if_changed "$JOIN_CONF" 0600 "$1"
+}
+
 # rejoin_worker JOIN-CONFIGURATION: lets kubeadm write the kubelet's files and start the kubelet. kubeadm needs the join credential for
 # that.
 rejoin_worker() {

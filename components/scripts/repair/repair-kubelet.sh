@@ -6,8 +6,9 @@
 # Uses failover/failover-server.sh (return_to_chosen_server), keys/key-files.sh (trust_in_kubeconfigs).
 # Uses keys/kubelet-certificates.sh (use_rotated_certificate), lib/commands.sh (run_logged), lib/files.sh (write_file, write_if_changed).
 # Uses lib/flush.sh (end_work), lib/lib.sh (die, note), lib/wait.sh (wait_until), network/pod-range.sh (follow_pod_range).
-# Uses node/node.sh (api_answers, embedded, kube), node/patches.sh (write_patches), node/rejoin.sh (rejoin_control_plane, rejoin_worker).
-# Uses repair/aside.sh (put_aside, refuse_mounts), repair/diagnose-control-plane.sh (broken_certificates).
+# Uses node/node.sh (api_answers, embedded, kube), node/patches.sh (write_patches).
+# Uses node/rejoin.sh (rejoin_control_plane, rejoin_worker, use_join_credential), repair/aside.sh (put_aside, refuse_mounts).
+# Uses repair/diagnose-control-plane.sh (broken_certificates).
 # Uses repair/diagnose-node.sh (credential_problem, damaged_checkpoints, lacks_kubelet_files, own_node_conditions).
 # Uses repair/findings.sh (best_error_line, service_log), repair/steps/repair.sh (restart_service).
 
@@ -29,8 +30,7 @@ repair_credential() {
   # These paths may be put aside below, which does not work for a mount point.
   refuse_mounts /var/lib/kubelet/pki "$KUBELET_CONFIG_FILE" "$KUBEADM_FLAGS_FILE" "$KUBELET_CONF"
   if [[ $ROLE == worker ]]; then
-    # JOIN_KUBECONFIG is the join credential, and JOIN_CONF is the file in which kubeadm expects it.
-    write_if_changed "$JOIN_CONF" 0600 "$JOIN_KUBECONFIG"
+    use_join_credential "$JOIN_KUBECONFIG"
     wait_until 30 "the API" api_answers "$(sed -n 's|^ *server: https://||p' "$JOIN_CONF")" /readyz ||
       die "the node cannot join again, because the Kubernetes API does not answer this host; nothing was changed" \
         "repair the load balancers and the control plane nodes first, then $RUN_AGAIN"
@@ -52,7 +52,6 @@ request_credential() {
   rejoin_worker "$JOIN_CONFIG"
   wait_until 180 "the kubelet's new certificate" has_credential ||
     die "the kubelet gets no new certificate: $(service_log kubelet | best_error_line)" "see \`kubectl get csr\`, then $RUN_AGAIN"
-  rm -f /etc/kubernetes/bootstrap-kubelet.conf
 }
 
 # issue_credential HAS-FILES: signs the kubelet's certificate locally, on a control plane node. The node cannot ask the API for it, because

@@ -82,7 +82,7 @@ it("a teardown that is replaced, or that is dropped for a lost host, erases noth
 });
 
 it("a replaced key is named, but no certificate and no key of a client", async () => {
-  const others = only(/(SelfSignedCert::cluster-ca|::cluster-(joiner|etcd-client))$/);
+  const others = only(/(SelfSignedCert::cluster-ca|::cluster-(administrator|etcd-client))$/);
   expect(await lines([written("cluster")], others)).toEqual([nothing]);
   const replaced = only(/PrivateKey::cluster-etcd-ca$/).map((one) => ({ ...one, op: "replace" }));
   const [said] = await lines([written("cluster")], replaced);

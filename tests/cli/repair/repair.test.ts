@@ -279,6 +279,7 @@ describe("pending edits of the stack file", () => {
 
   it.each(["w1", "cp1"])("reach no host in the repair of %s", async (host) => {
     diagnoses = [findings("kubelet credential", "certificates certificate")];
+    answers = { "cp1 issue-kubeconfig": "a new join credential" };
     const { error } = await repair(`${host} --yes --all-steps`);
     expect(error).toBe("");
     expect(JSON.stringify(calls).match(/.{0,40}(edited|1\.37\.3)/g)).toBeNull();
@@ -286,11 +287,22 @@ describe("pending edits of the stack file", () => {
     const { create, stdin } = state[`${host}-update`];
     expect(command).toBe(create);
     expect(input).toBe(`RUN_AGAIN='run \`kubeadm-ha repair ${host}\` again'\n${stdin}`);
-    const { JOIN_KUBECONFIG } = readAssignments(state[`${host}-certificates`].stdin);
     const { KUBEADM_CONFIG } = readAssignments(stdin);
     expect(given(`${host} repair credential`)).toMatchObject(
-      host === "w1" ? { JOIN_KUBECONFIG } : { KUBEADM_CONFIG },
+      host === "w1" ? { JOIN_KUBECONFIG: "a new join credential" } : { KUBEADM_CONFIG },
     );
+  });
+
+  it("do not change a worker's join credential, from a control plane that answers", async () => {
+    diagnoses = [findings("kubelet credential")];
+    answers = { "cp1 issue-kubeconfig": silent };
+    await repair("w1 --yes");
+    expect(given("cp2 issue-kubeconfig")).toEqual({
+      ...{ PERSON: "system:node:w1", PERSON_GROUPS: "system:nodes", VALID_SECONDS: "82800" },
+      KUBEADM_CONFIG: expect.stringContaining(
+        `controlPlaneEndpoint: ${readAssignments(state["w1-join"].stdin)["ENDPOINT"]}`,
+      ),
+    });
   });
 
   it("do not change the labels that a Node gets back, from a control plane that answers", async () => {

@@ -32,7 +32,7 @@ function each<T>(value: (command: Registration) => T): Record<string, T> {
 function same<T>(value: T): Record<string, T> {
   return each(() => value);
 }
-const hasKeys = ({ name }: Registration): boolean => name.endsWith("-certificates");
+const hasKeys = ({ name }: Registration): boolean => /-certificates$|^w\d-join$/.test(name);
 const isTeardown = ({ name }: Registration): boolean => name.endsWith("-teardown");
 const isClaim = ({ name }: Registration): boolean => name.endsWith("-claim");
 const hasDelete = ({ inputs }: Registration): boolean => "delete" in inputs;
@@ -171,20 +171,19 @@ describe("secrets", () => {
       "GENERATION",
       "HOST_NAME",
       "CA_CERTIFICATE",
-      "JOIN_KUBECONFIG",
-      "RESTORED",
     ]);
     expect(parameters["CA_CERTIFICATE"]).not.toContain("PRIVATE KEY");
-    const [, key = ""] = /client-key-data: (\S+)/.exec(parameters["JOIN_KUBECONFIG"] ?? "") ?? [];
-    expect(Buffer.from(key, "base64").toString()).toMatch(/PRIVATE KEY.*of joiner/s);
+    const { JOIN_KUBECONFIG = "" } = standardInput(product.command("w1-join")).parameters;
+    const [, key = ""] = /client-key-data: (\S+)/.exec(JOIN_KUBECONFIG) ?? [];
+    expect(Buffer.from(key, "base64").toString()).toMatch(/PRIVATE KEY.*of system:node:w1,/s);
     expect(standardInput(product.command("cp1-certificates")).parameters["CA_KEY"]).toContain(
       "PRIVATE KEY",
     );
   });
 
-  it("are all outputs but those of preflights, joins, verifications, backups, add-ons, the check and the removal of members, and the time of workers' certificates", () => {
+  it("are all outputs but those of preflights, joins, verifications, backups, add-ons, and the check and the removal of members", () => {
     const isPublic = (name: string): boolean =>
-      /(^|-)(preflight|join|verify|schedule-backups)$|^w\d-certificates$/.test(name) ||
+      /(^|-)(preflight|join|verify|schedule-backups)$/.test(name) ||
       ["check-members", "reconcile-members", "addons", "backups-check"].includes(name);
     // The SDK adds the connection. The output of a deletion is never in the state.
     expect(each(({ options }) => [...options.additionalSecretOutputs].sort())).toEqual(

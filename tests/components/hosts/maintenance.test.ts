@@ -171,7 +171,7 @@ it("a node joins again after its maintenance, once: its Node may have been delet
         parameter(one, step, "AFTER_MAINTENANCE") !== parameter(other, step, "AFTER_MAINTENANCE"),
     );
   const back = await stack(false, stateOf(after, ["verify"]));
-  expect(differing(before, back)).toEqual(steps.filter((step) => step.includes("1-")));
+  expect(differing(before, back)).toEqual(["cp1-certificates", "cp1-join", "w1-join"]);
   const next = await stack(false, stateOf(back, ["verify", "cp1-join", "w1-join"]));
   expect(differing(back, next)).toEqual([]);
   expect(parameter(after, "reconcile-members", "NODES_IN_MAINTENANCE")).toBe("cp1 w1");

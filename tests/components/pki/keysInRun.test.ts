@@ -63,7 +63,9 @@ it("the phase drop deletes the old keys from the state, but not the one for Secr
   const run = await plan(inPhase("drop"), { state: having(after(["trust", "switch"])) });
   const names = run.resources.map(({ name }) => name);
   expect(names).toEqual(expect.arrayContaining(["ca-2", "encryption-key", "encryption-key-2"]));
-  expect(names.filter((name) => /^(ca|etcd-ca|service-account|joiner)$/.test(name))).toEqual([]);
+  expect(names.filter((name) => /^(ca|etcd-ca|service-account|administrator)$/.test(name))).toEqual(
+    [],
+  );
   expect(parameters(run, "cp1-update")["KUBEADM_CONFIG"]).not.toContain("signer.crt");
 });
 
@@ -74,7 +76,7 @@ it("a revocation runs no update", async () => {
     ([name, { inputs }]) => inputs["stdin"] !== before.command(name).inputs["stdin"],
   );
   expect(new Set(changed.map(([name]) => name.replace(/^(cp|w)\d-/, "")))).toEqual(
-    new Set(["certificates", "join", "check-members", "init"]),
+    new Set(["check-members"]),
   );
 });
 

@@ -33,13 +33,13 @@ async function footprint(): Promise<Footprint> {
   return Object.fromEntries(all.filter(([what]) => !ofLoginUser.test(what)));
 }
 
-/** Runs `pulumi up` with another login. Every Command must run, except the initialization and past turns, and nothing may change. */
+/** Runs `pulumi up` with another login. All Commands but `init`, past turns and `join-credentials` must run, and nothing may change. */
 async function expectNoChange(what: string, edit: Edit): Promise<void> {
   small.writeStackFile(edit);
   const run = await small.pulumiUp();
   console.log(`${what}: ${run.seconds.toFixed(1)} s`);
   const commands = (await commandsOf(small)).filter(
-    (name) => !/(^|-)init$|^(begin|end)-.*-(cp|w)\d$/.test(name),
+    (name) => !/(^|-)init$|^join-credentials$|^(begin|end)-.*-(cp|w)\d$/.test(name),
   );
   expect(changedSteps(run)).toEqual(commands.map((name) => `updated ${name}`).sort());
   expect(changedBetween(before, await footprint())).toEqual([]);

@@ -15,7 +15,7 @@ import { watchHost, watchThisMachine, type ProcessWatch } from "../support/secre
 import { pulumiFiles, temporaryFiles } from "../support/suite/pulumiFiles";
 import { fail, succeed } from "../support/suite/pulumiRun";
 import { secretsIn, secretsInEach, Secrets } from "../support/secrets/secretScan";
-import { allowed, places, sshKey } from "../support/secrets/keySearch";
+import { allowed, joinKey, places, sshKey } from "../support/secrets/keySearch";
 import {
   holders,
   hosts,
@@ -104,7 +104,7 @@ describe("runs", () => {
     expect(output).toContain(`cp1: certificates-control-plane: cannot write ${folder}/`);
   });
 
-  it("fail while a worker joins; its join credential remains, readable only by root", async () => {
+  it("fail while a worker joins; its join credential does not remain", async () => {
     const folder = "/etc/kubernetes";
     const locked = `mkdir -p ${folder} && mount --bind ${folder} ${folder} && mount -o remount,bind,ro ${folder}`;
     await small.outputOf("w1", locked);
@@ -116,9 +116,8 @@ describe("runs", () => {
     const finds = await look(secrets);
     await small.outputOf("w1", `umount ${folder}`);
     expect(places(misplaced(finds, allowed))).toEqual([]);
-    expect(places(findsOf(finds, ["joiner"]))).toContain(
-      "w1 /var/lib/kubeadm-ha/join.conf 600 root",
-    );
+    expect(secrets.names).toContain(joinKey);
+    expect(places(findsOf(finds, [joinKey]))).toEqual([]);
   });
 
   it("succeed with the restricted sudo rule", async () => {
@@ -223,7 +222,7 @@ describe("on the hosts of a cluster", () => {
       "service-account": ["cp1"],
       administrator: ["cp1"],
       "kubeconfig-1": [],
-      joiner: [],
+      [joinKey]: [],
       "kubeadm-certificates": [],
       "etcd-etcd1-server": ["etcd1"],
       "etcd-etcd1-peer": ["etcd1"],

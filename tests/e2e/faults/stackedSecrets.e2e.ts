@@ -1,6 +1,6 @@
 import { plantFile } from "../support/secrets/canary";
 import { findsOf, misplaced, type Find } from "../support/secrets/hostScan";
-import { allowed, keySearch, places, sshKey } from "../support/secrets/keySearch";
+import { allowed, keySearch, places, joinKey, sshKey } from "../support/secrets/keySearch";
 import { Secrets } from "../support/secrets/secretScan";
 import { stackedCluster } from "../support/suite/stackedCluster";
 import { suite } from "../support/suite/suites";
@@ -44,7 +44,7 @@ describe("on hosts with stacked etcd", () => {
     for (const key of all) {
       expect([key, holders(finds, key)]).toEqual([key, controlPlanes]);
     }
-    for (const key of [sshKey, "kubeconfig-1", "joiner"]) {
+    for (const key of [sshKey, "kubeconfig-1", joinKey]) {
       expect([key, holders(finds, key)]).toEqual([key, []]);
     }
   });

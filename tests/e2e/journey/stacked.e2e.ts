@@ -4,6 +4,7 @@ import path from "node:path";
 
 import { clusterStatus } from "../../../lab/pulumi";
 import { settleInhabitants, type Inhabitants } from "../support/applications/inhabitants";
+import { expectOwnJoinCredential } from "../support/cluster/joinCredential";
 import { nodes } from "../support/cluster/nodes";
 import { expectPodNetwork } from "../support/cluster/podNetwork";
 import { stackedMembers } from "../support/cluster/stackedEtcd";
@@ -104,6 +105,9 @@ describe("pulumi up on new hosts", () => {
     for (const line of found) expect(line).toMatch(/^600 root /);
     expect(found.filter((line) => line.endsWith("join.conf"))).toEqual([]);
   });
+
+  it("has given a worker a join credential for its own name only", () =>
+    expectOwnJoinCredential(stacked));
 
   it("accepts a drop-in for containerd only if it keeps our settings", async () => {
     const said = await stacked.outputOf(
@@ -227,6 +231,7 @@ describe("a new worker whose SSH server has no SFTP", () => {
     expect(changedSteps(run).filter((line) => !line.startsWith("created w2-"))).toEqual([
       "updated backups-check",
       "updated check-members",
+      "updated join-credentials",
       "updated reconcile-members",
       "updated verify",
     ]);

@@ -9,6 +9,7 @@ import { lastRelease, lastReleaseFolder } from "../../support/lastRelease";
 import { copySources } from "../../support/package";
 import { gitopsManifest, gitopsState, playFlux } from "../support/applications/gitops";
 import { spreadCoredns } from "../support/cluster/coredns";
+import { expectNoJoiners } from "../support/cluster/joinCredential";
 import { readyNodes } from "../support/cluster/nodes";
 import { driftOf, expectCleanResult } from "../support/hosts/drift";
 import { commandsBelow, followIn } from "../support/runbooks/manual";
@@ -189,17 +190,23 @@ it("the plan names no object and no hook of the add-ons", async () => {
   expect(stdout).not.toMatch(/shop|gitops|\bhooks?\b|all add-ons again/);
 });
 
-it("the package takes over a cluster of the last release, and replaces and deletes nothing", async () => {
+it("the package takes over a cluster of the last release, replaces nothing, and deletes only the shared join credential", async () => {
   const scripts = () => cluster.outputOf("cp1", "sha256sum /usr/local/lib/kubeadm-ha/prepare.sh");
   const formerScripts = await scripts();
   const printed = await follow("Take over the stack");
   const changed = changesIn(printed);
   // Just after a release, today's scripts are still the release's.
   expect(changed.includes("updated cp1-prepare")).toBe((await scripts()) !== formerScripts);
-  expect(changed.filter((change) => /^(deleted|replaced)/.test(change))).toEqual([]);
+  // The credential had a key, a request and a certificate.
+  expect(changed.filter((change) => /^(deleted|replaced)/.test(change))).toEqual(
+    Array(3).fill("deleted joiner"),
+  );
+  await expectNoJoiners(cluster);
   // The summaries of the previews and of the run.
   expect(printed).toMatch(/ \d+ unchanged$/m);
-  expect(printed).not.toMatch(/^ +[-+]+ ?\d+ (to replace|to delete|replaced|deleted)$/m);
+  expect(printed).not.toMatch(
+    /^ +[-+]+ ?(\d+ (to replace|replaced)|(?!3 )\d+ (to delete|deleted))$/m,
+  );
   expect(printed).toMatch(new RegExp(`^${stack} is healthy `, "m"));
   expect(await readyNodes(cluster)).toEqual(["cp1", "w1"]);
 });

@@ -11,6 +11,7 @@ const failures = [
   ["cp1 begin-turn", "former"],
   ["cp1 update-control-plane", "former"],
   ["cp1 end-turn", "same"],
+  ["cp1 issue-kubeconfig", "same"],
   ["w3 join", "former"],
   ["cp1 addons", "same"],
   ["w1 update-worker", "former"],
@@ -92,7 +93,7 @@ export function failingSteps(site: Site): void {
 
     it("a change of the credentials that fails keeps the former ones until it has ended", async () => {
       const [edit, urns] = [{ keys: { credentials: 2 } }, site.urns()];
-      await site.fail("up --continue-on-error", { edit, failing: "w1 certificates-worker" });
+      await site.fail("up --continue-on-error", { edit, failing: "cp1 check-members" });
       expect(site.urns()).toEqual(expect.arrayContaining(urns));
       await site.goOn(edit);
       expect(site.urns().filter((urn) => urn.endsWith("-kubeconfig-1"))).toEqual([]);

@@ -1,5 +1,6 @@
 import { markBeginning } from "../../../components/programs/ownOutput";
 import { readAssignments } from "../../../components/text/assignments";
+import { issuedKubeconfigs } from "../../support/issuedKubeconfigs";
 import { startSshServer, type Answer, type Ssh2, type SshServer } from "./sshServer";
 
 const names = ["lb", "cp1", "w1", "w2", "w3"] as const;
@@ -100,6 +101,8 @@ export class PretendHosts {
         return void (this.keptState = parameters["STATE_EXPORT"]);
       case "begin-turn":
         return "begun\n";
+      case "issue-kubeconfig":
+        return issuedKubeconfigs(parameters["PERSON"] ?? "", now);
       case "join":
         nodes.add(host);
         return `uid-of-${host}\n`;

@@ -1,80 +1,12 @@
 apiVersion: rbac.authorization.k8s.io/v1
-kind: RoleBinding
-metadata:
-  name: kubeadm-ha:joiners:nodes-kubeadm-config
-  namespace: kube-system
-roleRef:
-  apiGroup: rbac.authorization.k8s.io
-  kind: Role
-  name: kubeadm:nodes-kubeadm-config
-subjects:
-  - kind: Group
-    name: kubeadm-ha:joiners
-    apiGroup: rbac.authorization.k8s.io
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: RoleBinding
-metadata:
-  name: kubeadm-ha:joiners:kubelet-config
-  namespace: kube-system
-roleRef:
-  apiGroup: rbac.authorization.k8s.io
-  kind: Role
-  name: kubeadm:kubelet-config
-subjects:
-  - kind: Group
-    name: kubeadm-ha:joiners
-    apiGroup: rbac.authorization.k8s.io
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: RoleBinding
-metadata:
-  name: kubeadm-ha:joiners:kube-proxy
-  namespace: kube-system
-roleRef:
-  apiGroup: rbac.authorization.k8s.io
-  kind: Role
-  name: kube-proxy
-subjects:
-  - kind: Group
-    name: kubeadm-ha:joiners
-    apiGroup: rbac.authorization.k8s.io
----
-apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
-  name: kubeadm-ha:joiners:get-nodes
+  name: kubeadm-ha:admins
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
-  name: kubeadm:get-nodes
+  name: cluster-admin
 subjects:
   - kind: Group
-    name: kubeadm-ha:joiners
-    apiGroup: rbac.authorization.k8s.io
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: ClusterRoleBinding
-metadata:
-  name: kubeadm-ha:joiners:node-bootstrapper
-roleRef:
-  apiGroup: rbac.authorization.k8s.io
-  kind: ClusterRole
-  name: system:node-bootstrapper
-subjects:
-  - kind: Group
-    name: kubeadm-ha:joiners
-    apiGroup: rbac.authorization.k8s.io
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: ClusterRoleBinding
-metadata:
-  name: kubeadm-ha:joiners:nodeclient
-roleRef:
-  apiGroup: rbac.authorization.k8s.io
-  kind: ClusterRole
-  name: system:certificates.k8s.io:certificatesigningrequests:nodeclient
-subjects:
-  - kind: Group
-    name: kubeadm-ha:joiners
+    name: kubeadm-ha:admins:1
     apiGroup: rbac.authorization.k8s.io

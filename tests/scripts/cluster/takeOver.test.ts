@@ -1,6 +1,5 @@
 import { idAfterFirstFormat } from "../../../cli/commands/adopt/own/firstFormat";
 import { backupSettings } from "../../../components/render/etcd/backup";
-import { joinRbac } from "../../../components/render/keys/accessRbac";
 import { backup } from "../../../config/schema/backup";
 import { ecdsaKey } from "../../support/companyPki";
 import { FakeCluster } from "../../support/fakeCluster";
@@ -33,7 +32,7 @@ afterEach(() => machine.remove());
 const takeOver = (CLUSTER_ID = "c1", more = {}): Outcome =>
   machine.step("take-over", {
     ...{ HOST_NAME: "cp1", ADDRESS, CLUSTER_ID, SETTINGS: "name=kubernetes" },
-    ...{ JOIN_RBAC: joinRbac(), ETCD_TOPOLOGY: "stacked", ...more },
+    ...{ ETCD_TOPOLOGY: "stacked", ...more },
   });
 
 function expectRefused(message: string): void {
@@ -52,7 +51,7 @@ it("keeps a snapshot, and records the cluster", () => {
     cluster.record(field),
   );
   expect(fields).toEqual(["c1", "name=kubernetes", "v1.37.2", "yes"]);
-  expect(cluster.applied()).toContain("name: kubeadm-ha:joiners:node-bootstrapper");
+  expect(cluster.applied()).not.toContain("kubeadm-ha:joiners");
 });
 
 it("keeps the record of this cluster, and the snapshot of before its adoption", () => {

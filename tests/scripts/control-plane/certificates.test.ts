@@ -1,5 +1,4 @@
 import type { StepParameters } from "../../../components/steps/steps";
-import { checked } from "../../support/checkedMembers";
 import { controlPlaneKeys } from "../../support/controlPlaneKeys";
 import { caCertificate } from "../../support/files";
 import { Sandbox, succeeded, type Outcome } from "../../support/sandbox";
@@ -15,14 +14,12 @@ describe("certificates-worker", () => {
     machine.step("certificates-worker", {
       HOST_NAME: "w1",
       CA_CERTIFICATE: certificate,
-      JOIN_KUBECONFIG: "the join credential\n",
     });
 
-  it("installs the CA's certificate and the join credential, for root only", () => {
-    expect(install(caCertificate())).toEqual(checked);
+  it("installs the CA's certificate for root only, and no join credential", () => {
+    expect(install(caCertificate())).toEqual({ code: 0, stdout: "", stderr: "" });
     expect(machine.list(pki)).toEqual(["ca.crt"]);
-    expect(machine.read("/var/lib/kubeadm-ha/join.conf")).toBe("the join credential\n");
-    expect(machine.mode("/var/lib/kubeadm-ha/join.conf")).toBe("600");
+    expect(machine.has("/var/lib/kubeadm-ha/join.conf")).toBe(false);
     expect(machine.mode(pki)).toBe("700");
   });
 
@@ -45,7 +42,7 @@ describe("certificates-worker", () => {
       );
     };
     setClockBack(25);
-    expect(install(certificate)).toEqual(checked);
+    expect(install(certificate).code).toBe(0);
     machine.run(["rm", "/tmp/tries"], "");
     setClockBack(600);
     const { code, stderr } = install(certificate);
@@ -90,9 +87,11 @@ describe("certificates-control-plane", () => {
     expect(machine.list(`${pki}/etcd`)).toEqual(["ca.crt", "ca.key", "client.crt", "client.key"]);
     expect(machine.read(`${pki}/etcd/ca.key`)).toBe("etcd key\n");
     const keys = ["ca.key", "etcd/ca.key", "etcd/client.key", "sa.key"].map((key) => `pki/${key}`);
-    for (const file of [...keys, "admin.conf", "join.conf"]) {
+    for (const file of [...keys, "admin.conf"]) {
       expect([file, machine.mode(`/var/lib/kubeadm-ha/${file}`)]).toEqual([file, "600"]);
     }
+    const { stdout } = machine.run(["readlink", "/var/lib/kubeadm-ha/join.conf"], "");
+    expect(stdout).toBe("/var/lib/kubeadm-ha/admin.conf\n");
   });
 
   describe("with an external etcd", () => {

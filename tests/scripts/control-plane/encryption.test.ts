@@ -31,7 +31,7 @@ function install(key: string | undefined): Outcome {
     ...{ ETCD_CA_CERTIFICATE: "certificate", ETCD_CA_KEY: "key" },
     ...{ ETCD_CLIENT_CERTIFICATE: caCertificate(), ETCD_CLIENT_KEY: "key" },
     ...{ SERVICE_ACCOUNT_KEY: "key", SERVICE_ACCOUNT_PUBLIC_KEY: "key" },
-    ...{ ADMIN_KUBECONFIG: "kubeconfig", JOIN_KUBECONFIG: "kubeconfig" },
+    ADMIN_KUBECONFIG: "kubeconfig",
   });
 }
 

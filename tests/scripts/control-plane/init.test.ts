@@ -1,6 +1,5 @@
 import type { StepParameters } from "../../../components/steps/steps";
 import { fixedSettings } from "../../../components/render/kubernetes/fixedSettings";
-import { joinRbac } from "../../../components/render/keys/accessRbac";
 import { initConfiguration } from "../../../components/render/kubernetes/kubeadm";
 import { FakeCluster } from "../../support/fakeCluster";
 import { pkiFiles } from "../../support/files";
@@ -31,7 +30,6 @@ const parameters: StepParameters["init"] = {
   ENDPOINT: endpoint,
   SETTINGS: settings,
   KUBEADM_CONFIG: initConfiguration(kubeadmCluster(), { name: "cp1", address: "192.168.1.21" }),
-  JOIN_RBAC: joinRbac(),
   BALANCER: "built",
   EXISTS: "",
   ETCD_TOPOLOGY: "stacked",
@@ -65,7 +63,7 @@ describe("the initialization", () => {
     expect(cluster.record("clusterId")).toBe("c1");
     expect((cluster.record("settings") ?? "").trimEnd()).toBe(settings.trimEnd());
     expect(cluster.record("members")).toBe("");
-    expect(cluster.applied()).toContain("name: kubeadm-ha:joiners:node-bootstrapper");
+    expect(cluster.applied()).not.toContain("kubeadm-ha:joiners");
   });
 
   const repeated = (): string[] =>
@@ -117,7 +115,6 @@ describe("the initialization", () => {
     const calls = machine.calls("kubectl").filter((call) => !call.includes("get "));
     expect(calls.map((call) => call.split(" ").slice(1, 5).join(" "))).toEqual([
       "-n kube-system delete secrets",
-      "apply -f -",
       "-n kube-system create configmap",
       expect.stringMatching(/^apply -f \/var\/lib\/kubeadm-ha\/record/),
     ]);

@@ -1,5 +1,4 @@
 import { fixedSettings } from "../../../components/render/kubernetes/fixedSettings";
-import { joinRbac } from "../../../components/render/keys/accessRbac";
 import { initConfiguration } from "../../../components/render/kubernetes/kubeadm";
 import { DriftCheck } from "../../support/drift";
 import { HostToTearDown } from "../../support/hostToTearDown";
@@ -224,7 +223,7 @@ describe("a host that is no member", () => {
         name: "cp2",
         address: controlPlane.ADDRESS,
       }),
-      ...{ JOIN_RBAC: joinRbac(), BALANCER: "existing", EXISTS: "", ETCD_TOPOLOGY: "stacked" },
+      ...{ BALANCER: "existing", EXISTS: "", ETCD_TOPOLOGY: "stacked" },
     } as const);
     expect(outcome).toEqual(succeeded);
     expect(host.calls("kubectl").filter((call) => call.includes("early-admins"))).toEqual([

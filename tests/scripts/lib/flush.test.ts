@@ -106,7 +106,6 @@ describe("the files of kubeadm and the kubelet are on the disk", () => {
       ENDPOINT: endpoint,
       SETTINGS: "the settings",
       KUBEADM_CONFIG: initConfiguration(kubeadmCluster(), { name: "cp1", address: "192.168.1.21" }),
-      JOIN_RBAC: "the roles",
       BALANCER: "built",
       EXISTS: "",
       ETCD_TOPOLOGY: "stacked",

@@ -28,7 +28,7 @@ function errorOfProgram(step: Step, main: string): string {
 it("an installed step names the file and the line", () => {
   machine.installScripts("worker");
   machine.stub("install", "exit 1");
-  const parameters = "HOST_NAME=w1 CA_CERTIFICATE=x JOIN_KUBECONFIG=x WITHOUT_LOCK=yes";
+  const parameters = "HOST_NAME=w1 CA_CERTIFICATE=x WITHOUT_LOCK=yes";
   const { stderr } = machine.run([`${scriptsPath}/run`, "certificates-worker"], parameters);
   const place = placeOf("certificates-worker", "install -d");
   expect(stderr).toContain(`failed at ${place}: install -d -m 0700 "$PKI" (main run_step`);

@@ -1,8 +1,12 @@
 import { certificate } from "../../support/certificate";
-import { endpoint, JoiningNode, worker } from "../../support/joiningNode";
+import { controlPlane, endpoint, JoiningNode, worker } from "../../support/joiningNode";
 
+const joinConf = "/var/lib/kubeadm-ha/join.conf";
 let host: JoiningNode;
-beforeEach(() => (host = new JoiningNode()));
+beforeEach(() => {
+  host = new JoiningNode();
+  host.delete(joinConf);
+});
 afterEach(() => host.remove());
 
 describe("a worker", () => {
@@ -15,8 +19,13 @@ describe("a worker", () => {
     expect(host.cluster.nodes()).toEqual(["cp1", "w1"]);
   });
 
-  it("keeps no join credential, and gets no CA's key", () => {
+  it("gives kubeadm its join credential, keeps none, and gets no CA's key", () => {
+    host.extendStub("kubeadm", `cp -p ${joinConf} /tmp/seen`);
     host.join(worker);
+    expect([host.read("/tmp/seen"), host.mode("/tmp/seen")]).toEqual([
+      `${worker.JOIN_KUBECONFIG}\n`,
+      "600",
+    ]);
     expect(host.has("/var/lib/kubeadm-ha/join.conf")).toBe(false);
     expect(host.has("/etc/kubernetes/pki/ca.key")).toBe(false);
   });
@@ -32,7 +41,6 @@ describe("a worker", () => {
   it("whose disk with the kubelet's folder was replaced is reset and joins again", () => {
     host.join(worker);
     host.delete("/var/lib/kubelet/config.yaml");
-    host.write("/var/lib/kubeadm-ha/join.conf", "the join credential\n");
     host.forget();
     expect(host.join(worker).code).toBe(0);
     expect(host.kubeadmCalls()).toEqual(["reset", "join"]);
@@ -40,12 +48,17 @@ describe("a worker", () => {
 
   it("whose join was interrupted is reset and joins again", () => {
     host.write("/cluster/kubeadm-fails", "error execution phase kubelet-start: timed out");
+    host.extendStub(
+      "kubeadm",
+      `[[ $1 != join ]] || install -D ${joinConf} /etc/kubernetes/bootstrap-kubelet.conf`,
+    );
     const { code, stderr } = host.join(worker);
     expect(code).toBe(1);
     expect(stderr).toMatch(/^w1: join: `kubeadm join --config [^`]*` failed:\n/);
     expect(stderr).toContain("    error execution phase kubelet-start: timed out\n");
-    // The next run needs the credential.
-    expect(host.has("/var/lib/kubeadm-ha/join.conf")).toBe(true);
+    expect(
+      [joinConf, "/etc/kubernetes/bootstrap-kubelet.conf"].filter((file) => host.has(file)),
+    ).toEqual([]);
     host.delete("/cluster/kubeadm-fails");
     host.forget();
     expect(host.join(worker)).toMatchObject({ code: 0, stdout: "uid-1" });
@@ -89,33 +102,30 @@ describe("a worker", () => {
     expect(host.kubeadmCalls().filter((call) => call === "join")).toHaveLength(7);
   });
 
-  it("whose Node was deleted is not reset without a credential to join again", () => {
+  it.each([
+    ["no", "", "has no credential to join the cluster; nothing was changed"],
+    [
+      "an expired",
+      "expired",
+      "which lasts a day; nothing was changed: error: You must be logged in",
+    ],
+  ])("whose Node was deleted is not reset with %s credential", (_, JOIN_KUBECONFIG, problem) => {
     host.join(worker);
     host.cluster.deleteNode("w1");
     host.forget();
-    const { code, stderr } = host.join(worker);
+    const { code, stderr } = host.join({ ...worker, JOIN_KUBECONFIG });
     expect(code).toBe(1);
-    expect(stderr).toContain("has no credential to join the cluster; nothing was changed");
+    expect(stderr).toContain(problem);
+    expect(stderr).toContain("run `kubeadm-ha repair w1`");
     expect(host.kubeadmCalls()).toEqual([]);
+    expect(host.has(joinConf)).toBe(false);
   });
 
-  it("without a credential is advised to replace only its own steps", () => {
-    host.join(worker);
-    host.cluster.deleteNode("w1");
-    host.forget();
-    // Pulumi matches a glob against the whole URN: `**` stands for any text, and `*` for any text without a colon.
-    const globs = [...host.join(worker).stderr.matchAll(/--replace '([^']+)'/g)].map(
-      ([, glob = ""]) =>
-        new RegExp(`^${glob.replaceAll(/\*+/g, (stars) => (stars === "*" ? "[^:]*" : ".*"))}$`),
-    );
-    const names = ["w1", "gpu-w1", "w1-b"].flatMap((name) => [
-      `cluster-${name}-certificates`,
-      `cluster-${name}-join`,
-    ]);
-    const selected = names.filter((name) =>
-      globs.some((glob) => glob.test(`urn:pulumi:prod::infra::command:remote:Command::${name}`)),
-    );
-    expect(selected).toEqual(["cluster-w1-certificates", "cluster-w1-join"]);
+  it("that is a member needs no valid credential, and deletes that of an earlier release", () => {
+    const first = host.join(worker);
+    host.write(joinConf, "the shared credential\n");
+    expect(host.join({ ...worker, JOIN_KUBECONFIG: "expired" })).toEqual(first);
+    expect(host.has(joinConf)).toBe(false);
   });
 
   it("whose Node was deleted joins again, without the old interfaces of the pod network", () => {
@@ -125,7 +135,6 @@ describe("a worker", () => {
     host.write("/var/lib/cni/networks/another/10.9.0.2", "a container");
     host.write("/run/flannel/subnet.env", "FLANNEL_SUBNET=10.244.1.1/24");
     host.cluster.deleteNode("w1");
-    host.write("/var/lib/kubeadm-ha/join.conf", "a new join credential\n");
     host.forget();
     expect(host.join(worker)).toMatchObject({ code: 0, stdout: "uid-2" });
     expect(host.kubeadmCalls()).toEqual(["reset", "join"]);
@@ -139,9 +148,8 @@ describe("a worker", () => {
   it("joins again if its kubelet's certificate has expired while it was down", () => {
     const file = "/var/lib/kubelet/pki/kubelet-client-current.pem";
     host.join(worker);
-    host.write("/var/lib/kubeadm-ha/join.conf", "a new join credential\n");
     const rejected = `echo "You must be logged in to the server (Unauthorized)" >&2; exit 1`;
-    host.extendStub("kubectl", `[[ ! -e ${file} ]] || { ${rejected}; }`);
+    host.extendStub("kubectl", `[[ ! -e ${file} || $* != *kubelet.conf* ]] || { ${rejected}; }`);
     host.extendStub("kubeadm", `[[ $1 != reset ]] || rm ${file}`);
     host.forget();
     host.write(file, certificate(1));
@@ -192,4 +200,20 @@ it("checks the endpoint before kubeadm, which would wait without a message", () 
       "  fix: check the load balancer's journal, the route and firewalls\n",
   );
   expect(host.calls("kubeadm")).toEqual([]);
+});
+
+it("a control plane node without a credential is advised to replace only its own steps", () => {
+  // Pulumi matches a glob against the whole URN: `**` stands for any text, and `*` for any text without a colon.
+  const globs = [...host.join(controlPlane).stderr.matchAll(/--replace '([^']+)'/g)].map(
+    ([, glob = ""]) =>
+      new RegExp(`^${glob.replaceAll(/\*+/g, (stars) => (stars === "*" ? "[^:]*" : ".*"))}$`),
+  );
+  const names = ["cp2", "big-cp2", "cp2-b"].flatMap((name) => [
+    `cluster-${name}-certificates`,
+    `cluster-${name}-join`,
+  ]);
+  const selected = names.filter((name) =>
+    globs.some((glob) => glob.test(`urn:pulumi:prod::infra::command:remote:Command::${name}`)),
+  );
+  expect(selected).toEqual(["cluster-cp2-certificates", "cluster-cp2-join"]);
 });

@@ -100,6 +100,7 @@ case "$namespace $*" in
   *' apply'*' -f -') cat >>/cluster/applied ;;
   *' apply -f '*) write_record "${*: -1}" ;;
   *' delete secrets --field-selector type=bootstrap.kubernetes.io/token --ignore-not-found') ;;
+  'kube-system get --ignore-not-found -o name rolebinding/kubeadm-ha:joiners:'*) ;;
   *' get node '*)
     name=$3
     if ! has_node "$name"; then
@@ -185,6 +186,10 @@ case "$namespace $*" in
   *' get pods -l k8s-app=kube-dns,!kubeadm-ha/dns '*metadata.name*) echo coredns-1 ;;
   *' get pods -l k8s-app=kube-dns,!kubeadm-ha/dns '*) show /cluster/coredns ;;
   *' rollout restart daemonset/kube-proxy') echo "restartedAt: $RANDOM" | tee -a /cluster/kube-proxy >>/cluster/kube-proxy-restarts ;;
+  *' get configmap kubeadm-config -o name')
+    ! grep -q expired "$kubeconfig" || fail 'error: You must be logged in to the server (Unauthorized)'
+    echo configmap/kubeadm-config
+    ;;
   *' get configmap kubeadm-config -o jsonpath={.data.ClusterConfiguration}') cat /cluster/kubeadm-config ;;
   *' get configmap kubelet-config -o json') jq -Rs '{data: {kubelet: .}}' </cluster/kubelet-config ;;
   *' patch configmap kubelet-config --type merge -p '*) jq -j .data.kubelet <<<"${*: -1}" >/cluster/kubelet-config ;;

@@ -18,7 +18,7 @@
 : "${MEMBERS:?}" "${FROM:?}" "${RESTORE:?}" "${PATCHES:=}" "${CREDENTIALS:=}" "${ACCESS_RBAC:=}" "${CURRENT_CAS:=}" "${HAS_REVOKED:=}"
 : "${CURRENT_PROXY_CAS:=}"
 # These are only given for an adopted cluster. record_adopted_cluster reads them.
-: "${CLUSTER_ID:=}" "${SETTINGS:=}" "${JOIN_RBAC:=}"
+: "${CLUSTER_ID:=}" "${SETTINGS:=}"
 
 # This file exists while `kubeadm init` runs, so that the next run notices an interruption.
 INIT_UNFINISHED=$STATE/kubeadm-restore
@@ -71,10 +71,10 @@ restore_control_plane() {
   wait_until 180 "the API through the load balancer" api_answers "$ENDPOINT" /readyz ||
     die "the Kubernetes API does not answer through the load balancer at $ENDPOINT" \
       "check the load balancer's journal, and journalctl -u kubelet on this host"
-  # The snapshot may lack the role bindings of today's credentials.
+  # The snapshot may lack the role binding of today's kubeconfig, and have those of earlier credentials.
   grant_access "$CREDENTIALS" "$ACCESS_RBAC"
   # In an adopted cluster, the snapshot may be older than the takeover, and so lack the cluster's record.
-  [[ -z $JOIN_RBAC ]] || record_adopted_cluster
+  [[ -z $SETTINGS ]] || record_adopted_cluster
   record_running_settings
   # The snapshot may also lack the roles that the installed kubeadm expects.
   update_kubeadm_rbac

@@ -29,8 +29,8 @@ main() {
     "bring back the load balancer and enough control plane nodes for etcd's quorum, then $RUN_AGAIN; if they are lost: kubeadm-ha/docs/repair/disaster-recovery.md"
   [[ $id == "$CLUSTER_ID" ]] || die "another cluster answers at the endpoint (id $id)" \
     "see that the endpoint leads to this stack's load balancer; no node was changed"
-  # CREDENTIALS is the setting `keys.credentials`, which the user raises to revoke the stack's kubeconfig and the join credential. The new
-  # role bindings (ACCESS_RBAC) come first, so that no failed check can hold up a revocation.
+  # CREDENTIALS is the setting `keys.credentials`, which the user raises to revoke the stack's kubeconfig. The new role binding
+  # (ACCESS_RBAC) comes first, so that no failed check can hold up a revocation.
   grant_access "$CREDENTIALS" "$ACCESS_RBAC"
   refuse_changed_settings
   check_network

@@ -6,7 +6,7 @@
 # Uses etcd/existing-etcd.sh (save_existing_etcd), host/adoptee.sh (is_former_id), host/adoption.sh (was_adopted).
 # Uses keys/cluster-keys.sh (refuse_revoked_credentials), lib/commands.sh (cannot_check), lib/lib.sh (die, note), lib/wait.sh (wait_until).
 # Uses node/node.sh (is_set_up, joined_before).
-: "${HOST_NAME:?}" "${ADDRESS:?}" "${CLUSTER_ID:?}" "${JOIN_RBAC:?}" "${SETTINGS:?}" "${ETCD_TOPOLOGY:?}" "${ETCD_ENDPOINTS:=}" "${ETCD_PREFIX:=}"
+: "${HOST_NAME:?}" "${ADDRESS:?}" "${CLUSTER_ID:?}" "${SETTINGS:?}" "${ETCD_TOPOLOGY:?}" "${ETCD_ENDPOINTS:=}" "${ETCD_PREFIX:=}"
 : "${RESTORE_FOLLOWS:=}" "${CREDENTIALS:=}"
 
 main() {

@@ -8,7 +8,7 @@
 : "${HOST_NAME:?}" "${CA_CERTIFICATE:?}" "${CA_KEY:?}" "${FRONT_PROXY_CA_CERTIFICATE:?}" "${FRONT_PROXY_CA_KEY:?}"
 : "${ETCD_CA_CERTIFICATE:?}" "${ETCD_CA_KEY?}" "${ETCD_CLIENT_CERTIFICATE:?}" "${ETCD_CLIENT_KEY:?}"
 : "${SERVICE_ACCOUNT_KEY:?}" "${SERVICE_ACCOUNT_PUBLIC_KEY:?}"
-: "${ADMIN_KUBECONFIG:?}" "${JOIN_KUBECONFIG:?}" "${BACKUP_SETTINGS?}" "${FILES:?}" "${ETCD_ENDPOINTS:=}" "${ETCD_PREFIX:=}"
+: "${ADMIN_KUBECONFIG:?}" "${BACKUP_SETTINGS?}" "${FILES:?}" "${ETCD_ENDPOINTS:=}" "${ETCD_PREFIX:=}"
 : "${NEXT_CA_CERTIFICATE:=}" "${NEXT_CA_KEY:=}" "${DROPPED_KEYS:=}"
 
 main() {
@@ -38,7 +38,8 @@ main() {
   write_if_changed "$PKI/sa.key" 0600 "$SERVICE_ACCOUNT_KEY"
   write_if_changed "$PKI/sa.pub" 0600 "$SERVICE_ACCOUNT_PUBLIC_KEY"
   write_if_changed "$ADMIN_CONF" 0600 "$ADMIN_KUBECONFIG"
-  write_if_changed "$JOIN_CONF" 0600 "$JOIN_KUBECONFIG"
+  # The node joins as the administrator. Without this link, the step `join` resets no member.
+  ln -sfn "$ADMIN_CONF" "$JOIN_CONF"
   write_or_remove "$BACKUP_SETTINGS_FILE" "$BACKUP_SETTINGS"
   write_wanted_files
   # DRAFT='' keeps this file out of the baseline. The step `encrypt` changes the file, which `kubeadm-ha drift` would report otherwise.

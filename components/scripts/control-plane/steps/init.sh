@@ -9,7 +9,7 @@
 # Uses lib/commands.sh (run_logged, run_or_die), lib/files.sh (contains, write_if_changed), lib/flush.sh (flush_to_disk, mark_done).
 # Uses lib/lib.sh (die, note), lib/ports.sh (tcp_open), lib/wait.sh (wait_until).
 # Uses node/node.sh (api_answers, joined_before, kube, reset_kubeadm), node/patches.sh (write_patches).
-: "${HOST_NAME:?}" "${ADDRESS:?}" "${CLUSTER_ID:?}" "${ENDPOINT:?}" "${KUBEADM_CONFIG:?}" "${JOIN_RBAC:?}" "${SETTINGS:?}"
+: "${HOST_NAME:?}" "${ADDRESS:?}" "${CLUSTER_ID:?}" "${ENDPOINT:?}" "${KUBEADM_CONFIG:?}" "${SETTINGS:?}"
 : "${BALANCER:?}" "${EXISTS?}" "${ETCD_TOPOLOGY:?}" "${PATCHES:=}" "${ETCD_ENDPOINTS:=}" "${ETCD_PREFIX:=}"
 
 # This file says that `kubeadm init` has ended. The work of complete_cluster may still be missing.
@@ -149,8 +149,6 @@ complete_cluster() {
   delete_early_admin_binding
   # kubeadm creates a bootstrap token whatever its configuration says; joins here do not need one.
   run_logged kube -n kube-system delete secrets --field-selector type=bootstrap.kubernetes.io/token --ignore-not-found
-  # JOIN_RBAC gives the join credential its rights.
-  run_logged kube apply -f - <<<"$JOIN_RBAC"
   run_logged systemctl enable kubelet
   # The record is written last, because it says that everything before it is done.
   flush_to_disk

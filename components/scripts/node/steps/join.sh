@@ -9,11 +9,12 @@
 # Uses lib/commands.sh (repair_advice, run_logged), lib/files.sh (write_if_changed), lib/flush.sh (mark_done).
 # Uses lib/lib.sh (as_number, die, note), lib/wait.sh (wait_until), network/pod-range.sh (follow_pod_range).
 # Uses node/node-baseline.sh (add_kubelet_to_baseline).
-# Uses node/node.sh (api_answers, delete_node, is_set_up, joined_before, kubelet_certificate_expired, reset_kubeadm, retry_api).
-# Uses node/patches.sh (write_patches), node/rejoin.sh (rejoin_worker, replace_kubelet_in_place), os/debian.sh (has_downloads).
+# Uses node/node.sh (api_answers, delete_node, is_set_up, joined_before, kube, kubelet_certificate_expired, reset_kubeadm, retry_api).
+# Uses node/patches.sh (write_patches), node/rejoin.sh (rejoin_worker, replace_kubelet_in_place, use_join_credential).
+# Uses os/debian.sh (has_downloads).
 : "${HOST_NAME:?}" "${ROLE:?}" "${ADDRESS:?}" "${CLUSTER_ID:?}" "${ENDPOINT:?}" "${KUBEADM_CONFIG:?}"
 : "${KUBECONFIG_USER?}" "${ETCD_TOPOLOGY:?}" "${PATCHES:=}" "${ONLY_RETURN:=}" "${ROLLBACK_FROM:=}" "${KUBELET_ARGUMENTS:=}"
-: "${CLIENT_ENVIRONMENT:=}"
+: "${CLIENT_ENVIRONMENT:=}" "${JOIN_KUBECONFIG:=}"
 
 main() {
   if [[ -n $ONLY_RETURN ]]; then
@@ -35,13 +36,14 @@ main() {
   else
     # Without the API, kubeadm would wait without a message.
     reach_api 60 /readyz
+    require_join_credential
     join_cluster $SECONDS
     save_baseline_after_join
   fi
   # This marker says that etcd's data on this host belong to a member that has joined.
   [[ $ETCD_TOPOLOGY != stacked || $ROLE == worker ]] || : >"$COMPLETE_DATA"
   mark_done "$JOINED_FILE" "$CLUSTER_ID"
-  # JOIN_CONF is the kubeconfig with the join credential, which a member must not keep.
+  # JOIN_CONF is the kubeconfig for `kubeadm join`, which a member must not keep.
   rm -f "$JOIN_CONF"
   [[ $ROLE == worker ]] || start_user_pods
   [[ -z $KUBECONFIG_USER ]] || login_user_kubeconfig
@@ -54,13 +56,13 @@ main() {
 # older kubelet and joins again, without a reset. The usual ways would both fail: kubeadm refuses to join a kubelet that is newer than the
 # API servers, and the step `update`, which could downgrade the kubelet, needs a Node.
 rejoin_with_wanted_kubelet() {
-  # This only concerns a member that has the join credential, and for which the step `prepare` has downloaded another kubelet.
-  is_set_up && joined_before && [[ -f $JOIN_CONF ]] && has_downloads "$KUBELET_PACKAGES" || return 0
+  # This only concerns a member for which the step `prepare` has downloaded another kubelet.
+  is_set_up && joined_before && has_downloads "$KUBELET_PACKAGES" || return 0
   [[ $(own_node_uid 2>&1 || true) == *NotFound* ]] || return 0
+  require_join_credential
   note "joining again in place, with the wanted kubelet"
   write_patches "$PATCHES"
   replace_kubelet_in_place rejoin_worker "$KUBEADM_CONFIG"
-  rm -f /etc/kubernetes/bootstrap-kubelet.conf
   # If the Node does not appear, main goes on to a normal join, which resets the host.
   wait_until 90 "the kubelet to register its Node" own_node_uid || true
 }
@@ -112,6 +114,26 @@ own_node_uid() {
   retry_api kubectl --kubeconfig /etc/kubernetes/kubelet.conf --request-timeout=10s get node "$HOST_NAME" -o 'jsonpath={.metadata.uid}'
 }
 
+# require_join_credential: ends the step before the host is reset, unless it has a credential that the API accepts. A worker's is in
+# JOIN_KUBECONFIG, and may have expired. For a control plane node, the step `certificates` has created JOIN_CONF.
+require_join_credential() {
+  local said problem="this host has no credential to join the cluster; nothing was changed"
+  if [[ $ROLE == control-plane ]]; then
+    # The advice names two resources in full, because a pattern such as `*-cp1-*` would also select a host such as cp1-b.
+    local both_steps="--replace '**Command::cluster-$HOST_NAME-certificates' --replace '**Command::cluster-$HOST_NAME-join'"
+    [[ -f $JOIN_CONF ]] || die "$problem" \
+      "run \`pulumi up $both_steps\`, which resets the host and lets it join; in your own program, write the component's name in place of \`cluster\`"
+    return
+  fi
+  local advice
+  advice="if the machine is new or reinstalled, increase \`generation\` in its entry; otherwise $(repair_advice "$HOST_NAME")"
+  [[ -n $JOIN_KUBECONFIG ]] || die "$problem" "$advice"
+  use_join_credential "$JOIN_KUBECONFIG"
+  said=$(ADMIN_CONF=$JOIN_CONF kube -n kube-system get configmap kubeadm-config -o name 2>&1) ||
+    die "the API refuses this host's join credential, which lasts a day; nothing was changed: ${said##*$'\n'}" \
+      "see that the clocks of the control plane nodes agree; $advice"
+}
+
 # clear_interrupted_join: removes what an interrupted join has left on this host, and for a control plane node its etcd learner and its
 # Node.
 clear_interrupted_join() {
@@ -139,10 +161,6 @@ has_files_of_kubeadm() {
 # - A worker that was down joins again, and kubeadm refuses it because its old Node still counts as Ready.
 join_cluster() {
   local said
-  # The advice below names two resources in full, because a pattern such as `*-w1-*` would also select a host such as gpu-w1 or w1-b.
-  local both_steps="--replace '**Command::cluster-$HOST_NAME-certificates' --replace '**Command::cluster-$HOST_NAME-join'"
-  [[ -f $JOIN_CONF ]] || die "this host has no credential to join the cluster; nothing was changed" \
-    "run \`pulumi up $both_steps\`, which resets the host and lets it join; in your own program, write the component's name in place of \`cluster\`"
   clear_interrupted_join
   [[ $ROLE == worker ]] || install_pki
   write_if_changed "$STATE/kubeadm-join.yaml" 0600 "$KUBEADM_CONFIG"

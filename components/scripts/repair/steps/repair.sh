@@ -37,8 +37,8 @@ main() {
   done
 }
 
-# end_repair: removes the repair's marker, and the join credential. The step `certificates` has brought that credential, and a node that has
-# joined must not keep it.
+# end_repair: removes the repair's marker. It also removes join.conf, which a repeated step `certificates` may have left, and which a
+# member must not keep.
 end_repair() {
   rm -f "$STATE/join.conf"
   end_work "$REPAIR"

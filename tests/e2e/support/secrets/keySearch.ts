@@ -9,7 +9,7 @@ import type { Secrets } from "./secretScan";
 
 /** Files on hosts that may contain keys. */
 export const allowed: readonly Allowed[] = [
-  { path: /^\/var\/lib\/kubeadm-ha\/(pki\/.+\.key|admin\.conf|join\.conf)$/, owner: "root" },
+  { path: /^\/var\/lib\/kubeadm-ha\/(pki\/.+\.key|admin\.conf)$/, owner: "root" },
   { path: /^\/etc\/kubernetes\/(pki\/.+\.key|[a-z-]+\.conf)$/, owner: "root" },
   { path: /^\/var\/lib\/kubelet\/pki\/kubelet(-client-.+\.pem|\.key)$/, owner: "root" },
   { path: /^\/etc\/etcd\/pki\/(server|peer)\.key$/, owner: "etcd" },
@@ -19,6 +19,9 @@ export const allowed: readonly Allowed[] = [
 
 /** The name of the key with which Pulumi logs in. */
 export const sshKey = "the SSH key";
+
+/** The name of the keys in the workers' join credentials, which the step of this name prints. */
+export const joinKey = "join-credentials stdout";
 
 /** The finds as sorted text: host, place, mode and owner. */
 export function places(finds: readonly Find[]): readonly string[] {

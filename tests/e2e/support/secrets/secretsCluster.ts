@@ -1,7 +1,7 @@
 import type { Edit } from "../suite/stackFile";
 import { suite } from "../suite/suites";
 import { canaryWord } from "./canary";
-import { keySearch } from "./keySearch";
+import { joinKey, keySearch } from "./keySearch";
 
 /** A stack with one host of each role, and so with every kind of key. */
 export const small = suite("specialExternal");
@@ -43,7 +43,7 @@ export const { learn, look, holders } = keySearch(small, hosts);
 /** All keys that the stack creates. */
 export const stackKeys = [
   ...["ca", "front-proxy-ca", "etcd-ca", "service-account"],
-  ...["administrator", "kubeconfig-1", "joiner", "kubeadm-certificates"],
+  ...["administrator", "kubeconfig-1", joinKey, "kubeadm-certificates"],
   ...["etcd-etcd1-server", "etcd-etcd1-peer", "etcd-api-server-client", "etcd-client"],
 ];
 
