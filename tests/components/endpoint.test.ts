@@ -274,8 +274,8 @@ describe("a move of all hosts to another subnet (docs/operate/endpoint.md#changi
       "from scratch, if the machines are new",
     );
     const next = await stateAfter(renumbered, { state });
-    // The steps `certificates` bring the credential for a join.
-    const steps = ["cp2", "w1"].flatMap((name) => [`${name}-certificates`, `${name}-join`]);
+    // A control plane node needs `certificates` for a join, and a worker `join-credentials`.
+    const steps = ["cp2-certificates", "cp2-join", "join-credentials", "w1-join"];
     expect(changed(state, next)).toEqual(expect.arrayContaining(["publish-endpoint", ...steps]));
     expect((await planOf(next, finished)).refusals).toEqual([]);
   });

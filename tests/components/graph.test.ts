@@ -17,7 +17,7 @@ it("has these Commands and no others", () => {
         ["preflight", "teardown", "claim", "prepare"].map((step) => `${name}-${step}`),
       ),
       ...nodes.flatMap((name) => [`${name}-certificates`, `${name}-join`, `${name}-update`]),
-      ...["lb1-configure", "lb1-verify"],
+      ...["lb1-configure", "lb1-verify", "join-credentials"],
       ...["cp1", "cp2", "cp3"].map((name) => `${name}-schedule-backups`),
       ...["init", "check-members", "addons", "reconcile-members", "verify", "backups-check"],
     ].sort(),

@@ -159,7 +159,7 @@ describe.each(shapes)("a cluster of %j", (shape) => {
       expect(product.edges(`${name}-join`)).toEqual(
         [...previous, `${name}-certificates`, `cp${shape.controlPlanes}-update`].sort(),
       );
-    for (const name of namesOf("w", shape.workers)) expectJoin(name);
+    for (const name of namesOf("w", shape.workers)) expectJoin(name, ["join-credentials"]);
     namesOf("cp", shape.controlPlanes).forEach((name, i) =>
       expectJoin(name, i === 0 || shape.etcd > 0 ? [] : [`cp${i}-join`]),
     );
@@ -202,12 +202,20 @@ describe.each(shapes)("a cluster of %j", (shape) => {
     }
   });
 
-  it("with one more worker changes only that worker, check-members, reconcile-members and verify", async () => {
+  it("with one more worker changes only that worker, join-credentials, check-members, reconcile-members and verify", async () => {
     const after = await planOf({ ...shape, workers: shape.workers + 1 });
     const added = `w${shape.workers + 1}`;
     const own = stepsOfWorkers.map((step) => `${added}-${step}`);
     // The worker's two components are Host and WorkerNode.
-    const expected = [added, added, ...own, "check-members", "reconcile-members", "verify"];
+    const expected = [
+      added,
+      added,
+      ...own,
+      "join-credentials",
+      "check-members",
+      "reconcile-members",
+      "verify",
+    ];
     expect(difference(product, after)).toEqual(expected.sort());
   });
 
@@ -286,7 +294,7 @@ it("names depend on the host's name, not on its position in the stack file", asy
     [
       // The worker's two components.
       ...["w1", "w1", ...stepsOfWorkers.map((step) => `w1-${step}`)],
-      ...["check-members", "reconcile-members", "verify"],
+      ...["check-members", "join-credentials", "reconcile-members", "verify"],
     ].sort(),
   );
 });

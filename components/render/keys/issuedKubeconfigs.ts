@@ -49,7 +49,10 @@ export function joinCredentialParameters(
   issuer: Issuer,
 ): Values<"issue-kubeconfig"> {
   return {
-    PERSON: workers.map((name) => `system:node:${name}`).join("\n"),
+    PERSON: workers
+      .map((name) => `system:node:${name}`)
+      .sort()
+      .join("\n"),
     PERSON_GROUPS: "system:nodes",
     VALID_SECONDS: String(joinCredentialSeconds),
     // An ECDSA key is generated at once, and takes less room in the state.
