@@ -20,7 +20,8 @@ const programsOf = buildReleasesFirst(releases);
 const folderOf = buildFirst([etcd]);
 const api = new ApiServer();
 
-const onWorkers = specOf(stackFile({}, { ingress: { pool: "all" }, pools: [{ name: "all" }] }));
+const pools = [{ name: "edge", labels: { edge: "" } }];
+const onWorkers = specOf(stackFile({}, { ingress: { pool: "edge" }, pools }));
 const onControlPlanes = specOf(stackFile({}, { ingress: {} }));
 const addonsOf = (spec: Spec) => allAddonsOf(spec, undefined, "applied");
 
@@ -55,10 +56,17 @@ async function startPodOn(node: string): Promise<void> {
   const name = (await pods())[node];
   const binding = { apiVersion: "v1", kind: "Binding", metadata: { name }, target: { name: node } };
   await api.kubectl("-n kube-system create -f -", JSON.stringify(binding));
-  const status = { conditions: [{ type: "Ready", status: "True" }] };
+  const lastTransitionTime = new Date().toISOString();
+  const status = { conditions: [{ type: "Ready", status: "True", lastTransitionTime }] };
   await api.kubectl(
     `-n kube-system patch pod ${name} --subresource status -p '${JSON.stringify({ status })}'`,
   );
+}
+
+/** No kubelet confirms that a deleted pod has ended. */
+async function endPodsOn(...nodes: string[]): Promise<void> {
+  for (const node of nodes)
+    await api.kubectl(`-n kube-system delete pods --field-selector spec.nodeName=${node} --force`);
 }
 
 const daemonSet = async (): Promise<object> =>
@@ -72,7 +80,7 @@ beforeAll(async () => {
   const nodes = ["cp1", "cp2", "cp3", "w1", "w2"].map((name) => ({
     apiVersion: "v1",
     kind: "Node",
-    metadata: { name, labels: { "kubernetes.io/os": "linux", ...(name < "w" && { [key]: "" }) } },
+    metadata: { name, labels: { "kubernetes.io/os": "linux", [name < "w" ? key : "edge"]: "" } },
     spec: { taints: name < "w" ? [{ key, effect: "NoSchedule" }] : [] },
     status: { conditions: [{ type: "Ready", status: name === "cp3" ? "Unknown" : "True" }] },
   }));
@@ -104,17 +112,18 @@ it("a reverted stack file gets its DaemonSet back, although its add-on is unchan
   expect(await daemonSet()).toEqual(formerDaemonSet);
   await expectPodsOn("w1", "w2");
   expect(await pods()).toEqual(formerPods);
-  // No kubelet confirms that the pods have ended.
-  for (const node of ["cp1", "cp2"])
-    await api.kubectl(`-n kube-system delete pods --field-selector spec.nodeName=${node} --force`);
+  await endPodsOn("cp1", "cp2");
 });
 
 it("the add-on ends the move, and leaves no pod on a worker", async () => {
   await extend();
   await expectPodsOn("cp1", "cp2", "cp3", "w1", "w2");
   for (const node of ["cp1", "cp2"]) await startPodOn(node);
+  expect(await extend()).toEqual(succeeded);
   expect(await apply(onControlPlanes, onWorkers)).toEqual(succeeded);
   expect(await daemonSet()).toMatchObject({ updateStrategy: { type: "RollingUpdate" } });
-  // The rollout replaces one of the two pods first.
+  await eventually(60, async () => expect(Object.keys(await pods()).join()).not.toContain("w"));
+  await endPodsOn("w1", "w2");
+  // The rollout replaces one of the two pods, and waits for it.
   await eventually(60, async () => expect(Object.keys(await pods()).join()).toMatch(/^cp[12]$/));
 });

@@ -24,6 +24,8 @@ main() {
   wait_until "$TRAEFIK_START_SECONDS" "Traefik on its new nodes" pause_unless traefik_answers_on "$NODES" ||
     die "Traefik does not get Ready on $(nodes_without_traefik "$NODES" | paste -sd ' '); the load balancers still use its former nodes" \
       "\`kubectl -n kube-system describe pods -l k8s-app=traefik\` shows why; correct that, then $RUN_AGAIN"
+  # Until then the new pods count as unavailable, and the rollout of apply-manifests would replace all of them at once.
+  sleep "$(jq '.spec.minReadySeconds // 0' <<<"$daemon_set")"
 }
 
 # mark_ingress_as_stale: makes apply-manifests restore the DaemonSet even if the user reverts the stack file after a failed run.
