@@ -59,6 +59,13 @@ it.each<[string, object, Edit, RegExp, RegExp]>([
     /plugin none, .* then with cilium/,
   ],
   [
+    "the default pod network in place of flannel",
+    stacked,
+    (one) => delete one.network,
+    /^flannel is the cluster's pod network, .* names none and so gets that default$/,
+    /^to keep flannel, write the line `cni: { plugin: flannel }` below `network:`/,
+  ],
+  [
     "Cilium's routing",
     cilium,
     (one) => (one.network.cni.routing = "native"),

@@ -91,7 +91,7 @@ describe("the user's own value wins", () => {
 
 it("keeps all settings of the hardened profile", () => {
   const profile = withProfile(fast({}, { profile: "hardened" })).kubernetes;
-  const both = settings({}, { profile: "hardened" });
+  const both = effectiveSettings(fast({}, { profile: "hardened" })).kubernetes;
   const added = { apiServer: tolerations, controllerManager: { ...periods, ...election } };
   for (const [component, timers] of Object.entries(added)) {
     const path = `${component}.extraArgs`;

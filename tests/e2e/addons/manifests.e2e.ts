@@ -7,7 +7,7 @@ import { eventually } from "../support/eventually";
 import { drift, driftOf, expectNoDrift, runRepair } from "../support/hosts/drift";
 import { planOf } from "../support/suite/plan";
 import { pulumiFiles } from "../support/suite/pulumiFiles";
-import { kubernetes, type Edit } from "../support/suite/stackFile";
+import type { Edit } from "../support/suite/stackFile";
 import { suite } from "../support/suite/suites";
 
 const pair = suite("pair");
@@ -268,7 +268,7 @@ describe("metrics-server", () => {
         "wait --timeout=15s --for=condition=Available=false apiservice/v1beta1.metrics.k8s.io",
       ),
     );
-    pair.writeStackFile(kubernetes({ kubeletServingCertificates: true }));
+    pair.writeStackFile();
     const again = ["check-members", "addons", "w1-update"];
     await pair.pulumiUp(again.flatMap((name) => ["--replace", `**Command::cluster-${name}`]));
     expect(await existing(`apiservices,deployments,secrets,clusterroles ${own}`)).toEqual([]);
@@ -279,11 +279,7 @@ describe("metrics-server", () => {
 describe("`kubeadm-ha drift`", () => {
   beforeAll(async () => {
     writeFileSync(file, autoscaled);
-    pair.writeStackFile((stack) => {
-      // The tests of metrics-server have left this setting, whose removal would restart the kubelets.
-      kubernetes({ kubeletServingCertificates: true })(stack);
-      settings({ addons: [{ name: "shop", namespace: "shop", file }] })(stack);
-    });
+    pair.writeStackFile(settings({ addons: [{ name: "shop", namespace: "shop", file }] }));
     await pair.pulumiUp();
   });
 

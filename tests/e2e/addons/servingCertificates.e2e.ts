@@ -8,7 +8,13 @@ const pair = suite("pair");
 const nodes = ["cp1", "w1"];
 const approver = "kubeadm-ha-approve-kubelets";
 
-beforeAll(() => pair.ensureCluster());
+const switchedOff = kubernetes({ kubeletServingCertificates: false });
+
+beforeAll(async () => {
+  // The journal must show no earlier approval.
+  await pair.removeHosts();
+  await pair.ensureCluster(switchedOff);
+});
 
 /** The serial number of the certificate that a kubelet shows. @throws unless it is of the cluster's CA, and for the node's address. */
 function verifiedSerial(node: string): Promise<string> {
@@ -34,7 +40,7 @@ async function logsOn(node: string): Promise<string> {
 
 it("switched on in a running cluster, kubelets get certificates of its CA before the API server demands them", async () => {
   await expect(verifiedSerial("w1")).rejects.toThrow(/self-signed|unable to get local issuer/);
-  pair.writeStackFile(kubernetes({ kubeletServingCertificates: true }));
+  pair.writeStackFile();
   await pair.pulumiUp();
 
   for (const node of nodes) {
@@ -87,7 +93,7 @@ it("a kubelet gets a new certificate without Pulumi, and the timer brings back a
 });
 
 it("switched off, logs still work, and the approver is gone", async () => {
-  pair.writeStackFile();
+  pair.writeStackFile(switchedOff);
   await pair.pulumiUp();
 
   expect(await apiServerVerifies()).toBe(false);

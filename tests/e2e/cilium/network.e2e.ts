@@ -112,7 +112,7 @@ it("the change to flannel is refused, and Cilium keeps running", async () => {
   pair.writeStackFile();
   const output = await pair.failingUp();
   pair.writeStackFile(changed);
-  expect(output).toMatch(/cilium is the cluster's pod network.*\n\s*fix: revert network.cni/);
+  expect(output).toMatch(/cilium is the cluster's pod network.*\n\s*fix: to keep cilium/);
   expect(await agents()).toBe(before);
   expect(await pair.kubectl("get namespace kube-flannel --ignore-not-found -o name")).toBe("");
   expect(await askServer(pair, "friend")).toMatch(/^server /);

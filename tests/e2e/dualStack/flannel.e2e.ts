@@ -5,7 +5,7 @@ import { nodes } from "../support/cluster/nodes";
 import { createSnapshot, restoring } from "../support/restore/backup";
 import { write, written } from "../support/restore/workload";
 import { dualStackTests } from "../support/suite/dualStackTests";
-import { kubernetes, type Edit } from "../support/suite/stackFile";
+import type { Edit } from "../support/suite/stackFile";
 import { suite } from "../support/suite/suites";
 import { kubernetesVersion } from "../support/upgrade";
 
@@ -17,7 +17,6 @@ const withVersion =
   (stack) => {
     dualStack("flannel")(stack);
     kubernetesVersion(version)(stack);
-    kubernetes({ kubeletServingCertificates: true })(stack);
     more?.(stack);
   };
 

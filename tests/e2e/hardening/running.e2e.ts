@@ -11,7 +11,7 @@ import { containerStarts } from "../support/cluster/staticPods";
 import { eventually } from "../support/eventually";
 import { expectNoDrift } from "../support/hosts/drift";
 import { failureOf } from "../support/messages/stepFailure";
-import type { Edit } from "../support/suite/stackFile";
+import { kubernetes, type Edit } from "../support/suite/stackFile";
 import { machines, three, threeMachines } from "../support/suite/threeMachines";
 import { upWhileWriting } from "../support/writes/upWhileWriting";
 
@@ -24,7 +24,9 @@ const plain: Edit = (stack) => {
 };
 
 beforeAll(async () => {
-  three.writeStackFile(plain);
+  // The cluster begins as one of an earlier release does, with its Secrets in plain text.
+  const unencrypted = kubernetes({ encryptSecrets: false });
+  three.writeStackFile((stack) => [plain, unencrypted].forEach((edit) => edit(stack)));
   await three.freshHosts();
   await three.pulumiUp();
   await three.kubectl(`create secret generic before --from-literal=password=${password}`);
