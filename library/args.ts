@@ -758,11 +758,13 @@ export interface ExternalEtcdArgs {
 
 /** Certificates of the members and of etcd's clients. A generated CA is valid for ten years. */
 export interface EtcdCertificatesArgs {
-  /** How long etcd's certificates are valid, in hours. Default: `26280`. */
+  /**
+   * How long etcd's certificates are valid, in hours. **Only `pulumi up` renews them.** Unset, they last as long as
+   * etcd's CA.
+   */
   readonly validityHours?: number;
   /**
-   * How long before their expiry `pulumi up` renews the certificates, in hours; less than `validityHours`. Default:
-   * `8760`.
+   * With `validityHours`: how long before their expiry `pulumi up` renews the certificates, in hours. Default: `8760`.
    */
   readonly earlyRenewalHours?: number;
   /**
@@ -817,7 +819,7 @@ export interface BackupArgs {
  */
 export interface RestoreArgs {
   /**
-   * What to restore. `latest`: the newest snapshot on `host` and in the repository. `member`: the data of the etcd
+   * What to restore. `latest`: the newest snapshot on any host or in the repository. `member`: the data of the etcd
    * member on `host`, if the other members are lost. Otherwise a snapshot's name, or the path on `host` of a snapshot,
    * or of a database that a restore has put aside. Default: `"latest"`.
    */
@@ -853,8 +855,8 @@ export interface AdoptArgs {
  */
 export interface KeysArgs {
   /**
-   * The number of the stack's kubeconfig and of the join credential. Raise it to revoke both and get new ones. Nothing
-   * restarts. The number can never go down. Default: `1`.
+   * The number of the stack's kubeconfig. Raise it to revoke that kubeconfig and get a new one. Nothing restarts. The
+   * number can never go down. Default: `1`.
    */
   readonly credentials?: number;
   /**
@@ -891,8 +893,8 @@ export interface FirewallArgs {
    */
   readonly enabled?: boolean;
   /**
-   * Addresses or networks that reach all of the cluster's ports, as its hosts do. A new host in such a network changes
-   * nothing on the other hosts.
+   * Addresses or networks that reach all of the cluster's ports, and may route to pods and Services, as its hosts do. A
+   * new host in such a network changes nothing on the other hosts.
    */
   readonly trustedNetworks?: readonly string[];
   /**
@@ -1357,8 +1359,13 @@ export interface IngressArgs {
    */
   readonly nginxClass?: "beside" | "instead";
   /**
+   * Lets a run move Traefik from the workers to a cluster's only control plane node. The ingress is then down whenever
+   * that node is. Default: false.
+   */
+  readonly onOneControlPlane?: boolean;
+  /**
    * Only the workers of this pool get the connections. Traefik runs on the nodes with the pool's labels, and tolerates
-   * its taints. Default: all nodes that take ordinary pods.
+   * its taints. Root on these nodes can read all Secrets. Default: the control plane nodes.
    */
   readonly pool?: string;
   /** The resources of each pod of Traefik. */
@@ -1390,7 +1397,7 @@ export interface IngressArgs {
 export interface IngressResourcesArgs {
   /** What the scheduler sets aside. Default: 100m and 100Mi. */
   readonly requests?: IngressResourcesRequestsArgs;
-  /** What a pod may use. Default: any CPU, and 2Gi. */
+  /** What a pod may use. Default: any CPU, and 1Gi, or 2Gi with `pool`. */
   readonly limits?: IngressResourcesLimitsArgs;
 }
 
@@ -1402,7 +1409,7 @@ export interface IngressResourcesRequestsArgs {
   readonly memory?: string;
 }
 
-/** What a pod may use. Default: any CPU, and 2Gi. */
+/** What a pod may use. Default: any CPU, and 1Gi, or 2Gi with `pool`. */
 export interface IngressResourcesLimitsArgs {
   /** Cores, or thousandths of a core. */
   readonly cpu?: string;
