@@ -220,6 +220,8 @@ describe("on the hosts of a cluster", () => {
       "front-proxy-ca": ["cp1"],
       "etcd-ca": [],
       "service-account": ["cp1"],
+      // This is a password. The hosts only get the key for Secrets, which is its digest.
+      "encryption-key": [],
       administrator: ["cp1"],
       "kubeconfig-1": [],
       [joinKey]: [],

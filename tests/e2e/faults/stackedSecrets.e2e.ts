@@ -44,7 +44,7 @@ describe("on hosts with stacked etcd", () => {
     for (const key of all) {
       expect([key, holders(finds, key)]).toEqual([key, controlPlanes]);
     }
-    for (const key of [sshKey, "kubeconfig-1", joinKey]) {
+    for (const key of [sshKey, "kubeconfig-1", "encryption-key", joinKey]) {
       expect([key, holders(finds, key)]).toEqual([key, []]);
     }
   });

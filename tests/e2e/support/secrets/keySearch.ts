@@ -11,7 +11,7 @@ import type { Secrets } from "./secretScan";
 export const allowed: readonly Allowed[] = [
   { path: /^\/var\/lib\/kubeadm-ha\/(pki\/.+\.key|admin\.conf)$/, owner: "root" },
   { path: /^\/etc\/kubernetes\/(pki\/.+\.key|[a-z-]+\.conf)$/, owner: "root" },
-  { path: /^\/var\/lib\/kubelet\/pki\/kubelet(-client-.+\.pem|\.key)$/, owner: "root" },
+  { path: /^\/var\/lib\/kubelet\/pki\/kubelet(-(client|server)-.+\.pem|\.key)$/, owner: "root" },
   { path: /^\/etc\/etcd\/pki\/(server|peer)\.key$/, owner: "etcd" },
   { path: /^\/etc\/etcd\/pki\/client\.key$/, owner: "root" },
   { path: /^\/home\/admin\/\.kube\/config$/, owner: "admin" },

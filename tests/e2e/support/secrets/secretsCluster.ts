@@ -42,7 +42,7 @@ export const { learn, look, holders } = keySearch(small, hosts);
 
 /** All keys that the stack creates. */
 export const stackKeys = [
-  ...["ca", "front-proxy-ca", "etcd-ca", "service-account"],
+  ...["ca", "front-proxy-ca", "etcd-ca", "service-account", "encryption-key"],
   ...["administrator", "kubeconfig-1", joinKey, "kubeadm-certificates"],
   ...["etcd-etcd1-server", "etcd-etcd1-peer", "etcd-api-server-client", "etcd-client"],
 ];
