@@ -26,7 +26,11 @@ it("`kubeadm-ha plan` and the preview say what an edit does, and contact no host
   const noWorkers: Edit = ({ config }) => void (config["kubeadm-ha:workers"] = []);
   expect(await plan(noWorkers)).toEqual([
     0,
-    "This run will\n  drain and erase w1; no node is left for your pods\n  restart none of the cluster's services\n",
+    `This run will
+  drain and erase w1; no node is left for your pods
+  change the firewall of lb, cp1, cp2 and cp3: stop admitting ${stacked.hostEntry("w1", 21).address}
+  restart none of the cluster's services
+`,
   ]);
   stacked.writeStackFile();
   const { output } = await stacked.pulumiPreview(["--expect-no-changes"]);

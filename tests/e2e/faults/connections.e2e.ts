@@ -164,9 +164,10 @@ describe("an SSH server that rejects connections (MaxStartups)", () => {
     const begin = Date.now();
     const held = await occupyStartups(small, "cp1");
     const own = await rejectedConnections(small, "cp1", begin);
-    const freed = eventually(60, async () => {
+    const freed = eventually(90, async () => {
       const count = await rejectedConnections(small, "cp1", begin);
-      if (count < own + 3) throw new Error(`cp1 has rejected ${count - own} connections`);
+      // Two connections only ask whether cp1 is up, before its firewall is to learn of the removed hosts.
+      if (count < own + 2 + 3) throw new Error(`cp1 has rejected ${count - own} connections`);
     }).finally(() => held.close());
     const [run] = await Promise.all([small.pulumiUp(), freed]);
     for (const step of ["check-members", "reconcile-members", "verify"]) {

@@ -24,6 +24,7 @@ describe("a worker that is down, without `maintenance: true`", () => {
     await stacked.addHosts();
     await powerOff(stacked, "w1");
     const run = await stacked.pulumiUp();
+    expect(run.output).toContain("w1 does not answer, so this run leaves its firewall as it is");
     expect(run.output).toMatch(/cp1: verify: down, and so not verified: w1\n/);
     expect(await unavailable()).toEqual(["w1"]);
     expect((await nodes(stacked)).get("w2")?.ready).toBe(true);
@@ -69,7 +70,11 @@ describe("the first control plane, down and in maintenance", () => {
     const run = await stacked.pulumiUp();
     expect(run.output).not.toContain("in maintenance");
     const missed = run.changed.filter((line) => / cp1-/.test(line)).sort();
-    expect(missed).toEqual(["updated cp1-certificates", "updated cp1-join", "updated cp1-update"]);
+    const forSetting = ["certificates", "join", "update", "verify-kubelets"];
+    const forRemovedWorker = ["preflight", "firewall", "dismiss-hosts"];
+    expect(missed).toEqual(
+      [...forSetting, ...forRemovedWorker].map((step) => `updated cp1-${step}`).sort(),
+    );
     expect(await stacked.stackOutput("health")).toMatchObject({
       nodes: 4,
       etcdMembers: 3,

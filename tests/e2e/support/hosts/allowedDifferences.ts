@@ -45,8 +45,8 @@ export const allowedDifferences: readonly Allowed[] = [
     why: "the kubelet bind-mounts its folder where mounts are not shared, which is only the case in containers",
   },
   {
-    line: /unit network-online\.target appeared/,
-    why: "systemd keeps this target active until the next boot",
+    line: /unit network-(online|pre)\.target appeared/,
+    why: "systemd keeps these targets active until the next boot",
   },
   {
     line: /sysctl net\.ipv4\.ip_forward changed: 0 -> 1/,
