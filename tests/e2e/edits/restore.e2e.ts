@@ -56,7 +56,7 @@ beforeAll(async () => {
   });
 });
 
-// The API servers would go on encrypting Secrets: that part of the profile cannot be undone.
+// Other scenarios expect a cluster that has never had the profile.
 afterAll(() => stacked.removeHosts());
 
 describe("a restore from before the hardened profile", () => {

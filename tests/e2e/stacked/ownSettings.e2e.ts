@@ -86,7 +86,9 @@ it("a new cluster has each node's own settings, and its records only the shared 
 
   const records = await pair.kubectl("-n kube-system get cm kubeadm-config kubelet-config -o yaml");
   expect(records).toContain("kind: KubeletConfiguration");
-  expect(records).not.toMatch(/maxPods|providerID|audit|kubeadm-ha-files/);
+  expect(records).not.toMatch(/maxPods|providerID|audit/);
+  // All API servers share this volume, because it has the key for Secrets.
+  expect(records.match(/kubeadm-ha-files/g)).toHaveLength(1);
   await expectNoDrift(pair, ["lb", "cp1", "w1"]);
 });
 

@@ -7,7 +7,7 @@ import {
   expectNewCertificates,
   shownCertificates,
 } from "../support/cluster/certificates";
-import { stepTimes } from "../support/cluster/journal";
+import { finishedSteps, journal } from "../support/cluster/journal";
 import { containerStarts, lostLeadership, runsWith } from "../support/cluster/staticPods";
 import { eventually } from "../support/eventually";
 import { driftOf } from "../support/hosts/drift";
@@ -69,7 +69,13 @@ describe("settings of a running cluster", () => {
     }
 
     const times = await Promise.all(
-      controlPlanes.map((name) => stepTimes(stacked, name, "update-control-plane", begin)),
+      controlPlanes.map(async (name) => {
+        const steps = finishedSteps(await journal(stacked, name, begin));
+        // The step runs once more at the end, as `verify-kubelets`, and then finds nothing to do.
+        const first = steps.find(({ step }) => step === "update-control-plane");
+        if (first === undefined) throw new Error(`${name} was not updated`);
+        return first;
+      }),
     );
     for (const [i, { begin: next, end }] of times.entries()) {
       console.log(`${controlPlanes[i] ?? ""}: updated in ${((end - next) / 1000).toFixed(1)} s`);

@@ -113,9 +113,9 @@ describe("three machines like Ubuntu", () => {
     expect(gap).toBeLessThan(10);
     // Positive control: needrestart has done its work.
     expect(restarted).toContain("rsyslog");
-    expect(
-      restarted.filter((name) => /containerd|kubelet|haproxy|keepalived|networkd/.test(name ?? "")),
-    ).toEqual([]);
+    // The approver of the kubelets' certificates may restart at any time.
+    const protectedServices = /^(containerd|kubelet|haproxy|keepalived)|networkd/;
+    expect(restarted.filter((name) => protectedServices.test(name ?? ""))).toEqual([]);
     expect(await onAll(network)).toEqual(routes);
     const updated = await onAll("dpkg-query -W libc6 containerd | grep security1 | cut -f 1");
     expect(updated).toEqual(machines.map(() => expect.stringMatching(/^libc6(:\w+)?$/)));

@@ -37,7 +37,7 @@ export async function footprintOf(suite: Suite, hosts: readonly string[]): Promi
   return Object.assign({}, ...all) as Footprint;
 }
 
-/** Expects that no other steps than preflights have run on the hosts since then, but for the backups of their own timers. */
+/** Expects that no other steps than preflights have run on the hosts since then, but for those of their own timers. */
 export async function expectOnlyPreflights(
   suite: Suite,
   hosts: readonly string[],
@@ -45,7 +45,8 @@ export async function expectOnlyPreflights(
 ): Promise<void> {
   for (const host of hosts) {
     const said = (await journal(suite, host, since)).map(([, text]) => text);
-    expect([host, said.filter((text) => !/^(preflight|backup): /.test(text))]).toEqual([host, []]);
+    const others = said.filter((text) => !/^(preflight|backup|approve-kubelets): /.test(text));
+    expect([host, others]).toEqual([host, []]);
   }
 }
 
