@@ -124,8 +124,8 @@ async function expectFeatures(controlPlanes = machines): Promise<void> {
 }
 
 const published = "the first application is published";
-const safeguards = { firewall: { enabled: true }, failover: "fast" };
-const safeguarded = "the firewall and the fast failover";
+const updated = "the update";
+const failoverChanged = "the fast failover";
 const volumeMoved = "the volume's move";
 
 /** The ports of etcd, the kubelet and Cilium's health check that answer a machine outside the cluster. A worker has no etcd. */
@@ -134,13 +134,12 @@ function innerPortsOf(host: string): Promise<number[]> {
   return answeringPorts(cluster, stranger, cluster.addressOf(host), ports);
 }
 
-async function expectSafeguards(): Promise<void> {
+async function expectFirewall(): Promise<void> {
   for (const host of hosts)
     expect({ host, open: await innerPortsOf(host) }).toEqual({ host, open: [] });
   expect(await answeringPorts(cluster, stranger, cluster.addressOf("cp2"), [22, 8443])).toEqual([
     22, 8443,
   ]);
-  await expectFastFailover(cluster, hosts);
 }
 
 /** Expects the application of the manual at the virtual IP, the file in its volume, and what all nodes need. */
@@ -161,7 +160,8 @@ async function expectHealthy(): Promise<void> {
   expect(await readyNodes(cluster)).toEqual(hosts);
   await expectFeatures();
   if (stages.has(published)) await expectFirstApplication();
-  if (stages.has(safeguarded)) await expectSafeguards();
+  if (stages.has(updated)) await expectFirewall();
+  if (stages.has(failoverChanged)) await expectFastFailover(cluster, hosts);
   // The chart's Secret was encrypted with the cluster's first key.
   const password = await cluster.kubectl("-n shop get secret login -o jsonpath={.data.password}");
   expect(atob(password)).toBe("the-shop-password");
@@ -210,6 +210,8 @@ async function writeProject(): Promise<void> {
         .replace("{11,12,13}", "{11,12,13,21}"),
   );
   await followIn(project, commands.slice(0, commands.indexOf("pulumi up")));
+  // `init` proposes both. The running cluster is to get the firewall by today's default, and the failover by an edit.
+  for (const key of ["firewall", "failover"]) reader.removeSetting(key);
 
   const readme = readFileSync(path.join(checkout, "README.md"), "utf8");
   const lines = /^profile: .*\nmetricsServer: .*\n/m.exec(readme)?.[0] ?? "";
@@ -242,12 +244,15 @@ stage(created, async () => {
   expect(await cluster.kubectl("-n kube-system get daemonsets -o name")).toContain("cilium");
   await (await settleInhabitants(cluster)).watcher.stop();
   await cluster.kubectl("-n inhabitants expose deployment shop --port 8080");
+  // Positive control: without the firewall, a stranger reaches the inner ports.
+  await addStranger(cluster);
+  expect(await innerPortsOf("cp1")).toEqual([2379, 4240, 10250]);
 });
 
 stage("it gets this release", async () => {
   await stages.once("the last release saves it", () => kubeadmHa("backup"));
   await project.install();
-  await change("the update", async () => {
+  await change(updated, async () => {
     say(await kubeadmHa("plan"));
     expect(await up()).not.toContain("weakens");
   });
@@ -284,13 +289,9 @@ stage("it gets an ingress, local storage, and a package for all nodes", async ()
   await expectSettled();
 });
 
-stage("it gets the firewall and the fast failover", async () => {
-  await stages.once("a stranger reaches the inner ports", async () => {
-    await addStranger(cluster);
-    expect(await innerPortsOf("cp1")).toEqual([2379, 4240, 10250]);
-  });
-  set(safeguards);
-  await change(safeguarded, up);
+stage("it gets the fast failover", async () => {
+  set({ failover: "fast" });
+  await change(failoverChanged, up);
   await expectSettled();
 });
 
@@ -526,7 +527,7 @@ stage("the same stack adopts it again", async () => {
     const login = `admin@${cluster.addressOf("cp1")}`;
     const options = ["--yes", "--accept-losses"];
     say(await kubeadmHa("adopt", login, "--stack", stack, ...options));
-    set({ nodes: poolNeeds, ...safeguards });
+    set({ nodes: poolNeeds, failover: "fast" });
   });
   await change("the takeover", up, clients);
   await stages.once("the takeover ends", () => Promise.resolve(reader.removeSetting("adopt")));
