@@ -23,6 +23,7 @@ import {
   virtualIp,
 } from "../support/suite/external";
 import { succeed } from "../support/suite/pulumiRun";
+import { kubernetes, type Edit } from "../support/suite/stackFile";
 import { acknowledged, failuresAfter } from "../support/writes/writes";
 
 const cluster = new HalfWorking({ suite, virtualIp, controlPlanes, etcdHosts, balancers });
@@ -31,12 +32,17 @@ const follower = parts["an etcd follower"];
 const standby = parts["the standby load balancer"];
 const release = mkdtempSync(path.join(tmpdir(), "kubeadm-ha-release-"));
 
-function writeStackFile(kind: string, firewall?: object): void {
-  suite.writeStackFile(({ config }) => {
-    Object.assign(config["kubeadm-ha:loadBalancer"], { kind });
-    if (firewall) config["kubeadm-ha:firewall"] = firewall;
+function writeStackFile(kind: string, ...edits: Edit[]): void {
+  suite.writeStackFile((stack) => {
+    Object.assign(stack.config["kubeadm-ha:loadBalancer"], { kind });
+    for (const edit of edits) edit(stack);
   });
 }
+
+/** Today's default would restart the API servers, so a failed write would say nothing about the guards or the firewall. */
+const unverifiedKubelets = kubernetes({ kubeletServingCertificates: false });
+const withoutFirewall: Edit = ({ config }) =>
+  void (config["kubeadm-ha:firewall"] = { enabled: false });
 
 /** Expects that no write fails during some work. */
 async function withoutFailedWrites(work: () => Promise<unknown>): Promise<void> {
@@ -70,6 +76,8 @@ afterAll(async () => {
 });
 
 it("the cluster takes today's code without a failed write", async () => {
+  // The firewall comes in a run of its own.
+  writeStackFile("nginx", unverifiedKubelets, withoutFirewall);
   await withoutFailedWrites(() => suite.pulumiUp());
   await expectNoDrift(suite, allHosts);
 });
@@ -90,7 +98,7 @@ it("status and drift notice a guard that does not run, and repair starts it", as
 });
 
 it("the cluster gets the firewall, beside which the guards must work", async () => {
-  writeStackFile("nginx", { enabled: true });
+  writeStackFile("nginx", unverifiedKubelets);
   await withoutFailedWrites(() => suite.pulumiUp());
 });
 
@@ -161,7 +169,7 @@ it("a member that is being defragmented is out", async () => {
 });
 
 it("the load balancers change to HAProxy, which needs no guard", async () => {
-  writeStackFile("haproxy", { enabled: true });
+  writeStackFile("haproxy");
   await suite.pulumiUp();
   expect(await suite.outputOf("lb1", "find /etc /usr/local/lib -name '*guard-api*'")).toBe("");
 });
