@@ -51,6 +51,7 @@ class Model implements Site {
     }));
   repair = async ([host = ""]: readonly string[]) => {
     this.damaged.delete(host);
+    this.withoutNode.delete(host);
     return { code: 0, output: "" };
   };
 
@@ -77,7 +78,7 @@ class Model implements Site {
     if (badSettings(file).length > 0) return fail("correct the stack file");
     const joins = [...this.withoutNode].filter(
       (name) =>
-        replace.includes(`**Command::*-${name}-*`) ||
+        (name.startsWith("cp") && replace.includes(`**Command::*-${name}-*`)) ||
         !file.members.some((one) => one.name === name),
     );
     for (const name of joins) this.withoutNode.delete(name);
@@ -140,7 +141,13 @@ it.each([
   ["names no cause", { causes: async () => [] }, /status does not name the cause on/],
   [
     "does not repair",
-    { repair: async () => ({ code: 1, output: "" }) },
+    {
+      async repair(this: Model, [host = ""]: readonly string[]) {
+        // Only the damage stays.
+        this.withoutNode.delete(host);
+        return { code: 1, output: "" };
+      },
+    },
     /the repair of \w+ has failed/,
   ],
 ])("a product that %s gets a finding", async (_, fault, finding) => {

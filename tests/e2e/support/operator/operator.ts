@@ -118,13 +118,17 @@ export class Operator {
     await this.switchOn();
     const wish = round.reverts ? former : withInterruptible(withoutMaintenance(this.settled), []);
     const rejoining = wish.members.filter(({ name }) => name === this.deletedNode?.name);
-    const replace = rejoining.map(({ name }) => allStepsOf(name));
-    if (replace.length > 0 || !isSame(wish, this.settled)) {
+    // Steps that only run again have no join credential for a worker, so a worker needs a repair.
+    const repairs = rejoining.flatMap(({ name, role }) => (role === "worker" ? name : []));
+    const replace = rejoining.flatMap(({ name, role }) =>
+      role === "worker" ? [] : allStepsOf(name),
+    );
+    if (rejoining.length > 0 || !isSame(wish, this.settled)) {
       if (this.disturbed.size === 0 && isSame(withoutMaintenance(this.settled), this.settled)) {
         await this.expectWorking(former);
       }
       const why = round.reverts ? "the revert" : "all hosts back at work";
-      await this.reach({ why, wish, replace }, { way: "fix" });
+      await this.reach({ why, wish, replace, repairs }, { way: "fix" });
     }
     await this.expectWorking(former);
     this.deletedNode = undefined;
