@@ -94,9 +94,18 @@ function portOf(plaintext: string | undefined): number {
   return plaintext === undefined ? 0 : connection.parse(JSON.parse(plaintext)).port;
 }
 
+/** The Commands whose names do not tell their steps. `at` chooses among the runs of that step on the host: -1 is the last. */
+const renamedSteps: Readonly<Record<string, { step: string; at: number } | undefined>> = {
+  configure: { step: "configure-load-balancer", at: 0 },
+  firewall: { step: "configure-firewall", at: 0 },
+  "dismiss-hosts": { step: "configure-firewall", at: -1 },
+  "join-credentials": { step: "issue-kubeconfig", at: 0 },
+  "verify-kubelets": { step: "update-control-plane", at: -1 },
+};
+
 /**
  * When a Command's step ran, by the lines "STEP: begin" and "STEP: end" in its host's journal: the step is the one whose
- * name is, or begins, the end of the Command's name.
+ * name is, or begins, the end of the Command's name, unless {@link renamedSteps} has the Command.
  *
  * @returns undefined where the journal does not show it.
  */
@@ -105,10 +114,11 @@ export function timesOf(
   host: string,
   lines: readonly (readonly [at: number, text: string])[],
 ): { step: string; begin: number; end: number } | undefined {
-  const matches = (step: string): boolean => {
-    const deed = command.startsWith(`${host}-`) ? command.slice(host.length + 1) : command;
-    const last = deed.split("-").at(-1) ?? deed;
-    return step === deed || step === last || step.startsWith(`${last}-`);
-  };
-  return finishedSteps(lines).find(({ step }) => matches(step));
+  const deed = command.startsWith(`${host}-`) ? command.slice(host.length + 1) : command;
+  const finished = finishedSteps(lines);
+  const renamed = renamedSteps[deed];
+  if (renamed !== undefined)
+    return finished.filter(({ step }) => step === renamed.step).at(renamed.at);
+  const last = deed.split("-").at(-1) ?? deed;
+  return finished.find(({ step }) => step === deed || step === last || step.startsWith(`${last}-`));
 }

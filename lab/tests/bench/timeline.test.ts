@@ -59,6 +59,16 @@ describe("a step's times", () => {
     expect(timesOf("init", "cp1", lines)).toEqual({ step: "init", begin: 500, end: 600 });
   });
 
+  it("tell a load balancer's configuration from the two runs of its firewall's", () => {
+    const steps = ["configure-firewall", "configure-load-balancer", "configure-firewall"];
+    const logged = steps.flatMap((step, i) => [
+      [i * 100, `${step}: begin`] as const,
+      [i * 100 + 50, `${step}: end`] as const,
+    ]);
+    const commands = ["lb-firewall", "lb-configure", "lb-dismiss-hosts"];
+    expect(commands.map((name) => timesOf(name, "lb", logged)?.begin)).toEqual([0, 100, 200]);
+  });
+
   it("are undefined for a step that has not ended or not run", () => {
     expect(timesOf("cp1-join", "cp1", lines)).toBeUndefined();
     expect(timesOf("cp1-certificates", "cp1", lines)).toBeUndefined();
