@@ -40,9 +40,12 @@ export interface Drift {
   readonly hosts: readonly HostDrift[];
   /** `null` if only some hosts were named. */
   readonly objects: ObjectDrift | null;
-  /** One `pulumi up` command that undoes all differences. It also applies pending edits of the stack file. `null` if nothing is to run. */
+  /**
+   * One `pulumi up` command that undoes all differences, except on workers that must join again. It also applies pending edits of the
+   * stack file. `null` if nothing is to run.
+   */
   readonly repair: string | null;
-  /** The advised alternative to `repair`: commands that repair one host at a time. Missing if `repair` is `null`. */
+  /** The advised alternative to `repair`: commands that repair one host at a time. Missing if nothing can be repaired. */
   readonly commands?: readonly string[];
 }
 
@@ -53,8 +56,12 @@ export interface DriftSource extends Omit<RepairTarget, "component"> {
   readonly hosts: Pick<StackHosts, "run">;
 }
 
-/** A host's result, and the resources that `pulumi up --replace` must run again to repair the host. */
-type CheckedHost = HostDrift & { readonly repairs: readonly string[] };
+interface CheckedHost extends HostDrift {
+  /** The resources that `pulumi up --replace` must run again to repair the host. */
+  readonly repairs: readonly string[];
+  /** A worker has lost its kubelet's credential. Its steps fail until `kubeadm-ha repair` has let it join again, so it has no `repairs`. */
+  readonly needsJoinCredential?: true;
+}
 
 /** The step `drift` may wait a minute for the host to boot, and another minute for a step that is running. */
 const secondsPerHost = 180;
@@ -87,6 +94,7 @@ export async function findDrift(source: DriftSource, names: readonly string[]): 
   const repairs = [...checked, objectCheck].flatMap((result) => result?.repairs ?? []);
   // The advised commands must select this stack, and this cluster (`component`), because a stack may have several clusters.
   const target = { ...source, component: source.state.component };
+  const commands = commandsFor(target, checked, objectCheck);
   const states = [...checked, objectCheck?.objects].map((result) => result?.state);
   const worst = (["incomplete", "drifted"] as const).find((state) => states.includes(state));
   return {
@@ -99,7 +107,7 @@ export async function findDrift(source: DriftSource, names: readonly string[]): 
     })),
     objects: objectCheck?.objects ?? null,
     repair: repairs.length === 0 ? null : repairCommand(target, repairs),
-    ...(repairs.length > 0 && { commands: commandsFor(target, checked, objectCheck) }),
+    ...(commands.length > 0 && { commands }),
   };
 }
 
@@ -113,8 +121,9 @@ function commandsFor(
   objectCheck: CheckedObjects | undefined,
 ): readonly string[] {
   const forRepairCommand = checked.filter(
-    ({ state, differences, repairs }) =>
-      state === "drifted" && repairs.length > 0 && !differences.some(isManualUpgrade),
+    ({ state, differences, repairs, needsJoinCredential }) =>
+      needsJoinCredential ??
+      (state === "drifted" && repairs.length > 0 && !differences.some(isManualUpgrade)),
   );
   const forPulumi = [...checked.filter((host) => !forRepairCommand.includes(host)), objectCheck];
   const leftToPulumi = forPulumi.flatMap((part) => part?.repairs ?? []);
@@ -202,9 +211,16 @@ async function checkHost(
     const parameters = { CLUSTER_ID: applied.clusterId };
     const limit = AbortSignal.timeout(secondsPerHost * 1000);
     const answer = hostAnswerIn(await hosts.run(name, "drift", parameters, limit), secrets);
-    return answer.inMaintenance
-      ? unchecked("skipped", "`kubeadm-ha maintenance` has begun its maintenance, and not ended it")
-      : resultOfHost(name, applied, answer);
+    if (answer.inMaintenance)
+      return unchecked(
+        "skipped",
+        "`kubeadm-ha maintenance` has begun its maintenance, and not ended it",
+      );
+    const result = resultOfHost(name, applied, answer);
+    const isWorker = spec.workers.some((worker) => worker.name === name);
+    return isWorker && result.differences.some(({ kind }) => kind === "credential")
+      ? { ...result, repairs: [], needsJoinCredential: true }
+      : result;
   } catch (error) {
     return unchecked("incomplete", reasonIn(asFailure(error), name));
   }

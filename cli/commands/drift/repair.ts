@@ -13,7 +13,7 @@ export const containerdFile = "/etc/containerd/config.toml";
  */
 export function stepsThatUndo(baselineStep: string, { kind, name }: Difference): string[] {
   // The node has lost the credential with which it talks to the API, so it must join again. `certificates` allows that on a control
-  // plane node. A worker whose join credential has expired needs `kubeadm-ha repair`, as its step `join` then says.
+  // plane node. A worker needs a new join credential, which only `kubeadm-ha repair` issues.
   if (kind === "credential") return [baselineStep, "certificates", "join"];
   // `prepare` only puts containerd's configuration and these packages on the host. They take effect in `update`, one node after the other.
   if (kind === "file" && name === containerdFile) return [baselineStep, "update"];

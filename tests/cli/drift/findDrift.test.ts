@@ -18,12 +18,15 @@ const external = stackFile(
 let state: StateResource[];
 /** The baselines that each step is told to write, by the resource's name. */
 const written = new Map<string, string>();
+/** The same for the resources that run a step once more at the end of a run. */
+const rewritten = new Map<string, string>();
+const isSecondRun = (name: string): boolean => /-(verify-kubelets|dismiss-hosts)$/.test(name);
 
 beforeAll(async () => {
   const { commands } = await plan(external);
   state = [...commands].map(([name, command]) => {
     const baseline = standardInput(command).parameters["BASELINE"];
-    if (baseline !== undefined) written.set(name, baseline);
+    if (baseline !== undefined) (isSecondRun(name) ? rewritten : written).set(name, baseline);
     return {
       urn: "",
       type: command.type,
@@ -37,6 +40,8 @@ beforeAll(async () => {
 const differs = (...columns: string[]): string => `differs\t${columns.join("\t")}\n`;
 const changed = (file: string, diff?: string): string =>
   differs("file", file, "unchanged", "changed", ...(diff ? [btoa(diff)] : []));
+
+const lostCredential = differs("credential", "/x", "present", "missing");
 
 interface Situation {
   /** The lines about each baseline, by the resource's name; `null` if the host lacks it. */
@@ -94,6 +99,11 @@ it("each baseline has the name of the resource that writes it", () => {
   for (const [name, baseline] of written) expect(name).toMatch(new RegExp(`^\\w+-${baseline}$`));
 });
 
+it("a step that runs once more keeps the baseline of its first run", () => {
+  expect(rewritten.get("cp1-verify-kubelets")).toBe("update");
+  expect(rewritten.get("lb1-dismiss-hosts")).toBe("firewall");
+});
+
 it("finds nothing on hosts that have all their baselines", async () => {
   const drift = await look();
   expect([drift.state, drift.repair, drift.hosts.length]).toEqual(["clean", null, 8]);
@@ -143,7 +153,7 @@ it.each([
   ["w1-prepare", changed("/etc/containerd/config.toml"), ["w1-update"]],
   ["w1-prepare", differs("package", "kubelet", "1.37.2", "1.37.3"), ["w1-update"]],
   ["cp1-prepare", differs("package", "kubeadm", "1.37.2", "1.38.0"), ["check-members"]],
-  ["w1-update", differs("credential", "/x", "present", "missing"), ["w1-certificates", "w1-join"]],
+  ["cp2-update", lostCredential, ["cp2-certificates", "cp2-join"]],
   ["etcd3-join", differs("unit", "etcd", "active", "inactive"), ["etcd3-certificates"]],
   ["lb2-configure", differs("unit", "keepalived", "active", "inactive"), ["lb2-verify"]],
 ])("the repair by %s of %j also needs %j", async (resource, line, more) => {
@@ -167,6 +177,17 @@ it("advises a run only for what `kubeadm-ha repair` leaves alone: a manual upgra
     `pulumi up --stack acme/live ${ofRun.map((name) => `--replace '**Command::prod-${name}'`).join(" ")}`,
   ]);
   expect(await look()).not.toHaveProperty("commands");
+});
+
+it("advises only `kubeadm-ha repair` for a worker that has lost its credential", async () => {
+  const lines = { "w1-update": lostCredential, "w1-prepare": changed("/etc/hosts") };
+  const commands = ["kubeadm-ha repair w1 --stack acme/live"];
+  expect(await look({ lines })).toMatchObject({ state: "drifted", repair: null, commands });
+  const drift = await look({ lines: { ...lines, "w1-firewall": null, "lb1-configure": null } });
+  expect([replaced(drift), drift.commands]).toEqual([
+    ["lb1-configure"],
+    [...commands, drift.repair],
+  ]);
 });
 
 it("lists a missing package once, and says what a repair of containerd needs first", async () => {
