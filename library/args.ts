@@ -48,7 +48,7 @@ export interface HighlyAvailableClusterArgs {
   readonly backup?: BackupArgs;
   /**
    * Restore etcd from a backup with the next `pulumi up`: see kubeadm-ha/docs/repair/disaster-recovery.md. Remove this
-   * section when that run has succeeded: left in the file, it can restore again.
+   * section when that run has succeeded. A restore that has ended never runs again: another one needs a new `reason`.
    */
   readonly restore?: RestoreArgs;
   /**
@@ -815,7 +815,7 @@ export interface BackupArgs {
 
 /**
  * Restore etcd from a backup with the next `pulumi up`: see kubeadm-ha/docs/repair/disaster-recovery.md. Remove this
- * section when that run has succeeded: left in the file, it can restore again.
+ * section when that run has succeeded. A restore that has ended never runs again: another one needs a new `reason`.
  */
 export interface RestoreArgs {
   /**

@@ -101,7 +101,8 @@ export const externalEtcd = z.strictObject({
         .optional()
         .describe(
           "How long etcd's certificates are valid, in hours. **Only `pulumi up` renews them.** Unset, they last as long as etcd's CA.",
-        ),
+        )
+        .meta({ examples: [26280] }),
       earlyRenewalHours: hours
         .default(365 * 24)
         .describe(

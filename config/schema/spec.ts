@@ -77,7 +77,7 @@ export const specSchema = z.strictObject({
   restore: restore
     .optional()
     .describe(
-      "Restore etcd from a backup with the next `pulumi up`: see kubeadm-ha/docs/repair/disaster-recovery.md. Remove this section when that run has succeeded: left in the file, it can restore again.",
+      "Restore etcd from a backup with the next `pulumi up`: see kubeadm-ha/docs/repair/disaster-recovery.md. Remove this section when that run has succeeded. A restore that has ended never runs again: another one needs a new `reason`.",
     )
     .meta({ examples: [{ from: "latest", reason: "2027-03-01 all control planes lost" }] }),
   adopt: adopt
