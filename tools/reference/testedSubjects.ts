@@ -83,9 +83,9 @@ export const subjects: readonly Subject[] = [
   },
   {
     subject: "[The rights of the add-ons](../../SECURITY.md#tokens-on-a-worker)",
-    groups: ["trustedAddons"],
+    groups: ["trustedAddons", "defaults"],
     tested:
-      "the tokens on workers, unsafe Ingresses and closed volumes, after an update from the last release under a client; flannel's rights and a second default IngressClass only with an API server",
+      "the tokens on workers, unsafe Ingresses and closed volumes, after updates from earlier releases under a client; flannel's rights and a second default IngressClass only with an API server",
     untested: "a real ingress-nginx or cert-manager beside Traefik",
   },
   {

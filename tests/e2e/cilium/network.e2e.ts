@@ -1,22 +1,22 @@
 import { clusterStatus } from "../../../lab/pulumi";
-import { addStranger, expectClosedToStranger } from "../support/cluster/firewall";
 import { askServer, expectPodNetwork } from "../support/cluster/podNetwork";
+import { expectSafeDefaults } from "../support/cluster/safeDefaults";
 import { eventually } from "../support/eventually";
 import { kubernetes, type Edit } from "../support/suite/stackFile";
 import { suite } from "../support/suite/suites";
 
 const pair = suite("pair");
 
-const cilium =
-  (settings: object = {}): Edit =>
-  ({ config }) => {
-    config["kubeadm-ha:network"] = { cni: { plugin: "cilium", ...settings } };
-    config["kubeadm-ha:firewall"] = {};
-  };
+/** The stack file names no pod network, and so gets Cilium. */
+const byDefault: Edit = ({ config }) => {
+  delete config["kubeadm-ha:network"];
+  config["kubeadm-ha:ingress"] = { enabled: true };
+};
 
 /** The kubelets' setting lets each node prove itself with a static pod, which Cilium must accept. */
 const changed: Edit = (stack) => {
-  cilium({ mtu: 1400 })(stack);
+  byDefault(stack);
+  stack.config["kubeadm-ha:network"] = { cni: { plugin: "cilium", mtu: 1400 } };
   kubernetes({ kubelet: { maxPods: 100 } })(stack);
 };
 
@@ -58,7 +58,7 @@ async function explained(running: Promise<unknown>): Promise<void> {
 beforeAll(async () => {
   // The hosts of another scenario would have flannel.
   await pair.removeHosts();
-  await explained(pair.ensureCluster(cilium()));
+  await explained(pair.ensureCluster(byDefault));
   const hostPort = ", ports: [{containerPort: 8080, hostPort: 8081}]";
   const input = pod("server", "w1", hostPort) + pod("friend", "cp1") + pod("stranger", "cp1");
   await pair.kubectl("apply -f -", { input });
@@ -71,11 +71,7 @@ it("pods reach each other and Services, and a hostPort works", async () => {
   expect(await pair.outputOf("cp1", `curl -sSf -m 5 ${url}`)).toMatch(/^server /);
 });
 
-it("a host outside of the stack reaches SSH and the endpoint, and no pod, Service or inner port", async () => {
-  await addStranger(pair);
-  await expectClosedToStranger(pair);
-  await pair.removeSurplus();
-});
+it("the cluster is safe without being asked", () => expectSafeDefaults(pair));
 
 it("a NetworkPolicy blocks, and allows the pods that it names", async () => {
   const blocked = (from: string): Promise<void> =>

@@ -218,24 +218,27 @@ it("applications move in, and the API asks their webhook", async () => {
 });
 
 describe("a new worker whose SSH server has no SFTP", () => {
-  it("joins without an upload; apart from its own steps only those for the whole cluster run", async () => {
-    const others = ["lb", "cp2", "cp3", "w1"];
+  it("joins without an upload; the other hosts only admit it, and the steps for the whole cluster run", async () => {
+    const admissions = ["lb", ...names].flatMap((host) =>
+      ["preflight", "firewall", "dismiss-hosts"].map((step) => `updated ${host}-${step}`),
+    );
     const before = await nodes(stacked);
     stacked.writeStackFile(grown);
     await stacked.addHosts();
     await removeSftp(stacked, "w2");
-    const logins = await stacked.sshLoginsOf(others);
     const run = await stacked.pulumiUp();
     console.log(`worker added: ${run.seconds.toFixed(1)} s`);
     expect(run.changed).toContain("created w2-join");
-    expect(changedSteps(run).filter((line) => !line.startsWith("created w2-"))).toEqual([
-      "updated backups-check",
-      "updated check-members",
-      "updated join-credentials",
-      "updated reconcile-members",
-      "updated verify",
-    ]);
-    expect(await stacked.sshLoginsOf(others)).toEqual(logins);
+    expect(changedSteps(run).filter((line) => !line.startsWith("created w2-"))).toEqual(
+      [
+        ...admissions,
+        "updated backups-check",
+        "updated check-members",
+        "updated join-credentials",
+        "updated reconcile-members",
+        "updated verify",
+      ].sort(),
+    );
     expect(await uploadsOn(stacked, "w2")).toBe("");
     // Positive control: a host with SFTP has one.
     expect(await uploadsOn(stacked, "w1")).toBe(keptUpload);

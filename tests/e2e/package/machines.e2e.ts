@@ -3,6 +3,7 @@ import path from "node:path";
 
 import { listHosts } from "../../../lab/hosts/containers";
 import { readyNodes } from "../support/cluster/nodes";
+import { expectSafeDefaults } from "../support/cluster/safeDefaults";
 import { stackedMembers } from "../support/cluster/stackedEtcd";
 import { eventually } from "../support/eventually";
 import { Project, settingsOf } from "../support/suite/project";
@@ -22,7 +23,7 @@ function writePlan(controlPlanes: Machines, workers: Machines): void {
   const addresses = (all: Machines): Machines =>
     Object.fromEntries(Object.entries(all).map(([name, host]) => [name, pool.addressOf(host)]));
   const plan = {
-    settings: { kubernetes, containerd, mirror, network, loadBalancer },
+    settings: { kubernetes, containerd, mirror, network, loadBalancer, ingress: {} },
     keyFile: ssh.privateKeyFile,
     controlPlanes: addresses(controlPlanes),
     workers: addresses(workers),
@@ -102,6 +103,9 @@ it("the next preview has no changes, and the commands find the cluster in the st
     `server: https://${virtualIp}:8443`,
   );
 });
+
+it("the component's cluster is safe without being asked", async () =>
+  expectSafeDefaults(pool, await project.output("pulumi", ["stack", "export", "--show-secrets"])));
 
 it("a plan that replaces all control planes is refused before a machine is touched", async () => {
   writePlan({ cp1: "cp2", cp2: "cp3", cp3: "spare1" }, { w1: "w1" });

@@ -13,7 +13,6 @@ import { reserved } from "../../../lab/stack";
 import { ingressOf, unsafeManifest } from "../../support/ingresses";
 import { eleventhRelease, eleventhReleaseFolder } from "../../support/lastRelease";
 import { documentedRights } from "../../support/workerTokens";
-import { visitsDuring } from "../support/applications/visitor";
 import { addStranger, answeringPorts, expectOnlyOpen, stranger } from "../support/cluster/firewall";
 import { eventually } from "../support/eventually";
 import { rebooted } from "../support/faults/reboots";
@@ -28,6 +27,7 @@ import {
   expectVisit,
   publishApplication,
   readAsNobody,
+  undisturbed,
   writeVolume,
 } from "../support/trust/application";
 import {
@@ -72,17 +72,6 @@ async function writeStackFile(): Promise<void> {
   save(small.lab.stackFile, file);
 }
 
-/** Expects that no request to the first application fails during some work. */
-async function undisturbed(what: string, work: () => Promise<unknown>): Promise<void> {
-  const visits = await visitsDuring(small.addressOf("lb"), "hello.example.com", work);
-  const failed = visits.filter(({ failure }) => failure !== undefined);
-  say(`${what}: ${failed.length} of ${visits.length} requests failed`);
-  expect(visits.length).toBeGreaterThan(10);
-  expect(failed.map(({ begin, failure }) => `${new Date(begin).toISOString()} ${failure}`)).toEqual(
-    [],
-  );
-}
-
 const refusalOf = (input: string): Promise<string> =>
   small.kubectl("apply -f -", { input }).then(() => "", String);
 
@@ -116,7 +105,7 @@ stages.add("with one control plane node, the plan asks where Traefik is to run",
 
 stages.add("the exposed Ingresses stop today's run, and status names them", async () => {
   let printed = "";
-  await undisturbed("the run that stops", async () => (printed = await small.failingUp()));
+  await undisturbed(small, "the run that stops", async () => (printed = await small.failingUp()));
   const { stdout } = await clusterStatus(small.lab, ["--json"]);
   const problems = (JSON.parse(stdout) as Status).problems.filter(
     ({ name }) => name === "IngressUnsafe",
@@ -134,12 +123,12 @@ stages.add("without them the run replaces Traefik, and no request fails", async 
     (await small.kubectl("-n kube-system get pods -l k8s-app=traefik -o name")).split("\n");
   const before = await pods();
   await small.kubectl(`delete ingress ${exposed.join(" ")}`);
-  await undisturbed("the update", () => small.pulumiUp());
+  await undisturbed(small, "the update", () => small.pulumiUp());
   expect((await pods()).filter((pod) => !before.includes(pod))).toHaveLength(workers.length);
 });
 
 stages.add("unsafe Ingresses are refused, and an ordinary one beside them is served", async () => {
-  await undisturbed("the unsafe Ingresses", async () => {
+  await undisturbed(small, "the unsafe Ingresses", async () => {
     const said = await refusalOf(`${unsafeManifest("health")}---\n${unsafeManifest("protected")}`);
     expect(said).toContain("would replace the health check");
     expect(said.match(/denied request: the annotation/g)).toHaveLength(exposed.length + 1);
@@ -192,7 +181,7 @@ stages.add("the firewall keeps a stranger from Cilium's ports, also after a rebo
   const file = read(small.lab.stackFile);
   file.config["kubeadm-ha:firewall"] = { enabled: true };
   save(small.lab.stackFile, file);
-  await undisturbed("the firewall", () => small.pulumiUp());
+  await undisturbed(small, "the firewall", () => small.pulumiUp());
   const open = [22, 80, 443, 6443];
   expect(await answeringPorts(small, stranger, small.addressOf("lb"), open)).toEqual(open);
   await expectOnlyOpen(small, "cp1", small.addressOf("cp1"), [22, 6443]);

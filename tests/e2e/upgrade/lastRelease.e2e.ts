@@ -16,7 +16,7 @@ import { commandsBelow, followIn } from "../support/runbooks/manual";
 import { unpackForLab } from "../support/suite/earlierCommit";
 import { Project } from "../support/suite/project";
 import { changesIn, succeed } from "../support/suite/pulumiRun";
-import { committed, save } from "../support/suite/stackFile";
+import { committed, kubernetes, save } from "../support/suite/stackFile";
 import { suite } from "../support/suite/suites";
 
 const cluster = suite("pair");
@@ -73,6 +73,9 @@ async function writeStackFile(): Promise<void> {
   file.config["kubeadm-ha:controlPlanes"].splice(1);
   file.config["kubeadm-ha:workers"].splice(1);
   file.config["kubeadm-ha:addons"] = addons();
+  // With the changelog's lines for the former behavior, the update only brings the firewall, and restarts nothing.
+  file.config["kubeadm-ha:network"] = { cni: { plugin: "flannel" } };
+  kubernetes({ kubeletServingCertificates: false, kubelet: { systemReserved: {} } })(file);
   save(cluster.lab.stackFile, file);
   const args = ["config", "set", "--secret", "--path", 'chartSecrets["shop"]'];
   const { code, tail } = await pulumi(cluster.lab, args, { input: "the-shop-password" });

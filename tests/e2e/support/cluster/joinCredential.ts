@@ -23,10 +23,15 @@ export async function expectNoJoiners(suite: Suite): Promise<void> {
   expect(bindings).not.toContain("kubeadm-ha:joiners");
 }
 
-/** Expects that the credential with which this worker has joined lasts at most a day, and gets a certificate for its own name only. */
-export async function expectOwnJoinCredential(suite: Suite, worker = "w1"): Promise<void> {
-  const { stdout } = await pulumi(suite.lab, ["stack", "export", "--show-secrets"]);
-  const input = appliedIn(clusterIn(stdout)!).applied(`${worker}-join`)?.JOIN_KUBECONFIG ?? "";
+/**
+ * Expects that the credential with which w1 has joined lasts at most a day, and gets a certificate for its own name only.
+ *
+ * @param state the export of the stack with its secrets. Default: that of the suite's own stack.
+ */
+export async function expectOwnJoinCredential(suite: Suite, state?: string): Promise<void> {
+  const worker = "w1";
+  state ??= (await pulumi(suite.lab, ["stack", "export", "--show-secrets"])).stdout;
+  const input = appliedIn(clusterIn(state)!).applied(`${worker}-join`)?.JOIN_KUBECONFIG ?? "";
   const { validTo } = new X509Certificate(clientOf(input));
   expect(Date.parse(validTo)).toBeLessThan(Date.now() + 86_400_000);
   expect(await suite.outputOf(worker, requestFor(worker), input)).toContain("condition met");

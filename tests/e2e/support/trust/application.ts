@@ -1,7 +1,9 @@
 // The manual's first application, with volumes on chosen nodes.
-import { visit } from "../applications/visitor";
+import { visit, visitsDuring } from "../applications/visitor";
 import { eventually } from "../eventually";
+import { say } from "../life/stages";
 import { tasks } from "../manual/tasks";
+import { read } from "../suite/stackFile";
 import type { Suite } from "../suite/suite";
 
 /** The documents of the manual's manifest: those with the volume, or the others. */
@@ -13,10 +15,16 @@ function documents(ofVolume: boolean): string {
   return chosen.join("---\n");
 }
 
-/** Expects that the load balancer `lb` answers for the host NAME.example.com, or that it fails in this way. */
+/** The virtual IP, or else the address of the load balancer `lb`. */
+function ingressAddressOf(suite: Suite): string {
+  const { virtualIp } = read(suite.lab.stackFile).config["kubeadm-ha:loadBalancer"];
+  return (virtualIp as string | undefined) ?? suite.addressOf("lb");
+}
+
+/** Expects that the ingress answers for the host NAME.example.com, or that it fails in this way. */
 export async function expectVisit(suite: Suite, name: string, failure?: string): Promise<void> {
   await eventually(120, async () => {
-    const visited = await visit(suite.addressOf("lb"), `${name}.example.com`);
+    const visited = await visit(ingressAddressOf(suite), `${name}.example.com`);
     expect({ name, failure: visited.failure }).toEqual({ name, failure });
   });
 }
@@ -26,6 +34,21 @@ export async function publishApplication(suite: Suite): Promise<void> {
   await suite.kubectl("apply -f -", { input: documents(false) });
   await eventually(180, () => suite.kubectl("rollout status deployment/hello --timeout 15s"));
   await expectVisit(suite, "hello");
+}
+
+/** Expects that no request to that web server fails during some work. */
+export async function undisturbed(
+  suite: Suite,
+  what: string,
+  work: () => Promise<unknown>,
+): Promise<void> {
+  const visits = await visitsDuring(ingressAddressOf(suite), "hello.example.com", work);
+  const failed = visits.filter(({ failure }) => failure !== undefined);
+  say(`${what}: ${failed.length} of ${visits.length} requests failed`);
+  expect(visits.length).toBeGreaterThan(10);
+  expect(failed.map(({ begin, failure }) => `${new Date(begin).toISOString()} ${failure}`)).toEqual(
+    [],
+  );
 }
 
 /** Creates a volume on a node, and lets a pod without privileges write a file into it. */
