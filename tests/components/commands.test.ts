@@ -32,6 +32,7 @@ const newHost = (name: string, address: string) => ({
   ssh: { hostKey: hostKey(name) },
 });
 const restore = set({ restore: { from: "latest", reason: "lost quorum" } });
+const noFirewall = set({ firewall: { enabled: false } });
 const hook = [{ name: "silence", run: "true" }];
 
 /** Edits of some examples. An edit may also add to the state that the creation has left. */
@@ -65,7 +66,7 @@ const edits: Record<string, Record<string, Edit | [Edit, State]>> = {
       file.controlPlanes[1].cluster = { scheduler: { extraArgs: { v: "2" } } };
       file.controlPlanes[1].kubelet = { maxPods: 50 };
     },
-    firewall: set({ firewall: { enabled: true } }),
+    "no-firewall": noFirewall,
     "default-failover": set({ failover: "default" }),
     ingress: set({ ingress: {} }),
     hardened: set({ profile: "hardened" }),
@@ -120,10 +121,16 @@ for (const path of committedStackFiles("examples")) {
       return commandsText(await plan(edited(file, edit), { state }), created);
     });
   }
+  if (example === "three-machines") {
+    record(`${example}.firewall.txt`, async () => {
+      const open = await plan(edited(file, noFirewall));
+      return commandsText(await plan(file, { state: stateOf(open) }), open);
+    });
+  }
   if (example === "three-vms") {
     record(`${example}.rollback.txt`, async () => {
       const from = file.kubernetes.version;
-      const former = edited(file, kubernetes({ version: "1.36.8" }));
+      const former = edited(file, kubernetes({ version: "1.35.4" }));
       const first = stateOf(await plan(former));
       const upgraded = await plan(file, { state: first });
       // Pulumi keeps the first input of `init`, which says to which version a cluster can go back.

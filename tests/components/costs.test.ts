@@ -12,8 +12,8 @@ jest.mock("../../components/engine/firstContact", () => ({
 }));
 
 const ssh = { user: "admin", privateKeyFile: openSshKeyFile() };
-const fileOf = (controlPlanes: number, workers: number) =>
-  stackFile({ controlPlanes, workers }, { ssh });
+const fileOf = (controlPlanes: number, workers: number, firewall = {}) =>
+  stackFile({ controlPlanes, workers }, { ssh, firewall });
 
 /** What the program puts into the state, where outputs repeat the inputs. Pulumi's own fields and its encryption add about a third. */
 function bytesOf({ urn, parent, dependencies, inputs }: Registration): number {
@@ -78,8 +78,18 @@ testGoldens("costs", {
   "worker.txt": () => resourcesOf("w2"),
 });
 
-it("a worker costs as much as the one before, so nothing in the state grows with the square of their number", () => {
-  expect(added(threeWorkers, fourWorkers)).toEqual(added(created, threeWorkers));
+it("in a trusted network, a worker costs as much as the one before, so nothing grows with the square of their number", async () => {
+  const withWorkers = (count: number) =>
+    up({}, fileOf(3, count, { trustedNetworks: ["192.168.1.0/24"] }));
+  const [two, three, four] = [await withWorkers(2), await withWorkers(3), await withWorkers(4)];
+  expect(added(three, four)).toEqual(added(two, three));
+});
+
+it("elsewhere, only the addresses in the firewall's three steps grow with that square", () => {
+  const [steps, resources, bytes] = added(created, threeWorkers);
+  // Each of two hosts has the other's address, in the inputs and in the outputs.
+  const pairOfHosts = 3 * 2 * 2 * " 192.168.1.104".length;
+  expect(added(threeWorkers, fourWorkers)).toEqual([steps, resources, bytes! + pairOfHosts]);
 });
 
 it("a run without a change runs no step", () => {

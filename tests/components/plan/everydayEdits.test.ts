@@ -52,11 +52,15 @@ beforeAll(async () => {
   for (const [name, edit] of Object.entries(edits))
     plans[name] = (await beginRun(state, edited(file, edit))).plan;
   plans["new-cluster"] = (await beginRun({}, file)).plan;
+  const encrypting = (is: boolean) => edited(file, (one) => (one.kubernetes.encryptSecrets = is));
+  plans["encrypt-secrets"] = (
+    await beginRun(await stateAfter(encrypting(false)), encrypting(true))
+  ).plan;
 });
 
 testGoldens("plan", {
   ...Object.fromEntries(
-    [...Object.keys(edits), "new-cluster"].map((name) => [
+    [...Object.keys(edits), "new-cluster", "encrypt-secrets"].map((name) => [
       `${name}.txt`,
       () => `${planText(plans[name]!)}\n`,
     ]),
