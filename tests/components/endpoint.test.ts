@@ -41,7 +41,7 @@ describe("the steps", () => {
       `${name}-certify-endpoint`,
       `${name}-configure`,
     ]);
-    expect(run.edges("w2-reach-endpoint")).toEqual([...needed, "w2-prepare"]);
+    expect(run.edges("w2-reach-endpoint")).toEqual([...needed, "w2-firewall"]);
     for (const [i, name] of nodes.entries()) {
       const earlier =
         i === 0
@@ -70,7 +70,16 @@ describe("the steps", () => {
   it("run once, and not again when the former load balancer is removed", async () => {
     expect(changed(during, await stateAfter(moving, { state: during }))).toEqual([]);
     const after = await stateAfter(moved, { state: during });
-    expect(changed(during, after).filter((name) => /^w\d-|use-endpoint/.test(name))).toEqual([]);
+    expect(
+      changed(during, after)
+        .filter((name) => /^w\d-|use-endpoint/.test(name))
+        .sort(),
+    ).toEqual(
+      // The firewalls stop admitting the former load balancer.
+      ["w1", "w2"].flatMap((name) =>
+        ["dismiss-hosts", "firewall", "preflight"].map((step) => `${name}-${step}`),
+      ),
+    );
     expect(changed(after, await stateAfter(moved, { state: after }))).toEqual([]);
   });
 
@@ -156,6 +165,7 @@ describe("the plan", () => {
       expect.stringContaining("if the host has an HTTP proxy"),
       expect.stringContaining("update the pod network"),
       "install the load balancer on cp1, cp2 and cp3",
+      "change the firewall of cp1, cp2 and cp3: load its new rules",
     ]);
     expect(problems((await planOf(before, file)).warnings)).toEqual([
       expect.stringContaining("192.168.1.11:6443: the control planes' file webhook.yaml"),
@@ -171,6 +181,7 @@ describe("the plan", () => {
     expect(await texts(state, moved)).toEqual([
       "erase lb1",
       expect.stringContaining("give up the former load balancer at 192.168.1.11:6443"),
+      "change the firewall of cp1, cp2, cp3, w1 and w2: stop admitting 192.168.1.11",
     ]);
     expect(problems((await planOf(state, moved)).warnings)).toContain(
       "when a run last looked, these still mention it: Secret ci/kubeconfig",

@@ -14,27 +14,32 @@ it("has these Commands and no others", () => {
   expect([...product.commands.keys()].sort()).toEqual(
     [
       ...hosts.flatMap((name) =>
-        ["preflight", "teardown", "claim", "prepare"].map((step) => `${name}-${step}`),
+        ["preflight", "teardown", "claim", "prepare", "firewall", "dismiss-hosts"].map(
+          (step) => `${name}-${step}`,
+        ),
       ),
       ...nodes.flatMap((name) => [`${name}-certificates`, `${name}-join`, `${name}-update`]),
-      ...["lb1-configure", "lb1-verify", "join-credentials"],
-      ...["cp1", "cp2", "cp3"].map((name) => `${name}-schedule-backups`),
+      ...["lb1-configure", "lb1-verify", "join-credentials", "encrypt-secrets"],
+      ...["cp1", "cp2", "cp3"].flatMap((name) =>
+        ["encrypt", "verify-kubelets", "schedule-backups"].map((step) => `${name}-${step}`),
+      ),
       ...["init", "check-members", "addons", "reconcile-members", "verify", "backups-check"],
     ].sort(),
   );
 });
 
 describe("every host", () => {
-  it.each(hosts)("%s: preflight, hosts-ready, teardown, claim, prepare", (name) => {
+  it.each(hosts)("%s: preflight, hosts-ready, teardown, claim, prepare, firewall", (name) => {
     expect(product.edges(`${name}-preflight`)).toEqual([]);
     expect(product.edges(`${name}-teardown`)).toEqual(["hosts-ready"]);
     // The claim is released before the teardown runs, and it is in the state before the preparation writes it on the host.
     expect(product.edges(`${name}-claim`)).toEqual([`${name}-teardown`]);
     expect(product.edges(`${name}-prepare`)).toEqual([`${name}-claim`]);
+    expect(product.edges(`${name}-firewall`)).toEqual([`${name}-prepare`]);
   });
 
-  it.each(nodes)("%s gets its certificates after its preparation", (name) => {
-    expect(product.edges(`${name}-certificates`)).toEqual([`${name}-prepare`]);
+  it.each(nodes)("%s gets its certificates after its firewall", (name) => {
+    expect(product.edges(`${name}-certificates`)).toEqual([`${name}-firewall`]);
   });
 
   it("is checked before any host is changed: hosts-ready depends on all preflights, and on nothing else", () => {
@@ -48,7 +53,7 @@ describe("every host", () => {
 
 describe("the cluster", () => {
   it("is initialized after its load balancer has been configured", () => {
-    expect(product.edges("lb1-configure")).toEqual(["lb1-prepare"]);
+    expect(product.edges("lb1-configure")).toEqual(["lb1-firewall"]);
     expect(product.edges("init")).toEqual(["cp1-certificates", "lb1-configure"]);
   });
 
@@ -60,16 +65,22 @@ describe("the cluster", () => {
     );
   });
 
-  it.each(["cp1", "w1", "w2"])("is joined by %s when all control planes are updated", (name) => {
+  it("encrypts on one control plane after the other, when all are updated", () => {
+    expect(product.edges("cp1-encrypt")).toEqual(["cp3-update"]);
+    expect(product.edges("cp2-encrypt")).toEqual(["cp1-encrypt"]);
+    expect(product.edges("cp3-encrypt")).toEqual(["cp2-encrypt"]);
+  });
+
+  it.each(["cp1", "w1", "w2"])("is joined by %s when all control planes encrypt", (name) => {
     const credentials = name === "cp1" ? [] : ["join-credentials"];
     expect(product.edges(`${name}-join`)).toEqual(
-      [`${name}-certificates`, "cp3-update", ...credentials].sort(),
+      [`${name}-certificates`, "cp3-encrypt", ...credentials].sort(),
     );
   });
 
   it("is joined by one control plane at a time, because etcd accepts one new member at a time", () => {
-    expect(product.edges("cp2-join")).toEqual(["cp1-join", "cp2-certificates", "cp3-update"]);
-    expect(product.edges("cp3-join")).toEqual(["cp2-join", "cp3-certificates", "cp3-update"]);
+    expect(product.edges("cp2-join")).toEqual(["cp1-join", "cp2-certificates", "cp3-encrypt"]);
+    expect(product.edges("cp3-join")).toEqual(["cp2-join", "cp3-certificates", "cp3-encrypt"]);
   });
 
   it("has its members reconciled after all joins and updates, and is then verified", () => {
@@ -77,7 +88,7 @@ describe("the cluster", () => {
       [...joins, "w1-update", "w2-update", "addons", "check-members"].sort(),
     );
     expect(product.edges("verify")).toEqual(
-      [...joins, "check-members", "reconcile-members"].sort(),
+      [...joins, "check-members", "reconcile-members", "cp3-verify-kubelets"].sort(),
     );
     // Also removes a node that joined in a failed run and then left the stack file: no other input would change.
     for (const step of ["reconcile-members", "verify"]) {
@@ -124,6 +135,7 @@ describe("changes are ignored", () => {
     expect(identity.map(({ name }) => name).sort()).toEqual(
       [
         ...["hosts-ready", "protection", "id", "service-account", "kubeadm-certificates"],
+        "encryption-key",
         // A key and a certificate.
         ...["ca", "front-proxy-ca", "etcd-ca"].flatMap((ca) => [ca, ca]),
         // A key, a request and a certificate.

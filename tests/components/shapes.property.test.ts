@@ -42,7 +42,17 @@ const shapes: readonly Shape[] = [
 
 const stepsOfWorkers = [
   ...["preflight", "teardown", "claim", "upload", "prepare", "certificates", "join", "update"],
+  ...["firewall", "dismiss-hosts"],
 ];
+
+/** The steps that have all hosts' addresses for the firewall, on each host of this shape. */
+const firewallStepsOf = (shape: Shape): string[] =>
+  [
+    ...namesOf("lb", shape.balancers),
+    ...namesOf("etcd", shape.etcd),
+    ...namesOf("cp", shape.controlPlanes),
+    ...namesOf("w", shape.workers),
+  ].flatMap((name) => [`${name}-preflight`, `${name}-firewall`, `${name}-dismiss-hosts`]);
 
 const plans = new Map<string, Promise<Plan>>();
 /** The product's resources for a shape. They are registered only once. */
@@ -149,7 +159,7 @@ describe.each(shapes)("a cluster of %j", (shape) => {
       const before = allDependencies(product, `${name}-join`);
       expect(before).toContain("etcd-init");
       expect(
-        [...before].filter((one) => /^(cp|w|lb)\d+-(prepare|certificates)$/.test(one)),
+        [...before].filter((one) => /^(cp|w|lb)\d+-(prepare|firewall|certificates)$/.test(one)),
       ).toEqual([]);
     });
   });
@@ -157,7 +167,7 @@ describe.each(shapes)("a cluster of %j", (shape) => {
   it("is joined by all nodes at the same time, but by control planes with stacked etcd one after the other", () => {
     const expectJoin = (name: string, previous: readonly string[] = []): void =>
       expect(product.edges(`${name}-join`)).toEqual(
-        [...previous, `${name}-certificates`, `cp${shape.controlPlanes}-update`].sort(),
+        [...previous, `${name}-certificates`, `cp${shape.controlPlanes}-encrypt`].sort(),
       );
     for (const name of namesOf("w", shape.workers)) expectJoin(name, ["join-credentials"]);
     namesOf("cp", shape.controlPlanes).forEach((name, i) =>
@@ -178,15 +188,16 @@ describe.each(shapes)("a cluster of %j", (shape) => {
       ];
       expect(product.edges(`${name}-update`)).toEqual(before.sort());
     });
+    expect(product.edges("cp1-encrypt")).toEqual([`cp${shape.controlPlanes}-update`]);
     if (shape.etcd === 0) return;
-    expect(product.edges("etcd-reconcile-members")).toContain(`cp${shape.controlPlanes}-update`);
+    expect(product.edges("etcd-reconcile-members")).toContain(`cp${shape.controlPlanes}-encrypt`);
     expect(product.edges("verify")).toContain("etcd-reconcile-members");
   });
 
   it("has its load balancers configured one after the other", () => {
     namesOf("lb", shape.balancers).forEach((name, i) => {
       expect(product.edges(`${name}-configure`)).toEqual(
-        i === 0 ? [`${name}-prepare`] : [`lb${i}-configure`, `${name}-prepare`],
+        i === 0 ? [`${name}-firewall`] : [`lb${i}-configure`, `${name}-firewall`],
       );
     });
   });
@@ -194,7 +205,7 @@ describe.each(shapes)("a cluster of %j", (shape) => {
   it("has all hosts prepared at the same time: none waits for the preparation of another one", () => {
     for (const name of product.commands.keys()) {
       const [host, step] = [name.replace(/-[a-z]+$/, ""), name.split("-").at(-1) ?? ""];
-      if (!["prepare", "certificates"].includes(step)) continue;
+      if (!["prepare", "firewall", "certificates"].includes(step)) continue;
       const others = [...allDependencies(product, name)].filter(
         (one) => !one.startsWith(`${host}-`),
       );
@@ -202,7 +213,7 @@ describe.each(shapes)("a cluster of %j", (shape) => {
     }
   });
 
-  it("with one more worker changes only that worker, join-credentials, check-members, reconcile-members and verify", async () => {
+  it("with one more worker changes only that worker, the firewalls, join-credentials, check-members, reconcile-members and verify", async () => {
     const after = await planOf({ ...shape, workers: shape.workers + 1 });
     const added = `w${shape.workers + 1}`;
     const own = stepsOfWorkers.map((step) => `${added}-${step}`);
@@ -211,6 +222,7 @@ describe.each(shapes)("a cluster of %j", (shape) => {
       added,
       added,
       ...own,
+      ...firewallStepsOf(shape),
       "join-credentials",
       "check-members",
       "reconcile-members",
@@ -219,7 +231,7 @@ describe.each(shapes)("a cluster of %j", (shape) => {
     expect(difference(product, after)).toEqual(expected.sort());
   });
 
-  it("with two more control planes also changes the load balancers, but no other node", async () => {
+  it("with two more control planes also changes the load balancers and the firewalls, but nothing else on other nodes", async () => {
     const count = shape.controlPlanes;
     // Seven is the maximum: then two are removed instead.
     const other = await planOf({ ...shape, controlPlanes: count < 6 ? count + 2 : count - 2 });
@@ -232,13 +244,14 @@ describe.each(shapes)("a cluster of %j", (shape) => {
     expect(difference(product, other).filter((name) => !own.test(name))).toEqual(
       [
         ...[...balancers, "check-members", "reconcile-members", "verify"],
+        ...firewallStepsOf({ ...shape, controlPlanes: more - 2 }),
         // They have members of a stacked etcd.
         ...(shape.etcd === 0 ? ["backups-check"] : []),
       ].sort(),
     );
   });
 
-  it("with two more etcd members changes etcd and the control planes' updates, but no other host", async () => {
+  it("with two more etcd members changes etcd, the control planes' updates and the firewalls, but nothing else on other hosts", async () => {
     if (shape.etcd === 0) return;
     const count = shape.etcd;
     const other = await planOf({ ...shape, etcd: count < 6 ? count + 2 : count - 2 });
@@ -250,8 +263,10 @@ describe.each(shapes)("a cluster of %j", (shape) => {
       ...namesOf("etcd", more - 2).map((name) => `${name}-join`),
       ...namesOf("cp", shape.controlPlanes).flatMap((name) => [
         `${name}-update`,
+        `${name}-verify-kubelets`,
         `${name}-etcd-guard`,
       ]),
+      ...firewallStepsOf({ ...shape, etcd: more - 2 }),
       ...["etcd-check-members", "etcd-reconcile-members", "backups-check"],
       // They have kubeadm's configuration, too.
       ...["addons", "verify"],
@@ -288,8 +303,10 @@ it("a new worker changes all hosts where `hostsEntries` writes the nodes to /etc
 
 it("names depend on the host's name, not on its position in the stack file", async () => {
   const workers: SpecInput["workers"] = hosts("w", 3, 100);
-  const before = await plan(stackFile({}, { ...agent, workers }));
-  const after = await plan(stackFile({}, { ...agent, workers: workers.slice(1) }));
+  // With a trusted network, the other hosts' firewalls do not name the worker.
+  const more = { ...agent, firewall: { trustedNetworks: ["192.168.1.0/24"] } };
+  const before = await plan(stackFile({}, { ...more, workers }));
+  const after = await plan(stackFile({}, { ...more, workers: workers.slice(1) }));
   expect(difference(before, after)).toEqual(
     [
       // The worker's two components.

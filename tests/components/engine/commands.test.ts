@@ -181,9 +181,10 @@ describe("secrets", () => {
     );
   });
 
-  it("are all outputs but those of preflights, joins, verifications, backups, add-ons, and the check and the removal of members", () => {
+  it("are all outputs but those of preflights, joins, verifications, backups, add-ons, the control planes' updates, and the check and the removal of members", () => {
     const isPublic = (name: string): boolean =>
       /(^|-)(preflight|join|verify|schedule-backups)$/.test(name) ||
+      /^cp\d-update$/.test(name) ||
       ["check-members", "reconcile-members", "addons", "backups-check"].includes(name);
     // The SDK adds the connection. The output of a deletion is never in the state.
     expect(each(({ options }) => [...options.additionalSecretOutputs].sort())).toEqual(

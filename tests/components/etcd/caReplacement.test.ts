@@ -33,7 +33,9 @@ it("runs three rounds in turn, before any host gets the stack's certificates", (
     expect(named(first, step).dependencies).toContain(named(first, steps[i]!).urn);
   }
   for (const host of hosts) {
-    expect(named(first, steps[0]!).dependencies).toContain(named(first, `${host}-prepare`).urn);
+    const firewall = named(first, `${host}-firewall`);
+    expect(firewall.dependencies).toContain(named(first, `${host}-prepare`).urn);
+    expect(named(first, steps[0]!).dependencies).toContain(firewall.urn);
     expect(named(first, `${host}-certificates`).dependencies).toContain(
       named(first, "cp2-drop-etcd-ca").urn,
     );

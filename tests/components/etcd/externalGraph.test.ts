@@ -18,7 +18,7 @@ it("has these Commands for etcd, and no others", () => {
       ...members.flatMap((name) =>
         [
           ...["preflight", "teardown", "claim", "prepare", "certificates", "join"],
-          "schedule-backups",
+          ...["firewall", "dismiss-hosts", "schedule-backups"],
         ].map((step) => `${name}-${step}`),
       ),
       ...["etcd-init", "etcd-check-members", "etcd-reconcile-members"],
@@ -40,7 +40,7 @@ describe("etcd", () => {
 
   it("removes members after all API servers have been updated", () => {
     expect(product.edges("etcd-reconcile-members")).toEqual(
-      [...joins, "cp2-update", "etcd-check-members"].sort(),
+      [...joins, "cp2-encrypt", "etcd-check-members"].sort(),
     );
     expect(standardInput(product.command("etcd-reconcile-members")).parameters["CHECKED"]).toBe(
       "1 etcd9",
@@ -119,8 +119,8 @@ describe("its Kubernetes cluster", () => {
   });
 
   it("is joined by all control planes at the same time; before, members are updated one after the other", () => {
-    expect(product.edges("cp1-join")).toEqual(["cp1-certificates", "cp2-update"]);
-    expect(product.edges("cp2-join")).toEqual(["cp2-certificates", "cp2-update"]);
+    expect(product.edges("cp1-join")).toEqual(["cp1-certificates", "cp2-encrypt"]);
+    expect(product.edges("cp2-join")).toEqual(["cp2-certificates", "cp2-encrypt"]);
     const before = ["cp1-certificates", "cp2-certificates", "etcd-check-members", ...joins];
     expect(product.edges("cp1-update")).toEqual(["check-members", ...before].sort());
     expect(product.edges("cp2-update")).toEqual(["cp1-update", ...before].sort());

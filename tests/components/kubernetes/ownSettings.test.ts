@@ -22,7 +22,10 @@ it.each<[OwnSettingsOf, string[]]>([
   [{ w1: { kubelet: { maxPods: 50 } } }, ["verify", "w1-join", "w1-update"]],
   [{ w1: { kubeletArguments: { v: 4 } } }, ["verify", "w1-prepare", "w1-update"]],
   [{ cp2: { containerdSettings: { enable_cdi: true } } }, ["cp2-prepare", "cp2-update", "verify"]],
-  [{ cp2: apiServer({ extraArgs: { v: 4 } }) }, ["cp2-own-settings", "cp2-update", "verify"]],
+  [
+    { cp2: apiServer({ extraArgs: { v: 4 } }) },
+    ["cp2-own-settings", "cp2-update", "cp2-verify-kubelets", "verify"],
+  ],
 ])("%j changes the steps %j", async (own, steps) => {
   const product = await cluster(own);
   const changed = [...product.commands]
@@ -55,6 +58,8 @@ it("merges a control plane's lists by name, and keeps them out of kubeadm's reco
   expect(ownApiServer(product)).toMatchObject({
     extraArgs: [
       { name: "shutdown-watch-termination-grace-period" },
+      { name: "kubelet-certificate-authority" },
+      { name: "encryption-provider-config" },
       { name: "event-ttl", value: "2h" },
       { name: "v", value: "2" },
       { name: "audit-policy-file" },
@@ -72,6 +77,8 @@ it("merges the map of arguments of Kubernetes 1.30", async () => {
   });
   expect(valueAt(ownApiServer(product), "extraArgs")).toEqual({
     "shutdown-watch-termination-grace-period": "3s",
+    "kubelet-certificate-authority": "/etc/kubernetes/pki/ca.crt",
+    "encryption-provider-config": "/etc/kubernetes/files/kubeadm-ha-encryption.yaml",
     "event-ttl": "2h",
     v: "2",
   });

@@ -79,6 +79,7 @@ describe("a removed control plane", () => {
       `restart the static pod keepalived on cp2 and cp3, one at a time: ${settingsFile}; the virtual IP moves`,
       "add the control plane cp4",
       `let cp1 give up the virtual IP ${virtualIp} before the removal`,
+      "change the firewall of cp2, cp3 and w1: admit 192.168.1.24, and stop admitting 192.168.1.21",
     ]);
   });
 

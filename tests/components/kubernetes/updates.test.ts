@@ -48,8 +48,9 @@ it("in a cluster that exists, one node is prepared before the others", async () 
   expect((await plan(file)).edges("w1-prepare")).toEqual(["w1-claim"]);
   const product = await plan(file, { inState: ["cp1-prepare"] });
   expect(product.edges("cp1-prepare")).toEqual(["cp1-claim"]);
-  expect(product.edges("cp2-prepare")).toEqual(["cp1-prepare", "cp2-claim"]);
-  expect(product.edges("w1-prepare")).toEqual(["cp1-prepare", "w1-claim"]);
+  expect(product.edges("cp1-firewall")).toEqual(["cp1-prepare"]);
+  expect(product.edges("cp2-prepare")).toEqual(["cp1-firewall", "cp2-claim"]);
+  expect(product.edges("w1-prepare")).toEqual(["cp1-firewall", "w1-claim"]);
   expect(product.edges("lb1-prepare")).toEqual(["lb1-claim"]);
 });
 
@@ -68,7 +69,15 @@ describe("a change in the stack file", () => {
   /** The Commands that a change of `kubernetes` runs again. */
   const changed = async (kubernetes: Partial<SpecInput["kubernetes"]>): Promise<string[]> =>
     changedCommands(before, await cluster(shape, kubernetes));
-  const ofCluster = ["addons", "cp1-update", "cp2-update", "verify"];
+  // `verify-kubelets` has the parameters of the update, and ends at once if the API server verifies kubelets already.
+  const ofCluster = [
+    "addons",
+    "cp1-update",
+    "cp1-verify-kubelets",
+    "cp2-update",
+    "cp2-verify-kubelets",
+    "verify",
+  ];
 
   it("of a component's settings updates the control planes", async () => {
     const cluster = { scheduler: { extraArgs: [{ name: "v", value: "4" }] } };
@@ -94,6 +103,8 @@ describe("a change in the stack file", () => {
     expect((await changed({ version: "1.37.3" })).sort()).toEqual(
       [
         ...[...ofCluster, "check-members", "etcd-check-members", "w1-update"],
+        // Both plans are those of a new cluster, whose workers have yet to join.
+        "join-credentials",
         ...["cp1", "cp2", "w1"].flatMap((name) => [`${name}-preflight`, `${name}-prepare`]),
       ].sort(),
     );

@@ -27,9 +27,9 @@ const restarting: [RegExp, Step][] = [
   [/-static-pods$/, "update-static-pods"],
 ];
 
-/** These check, record or copy files, or do nothing on a member. */
+/** These check, record or copy files, load the firewall, or do nothing on a member whose API server verifies kubelets. */
 const stepsWithoutRestarts =
-  /(^|-)(preflight|certificates|init|check-members|reconcile-members|verify|monitoring|etcd-guard|backups-check|backup)$|^(cp|w)\d-join$|^(lb|etcd)\d-prepare$/;
+  /(^|-)(preflight|certificates|init|check-members|reconcile-members|verify|verify-kubelets|firewall|dismiss-hosts|monitoring|etcd-guard|backups-check|backup)$|^(cp|w)\d-join$|^(lb|etcd)\d-prepare$/;
 
 /** The step of a host that restarts a service there. */
 const restartingStep = (host: string, service: Service): string =>
@@ -78,7 +78,7 @@ const cases: [string, Stack, Edit[]][] = [
       ["another image of CoreDNS", cluster({ dns: { imageTag: "v1.14.6" } })],
       ["a name of the API", cluster({ apiServer: { certSANs: ["api.example.com"] } }), "quiet"],
       ["a patch", kubernetes({ patches: { etcd: { metadata: { labels: { a: "b" } } } } })],
-      ["a file that nothing reads", kubernetes({ files: { "a.txt": "a" } }), "quiet"],
+      ["a file beside the API server's key", kubernetes({ files: { "a.txt": "a" } })],
       ["a setting of the kubelets", kubernetes({ kubelet: { maxPods: 50 } })],
       ["an argument of the kubelets", kubernetes({ kubeletArguments: { v: "2" } })],
       ["a setting of kube-proxy", kubernetes({ kubeProxy: { mode: "nftables" } })],
@@ -96,6 +96,20 @@ const cases: [string, Stack, Edit[]][] = [
       ["a static pod", set({ staticPods: [pod("audit:2")] })],
       ["nginx", (file) => (file.loadBalancer.kind = "nginx")],
       ["two more control planes", set({ controlPlanes: hosts("cp", 5, 20) })],
+    ],
+  ],
+  [
+    "no encryption, so that no static pod mounts the files",
+    {
+      file: stackFile(
+        { workers: 0 },
+        { ...agent, kubernetes: { version: "1.36.4", encryptSecrets: false } },
+      ),
+      secrets: {},
+    },
+    [
+      ["a file that nothing reads", kubernetes({ files: { "a.txt": "a" } }), "quiet"],
+      ["the encryption", kubernetes({ encryptSecrets: true })],
     ],
   ],
   [

@@ -100,8 +100,9 @@ describe("the plan", () => {
       holds,
       "restart none of the cluster's services, and erase nothing",
     ]);
-    expect((await lines(held, file("1.35.4", "1.34.3", 3))).slice(0, 2)).toEqual([
+    expect((await lines(held, file("1.35.4", "1.34.3", 3))).slice(0, 3)).toEqual([
       "add the worker w4",
+      "change the firewall of lb1, cp1, w1, w2 and w3: admit 192.168.1.104",
       holds.replace("2 kubelets", "3 kubelets"),
     ]);
   });

@@ -10,6 +10,7 @@ type Edit = (file: any) => unknown;
 const stacked = stackFile({}, { ...agent, kubernetes: { version: "1.35.4" } });
 const external = stackFile({ etcd: 3 }, agent);
 const cilium = stackFile({}, { ...agent, network: { cni: { plugin: "cilium" } } });
+const unencrypted = edited(stacked, (one) => (one.kubernetes.encryptSecrets = false));
 const restore = { from: "latest", reason: "lost" };
 const others = hosts("new", 3, 40);
 
@@ -17,7 +18,8 @@ const lost = (entries: object[]) => entries.map((old) => ({ ...old, gone: true }
 
 const states = new Map<object, State>();
 beforeAll(async () => {
-  for (const file of [stacked, external, cilium]) states.set(file, await stateAfter(file));
+  for (const file of [stacked, external, cilium, unencrypted])
+    states.set(file, await stateAfter(file));
 });
 const judged = (file: object, edit: Edit, state = states.get(file)!) =>
   beginRun(state, edited(file, edit));
@@ -40,7 +42,7 @@ it.each<[string, object, Edit, RegExp, RegExp]>([
   [
     "another pod subnet",
     stacked,
-    (one) => (one.network = { podSubnet: "10.8.0.0/16" }),
+    (one) => (one.network.podSubnet = "10.8.0.0/16"),
     /^network.podSubnet/,
     /to 10.244/,
   ],
@@ -133,9 +135,12 @@ it.each<[string, object, Edit, RegExp, RegExp]>([
     /previous address/,
   ],
   [
-    "a restore on a new machine with the profile",
-    stacked,
-    (one) => (Object.assign(one, { restore, profile: "hardened" }).controlPlanes[0].generation = 2),
+    "a restore on a new machine with the profile, which begins to encrypt",
+    unencrypted,
+    (one) => {
+      delete one.kubernetes.encryptSecrets;
+      Object.assign(one, { restore, profile: "hardened" }).controlPlanes[0].generation = 2;
+    },
     /cp2 and cp3 cannot read/,
     /two runs/,
   ],

@@ -20,9 +20,13 @@ const apiServer: Edit = (one) =>
   (one.kubernetes.cluster = { apiServer: { extraArgs: { v: "4" } } });
 
 let state: State;
+/** A cluster that neither encrypts Secrets nor verifies kubelets. */
+let plainState: State;
 beforeAll(async () => {
   jest.spyOn(console, "warn").mockImplementation();
   state = await stateAfter(file);
+  const declined = { encryptSecrets: false, kubeletServingCertificates: false };
+  plainState = await stateAfter(edited(file, (one) => Object.assign(one.kubernetes, declined)));
 });
 
 async function rolloutOf(before: State, wanted: object, secrets?: Record<string, string>) {
@@ -84,11 +88,7 @@ it.each<[string, Edit, object]>([
     (one) => (one.pools[0].kubeletArguments = { "max-pods": "20" }),
     { "update, drain": "w2" },
   ],
-  [
-    "the hardened profile",
-    (one) => (one.profile = "hardened"),
-    { update: all, encrypt: planes, "verify-kubelets": planes },
-  ],
+  ["the hardened profile", (one) => (one.profile = "hardened"), { update: all }],
   [
     "another endpoint",
     (one) => {
@@ -119,13 +119,22 @@ it.each<[string, Edit]>([
   expect(await turnsOf(state, edited(file, edit))).toEqual({});
 });
 
+it("a running cluster gets turns to verify kubelets by default, and to encrypt only on request", async () => {
+  const turns = { update: all, "verify-kubelets": planes };
+  expect(await turnsOf(plainState, file)).toEqual(turns);
+  expect(await turnsOf(plainState, { ...file, profile: "hardened" })).toEqual({
+    ...turns,
+    encrypt: planes,
+  });
+});
+
 it("the plan lists each node's turns in the order of the run's dependencies", async () => {
   const wanted = edited(file, (one) => {
     Object.assign(one, { profile: "hardened", failover: "fast" });
     one.kubernetes.version = "1.37.2";
   });
-  const { turns } = await rolloutOf(state, wanted);
-  const run = await register(wanted, { state });
+  const { turns } = await rolloutOf(plainState, wanted);
+  const run = await register(wanted, { state: plainState });
   expect(turns.filter(({ node }) => node === "cp1").length).toBeGreaterThan(3);
   for (const name of all.split(" ")) {
     const steps = turns.filter(({ node }) => node === name).map(({ step }) => `${name}-${step}`);
@@ -138,20 +147,25 @@ it("a new cluster has no turns, and no node joins a running one", async () => {
 });
 
 it("the last release's state gets no turns, also if its last run has failed", async () => {
-  // What 0.9.0 has recorded for this stack file.
+  const former = edited(withKubelet({ systemReserved: {} }), (one) => {
+    one.kubernetes.kubeletServingCertificates = false;
+    one.firewall = { enabled: false };
+  });
+  const before = await stateAfter(former);
+  // What 1.2.0 has recorded for this stack file, which keeps that release's defaults.
   const asked = {
-    "the cluster": "4a40571ee0cd",
+    "the cluster": "2b000e852d9e",
     "the add-ons": "04e04a0c54b2",
-    lb1: "f47ee2c7da42",
-    cp1: "a678fc4a6970",
-    cp2: "3ee00713bd64",
-    cp3: "e7bae439f2dc",
-    w1: "8755a255959a",
-    w2: "a93832a4f0cf",
+    lb1: "f6c833c22a35",
+    cp1: "d0ea8ac5b739",
+    cp2: "111406ffa480",
+    cp3: "f0d040ca13c1",
+    w1: "70b5b23e6995",
+    w2: "4bd980110900",
   };
   const begun = { "run-begun": { record: JSON.stringify({ asked, repeats: {}, count: 0 }) } };
-  expect((await beginRun(state, file)).next?.begun.asked).toEqual(asked);
-  expect(await turnsOf({ ...state, ...begun }, file)).toEqual({});
+  expect((await beginRun(before, former)).next?.begun.asked).toEqual(asked);
+  expect(await turnsOf({ ...before, ...begun }, former)).toEqual({});
 });
 
 it("a static pod gives the control planes turns when it changes and when it goes", async () => {
@@ -255,7 +269,10 @@ describe("a takeover", () => {
   const adopting = { ...file, adopt };
 
   it("gives every node a turn for each step that may restart its kubelet", async () => {
-    expect(await turnsOf({}, adopting, { pki })).toEqual({ update: all });
+    expect(await turnsOf({}, adopting, { pki })).toEqual({
+      update: all,
+      "verify-kubelets": planes,
+    });
     expect(await turnsOf({}, { ...adopting, profile: "hardened" }, { pki })).toEqual({
       ...{ update: all, encrypt: planes, "verify-kubelets": planes },
     });

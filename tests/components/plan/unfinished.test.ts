@@ -79,7 +79,10 @@ it("these steps run again, and the plan says so", async () => {
   expect(differing.map(([name]) => name).sort()).toEqual([
     "addons",
     "check-members",
-    ...["certificates", "join", "prepare", "update"].map((step) => `w2-${step}`),
+    ...["cp1", "cp2", "cp3", "lb1", "w1"].map((name) => `${name}-dismiss-hosts`),
+    ...["certificates", "dismiss-hosts", "firewall", "join", "prepare", "update"].map(
+      (step) => `w2-${step}`,
+    ),
   ]);
 });
 

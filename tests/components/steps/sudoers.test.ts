@@ -57,6 +57,9 @@ it("the documented sudo rule allows exactly the commands that the product runs",
   plans.push(await plan(replaced, { state: await stateAfter(pods) }));
   const state = await stateAfter(stackFile({}, { ...agent, kubernetes: { version: "1.36.4" } }));
   plans.push(await plan(stackFile({}, agent), { state }));
+  const moved = stackFile({}, { ...agent, ingress: {}, pools: [{ name: "edge" }] });
+  const inPool = edited(moved, (file) => (file.ingress.pool = file.workers[0].pool = "edge"));
+  plans.push(await plan(inPool, { state: await stateAfter(moved) }));
   const commands = [
     ...plans.flatMap((one) => [...one.commands.values()].flatMap(commandsOf)),
     ...ofCommands.map((step) => installedStep(step, "admin").replace("sudo -n ", "/usr/bin/")),

@@ -54,7 +54,8 @@ describe("a rollout", () => {
       expect(done.edges(end!)).toContain(step);
     }
     expect(done.edges("begin-update-cp1")).toEqual(["check-members", "cp1-certificates"]);
-    expect(done.edges("cp1-join")).toContain("end-update-cp1");
+    expect(done.edges("cp1-encrypt")).toContain("end-update-cp1");
+    expect(done.edges("cp1-join")).toContain("cp1-encrypt");
     expect(done.edges("begin-update-w1")).toContain("addons");
     expect(done.edges("begin-update-w2")).toContain("end-update-w1");
     expect(done.edges("reconcile-members")).toContain("end-update-w2");

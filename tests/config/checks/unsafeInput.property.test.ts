@@ -195,6 +195,7 @@ const others: readonly SpecInput[] = [
     ],
   },
   dualStack(stackFile({ controlPlanes: 1, workers: 0 })),
+  stackFile({ controlPlanes: 1, workers: 1 }, { ingress: { onOneControlPlane: true } }),
   { ...stackFile(), etcd: { topology: "existing", endpoints: ["https://etcd.example.com:2379"] } },
   {
     ...stackFile(),
