@@ -7,10 +7,17 @@
 export WITHOUT_LOCK=yes
 
 main() {
-  local user said separator=''
+  local kubeconfigs
   [[ -f $PKI/ca.key ]] || die "this host does not have the cluster's CA yet" "run \`pulumi up\`"
   # `pulumi up --replace` also runs this step when no worker needs a credential.
   [[ -n $PERSON ]] || return 0
+  # Pulumi shows all that a failed step has printed. So no key is printed before the last one is issued.
+  kubeconfigs=$(issue_all) || exit
+  printf '%s\n' "$kubeconfigs"
+}
+
+issue_all() {
+  local user said separator=''
   while IFS= read -r user; do
     printf %s "$separator"
     separator=$'---\n'
