@@ -11,6 +11,7 @@ import type { StepOnHost } from "../engine/connectionHook";
 import { whenEngineEnds } from "../engine/engineEnd";
 import { beforeEachStep } from "../engine/hooks";
 import { settle } from "../engine/settle";
+import { hasRestoreEnded } from "../state/restoreProgress";
 import type { StackState } from "../state/state";
 import { ClusterLock } from "./clusterLock";
 import { holderVariable } from "./holder";
@@ -89,12 +90,12 @@ export async function lockForRun(
 }
 
 /** Throws if the state is an old copy that lacks members. A restore may bring back an older record, so it leaves the check to its steps. */
-async function refuseUnknownMembers(
+export async function refuseUnknownMembers(
   hosts: readonly LockHost[],
   state: StackState,
   { spec, lostHosts }: ClusterConfig,
 ): Promise<void> {
-  if (spec.restore !== undefined) return;
+  if (spec.restore !== undefined && !hasRestoreEnded(state, spec.restore)) return;
   // Only members are asked, because a new machine has no record, or that of another cluster.
   const groups = ["control-plane", "etcd"].map((role) =>
     hosts.filter(({ name }) =>

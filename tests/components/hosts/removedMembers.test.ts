@@ -1,5 +1,10 @@
 import { unknownMembersRefusal } from "../../../components/lock/unknownMembers";
 import type { LockHost } from "../../../components/lock/lockHosts";
+import { refuseUnknownMembers } from "../../../components/lock/runLock";
+import { restoreId } from "../../../components/state/restoreProgress";
+import { stackState } from "../../../components/state/state";
+import type { ClusterConfig } from "../../../config/clusterConfig";
+import { specSchema } from "../../../config/schema/spec";
 import { standardInput } from "../../support/product";
 import { up, type Run } from "../../support/runs";
 import { agent, hosts, stackFile } from "../../support/stackFile";
@@ -68,6 +73,21 @@ describe("the question before a run", () => {
     expect(await unknownMembersRefusal(groups, known)).toContain(
       "old copy: w2 (192.0.2.1), etcd4 (192.0.2.1); nothing was changed\n  fix: ",
     );
+  });
+
+  it("is left out during a restore, but not for the section of one that has ended", async () => {
+    const spec = specSchema.parse(stackFile({}, { restore: { reason: "a test" } }));
+    const askAfter = (RESTORED: string) =>
+      refuseUnknownMembers(
+        [hostWith("w9")],
+        {
+          ...stackState("c", new Map([["c-verify", { stdin: `RESTORED='${RESTORED}'\n` }]])),
+          hosts: [{ name: "h", role: "control-plane", isMember: true, machine: undefined }],
+        },
+        { spec, lostHosts: [] } as unknown as ClusterConfig,
+      );
+    await expect(askAfter("")).resolves.toBeUndefined();
+    await expect(askAfter(restoreId(spec.restore))).rejects.toThrow("old copy: w9");
   });
 
   it("lets a run begin if all members are known, or if no host can tell", async () => {
