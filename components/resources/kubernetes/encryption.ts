@@ -6,7 +6,7 @@ import { usersArgumentsOf } from "../../../config/presets/arguments";
 import type { Spec } from "../../../config/schema/spec";
 import { runStep } from "../../engine/command";
 import { runError } from "../../engine/plainError";
-import { encryptionArgument } from "../../render/kubernetes/encryption";
+import { encryptionArgument, encryptionArguments } from "../../render/kubernetes/encryption";
 import type { StackState } from "../../state/state";
 import type { Host } from "../hosts/host";
 import type { Cluster } from "./cluster";
@@ -54,7 +54,9 @@ function hasBegun(state: StackState, spec: Spec, { isAdopted, hasKey }: Origin):
   const steps = [...spec.controlPlanes.map((node) => `${node.name}-encrypt`), "encrypt-secrets"];
   if (steps.some((step) => state.has(step))) return true;
   // A stack without the step `verify` has never completed a run. `kubeadm init` uses the key at once, long before those steps.
-  return !state.has("verify") && (hasKey || (!isAdopted && state.has("encryption-key")));
+  const initializedWith = isAdopted ? "" : (state.registered("init")?.KUBEADM_CONFIG ?? "");
+  const initUsedKey = initializedWith.includes(encryptionArguments[encryptionArgument]);
+  return !state.has("verify") && (hasKey || initUsedKey);
 }
 
 /**

@@ -27,8 +27,6 @@ const asked = (encryptSecrets) => ({ kubernetes: { version: "1.37.2", encryptSec
 it.each([
   ["a new cluster", {}, [], on],
   ["a new cluster that declines", asked(false), [], off],
-  ["a creation that has stopped after kubeadm init", {}, ["init", "encryption-key"], on],
-  ["such a creation of an earlier release", {}, ["init"], off],
   ["a running cluster", {}, running, off],
   ["a running cluster that asks for it", asked(true), running, on],
   ["a running cluster that gets the profile", hardened, running, on],
@@ -36,6 +34,21 @@ it.each([
 ])("is decided for %s", async (_, settings, inState, expected) => {
   expect(summary(await cluster(settings, inState))).toEqual(expected);
 });
+
+it.each([
+  ["with the key", {}, {}, true],
+  ["without the key, which an earlier attempt has left", asked(false), asked(false), false],
+  ["without the key, as earlier releases did", asked(false), {}, false],
+])(
+  "follows a creation that has stopped after kubeadm init %s",
+  async (_, before, now, expected) => {
+    const { stdin } = (await cluster(before)).command("init").inputs;
+    const resources = new Map(Object.entries({ "c-init": { stdin }, "c-encryption-key": {} }));
+    const spec = specSchema.parse(stackFile(shape, now));
+    const origin = { isAdopted: false, hasKey: false };
+    expect(encryptsSecrets(stackState("c", resources), spec, origin)).toBe(expected);
+  },
+);
 
 it("does not begin with a takeover, and goes on if the cluster has the key", () => {
   const [state, spec] = [stackState("c", new Map()), specSchema.parse(stackFile(shape))];
