@@ -15,8 +15,6 @@ export interface IngressMove {
   readonly to: readonly string[];
   /** A control plane node that has joined, and can run the step. */
   readonly host: string;
-  /** The digest of Traefik's add-on before the run. */
-  readonly formerAddon: string;
 }
 
 /** A port that a load balancer forwards now. */
@@ -61,7 +59,7 @@ export function ingressMoveOf(situation: Situation): IngressMove | undefined {
   const gainsNode = to.some((name) => stayingNodeNames.includes(name) && !from.includes(name));
   if (from.length === 0 || !gainsNode) return undefined;
   if (ingressDigestIn(summariesOf(wanted)) === formerAddon) return undefined;
-  return { from, to, host, formerAddon };
+  return { from, to, host };
 }
 
 /** Refuses to move Traefik from the workers to a single control plane node unasked, because each of its restarts is then an outage. */

@@ -215,8 +215,8 @@ export const clusterSteps = defineSteps({
       /** The names of Traefik's future nodes, separated by spaces. */
       NODES: required(),
     },
-    /** The digest of Traefik's add-on before the move. */
-    runsAgainFor: { FORMER_ADDON: required() },
+    /** `ATTEMPT` is a counter that makes the step run in each run that begins a move. */
+    runsAgainFor: { ATTEMPT: required() },
   },
   /** Installs metrics-server and the user's add-ons. */
   "apply-manifests": {

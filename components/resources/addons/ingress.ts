@@ -22,9 +22,11 @@ export function extendIngress(
   if (move === undefined && !state.has("extend-ingress")) return undefined;
   const node = spec.controlPlanes.find(({ name }) => name === move?.host);
   const host = hosts.get(node ?? firstControlPlaneOf(spec));
+  // A run that reverts a failed move takes the new pods away, and leaves this step as it is. So each attempt needs other inputs.
+  const lastAttempt = state.registered("extend-ingress")?.ATTEMPT;
   return runStep(host.forCluster, "extend-ingress", {
     parameters: { NODES: move?.to.join(" ") ?? "" },
-    runsAgainFor: { FORMER_ADDON: move?.formerAddon ?? "" },
+    runsAgainFor: { ATTEMPT: String(Number(lastAttempt ?? 0) + 1) },
     parent,
     dependsOn: move ? [host.prepared] : [],
     options: onlyIfDue(move !== undefined),

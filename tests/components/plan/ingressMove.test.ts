@@ -47,11 +47,12 @@ describe("with three control plane nodes", () => {
     }
   });
 
-  it("a run that was killed between the load balancers goes on with the same step", async () => {
-    const moved = stateOf(moving);
-    const { "extend-ingress": extended, "lb1-configure": configured } = moved;
-    const state = { ...before, "extend-ingress": extended, "lb1-configure": configured };
-    expect(stateOf(await register(file, { state }))["extend-ingress"].stdin).toBe(extended.stdin);
+  it("the step runs again for the same move, after a run that failed and was reverted", async () => {
+    const { "extend-ingress": extended } = stateOf(moving);
+    const state = { ...before, "extend-ingress": extended };
+    const again = await register(file, { state });
+    expect(again.command("extend-ingress").options.ignoreChanges).toEqual([]);
+    expect(stateOf(again)["extend-ingress"].stdin).not.toBe(extended.stdin);
   });
 
   it("afterwards nothing is left to do, and the step never runs again by itself", async () => {
