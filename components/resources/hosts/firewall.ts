@@ -1,5 +1,5 @@
 // The steps of the setting `firewall` (docs/develop/design.md#the-firewall). Each host's firewall admits the other hosts by address. If
-// the user removes the setting, the step `prepare` removes the rules.
+// the user turns the firewall off, the step `prepare` removes the rules.
 //
 // One script, `configure-firewall`, runs as three Commands, which are Pulumi's resources for steps. Their names in the state are:
 //
