@@ -4,8 +4,10 @@ import { ingressAddon } from "../../config/constants/builtInAddons";
 import { ingressNodesOf } from "../../config/facts/forwardedPorts";
 import { appliedAddons, summariesOf, type AddonSummary } from "../state/addonSummaries";
 import type { StackState } from "../state/state";
+import { addonsPart } from "../steps/repeats";
 import { namesOf } from "./members";
 import type { Situation } from "./situation";
+import type { Unfinished } from "./unfinished";
 import { formatList } from "./words";
 
 /** A move of Traefik, for which the step `extend-ingress` runs before the load balancers are configured. */
@@ -48,7 +50,7 @@ function ingressDigestIn(addons: readonly AddonSummary[]): string | undefined {
  * Returns the move if Traefik's add-on changes, and a running load balancer gets a running node for it that it does not have yet.
  * A restore has no API that could start Traefik early.
  */
-export function ingressMoveOf(situation: Situation): IngressMove | undefined {
+export function ingressMoveOf(situation: Situation, { next }: Unfinished): IngressMove | undefined {
   const { state, wanted, stayingHosts, stayingNodeNames, isRestoring } = situation;
   const formerAddon = ingressDigestIn(appliedAddons(state).summaries);
   const [host] = namesOf(stayingHosts, "control-plane");
@@ -58,7 +60,10 @@ export function ingressMoveOf(situation: Situation): IngressMove | undefined {
   const to = ingressNodesOf(wanted.spec).map(({ name }) => name);
   const gainsNode = to.some((name) => stayingNodeNames.includes(name) && !from.includes(name));
   if (from.length === 0 || !gainsNode) return undefined;
-  if (ingressDigestIn(summariesOf(wanted)) === formerAddon) return undefined;
+  // A failed step may have moved Traefik, although the state still has the former add-on. The revert repeats that step, and is a move too.
+  const repetition = next.begun.repeats[addonsPart]?.toString();
+  const isRepeated = state.applied("apply-manifests")?.REPEATED !== repetition;
+  if (ingressDigestIn(summariesOf(wanted)) === formerAddon && !isRepeated) return undefined;
   return { from, to, host };
 }
 

@@ -120,7 +120,7 @@ export function planOf(
   // A run that starts pods may download images.
   const startsPods = appliesAddons || drains || restartsNetwork;
   const downloaders = downloadersOf(situation, unfinished, startsPods);
-  const ingressMove = ingressMoveOf(situation);
+  const ingressMove = ingressMoveOf(situation, unfinished);
   return { plan, rollout, ingressMove, downloaders, questions: liveQuestions(situation) };
 }
 
@@ -163,7 +163,7 @@ function actionsOf(
     ...nodeNeedActions(situation),
     ...firewallActions(situation),
     ...foundationActions(situation),
-    ...applicationActions(situation),
+    ...applicationActions(situation, unfinished),
     ...clusterChanges,
     ...addonChanges,
     ...repetitions,

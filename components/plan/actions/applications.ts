@@ -11,11 +11,12 @@ import { appliedAddons, summariesOf, type AddonSummary } from "../../state/addon
 import { appliedPorts, ingressMoveOf, type IngressMove } from "../ingressMove";
 import { action, type Action } from "../plan";
 import type { Situation } from "../situation";
+import type { Unfinished } from "../unfinished";
 import { formatList } from "../words";
 
 /** Lists the ports that open or close, a move of Traefik, and what stops working because a built-in add-on is turned off. */
-export function applicationActions(situation: Situation): Action[] {
-  const move = ingressMoveOf(situation);
+export function applicationActions(situation: Situation, unfinished: Unfinished): Action[] {
+  const move = ingressMoveOf(situation, unfinished);
   return [
     ...portActions(situation, move),
     ...(move ? [moveAction(move)] : []),

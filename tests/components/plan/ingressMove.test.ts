@@ -4,7 +4,13 @@ import { parse } from "yaml";
 import { readAssignments } from "../../../components/text/assignments";
 import { beginRun, edited, stateAfter, stateOf, type State } from "../../support/plans";
 import { plan as register } from "../../support/product";
+import { up } from "../../support/runs";
 import { agent, stackFile } from "../../support/stackFile";
+
+jest.mock("../../../components/engine/firstContact", () => ({
+  ...jest.requireActual("../../../components/engine/firstContact"),
+  untilItAnswers: () => Promise.resolve(),
+}));
 
 const onControlPlanes = (controlPlanes: number): any =>
   edited(stackFile({ controlPlanes, balancers: 2 }, { ...agent, ingress: {} }), (file) => {
@@ -54,6 +60,14 @@ describe("with three control plane nodes", () => {
     expect(again.command("extend-ingress").options.ignoreChanges).toEqual([]);
     expect(stateOf(again)["extend-ingress"].stdin).not.toBe(extended.stdin);
   });
+
+  it("the revert of a move that failed in apply-manifests starts the pods first, too", async () => {
+    const { state } = await up({}, onWorkers(3));
+    const failed = await up(state, file, "apply-manifests");
+    const reverted = await up(failed.state, onWorkers(3));
+    expect(reverted.ran).toEqual(expect.arrayContaining(["extend-ingress", "apply-manifests"]));
+    expect((await up(reverted.state, onWorkers(3))).ran).toEqual([]);
+  }, 120_000);
 
   it("afterwards nothing is left to do, and the step never runs again by itself", async () => {
     const state = stateOf(moving);
