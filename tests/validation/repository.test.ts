@@ -89,3 +89,14 @@ it("the state of a run, which comes without the stack file, can be fetched as th
   const fetched = asCluster("aaaa", `restic dump latest ${file} --path ${file}`);
   expect(JSON.parse(fetched.stdout)).toEqual({ version: 3 });
 });
+
+it.each([
+  ["a run, which sends no stack file, deletes no", {}, false],
+  ["kubeadm-ha backup deletes each old", { STACK_FILE: "config: {}" }, true],
+])("%s copy of the stack", (_, more, deletes) => {
+  machine.stub("restic", `exec /usr/bin/restic "$@"`);
+  machine.forget();
+  const parameters = { HOST_NAME: "cp1", STACK: "prod", STATE_EXPORT: "{}", ...more };
+  expect(machine.step("keep-stack", parameters)).toMatchObject({ code: 0 });
+  expect(machine.calls("restic").join().includes("forget --tag stack")).toBe(deletes);
+});

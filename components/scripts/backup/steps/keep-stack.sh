@@ -21,8 +21,9 @@ main() {
   if [[ -n $STACK_FILE ]]; then
     write_if_changed "$folder/$name-stack-file.yaml" 0600 "$STACK_FILE"
     send_to_repository stack "$folder" "$name-stack-file.yaml"
+    # A run deletes nothing, or its states would in time displace the last stack file. The newest state serves all snapshots, because it
+    # has every key that has ever encrypted Secrets.
+    forget_old_copies stack
   fi
-  # The newest copy always stays. It serves all snapshots, because the state keeps every key that has ever encrypted Secrets.
-  forget_old_copies stack
   printf '%s\n' "$name"
 }
