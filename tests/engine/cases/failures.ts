@@ -35,7 +35,9 @@ export function failingSteps(site: Site): void {
     const urns = site.urns();
     const { ran, output } = await site.fail(command, { edit: edit(), failing, env });
     expect(output).toMatch(/fails on demand|manifests cannot be sent|rejects the stack's SSH key/);
-    expect(ran.filter((step) => step.startsWith("w2 "))).toEqual([]);
+    // Once w3 has passed its checks, the firewall of w2 admits it.
+    const onW2 = ran.filter((step) => step.startsWith("w2 "));
+    expect(onW2).toEqual(/^w3 (login|preflight)$/.test(failing) ? [] : ["w2 configure-firewall"]);
     expect(site.urns()).toEqual(expect.arrayContaining(urns));
     expect((await site.records()).ended).toEqual(site.firstRecords.ended);
   }
