@@ -99,6 +99,7 @@ testGoldens("programStarts", {
       MEMBERS: ["cp1", "cp2", "cp3"]
         .map((name) => `${name} ${addressOf(name)} key/1 control-plane\n`)
         .join(""),
+      REMOVED: "w1",
       KUBERNETES_VERSION: "1.37.2",
       KUBEADM_CONFIG,
       IGNORED_CHECKS: "",
