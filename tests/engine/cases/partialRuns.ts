@@ -49,9 +49,11 @@ export function partialRuns(site: Site): void {
       const { ran, output } = await site.fail(command, { edit });
       expect(output).toContain(reason);
       expect(output).toContain("fix: run `pulumi up` without --target");
-      expect(ran.filter((step) => step !== "cp1 check-members")).toEqual([]);
+      // These steps come before the drain, and leave w2 admitted.
+      const early = /^cp1 check-members$|^(lb|cp1|w1) (preflight|configure-firewall)$/;
+      expect(ran.filter((step) => !early.test(step))).toEqual([]);
       expect(site.urns()).toEqual(urns);
-      await site.goOn(edit);
+      expect((await site.goOn(edit)).ran).toContain("w1 dismiss-hosts");
       expect(site.hosts.world.erased).toEqual(["w2"]);
     });
   });

@@ -123,6 +123,8 @@ export class PretendHosts {
 
 /** Installed steps have their name on the command line. The others are known by their parameters. */
 function stepOf(command: string, input: string): string {
+  // The second run of `configure-firewall`, which shuts the removed hosts out.
+  if (readAssignments(input)["DISMISS"] === "yes") return "dismiss-hosts";
   const named = /(?:\/run|bash -s) ([a-z-]+)$/.exec(command)?.[1];
   if (named !== undefined) return named;
   if (command.startsWith("cat ")) return "host-key";
