@@ -68,6 +68,16 @@ describe("a running API server", () => {
     expect(host.started()).toEqual([]);
   });
 
+  it("leaves its file in place when its keys come again, and loses a file that is no longer wanted", () => {
+    // A link keeps the file's inode from being used again.
+    expect(host.bash(`ln ${wanted} /var/lib/kubeadm-ha/link`).code).toBe(0);
+    const before = host.inode(wanted);
+    host.write("/var/lib/kubeadm-ha/files/former.yaml", "text");
+    expect(install("first")).toEqual(succeeded);
+    expect(host.inode(wanted)).toBe(before);
+    expect(host.list("/var/lib/kubeadm-ha/files")).toEqual([encryptionFile]);
+  });
+
   it.each(["second", undefined])("keeps its key if an older state has the key %s", (key) => {
     const before = host.read(wanted);
     const { code, stderr } = install(key);

@@ -63,11 +63,14 @@ write_ca_rotation_files() {
 }
 
 # write_wanted_files: writes the files of FILES, a JSON object with the text for each name, except the encryption configuration.
+# It removes the files that FILES lacks.
 write_wanted_files() {
-  local name
-  rm -rf "$WANTED_FILES"
+  local name file
   install -d -m 0700 "$WANTED_FILES"
+  for file in "$WANTED_FILES"/*; do
+    [[ ! -e $file ]] || jq -e --arg name "${file##*/}" 'has($name)' <<<"$FILES" >/dev/null || rm -rf "$file"
+  done
   while read -r name; do
-    write_file "$WANTED_FILES/$name" 0600 < <(jq -j --arg name "$name" '.[$name]' <<<"$FILES")
+    write_file "$WANTED_FILES/$name" 0600 < <(jq -j --arg name "$name" '.[$name]' <<<"$FILES") || true
   done < <(jq -r --arg encryption "$ENCRYPTION_FILE" 'keys[] | select(. != $encryption)' <<<"$FILES")
 }
