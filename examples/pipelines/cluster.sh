@@ -61,10 +61,15 @@ check() {
 
 # Installs all updates of the operating system on one host at a time, and reboots where that is needed. It leaves an unhealthy cluster alone.
 # See docs/operate/maintenance.md#patch-the-hosts-each-month.
+#
+# The stack needs a `backup.repository`, to which the hosts send their snapshots and each run sends the state. `backup` also sends the stack
+# file, and deletes old copies of the state. With an existing etcd, remove both lines with `backup`.
 patch() {
   kubeadm_ha status --wait 5m
+  kubeadm_ha backup
   kubeadm_ha maintenance --packages --yes
   kubeadm_ha status --wait 5m
+  kubeadm_ha backup rehearse
 }
 
 case ${1:-} in

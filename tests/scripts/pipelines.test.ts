@@ -161,12 +161,14 @@ describe.each(["github", "gitlab"] as const)("on %s", (platform) => {
     ]);
   });
 
-  it("the monthly job installs all updates, and checks the cluster before and after", async () => {
+  it("the monthly job makes a backup, installs all updates, and checks the cluster and the backup", async () => {
     expect(await runJob(site, "patch")).toMatchObject({ code: 0 });
     expect(calls()).toEqual([
       "reader: status --wait 5m --stack prod",
+      "reader: backup --stack prod",
       "reader: maintenance --packages --yes --stack prod",
       "reader: status --wait 5m --stack prod",
+      "reader: backup rehearse --stack prod",
     ]);
   });
 
@@ -174,6 +176,12 @@ describe.each(["github", "gitlab"] as const)("on %s", (platform) => {
     answer("status", "", 1);
     expect(await runJob(site, "patch")).toMatchObject({ code: 1 });
     expect(calls()).toEqual(["reader: status --wait 5m --stack prod"]);
+  });
+
+  it("the monthly job patches no host without a backup", async () => {
+    answer("backup", "", 1);
+    expect(await runJob(site, "patch")).toMatchObject({ code: 1 });
+    expect(calls().join()).not.toContain("maintenance");
   });
 
   it("the monthly job fails if the maintenance stops", async () => {
