@@ -32,8 +32,19 @@ new k8s.apps.v1.Deployment(
           containers: [
             {
               name: "web",
-              image: "docker.io/library/nginx:1.28",
-              readinessProbe: { httpGet: { port: 80 } },
+              image: "docker.io/traefik/whoami:v1.12.0",
+              args: ["--port=8080"],
+              readinessProbe: { httpGet: { port: 8080 } },
+              // A stopping pod must still answer until it has left its Service.
+              lifecycle: { preStop: { sleep: { seconds: 5 } } },
+              // The hardened profile refuses a pod without these settings.
+              securityContext: {
+                runAsNonRoot: true,
+                runAsUser: 1000,
+                allowPrivilegeEscalation: false,
+                capabilities: { drop: ["ALL"] },
+                seccompProfile: { type: "RuntimeDefault" },
+              },
             },
           ],
           topologySpreadConstraints: [
@@ -60,7 +71,7 @@ new k8s.policy.v1.PodDisruptionBudget(
 
 const service = new k8s.core.v1.Service(
   "web",
-  { metadata, spec: { type: "NodePort", selector: labels, ports: [{ port: 80 }] } },
+  { metadata, spec: { type: "NodePort", selector: labels, ports: [{ port: 8080 }] } },
   { provider },
 );
 

@@ -90,6 +90,12 @@ const target = new hcloud.LoadBalancerTarget(
 const cluster = new HighlyAvailableCluster(
   "cluster",
   {
+    // To delete the cluster, first remove this line, and run `pulumi up`.
+    protect: true,
+    profile: "hardened",
+    failover: "fast",
+    // Debian's own containerd cannot run Kubernetes 1.38.
+    containerd: { package: "containerd.io" },
     kubernetes: { version: "1.36.8" },
     ssh: { user: "root", trustOnFirstUse: true },
     sshPrivateKey: key.privateKeyOpenssh,

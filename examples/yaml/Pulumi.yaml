@@ -1,6 +1,9 @@
 # A cluster on three machines, as a program in Pulumi YAML.
 #
-#   pulumi config set --secret sshPrivateKey < ~/.ssh/id_ed25519
+#   pulumi config set --secret sshPrivateKey < ~/.ssh/cluster_ed25519
+#
+# That key goes into Pulumi's state, so do not use a personal one. For production, add `protect: true` and the other arguments of
+# ../production/index.ts.
 name: cluster
 runtime: yaml
 requiredPulumiVersion: ">=3.259.0"

@@ -21,6 +21,7 @@ const manifestIn = (at: string) => JSON.parse(readFileSync(path.join(at, "packag
 const lastOf: Record<string, string> = {
   applications: "kubernetes:core/v1:Service web",
   hetzner: "command:remote:Command cluster-verify",
+  production: "command:remote:Command cluster-verify",
   proxmox: "command:remote:Command cluster-verify",
 };
 

@@ -22,6 +22,7 @@ pulumi.runtime.setAllConfig({
   "project:sshFrom": "203.0.113.250/32",
   "project:endpoint": "https://pve.invalid",
   "project:apiToken": "token",
+  "project:resticEnvironment": "RESTIC_PASSWORD=password",
   "project:clusterStack": "organization/hetzner/prod",
 });
 await pulumi.runtime.setMocks({
