@@ -4,9 +4,21 @@ import { join } from "node:path";
 import { pages } from "../support/pages";
 import { root } from "../support/stackFiles";
 
-it("the manual has fewer than 100,000 words, as `wc -w` counts them", () => {
-  const words = pages
-    .filter((page) => page.startsWith("docs"))
-    .flatMap((page) => readFileSync(join(root, page), "utf8").match(/\S+/g) ?? []);
-  expect(words.length).toBeLessThan(100_000);
+const read = (page: string) => readFileSync(join(root, page), "utf8");
+
+/** The words of these pages, as `wc -w` counts them. */
+const wordsIn = (some: readonly string[]) =>
+  some.flatMap((page) => read(page).match(/\S+/g) ?? []).length;
+
+it("the manual has fewer than 100,000 words", () => {
+  expect(wordsIn(pages.filter((page) => page.startsWith("docs")))).toBeLessThan(100_000);
+});
+
+it("the way to production, with which the index begins, has at most four pages and 6,000 words", () => {
+  const [, section = ""] = read("docs/README.md").split(/^## /m);
+  expect(section).toMatch(/^From three machines to production\n/);
+  const way = [...section.matchAll(/\]\(([^)#]+)/g)].map(([, path]) => join("docs", path));
+  expect(way).toContain("docs/start/production.md");
+  expect(way.length).toBeLessThanOrEqual(4);
+  expect(wordsIn(way)).toBeLessThanOrEqual(6000);
 });
