@@ -103,6 +103,7 @@ describe("the tarball", () => {
     const files = filesIn(installed);
     expect(files.filter((file) => !wanted.some((pattern) => pattern.test(file)))).toEqual([]);
     expect(files.filter((file) => file.includes("node_modules"))).toEqual([]);
+    expect(files.filter((file) => file.startsWith("docs/develop/"))).toEqual([]);
     expect(files).toEqual(expect.arrayContaining(["docs/operate/updating.md", "LICENSE"]));
   });
 
