@@ -7,7 +7,7 @@ const batchSize = 50;
  * Calls `create` for each item, like `items.map(create)`, but saves memory in the preview of a large cluster.
  *
  * A resource that Pulumi's engine has not registered yet takes about 150 KB in Pulumi's SDK, which limits the number of hosts
- * (docs/reference/performance.md). So in a preview, each batch waits until the previous batch is registered. A real run does not wait,
+ * (lab/bench/README.md). So in a preview, each batch waits until the previous batch is registered. A real run does not wait,
  * because there a resource only counts as registered when its work on the host has ended.
  *
  * @param lastOf picks the resource that is registered last, from what `create` has returned.

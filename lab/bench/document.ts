@@ -12,20 +12,29 @@ export interface Circumstances {
   readonly disturbance: string;
 }
 
-const docs = path.join(checkout, "docs", "reference");
+/** The parts whose tables are in the users' manual. */
+const forUsers: readonly string[] = ["create", "failover"];
+
+/** Where a part's picture is, relative to its page. */
 const pictureFile = "performance/timeline.svg";
 
 /** The parts whose results only the terminal shows. */
 const withoutTable: readonly string[] = ["gaps", "charts"];
 
-/** Puts a part's result into docs/reference/performance.md, and its picture beside it. */
+/** The path of the page that has a part's table, below the checkout. */
+export function pageOfPart(part: string): string {
+  return forUsers.includes(part) ? "docs/reference/performance.md" : "lab/bench/README.md";
+}
+
+/** Puts a part's result into its page, and its picture beside it. */
 export function writeDocument(part: string, result: PartResult, at: Circumstances): void {
   if (withoutTable.includes(part)) return;
-  const page = path.join(docs, "performance.md");
+  const page = path.join(checkout, pageOfPart(part));
   writeFileSync(page, withResult(readFileSync(page, "utf8"), part, result, at));
   if (result.picture === undefined) return;
-  mkdirSync(path.dirname(path.join(docs, pictureFile)), { recursive: true });
-  writeFileSync(path.join(docs, pictureFile), result.picture);
+  const picture = path.join(path.dirname(page), pictureFile);
+  mkdirSync(path.dirname(picture), { recursive: true });
+  writeFileSync(picture, result.picture);
 }
 
 /**
@@ -42,9 +51,7 @@ export function withResult(
   const [begin, end] = [`<!--${part}-->`, `<!--/${part}-->`];
   const [from, to] = [page.indexOf(begin), page.indexOf(end)];
   if (from < 0 || to < from) {
-    throw new Failure(
-      `docs/reference/performance.md has no place for ${part}: add ${begin} and ${end}`,
-    );
+    throw new Failure(`${pageOfPart(part)} has no place for ${part}: add ${begin} and ${end}`);
   }
   const disturbed = disturbance === "" ? "" : ` **Disturbed: ${disturbance}.**`;
   const paragraphs = [

@@ -87,7 +87,7 @@ async function main(names: readonly string[], options: Options): Promise<void> {
 new Command("npm run bench --")
   .description("How fast it is, as ratios within one run. Without a part: all of them")
   .argument("[part...]", Object.keys(parts).join(", "))
-  .option("--write", "also into docs/reference/performance.md")
+  .option("--write", "also into docs/reference/performance.md or lab/bench/README.md")
   .option("--keep", "leave the hosts as they are at the end")
   .option("--workers <counts>", "the sizes of the part scale", counts, [10, 100, 400])
   .option(

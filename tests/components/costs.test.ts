@@ -1,4 +1,4 @@
-// What a run costs in Pulumi. Times are too noisy for a test, so the goldens count their causes (docs/reference/performance.md#many-workers).
+// What a run costs in Pulumi. Times are too noisy for a test, so the goldens count their causes (lab/bench/README.md#many-workers).
 import { testGoldens } from "../support/golden";
 import { edited } from "../support/plans";
 import type { Registration } from "../support/registrations";

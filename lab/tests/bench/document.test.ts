@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import path from "node:path";
 
-import { withResult } from "../../bench/document";
+import { pageOfPart, withResult } from "../../bench/document";
 import { checkout } from "../../lab";
 
 const at = { machine: "2 cores", disturbance: "" };
@@ -34,8 +34,12 @@ describe("a result in the page", () => {
     "manyCharts",
     "bundle",
     "judgement",
+    "failover",
+    "ingress",
+    "volumes",
+    "guards",
   ])("of %s has a place", (part) => {
-    const real = readFileSync(path.join(checkout, "docs/reference/performance.md"), "utf8");
+    const real = readFileSync(path.join(checkout, pageOfPart(part)), "utf8");
     expect(withResult(real, part, result(1), at)).toContain("| a run |");
   });
 });
