@@ -1,3 +1,5 @@
+import { basename } from "node:path";
+
 import { Help, type Command, type Option } from "commander";
 
 import { createProgram } from "../../cli/program";
@@ -31,6 +33,32 @@ const sharedOptions = [
   "--yes",
 ];
 
+/** The page of the manual that explains each command, below docs/. */
+const taskPages: Readonly<Record<string, string>> = {
+  init: "start/getting-started.md",
+  adopt: "start/adopting.md",
+  convert: "start/adopting.md",
+  kubeconfig: "operate/certificates.md",
+  validate: "operate/changing-settings.md",
+  plan: "operate/changing-settings.md",
+  upgrade: "operate/upgrades.md",
+  release: "operate/releasing.md",
+  status: "operate/operations.md",
+  drift: "repair/damaged-nodes.md",
+  repair: "repair/damaged-nodes.md",
+  "out-of-service": "repair/replacing-hosts.md",
+  support: "repair/troubleshooting.md",
+  backup: "operate/backups.md",
+  etcd: "operate/etcd.md",
+  volumes: "operate/volumes.md",
+  maintenance: "operate/maintenance.md",
+  "restart-pods": "operate/replacing-keys.md",
+  drill: "operate/operations.md",
+  monitoring: "configure/monitoring.md",
+  images: "start/air-gapped.md",
+  bundle: "start/air-gapped.md",
+};
+
 /** Whether two commands describe an option in the same words. */
 function isSameOption(left: Option, right: Option): boolean {
   return left.flags === right.flags && left.description === right.description;
@@ -52,13 +80,31 @@ function withoutExamples(help: string): string {
   return help.replace(/\nExamples:\n(?:\n* .*\n)+/, "");
 }
 
-/** A command's section, without the help of the common options. This function hides them in the command. */
+/** The tables in a command's description, such as that of a drill's faults. Its prose would repeat the command's page. */
+function tablesOf(command: Command): string[] {
+  return command
+    .description()
+    .split("\n\n")
+    .filter((paragraph) => paragraph.startsWith("  "));
+}
+
+/** A sentence that says what a command is for, with a link to its page if it has one. */
+function purposeOf(command: Command, name: string): string {
+  const summary = command.summary() || command.description();
+  const page = taskPages[name];
+  const link = page === undefined ? "" : ` See [${basename(page)}](../${page}).`;
+  return `${summary.charAt(0).toUpperCase()}${summary.slice(1)}.${link}`;
+}
+
+/** A command's section, without its prose and the help of the common options. This function removes both from the command. */
 function sectionOf(command: Command, commonOptions: readonly Option[]): string {
   const [, ...words] = fullCommandName(command).split(" ");
-  const heading = `${"#".repeat(words.length + 1)} ${words.join(" ")}`;
+  const title = words.join(" ");
+  const heading = `${"#".repeat(words.length + 1)} ${title}\n\n${purposeOf(command, title)}`;
   // The help of a group would repeat the summaries of its commands, which follow.
-  if (command.commands.length > 0) return `${heading}\n\n${describeGroup(command)}\n`;
+  if (command.commands.length > 0) return `${heading}\n`;
 
+  command.description(tablesOf(command).join("\n\n"));
   const common = command.options.filter((option) =>
     commonOptions.some((usual) => isSameOption(option, usual)),
   );
@@ -77,17 +123,10 @@ function sectionOf(command: Command, commonOptions: readonly Option[]): string {
   return `${heading}\n\n${help}${notes.length === 0 ? "" : `\n${notes.join(" ")}\n`}`;
 }
 
-function describeGroup(group: Command): string {
-  const description = group.description();
-  return description === group.summary() ? `These commands ${description}.` : description;
-}
-
 /** The text of docs/reference/commands.md. */
 export function commandsMarkdown(): string {
   const program = createProgram();
-  const list = program.commands.map(
-    (command) => `- [\`${command.name()}\`](#${command.name()}): ${command.summary()}\n`,
-  );
+  const links = program.commands.map((command) => `[\`${command.name()}\`](#${command.name()})`);
   const commands = commandsIn(program).slice(1);
   const usualOptions = (names: readonly string[]) =>
     names.map((name) => usualOption(commands, name));
@@ -108,8 +147,9 @@ Run them in the directory of your Pulumi project, as \`npx kubeadm-ha COMMAND\`.
 \`npm run --silent kubeadm-ha -- COMMAND\`. Results go to standard output; progress, warnings and errors go to standard
 error. The exit code is 0 after success and 1 after an error, unless a command's help says more.
 
-${list.join("")}
-Every command has \`--help\`, which also shows examples. It has these options unless its section says otherwise:
+The commands are ${links.join(", ")}.
+
+Every command has \`--help\`, which also says in detail what the command does, and shows examples. It has these options unless its section says otherwise:
 
 ${describeOptions(clusterOptions)}
 A command takes the following options if its section names them:

@@ -12,9 +12,9 @@ export function documents(): ReadonlyMap<string, string> {
     ["SECURITY.md", securityMarkdown()],
     ["docs/reference/commands.md", commandsMarkdown()],
     ["docs/reference/configuration.md", configurationMarkdown()],
-    ["docs/reference/tested.md", testedMarkdown()],
     ["docs/stack-file.schema.json", `${JSON.stringify(stackFileJsonSchema(), null, 2)}\n`],
     ["library/args.ts", argumentInterfaces()],
     ["library/plugin/schema.json", `${JSON.stringify(packageSchema(), null, 2)}\n`],
+    ["tests/e2e/README.md", testedMarkdown()],
   ]);
 }

@@ -2,7 +2,7 @@ import { limits } from "../../config/constants/limits";
 import { specJsonSchema, type JsonSchema } from "./jsonSchema";
 import { keysBelow, type Key } from "./keys";
 import { NamedTypes } from "./namedTypes";
-import { isHost, isNode, code, typeOf } from "./words";
+import { isNode, code, typeOf } from "./words";
 
 const introduction = `# Configuration
 
@@ -77,6 +77,9 @@ export function configurationMarkdown(): string {
     `## Types\n\nSeveral settings take these kinds of text:\n\n${page.types.list()}`,
   ].join("\n");
 }
+
+/** The schema's descriptions of those kinds of text that need no example: names, paths of files, and addresses. */
+const evidentTexts = /^must be (a DNS label|a Linux user name|a path without|an IPv4 address)/;
 
 /** What the page has described so far. A later setting refers to it, and does not repeat it. */
 interface Page {
@@ -170,10 +173,16 @@ function describeValue({ schema, isRequired }: Key, page: Page): string {
   return parts.join("; ");
 }
 
-/** The examples that tell more than the type. That of an object would repeat the examples of its required keys. */
+/**
+ * The examples that tell more than the type, and than the items of the inner keys or the section on hosts.
+ * Editors show all examples, because the schema has them.
+ */
 function examplesOf(schema: JsonSchema): readonly unknown[] {
-  const isEvident = ["boolean", "integer"].includes(schema.type ?? "") || schema.enum !== undefined;
-  const { required = [] } = schema.items ?? schema;
-  const isHostList = schema.items !== undefined && (isHost(schema.items) || isNode(schema.items));
-  return isEvident || (required.length > 0 && !isHostList) ? [] : (schema.examples ?? []);
+  const { type = "", properties, oneOf, patternErrorMessage = "" } = schema.items ?? schema;
+  const isEvident =
+    ["boolean", "integer"].includes(type) ||
+    schema.enum !== undefined ||
+    evidentTexts.test(patternErrorMessage);
+  const hasInnerKeys = properties !== undefined || oneOf !== undefined;
+  return isEvident || hasInnerKeys ? [] : (schema.examples ?? []);
 }

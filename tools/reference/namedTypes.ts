@@ -16,6 +16,8 @@ const beginnings: Readonly<Record<string, string>> = {
   "kubelet argument": "the name of a kubelet argument",
   "argument value": "a number, true, false, or letters, ",
   "sysctl value": "a whole number, or one line of ASCII ",
+  package: "the name of a package ",
+  "kernel module": "the name of a kernel module ",
   "host key": "one line such as `ssh-ed25519 ",
 };
 

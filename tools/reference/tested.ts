@@ -18,23 +18,17 @@ const extraNames: Readonly<Record<string, string>> = {
 };
 
 /**
- * The text of docs/reference/tested.md.
+ * The text of tests/e2e/README.md.
  *
  * @throws if a subject names a group that the list of scenarios does not have.
  */
 export function testedMarkdown(): string {
-  return `# What is tested
+  return `# What the scenarios test
 
 <!-- Written by \`npm run docs:update\` from tests/e2e/scenarios.json and tools/reference/testedSubjects.ts. -->
 
-**No real server has run kubeadm-ha.** "Tested" means that a test runs it in [the lab](../develop/lab.md), which differs from your site:
-
-- The lab's hosts are mostly containers on one machine, so they share its kernel.
-- The lab builds its own packages and images. [One of its systems](../develop/lab.md#systems) imitates Ubuntu 24.04, but no Ubuntu package has run.
-- Pulumi's \`command\` plugin, which makes the SSH connections of a run, and its language host for Node.js are [the lab's own programs](../../lab/toolchain/README.md).
-
-CI runs [only some of the scenarios](../../CONTRIBUTING.md#testing) for each commit. kubeadm-ha also accepts what the last column lists as untested. So
-[try it on spare machines](../start/production.md#a-trial-on-spare-machines) first, with your own system and settings.
+"Tested" means that a test runs it in [the lab](../../docs/develop/lab.md), and CI runs [only some of the scenarios](../../CONTRIBUTING.md#testing) for each commit.
+[What is tested](../../docs/reference/tested.md) gives users the gaps that they must know, so edit that page too when such a gap opens or closes.
 
 Unless a row says otherwise, the scenarios use Debian 12, flannel, HAProxy, and Kubernetes ${currentVersion}.
 

@@ -1,4 +1,4 @@
-/** A row of the table in docs/reference/tested.md. Its texts are Markdown. */
+/** A row of the table in tests/e2e/README.md. Its texts are Markdown. */
 export interface Subject {
   readonly subject: string;
   /** Names of groups in tests/e2e/scenarios.json. `others` stands for all groups that no row names. */
@@ -23,7 +23,7 @@ export const subjects: readonly Subject[] = [
     tested:
       "Debian 12; Debian 13 with Kubernetes 1.37; Ubuntu 26.04's uutils and sudo-rs on Debian 12; some of the scripts' tests with Debian 13's uutils; an imitation of Ubuntu with ufw and automatic updates",
     untested:
-      "Ubuntu itself; a real [release upgrade](../operate/maintenance.md#upgrading-debian-or-ubuntu-to-a-new-release)",
+      "Ubuntu itself; a real [release upgrade](../../docs/operate/maintenance.md#upgrading-debian-or-ubuntu-to-a-new-release)",
   },
   {
     subject: "The features together",
@@ -35,20 +35,20 @@ export const subjects: readonly Subject[] = [
   {
     subject: "Pulumi",
     tested:
-      "the CLI 3.259 and 3.280, and the SDK 3.270 and 3.280, on Linux with the lab's own `command` plugin and language host; Node.js 26, but 22 for scenarios recorded before 2027-01-08; the README's commands also with npm 12",
+      "the CLI 3.259 and 3.280, and the SDK 3.270 and 3.280, on Linux with the lab's own `command` plugin and language host; Node.js 26; the README's commands also with npm 12",
     untested:
       "**the official `command` plugin**; the official language host; other versions; macOS and Windows",
   },
   {
-    subject: "Installation, and [your own program](../start/component.md)",
+    subject: "Installation, and [your own program](../../docs/start/component.md)",
     groups: ["installed", "package", "manual"],
     tested:
       "the tarball and a git URL; the commands of the README and of the manual's tasks; a program that creates its machines; Pulumi YAML",
     untested:
-      "Python, Go, .NET and Java; [the examples](../../examples/README.md#programs) for Hetzner, Proxmox and `@pulumi/kubernetes` against their providers; [the trial](../start/production.md#a-trial-on-spare-machines) in one piece",
+      "Python, Go, .NET and Java; [the examples](../../examples/README.md#programs) for Hetzner, Proxmox and `@pulumi/kubernetes` against their providers; [the trial](../../docs/start/production.md#a-trial-on-spare-machines) in one piece",
   },
   {
-    subject: "Kubernetes, and its [upgrades](../operate/upgrades.md)",
+    subject: "Kubernetes, and its [upgrades](../../docs/operate/upgrades.md)",
     groups: ["versions", "unknownVersion", "route", "upgrade", "patch"],
     tested:
       "one release of each minor version, and of 1.38 only 1.38.0-rc.0; each minor upgrade from 1.30 to 1.35, and from 1.36 to 1.38; an interrupted upgrade, a patch upgrade, a held pool, and `allowUnknownMinor`",
@@ -56,7 +56,7 @@ export const subjects: readonly Subject[] = [
       "1.38.0, and other patch releases, among them those that `init` proposes; the upgrade from 1.35 to 1.36; upgrades between 1.31 and 1.35 with several control plane nodes, except from 1.33 to 1.34; going back to an older patch release",
   },
   {
-    subject: "[Rollbacks](../operate/rollback.md)",
+    subject: "[Rollbacks](../../docs/operate/rollback.md)",
     groups: ["rollback", "lostVoter", "rollbackExternal"],
     tested:
       "from 1.34.3 to 1.33.4 with stacked etcd, and from 1.37.2 to 1.36.7 with external etcd; both hardened, with flannel, and also without a working API server; half an upgrade; from 1.37.2 to 1.36.7 with stacked etcd and Cilium",
@@ -65,7 +65,7 @@ export const subjects: readonly Subject[] = [
   },
   {
     subject:
-      "[Ingress, local storage](../start/first-application.md) and [what nodes need](../operate/nodes.md#packages-kernel-modules-and-sysctls)",
+      "[Ingress, local storage](../../docs/start/first-application.md) and [what nodes need](../../docs/operate/nodes.md#packages-kernel-modules-and-sysctls)",
     groups: ["firstApplication"],
     tested:
       "hardened, with flannel, and HAProxy on the nodes; Traefik 3.7.1; an HTTPRoute; reboots, an upgrade and a power loss; a pool's package and sysctl; a kernel module through a reboot; with Cilium, a request and a volume after each change",
@@ -74,7 +74,7 @@ export const subjects: readonly Subject[] = [
   },
   {
     subject:
-      "[Real traffic](../configure/ingress.md), certificates and [the class `nginx`](../start/ingress-nginx.md)",
+      "[Real traffic](../../docs/configure/ingress.md), certificates and [the class `nginx`](../../docs/start/ingress-nginx.md)",
     groups: ["ingress"],
     tested:
       "hardened, with Traefik 3.7.21, Cilium, the firewall, and both load balancers on the nodes: streams of five minutes, stalled clients, a trusted proxy, a bad argument and reboots; cert-manager's chart, controllers and webhook behind the lab's own entry point, with Pebble; popular annotations with Traefik 3.7.1 and an API server",
@@ -96,7 +96,7 @@ export const subjects: readonly Subject[] = [
     untested: "more than five members; raising the quota by hand with Kubernetes 1.30",
   },
   {
-    subject: "[Repairs](../repair/damaged-nodes.md)",
+    subject: "[Repairs](../../docs/repair/damaged-nodes.md)",
     groups: ["damage"],
     tested:
       "damaged workers, control plane nodes, external etcd members and a load balancer; with Cilium, damaged databases of etcd and containerd",
@@ -111,14 +111,14 @@ export const subjects: readonly Subject[] = [
       "Kubernetes 1.31 to 1.35; more than five members; the renewal of expired certificates while etcd runs",
   },
   {
-    subject: "[The guards](../configure/load-balancers.md#the-guards)",
+    subject: "[The guards](../../docs/configure/load-balancers.md#the-guards)",
     groups: ["halfWorking"],
     tested:
       "each part of the API's path freezes, loses its peers or its address, or ends by a signal, in both topologies, with HAProxy and nginx, and beside the firewall and ufw",
     untested: "a network that loses only some packets; a disk that hangs",
   },
   {
-    subject: "[The fast failover](../configure/failover.md)",
+    subject: "[The fast failover](../../docs/configure/failover.md)",
     groups: ["failover"],
     tested:
       "on three machines: switching it on and off, an upgrade and its rollback, a key rotation, a restore, a maintenance, the drills, a stopped etcd member or API server, and a dead machine",
@@ -127,7 +127,7 @@ export const subjects: readonly Subject[] = [
   },
   {
     subject:
-      "[Moving volumes](../operate/volumes.md) and [their backups](../operate/volume-backups.md)",
+      "[Moving volumes](../../docs/operate/volumes.md) and [their backups](../../docs/operate/volume-backups.md)",
     groups: ["volumes"],
     tested:
       "hardened, with the firewall: PostgreSQL and a writer with mmap; a kill after each step, a full disk, an unreachable target, a restore of etcd, and a disk that is not mounted; the three procedures with Velero 1.18.3, and its alerts with promtool",
@@ -135,7 +135,7 @@ export const subjects: readonly Subject[] = [
       "Amazon S3; PostgreSQL's official image; a move between different file systems, other than to a tmpfs; an operator's database",
   },
   {
-    subject: "[Backups](../operate/backups.md) and restores",
+    subject: "[Backups](../../docs/operate/backups.md) and restores",
     groups: ["restore", "brokenEdits", "ownClusters"],
     tested:
       "lost quorum, the loss of all control plane nodes, failed restores, and a rebuilt state",
@@ -143,7 +143,7 @@ export const subjects: readonly Subject[] = [
       "a mounted directory as the repository; the restore from one member without any new machine",
   },
   {
-    subject: "Load balancers, and [the endpoint](../operate/endpoint.md)",
+    subject: "Load balancers, and [the endpoint](../../docs/operate/endpoint.md)",
     groups: ["three", "endpoint", "one-to-three"],
     tested:
       "HAProxy, nginx and an existing load balancer; HAProxy and nginx with a virtual IP; moves of the endpoint, also from a dead address; growth from one control plane node to three",
@@ -152,7 +152,7 @@ export const subjects: readonly Subject[] = [
   },
   {
     subject:
-      "[Power outages](../repair/replacing-hosts.md#after-a-power-outage), and [other addresses](../operate/endpoint.md#changing-ip-addresses)",
+      "[Power outages](../../docs/repair/replacing-hosts.md#after-a-power-outage), and [other addresses](../../docs/operate/endpoint.md#changing-ip-addresses)",
     groups: ["procedures"],
     tested:
       "with one control plane node: a power outage, a shutdown, a changed host key, a StatefulSet on a dead node, and a move to another subnet",
@@ -160,34 +160,34 @@ export const subjects: readonly Subject[] = [
       "a move to another subnet with several control plane nodes, external etcd, a virtual IP or Cilium; another address for a single node",
   },
   {
-    subject: "[Static pods](../configure/load-balancers.md#static-pods-of-your-own)",
+    subject: "[Static pods](../../docs/configure/load-balancers.md#static-pods-of-your-own)",
     groups: ["staticPods"],
     tested: "serving the endpoint of a new and of an adopted cluster",
     untested: "kube-vip",
   },
   {
-    subject: "[containerd](../configure/containerd.md)",
+    subject: "[containerd](../../docs/configure/containerd.md)",
     groups: ["containerd"],
     tested: "Debian's 1.6 and 1.7; the lab's builds of 2.2.1 and 2.4.3; the change of the package",
     untested: "Ubuntu's and Docker's own packages",
   },
   {
-    subject: "[Pod networks](../configure/pod-networks.md)",
+    subject: "[Pod networks](../../docs/configure/pod-networks.md)",
     groups: ["cilium"],
     tested: "flannel and its chart; Cilium, its `mtu` and its removal",
     untested:
       "Cilium's WireGuard, `routing: native`, `replaceKubeProxy` and `exclusive: false`; an upgrade of Cilium; Multus; the charts of Calico and Cilium; a change to or from a chart; the teardown of a real Calico",
   },
   {
-    subject: "[Dual stack](../configure/pod-networks.md#dual-stack)",
+    subject: "[Dual stack](../../docs/configure/pod-networks.md#dual-stack)",
     groups: ["dualStack"],
     tested:
-      "flannel and Cilium, with reboots and announced routes; with flannel also an upgrade, a restore and [Kubernetes' own network tests](../develop/lab.md#kubernetes-own-tests)",
+      "flannel and Cilium, with reboots and announced routes; with flannel also an upgrade, a restore and [Kubernetes' own network tests](../../docs/develop/lab.md#kubernetes-own-tests)",
     untested:
       "several control plane nodes; external etcd; an upgrade or a restore with Cilium; `init --dual-stack`; flannel's `host-gw`; ifupdown, NetworkManager and dhcpcd; global addresses; two nodes with Cilium that join in one run",
   },
   {
-    subject: "[The firewall](../configure/firewall.md)",
+    subject: "[The firewall](../../docs/configure/firewall.md)",
     groups: ["firewall"],
     tested:
       "flannel with dual stack and kube-proxy's mode `nftables`, while hosts join, leave and reboot; Cilium's tunnel; the README's cluster",
@@ -195,13 +195,13 @@ export const subjects: readonly Subject[] = [
       "a cluster with WireGuard, without a tunnel, or with a pod network of your own; the commands for firewalld",
   },
   {
-    subject: "Settings and [pools](../operate/nodes.md#pools-of-workers)",
+    subject: "Settings and [pools](../../docs/operate/nodes.md#pools-of-workers)",
     groups: ["settings"],
     tested: "valid and faulty settings, drift, and admission policies",
     untested: "a pool that is more than one minor version behind",
   },
   {
-    subject: "[Bundles](../start/air-gapped.md)",
+    subject: "[Bundles](../../docs/start/air-gapped.md)",
     groups: ["bundle"],
     tested:
       "an offline creation, join and upgrade; skopeo 1.9 and 1.22; Debian 12's real archive, also for arm64",
@@ -210,13 +210,13 @@ export const subjects: readonly Subject[] = [
   },
   {
     subject:
-      "[Add-ons](../configure/addons.md) and [registries](../configure/containerd.md#registries)",
+      "[Add-ons](../../docs/configure/addons.md) and [registries](../../docs/configure/containerd.md#registries)",
     groups: ["addons"],
     tested: "the examples; Debian's registry server",
     untested: "Harbor and Docker Hub; a login with containerd 2; a credential provider",
   },
   {
-    subject: "[Helm charts](../configure/addons.md#helm-charts)",
+    subject: "[Helm charts](../../docs/configure/addons.md#helm-charts)",
     groups: ["charts"],
     tested:
       "add-ons and the pod network with Helm 4.2.0; the takeover of a release that Helm has installed",
@@ -224,13 +224,13 @@ export const subjects: readonly Subject[] = [
       "dual stack with a chart; the example with cert-manager; public charts other than those of flannel and metrics-server",
   },
   {
-    subject: "[Hardening](../configure/hardening.md)",
+    subject: "[Hardening](../../docs/configure/hardening.md)",
     groups: ["hardening"],
     tested: "new and running clusters; the CIS controls, with the project's own checks",
     untested: "kube-bench",
   },
   {
-    subject: "[Key rotation](../operate/replacing-keys.md)",
+    subject: "[Key rotation](../../docs/operate/replacing-keys.md)",
     groups: ["keys", "externalKeys"],
     tested:
       "revocation and the rotation of all keys with one control plane node, and a restore afterwards; with external etcd, extended CAs and your own CA for etcd",
@@ -239,7 +239,7 @@ export const subjects: readonly Subject[] = [
   },
   {
     subject:
-      "[Pipelines](../operate/teams.md#pipelines) and [OIDC](../operate/certificates.md#login-with-oidc)",
+      "[Pipelines](../../docs/operate/teams.md#pipelines) and [OIDC](../../docs/operate/certificates.md#login-with-oidc)",
     groups: ["team"],
     tested:
       "the example pipelines with a shared backend; OIDC also with the API servers of Kubernetes 1.30, 1.32 and 1.34, without hosts",
@@ -247,7 +247,7 @@ export const subjects: readonly Subject[] = [
       "GitHub and GitLab themselves; the job `patch`, which no scenario runs; a real identity provider, kubelogin, and a login in a browser",
   },
   {
-    subject: "[Applications](../operate/applications.md)",
+    subject: "[Applications](../../docs/operate/applications.md)",
     groups: ["applications", "postgres"],
     tested:
       "replicas and volumes in a change of settings, a maintenance and a removal; CloudNativePG also in an upgrade and a key rotation",
@@ -255,7 +255,7 @@ export const subjects: readonly Subject[] = [
   },
   {
     subject:
-      "[Adopting](../start/adopting.md) and [converting](../start/adopting.md#convert-a-cluster-before-you-adopt-it)",
+      "[Adopting](../../docs/start/adopting.md) and [converting](../../docs/start/adopting.md#convert-a-cluster-before-you-adopt-it)",
     groups: ["adoption", "adoptionExternal", "adoptionConverted"],
     tested:
       "takeovers with Kubernetes 1.30 and 1.37, behind HAProxy or static pods; conversions with stand-ins for Calico and NodeLocal DNS; external etcd; dual stack",
