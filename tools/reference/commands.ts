@@ -25,6 +25,7 @@ const sharedOptions = [
   "--ssh-key",
   "--ssh-agent",
   "--jump",
+  "--ssh",
   "--set",
   "--settings",
   "--secrets-provider",
@@ -143,8 +144,7 @@ export function commandsMarkdown(): string {
 
 <!-- Written by \`npm run docs:update\` from the commands' help. -->
 
-Run them in the directory of your Pulumi project, as \`npx kubeadm-ha COMMAND\`. In a clone of kubeadm-ha, write
-\`npm run --silent kubeadm-ha -- COMMAND\`. Results go to standard output; progress, warnings and errors go to standard
+Run them in the directory of your Pulumi project, as \`npx kubeadm-ha COMMAND\`. Results go to standard output; progress, warnings and errors go to standard
 error. The exit code is 0 after success and 1 after an error, unless a command's help says more.
 
 The commands are ${links.join(", ")}.

@@ -9,7 +9,7 @@ const introduction = `# Configuration
 <!-- Written by \`npm run docs:update\` from config/schema/spec.ts and config/schema/. Change the descriptions there. -->
 
 These are all settings of a stack file, \`Pulumi.<stack>.yaml\`. They are below \`config:\`, and \`etcd.hosts\` stands for \`etcd: { hosts: … }\`.
-Each has its type and its default in parentheses, and is optional unless it says "required". A range such as "1 to 100" means a whole number. [examples/](../../examples/) has complete stack files.
+Each has its type and its default in parentheses, and is optional unless it says "required". [examples/](../../examples/) has complete stack files.
 
 Six more keys are secrets, which [\`kubeadm-ha set-secret\`](commands.md#set-secret) adds to the file encrypted. The last four have named entries:
 
@@ -21,11 +21,8 @@ Six more keys are secrets, which [\`kubeadm-ha set-secret\`](commands.md#set-sec
 - \`pki\`: [your own CAs and service account key](../operate/certificates.md#your-own-cas-and-keys), such as \`ca.key\`
 
 \`pulumi config set\` rewrites the whole file: it removes comments, and adds the project's name to all keys. \`kubeadm-ha:etcd\` is
-the same as \`etcd\`, and a file that has both is refused. So is a setting in column 0, and a YAML tag that Pulumi would drop: put a
-value that begins with \`!\` in quotes. YAML's own tags, such as \`!!str\`, work. Pulumi does not tell a program the path of
-\`--config-file\`: \`pulumi preview\` and \`up\` find these three mistakes only in \`Pulumi.<stack>.yaml\`, \`kubeadm-ha validate\` in any file.
-
-A section that is left empty, such as \`workers:\`, has no entries.
+the same as \`etcd\`. Put a value that begins with \`!\` in quotes. With \`--config-file\`, run \`kubeadm-ha validate\` on that file first:
+Pulumi does not tell a program its path, so the preview misses some mistakes in it.
 
 ## Limits
 
@@ -37,8 +34,7 @@ A section that is left empty, such as \`workers:\`, has no entries.
 
 The size of the settings is the first limit that a large cluster meets. It is enough for about 1,800 workers with a name, an address and a
 zone, or about 490 that also have \`ssh.hostKey\` and two labels. So keep the host keys of a large cluster in \`ssh.knownHosts\`, and
-the settings that workers share in [pools](../operate/nodes.md#pools-of-workers). A hashed known_hosts file is read fastest
-if it has only the cluster's hosts, in the order of the stack file.
+the settings that workers share in [pools](../operate/nodes.md#pools-of-workers).
 `;
 
 /** The text of docs/reference/configuration.md. */
@@ -78,8 +74,9 @@ export function configurationMarkdown(): string {
   ].join("\n");
 }
 
-/** The schema's descriptions of those kinds of text that need no example: names, paths of files, and addresses. */
-const evidentTexts = /^must be (a DNS label|a Linux user name|a path without|an IPv4 address)/;
+/** The schema's descriptions of those kinds of text that need no example: names, paths of files, URLs and addresses. */
+const evidentTexts =
+  /^must be (a DNS label|a Linux user name|a path without|an http:|an IPv4 address)/;
 
 /** What the page has described so far. A later setting refers to it, and does not repeat it. */
 interface Page {
@@ -184,5 +181,7 @@ function examplesOf(schema: JsonSchema): readonly unknown[] {
     schema.enum !== undefined ||
     evidentTexts.test(patternErrorMessage);
   const hasInnerKeys = properties !== undefined || oneOf !== undefined;
-  return isEvident || hasInnerKeys ? [] : (schema.examples ?? []);
+  if (isEvident || hasInnerKeys) return [];
+  // On one line, the text of a whole file is unreadable.
+  return (schema.examples ?? []).filter((example) => !JSON.stringify(example).includes("\\n"));
 }

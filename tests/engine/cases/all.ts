@@ -8,7 +8,7 @@ import { olderReleases } from "./olderReleases";
 import { partialRuns } from "./partialRuns";
 import { editedPrograms } from "./programs";
 
-/** Declares the cases of docs/reference/project.md#pulumis-flags for one SDK. Each SDK has a test file, so that Jest runs them side by side. */
+/** Declares the cases of docs/develop/architecture.md#pulumis-flags for one SDK. Each SDK has a test file, so that Jest runs them side by side. */
 export function casesWith(sdk: Sdk): void {
   // Only against a run that hangs: a case takes seconds.
   jest.setTimeout(600_000);
