@@ -2,6 +2,7 @@ import { execFileSync } from "node:child_process";
 import { existsSync, readFileSync, statSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 
+import { files as packed } from "../../package.json";
 import releasedLinks from "./releasedLinks.json";
 
 const root = join(__dirname, "..", "..");
@@ -57,6 +58,18 @@ it("the links in all pages lead to files and headings", () => {
   const broken = links.filter(
     ({ file, parts: [path, anchor] }) =>
       !leadsSomewhere(path === "" ? file : join(dirname(file), path), anchor),
+  );
+  expect(broken.map(named)).toEqual([]);
+});
+
+it("the package's pages link only to what the package has", () => {
+  const isBelow = (file: string, entry: string) => `${file}/`.startsWith(`${entry}/`);
+  const isPacked = (file: string) =>
+    [...packed, "README.md", "LICENSE"].some((entry) => isBelow(file, entry)) &&
+    !packed.some((entry) => isBelow(`!${file}`, entry));
+  const links = matchesIn(filesOf("*.md").filter(isPacked), prose, relativeLink);
+  const broken = links.filter(
+    ({ file, parts: [path] }) => path !== "" && !isPacked(join(dirname(file), path)),
   );
   expect(broken.map(named)).toEqual([]);
 });
