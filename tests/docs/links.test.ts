@@ -118,11 +118,24 @@ describe("the manual's index", () => {
     expect([...listed].sort()).toEqual(pages.map((page) => [basename(page), page]).sort());
   });
 
-  // The list has what the messages, alerts, stack files and schemas of released versions name, as far as those pages still exist.
+  /** Where the index leads for a page that was merged into another, by its file name. */
+  const moved = new Map(
+    [...read(index).matchAll(/^- `([\w-]+\.md)`: \[.*\]\(([^)#]+)/gm)].map(([, name, path]) => [
+      name,
+      join("docs", path),
+    ]),
+  );
+
+  it("calls no page moved that still exists", () => {
+    expect([...moved.keys()].filter((name) => listed.has(name))).toEqual([]);
+  });
+
+  // The list has what released versions name. An entry only goes if its page has moved, and no script of any release names it.
   it.each(releasedLinks)("leads to %s, which a released version names", (link) => {
     const [name, anchor] = link.split("#");
     // Alerts have the path of the runbooks as a link, and stay in Prometheus after an update.
-    const page = name === "runbooks.md" ? "docs/runbooks.md" : listed.get(name);
+    const page =
+      name === "runbooks.md" ? "docs/runbooks.md" : (listed.get(name) ?? moved.get(name));
     expect(page !== undefined && leadsSomewhere(page, anchor)).toBe(true);
   });
 });
