@@ -1,6 +1,7 @@
 // `kubeadm-ha volumes list` shows the local volumes, and checks that each node really has the data of its PersistentVolumeClaims.
 // `inventory` is what the Kubernetes API says about the volumes. `site` gives access to the stack's nodes and their directories.
 // A "move" is the work of `kubeadm-ha volumes move`, which takes a volume to another node. The cluster has a record of it until it ends.
+import { lostVolumeFix } from "../../../components/text/missingVolume";
 import { asFailure, Failure, failureText } from "../../../config/common/failure";
 import { inPool } from "../../shared/hosts/pool";
 import { sizeText } from "../../shared/terminal/sizeText";
@@ -136,6 +137,11 @@ function misplacedDataFailure(
   holders: readonly string[],
   isSilent: boolean,
 ): Failure {
+  if (holders.length === 0 && site.hasNode(node))
+    return new Failure(
+      `its directory on ${node} is gone, and no other node that answers has the data`,
+      lostVolumeFix,
+    );
   if (holders.length === 0)
     return new Failure(
       "no node that answers has the data",

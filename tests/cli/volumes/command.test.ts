@@ -314,6 +314,14 @@ describe("--json", () => {
   });
 });
 
+it("a claim whose node has lost its directory does not get the procedure for a dead node", async () => {
+  world.directories.pop();
+  expect(await world.command("list")).toBe(1);
+  expect(world.printed).toMatch(
+    /\nshop\/a: its directory on w1 is gone.*\n {2}fix: restore the volume's backup, or delete the claim.*#a-claim-without-its-directory\n$/,
+  );
+});
+
 it("the list is a table, with the problems below it", async () => {
   expect([await world.command("list"), world.printed]).toEqual([
     0,
