@@ -19,6 +19,8 @@ export interface SshHosts extends Pick<StackAccess, "arguments"> {
 export interface SshCall {
   readonly command: string;
   readonly input: string | AsyncIterable<string | Buffer>;
+  /** Ends the command, which then fails. */
+  readonly signal?: AbortSignal | undefined;
 }
 
 /**
@@ -29,9 +31,9 @@ export interface SshCall {
 export async function* bytesOverSsh(
   hosts: SshHosts,
   host: string,
-  { command, input }: SshCall,
+  { command, input, signal }: SshCall,
 ): AsyncGenerator<Buffer> {
-  const child = spawn("ssh", [...hosts.arguments(host), command]);
+  const child = spawn("ssh", [...hosts.arguments(host), command], { signal });
   const succeeded = once(child, "close").then(
     ([code]) => code === 0,
     () => false,

@@ -64,7 +64,8 @@ export const backupSteps = defineSteps({
   "rehearse-restore": {
     roles: etcdMembers,
     isLong: true,
-    parameters: { FROM: restoreSource.FROM },
+    /** With `ONLY_VOLUMES`, the step prints the stored PersistentVolumes instead, for `kubeadm-ha plan --live`. */
+    parameters: { FROM: restoreSource.FROM, ONLY_VOLUMES: optional<"yes">() },
   },
   /** Lists the objects that a restore would lose or revert. */
   "preview-restore": {

@@ -29,6 +29,8 @@ export class ApiServer {
   private readonly folder = mkdtempSync(join(tmpdir(), "kubeadm-ha-api-"));
   private readonly processes: ChildProcess[] = [];
   private programs = "";
+  /** Where its etcd listens, once it has started. */
+  etcdUrl = "";
 
   /**
    * @param programs the folder with kube-apiserver and kubectl.
@@ -44,6 +46,7 @@ export class ApiServer {
     this.programs = programs;
     const [client, peer, port] = [await freePort(), await freePort(), await freePort()];
     const etcdUrl = `http://127.0.0.1:${client}`;
+    this.etcdUrl = etcdUrl;
     const { privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
     const key = this.write("key", privateKey.export({ type: "sec1", format: "pem" }).toString());
     const token = crypto.randomUUID();

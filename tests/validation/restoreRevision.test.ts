@@ -70,6 +70,17 @@ it("a rehearsal restores as a restore does, and starts etcd with the data", () =
   );
 });
 
+it("a rehearsal for the plan prints the volumes of the snapshot, also one that was deleted since", () => {
+  const key = "/registry/persistentvolumes/pvc-1";
+  onHost(`start; etcdctl_at $ADDRESS put ${key} stored`);
+  const FROM = snapshot();
+  onHost(`start; etcdctl_at $ADDRESS del ${key}`);
+  const values = { HOST_NAME: "cp1", FROM, ONLY_VOLUMES: "yes" } as const;
+  const { kvs } = JSON.parse(machine.step("rehearse-restore", values).stdout);
+  expect(kvs).toMatchObject([{ key: btoa(key), value: btoa("stored") }]);
+  expect(machine.has("/var/lib/kubeadm-ha/rehearsal")).toBe(false);
+});
+
 describe("the objects of former credentials and CAs", () => {
   const [old, next] = [issue("/CN=old").certificate, issue("/CN=next").certificate];
   const [proxy, nextProxy] = [issue("/CN=proxy").certificate, issue("/CN=next").certificate];

@@ -26,7 +26,7 @@ export interface LiveAnswers {
   readonly live?: TurnPreview;
   /** What stands in the way of the previous minor version of Kubernetes. Only there if the run rolls back while the API works. */
   readonly rollback?: readonly RollbackFinding[] | undefined;
-  /** The objects that are newer than the snapshot. Only there if the run restores a snapshot. */
+  /** The objects that are newer than the snapshot, and its claims without a directory. Only there if the run restores a snapshot. */
   readonly restore?: RestorePreview | undefined;
   /**
    * The Ingresses of the class `nginx` that Traefik would treat differently than ingress-nginx does. The setting `ingress.nginxClass` lets
@@ -57,7 +57,7 @@ export async function answersFor(
     })));
   const askCluster = async (): Promise<LiveAnswers> => ({
     rollback: run.rollback && (await askAboutRollback((await connect()).hosts, run.rollback)),
-    restore: run.restore && (await askAboutRestore((await connect()).hosts, run.restore)),
+    restore: run.restore && (await askAboutRestore(await connect(), run.restore)),
     ingresses: run.ingresses && (await askAboutIngresses((await connect()).hosts, run.ingresses)),
     live: await askAboutTurns(run.rollout, connect),
   });

@@ -2,11 +2,15 @@
 // their fields must keep their meaning.
 import { groupByNonEmptyKey } from "../../../components/plan/groupByNonEmptyKey";
 import type { RestoreQuestion } from "../../../components/plan/questions";
+import { missingVolumeWarnings, type MissingVolumes } from "../../../components/ssh/missingVolumes";
 import { printableLine } from "../../../components/text/printable";
 import { newestSnapshotIn } from "../../../components/text/snapshots";
 import { asFailure, Failure } from "../../../config/common/failure";
+import { volumesDirectoryOf } from "../../../config/facts/topology";
+import type { Spec } from "../../../config/schema/spec";
 import { uncheckedLabel } from "../../shared/gaps/finding";
 import type { StackHosts } from "../../shared/hosts/stackHosts";
+import { missingInSnapshot } from "./snapshotVolumes";
 
 /** The objects that are newer than a snapshot. */
 export interface NewerObjects {
@@ -24,22 +28,34 @@ export interface NewerObjects {
 }
 
 /** The newer objects, or in `unchecked` the reason why they are unknown. A cluster that needs a restore often cannot answer. */
-export type RestorePreview = NewerObjects | { readonly unchecked: string };
+type Comparison = NewerObjects | { readonly unchecked: string };
+
+/** `directories` is only there with `localStorage`, and if a host has the snapshot. That check needs no working cluster. */
+export type RestorePreview = Comparison & { readonly directories?: MissingVolumes };
 
 /** Runs the step `preview-restore`, which lists etcd's keys that are newer than the snapshot. The host with the newest snapshot counts. */
 export async function askAboutRestore(
-  hosts: Pick<StackHosts, "run">,
+  { spec, hosts }: { readonly spec: Spec; readonly hosts: Pick<StackHosts, "run"> },
   { host, otherHosts = [], values }: RestoreQuestion,
 ): Promise<RestorePreview> {
-  // `asFailure` returns an expected error as a value, and throws any other error again.
   const answers = await Promise.all(
-    [host, ...otherHosts].map((name) => hosts.run(name, "preview-restore", values)),
-  ).catch(asFailure);
-  if (answers instanceof Failure) return { unchecked: answers.problem.split("\n")[0] ?? "" };
-  const previews = answers.map(newerObjectsIn).filter(({ snapshot }) => snapshot !== "");
-  const newest = newestSnapshotIn(answers.join("\n"));
-  const preview = previews.find(({ snapshot }) => snapshot === newest?.name) ?? previews[0];
-  return preview ?? { unchecked: "there is no snapshot of etcd" };
+    [host, ...otherHosts].map(async (name) => {
+      const answer = await hosts.run(name, "preview-restore", values).catch(asFailure);
+      // The step names its snapshot even if it then fails, because etcd has no quorum.
+      const failure = answer instanceof Failure ? answer : undefined;
+      const printed = answer instanceof Failure ? answer.printed : answer;
+      return { name, failure, printed, objects: newerObjectsIn(printed) };
+    }),
+  );
+  const holders = answers.filter(({ objects }) => objects.snapshot !== "");
+  const newest = newestSnapshotIn(holders.map(({ printed }) => printed).join("\n"));
+  const holder = holders.find(({ objects }) => objects.snapshot === newest?.name) ?? holders[0];
+  const problem = answers.find(({ failure }) => failure)?.failure?.problem.split("\n")[0];
+  if (holder === undefined) return { unchecked: problem ?? "there is no snapshot of etcd" };
+  const comparison = problem === undefined ? holder.objects : { unchecked: problem };
+  if (volumesDirectoryOf(spec) === undefined) return comparison;
+  const directories = await missingInSnapshot(spec, hosts, holder.name, holder.objects.snapshot);
+  return { ...comparison, directories };
 }
 
 /** Parses the step's output: a line `snapshot NAME`, and lines such as `created /registry/secrets/shop/db` or `changed ...`. */
@@ -89,8 +105,14 @@ function objectAt(path: string): { resource: string; name: string } {
 
 /** Formats the preview as lines of text. The names come from the cluster, so `printableLine` makes them safe for a terminal. */
 export function restoreLines(preview: RestorePreview): string[] {
-  if ("unchecked" in preview) return [printableLine(uncheckedLabel + preview.unchecked)];
-  const { snapshot, resources, namespaces, volumes, claims } = preview;
+  const warnings = preview.directories ? missingVolumeWarnings(preview.directories) : [];
+  const lines = [...comparisonLines(preview), ...warnings.flatMap((text) => text.split("\n"))];
+  return lines.map((line) => printableLine(line));
+}
+
+function comparisonLines(comparison: Comparison): string[] {
+  if ("unchecked" in comparison) return [uncheckedLabel + comparison.unchecked];
+  const { snapshot, resources, namespaces, volumes, claims } = comparison;
   const count = resources.reduce((sum, { created, changed }) => sum + created + changed, 0);
   const lines = [
     `${count === 1 ? "1 object is" : `${count} objects are`} newer than the snapshot ${snapshot}`,
@@ -101,5 +123,5 @@ export function restoreLines(preview: RestorePreview): string[] {
   for (const [noun, names] of Object.entries({ namespaces, volumes, "volume claims": claims })) {
     if (names.length > 0) lines.push(`the restore loses these ${noun}: ${names.join(", ")}`);
   }
-  return lines.map((line) => printableLine(line));
+  return lines;
 }

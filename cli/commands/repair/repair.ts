@@ -59,9 +59,9 @@ export async function repair(context: RepairContext): Promise<void> {
  */
 async function carryOutPlans(context: RepairContext, first: RepairPlan): Promise<void> {
   const giveUp = async (error: unknown): Promise<never> => {
-    // Giving up is no interruption, so nothing is to be continued. The marker is removed if this repair has carried out an action.
-    const hasActed = context.report.actions.some(({ done }) => done);
-    if (hasActed) await setRepairMarker(context, "end").catch(ignoreFailure);
+    // Giving up is no interruption, so nothing is to be continued. This repair has written the marker if it has planned an action.
+    if (context.report.actions.length > 0)
+      await setRepairMarker(context, "end").catch(ignoreFailure);
     throw error;
   };
   let plan = first;

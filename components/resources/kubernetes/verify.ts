@@ -19,6 +19,7 @@ import { yesIf } from "../../steps/definition";
 import { joinedNodeLines } from "../../text/records";
 import type { Cluster } from "./cluster";
 import { rerunTriggersOf, type ClusterMembers } from "./members";
+import { warnOfMissingVolumes } from "./restoredVolumes";
 
 /**
  * Registers the smoke test, which fails the run if the cluster does not work. `parseHealth` turns its output into the stack's `health`.
@@ -59,6 +60,7 @@ export function verifyCluster(
     dependsOn: [...dependsOn, etcdReconciled],
     // The output becomes the stack's `health`, and so must not be a secret.
     publicOutput: true,
+    options: warnOfMissingVolumes(cluster),
   });
 }
 

@@ -20,8 +20,6 @@ main() {
     # Another host may have one.
     [[ -n $name ]] || return 0
   fi
-  ETCD_HOSTS=$MEMBERS
-  find_healthy_member || die "etcd has no quorum, or this host cannot ask it"
   # A snapshot's name ends with its revision, as in -r4711.db. For a path, the revision is read from the file.
   if [[ $name =~ ^[^/]*-r([1-9][0-9]*)\.db$ ]]; then
     revision=${BASH_REMATCH[1]}
@@ -30,6 +28,8 @@ main() {
     { [[ -f $name && ! $name -ef $MEMBER_DATABASE ]] && revision=$(snapshot_revision "$name"); } || die "the snapshot $FROM cannot be read"
   fi
   echo "snapshot $name"
+  ETCD_HOSTS=$MEMBERS
+  find_healthy_member || die "etcd has no quorum, or this host cannot ask it"
   # etcdctl prints lines `"FIELD" : VALUE` for each key, and awk compares the revisions of its creation and its last change with the
   # snapshot's. Events and leases are left out, because they change all the time, and no user misses them.
   ETCDCTL_SECONDS=120 etcdctl_at "$HEALTHY_MEMBER" --command-timeout=2m get / --prefix --keys-only -w fields | awk -F ' : ' -v revision="$revision" '

@@ -1,8 +1,9 @@
 # Restores a backup into a second etcd beside the running one, counts the objects in it, and deletes it again. `kubeadm-ha backup` runs it.
-# Prints the snapshot's revision, and a line for each kind of object: count name.
+# Prints the snapshot's revision, and a line for each kind of object: count name. With ONLY_VOLUMES, it prints etcd's PersistentVolumes
+# as JSON instead, for `kubeadm-ha plan --live`.
 # Uses backup/restore.sh (get_snapshot, require_etcdutl, require_space, unpack_snapshot), etcd/etcdctl.sh (etcdctl_at), lib/lib.sh (die).
 # Uses lib/wait.sh (wait_until).
-: "${HOST_NAME:?}" "${FROM:?}"
+: "${HOST_NAME:?}" "${FROM:?}" "${ONLY_VOLUMES:=}"
 
 # The step leaves the host's configuration alone, so it takes a lock of its own instead of the host's.
 export LOCK=/run/kubeadm-ha/rehearsal-lock
@@ -28,6 +29,10 @@ main() {
     >>"$LOG" 2>&1 &
   wait_until 120 "the restored etcd" etcdctl_at "$CLIENT" endpoint health || die "etcd does not start with the restored data" \
     "$LOG on this host shows why"
+  if [[ -n $ONLY_VOLUMES ]]; then
+    etcdctl_at "$CLIENT" get /registry/persistentvolumes/ --prefix -w json
+    return
+  fi
   printf 'revision %s\n' "$SNAPSHOT_REVISION"
   # The keys have the form /registry/KIND/….
   ETCDCTL_SECONDS=120 etcdctl_at "$CLIENT" --command-timeout=2m get /registry --prefix --keys-only | cut -s -d / -f 3 | sort | uniq -c | sort -rn
