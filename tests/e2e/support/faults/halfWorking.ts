@@ -63,7 +63,8 @@ export class HalfWorking {
     return { host, processes: "haproxy|nginx", incoming: vrrp, outgoing: vrrp };
   }
 
-  private holders(): Promise<string[]> {
+  /** The load balancers that have the virtual IP. */
+  holders(): Promise<string[]> {
     const { balancers, virtualIp } = this.layout;
     return this.hostsWith(balancers, `ip -4 -oneline address show to ${virtualIp} | grep .`);
   }
@@ -110,6 +111,53 @@ export class HalfWorking {
       "ip address add $(</run/address); ip route restore </run/routes",
     )(host);
   };
+
+  /**
+   * The host's link loses this share of its packets in each direction. The receivers drop them, because a sender would notice its own
+   * rule. The host's SSH is spared.
+   */
+  lossyLink(percent: number): Injection {
+    return async (host) => {
+      const { suite } = this.layout;
+      const hosts = readStack(suite.lab).hosts.map(({ name }) => name);
+      const mac = await suite.outputOf(host, "cat /sys/class/net/eth0/address");
+      const table = `inet lossy-${host}`;
+      for (const name of hosts) {
+        const match = name === host ? 'iifname "eth0"' : `ether saddr ${mac.trim()}`;
+        const rules = `tcp dport 22 accept; ${match} numgen random mod 100 < ${percent} drop;`;
+        const chain = `chain loss { type filter hook prerouting priority -400; ${rules} };`;
+        await inNetworkOf(suite, name, `nft 'table ${table} { ${chain} }'`);
+      }
+      return () =>
+        Promise.all(hosts.map((name) => inNetworkOf(suite, name, `nft delete table ${table}`)));
+    };
+  }
+
+  /** The host keeps its address, and reaches nobody. The filter of reverse paths, which most systems have on, then drops what it gets. */
+  readonly routeLoss: Injection = this.shell(
+    "sysctl -qw net.ipv4.conf.eth0.rp_filter=2; ip route save dev eth0 scope link >/run/link-routes; ip route save dev eth0 scope global >/run/routes; ip route flush dev eth0",
+    "ip route restore </run/link-routes; ip route restore </run/routes",
+  );
+
+  /**
+   * The interface with the host's address is deleted and created again, as ifdown and ifup do with a bridge. A lab host's eth0 is a veth,
+   * so a bridge above it first takes its name and address. The bridge stays until the host restarts.
+   */
+  readonly interfaceRecreation: Injection = (host) =>
+    this.shell(`set -e
+      address=$(ip -4 -oneline address show to ${this.layout.suite.addressOf(host)} | awk '{ print $4 }')
+      mac=$(</sys/class/net/eth0/address) mtu=$(</sys/class/net/eth0/mtu)
+      routes=$(ip -4 route show dev eth0 | grep -w via || true)
+      create() {
+        ip link add eth0 address "$mac" mtu "$mtu" type bridge
+        ip link set port master eth0 up; ip address add "$address" dev eth0; ip link set eth0 up
+        while read -r route; do [[ -z $route ]] || ip route replace $route dev eth0; done <<<"$routes"
+      }
+      if [[ ! -d /sys/class/net/eth0/bridge ]]; then
+        ip address flush eth0; ip link set eth0 down; ip link set eth0 name port; create
+        systemctl restart keepalived; sleep 5
+      fi
+      ip link delete eth0; sleep 1; create`)(host);
 
   /** The lines `GUARD SERVER REASON` of all guards, by host. */
   async takenOut(): Promise<string[]> {
