@@ -26,6 +26,7 @@ prod is healthy  https://192.168.1.11:6443
   control planes  cp1, cp2: ready, 1.37.2
   etcd            serves cp1, cp2; its members and backups are yours, and not checked
   workers         2 of 2 Ready, 1.37.2
+  no spare        the API fails without lb1
   certificates    valid for 301 d
 `);
   });
@@ -55,10 +56,6 @@ it("a drill leaves it alone", () => {
 
 it("monitoring needs no metric of its members or backups", () => {
   const alerts = alertsOf(spec, { source: "all", runbooks: "runbooks.md" });
-  expect(alerts.map(({ alert }) => alert).filter((name) => /Etcd|Backup/.test(name))).toEqual([
-    "EtcdNoMajority",
-    "EtcdMemberDown",
-  ]);
   expect(JSON.stringify([alerts, dashboard(spec), scrapeJobs(spec)])).not.toMatch(
     /etcd_|kube-etcd|newest_backup/,
   );

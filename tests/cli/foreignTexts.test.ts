@@ -1,4 +1,5 @@
 // Texts from the cluster, from hosts and from hooks stay text in a terminal and in Markdown.
+import { readStack } from "../../cli/shared/project/stack";
 import { note, print } from "../../cli/shared/terminal/print";
 import { report } from "../../cli/commands/status/report";
 import { waitForHealth } from "../../cli/commands/status/waitForHealth";
@@ -11,6 +12,7 @@ import { fakeTerminal } from "../support/terminal";
 jest.mock("../../cli/shared/project/stack");
 jest.mock("../../cli/shared/hosts/stackHosts");
 jest.mock("../../cli/commands/status/waitForHealth");
+jest.mock("../../cli/commands/status/goneHosts");
 
 let printed: string;
 beforeEach(() => {
@@ -40,6 +42,7 @@ it("JSON keeps its value", () => {
 it("`status` shows the control characters of a problem as escapes", async () => {
   const problems = [{ name: "NodeNotReady", text: foreign }];
   const status = { ...new ObservedCluster(stackFile()).status(), problems };
+  jest.mocked(readStack).mockResolvedValue({} as any);
   jest.mocked(waitForHealth).mockResolvedValue(status as any);
   expect((await report({}, Promise.resolve({} as any), 0)).text).toContain(shown);
 });

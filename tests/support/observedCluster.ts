@@ -2,11 +2,13 @@ import type { HostFacts, NodeFacts, PodFacts } from "../../cli/commands/status/f
 import { picture } from "../../cli/commands/status/picture";
 import { statusOf, type StatusInput, type Status } from "../../cli/commands/status/status";
 import { Failure } from "../../config/common/failure";
+import { forwardedPortsOf } from "../../config/facts/forwardedPorts";
 import {
   etcdMembersOf,
   loadBalancerHostsOf,
   managedLoadBalancerOf,
   nodesOf,
+  volumesDirectoryOf,
 } from "../../config/facts/topology";
 import type { Spec, SpecInput } from "../../config/schema/spec";
 import { specOf } from "./spec";
@@ -28,8 +30,9 @@ export class ObservedCluster {
   private readonly answers = new Map<string, HostFacts | Failure>();
   private known: Partial<StatusInput> = {};
 
-  constructor(stackFile: SpecInput) {
-    this.spec = { ...specOf(stackFile), name: "prod" };
+  /** @param file a stack file, or the settings that remain of one without its lost hosts. */
+  constructor(file: SpecInput | { readonly spec: Spec }) {
+    this.spec = { ...("spec" in file ? file.spec : specOf(file)), name: "prod" };
     const { spec } = this;
     const hasVirtualIp = managedLoadBalancerOf(spec)?.virtualIp !== undefined;
     const answer = (
@@ -44,6 +47,9 @@ export class ObservedCluster {
         ...{ answers: true, keepalived: hasVirtualIp, down: [] },
         virtualIp: hasVirtualIp && isFirst,
       },
+      forwardedPorts: forwardedPortsOf(spec).flatMap(({ name, nodes }) =>
+        nodes.map((node) => ({ name, node: node.name, up: !node.maintenance })),
+      ),
     }));
     const names = nodesOf(spec).map(({ name }) => name);
     const leaders = ["kube-controller-manager", "kube-scheduler"];
@@ -56,6 +62,9 @@ export class ObservedCluster {
         ...spec.controlPlanes.flatMap(({ name }) =>
           ["kube-apiserver", ...leaders].map((app) => podOf(app, name)),
         ),
+        ...(volumesDirectoryOf(spec)
+          ? [podOf("local-path-provisioner", "cp1", { app: null })]
+          : []),
       ],
       waitingPods: [],
       unplacedPods: [],

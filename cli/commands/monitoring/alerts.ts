@@ -6,10 +6,13 @@ import {
   alertOnlyProblems,
   runbookOf,
   type AlertName,
+  type ClusterProblem,
 } from "../status/clusterProblems";
 import { componentRules } from "./componentRules";
 import { hostRules } from "./hostRules";
 import { nodeAndPodRules } from "./nodeAndPodRules";
+import type { Rule } from "./rule";
+import { statusRule } from "./statusRules";
 
 /** An alert in the format of Prometheus. */
 export interface Alert {
@@ -21,7 +24,8 @@ export interface Alert {
 }
 
 /**
- * Returns the alerts of a cluster, in the order of the runbooks.
+ * Returns the alerts of a cluster, in the order of the runbooks. Each problem of `kubeadm-ha status` has one: if no exporter shows the
+ * problem in this cluster, the alert uses that command's metrics.
  *
  * @param source `all` gives every alert. `hosts` is for users of the chart kube-prometheus-stack, and gives only the alerts that this
  *   chart lacks.
@@ -31,19 +35,27 @@ export function alertsOf(
   spec: NamedSpec,
   { source, runbooks }: { readonly source: "all" | "hosts"; readonly runbooks: string },
 ): readonly Alert[] {
-  const rules = {
-    ...hostRules(spec),
-    ...(source === "all" && { ...componentRules(spec), ...nodeAndPodRules(spec) }),
-  };
+  const kubernetesRules = { ...componentRules(spec), ...nodeAndPodRules(spec) };
+  const ownRules = { ...hostRules(spec), ...kubernetesRules };
   // Both tables map a problem's name to its description. `alertOnlyProblems` only show over time, so `status` cannot report them.
   const meanings: Readonly<Record<AlertName, string>> = {
     ...clusterProblems,
     ...alertOnlyProblems,
   };
-  return (Object.keys(meanings) as AlertName[]).flatMap((name) => {
-    const rule = rules[name];
-    // A problem has no rule if it does not apply to this cluster or to this `source`.
-    if (rule === undefined) return [];
+  const rules = [
+    ...(Object.keys(clusterProblems) as ClusterProblem[]).map(
+      (name) => [name, ownRules[name] ?? statusRule(spec, name)] as const,
+    ),
+    // These only have a rule if the cluster has their subject, such as an ingress.
+    ...(Object.entries(ownRules) as [AlertName, Rule][]).filter(
+      ([name]) => name in alertOnlyProblems,
+    ),
+  ];
+  const order = Object.keys(meanings);
+  const wanted = rules
+    .filter(([name]) => source === "all" || !(name in kubernetesRules))
+    .sort(([a], [b]) => order.indexOf(a) - order.indexOf(b));
+  return wanted.map(([name, rule]) => {
     // `condition` has Prometheus' fields `expr` and `for`.
     const { severity, summary, ...condition } = rule;
     return {

@@ -4,7 +4,6 @@
 import { etcdMembersOf, quorumOf, nodesOf } from "../../../config/facts/topology";
 import type { NamedSpec } from "../../../config/schema/spec";
 import { maxEtcdQuotaShare } from "../status/limits";
-import { problemMetric } from "../status/metrics";
 import { etcdHealthOf, jobs, seriesOf } from "./jobs";
 import { host, namePattern, ofHosts, ofJob, type Rules } from "./rule";
 
@@ -141,13 +140,6 @@ function existingEtcdRules(spec: NamedSpec): Rules {
       for: "1m",
       severity: "critical",
       summary: "your etcd does not serve the API server",
-    },
-    EtcdMemberDown: {
-      // This metric comes from `kubeadm-ha status --metrics`, which the user must run regularly.
-      expr: `${seriesOf(spec)(problemMetric, 'problem="EtcdMemberDown"')} == 1`,
-      for: "1m",
-      severity: "critical",
-      summary: "a member of your etcd accepts connections, but answers no read",
     },
   };
 }

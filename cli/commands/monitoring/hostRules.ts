@@ -3,7 +3,6 @@
 // - `host` is the template that Prometheus replaces with the host's name in a summary.
 // - The metric `up` is 1 while Prometheus can scrape a target, and otherwise 0.
 // - The hosts write the metrics `kubeadm_ha_*` into a text file, which their node exporter serves.
-// - `kubeadm-ha status --metrics` prints `problemMetric`, which is 1 for each kind of problem that the command has found.
 import { haproxyBackend } from "../../../components/render/loadBalancer/haproxy";
 import { portEntriesOf } from "../../../config/facts/forwardedPorts";
 import { hasGuards } from "../../../config/facts/guards";
@@ -15,11 +14,10 @@ import {
 import type { NamedSpec } from "../../../config/schema/spec";
 import { takenOutReasons } from "../status/guardProblems";
 import { lowDisk, maxBackupAgeOf, expiryMarginOf } from "../status/limits";
-import { problemMetric } from "../status/metrics";
 import { backupAgeOf, jobs, seriesOf, type SeriesOf } from "./jobs";
 import { host, namePattern, ofHosts, type Rule, type Rules } from "./rule";
 
-/** Returns the rules about hosts, load balancers, certificates, backups, and what only `kubeadm-ha status` knows. */
+/** Returns the rules about hosts, load balancers, certificates and backups. */
 export function hostRules(spec: NamedSpec): Rules {
   const series = seriesOf(spec);
   const balancer = managedLoadBalancerOf(spec);
@@ -28,8 +26,6 @@ export function hostRules(spec: NamedSpec): Rules {
   const textFileIsOld = `time() - ${textFileTime} > 3600`;
   // The host's exporter answers, but reports no text file.
   const textFileIsMissing = `${series("up", ofHosts, `host=~"${hostsWithTextFile}"`)} == 1 unless on (host) ${textFileTime}`;
-  const foundByStatus = (problem: string): string =>
-    `${series(problemMetric, `problem="${problem}"`)} == 1`;
   const onRealDisks = 'fstype!~"tmpfs|overlay|squashfs|ramfs|iso9660"';
   const isLow = (free: string, total: string): string =>
     `${series(`node_filesystem_${free}`, onRealDisks, ofHosts)} / ${series(`node_filesystem_${total}`)} < ${lowDisk.share}`;
@@ -91,56 +87,6 @@ export function hostRules(spec: NamedSpec): Rules {
           summary: "etcd has no new backup",
         },
       }),
-    ...(spec.etcd.topology !== "existing" && {
-      EtcdVoterLost: {
-        expr: foundByStatus("EtcdVoterLost"),
-        for: "15m",
-        severity: "warning",
-        summary: "an etcd member does not count one of the voters",
-      },
-      EtcdAlarm: {
-        expr: foundByStatus("EtcdAlarm"),
-        for: "1m",
-        severity: "critical",
-        summary: "etcd has raised an alarm, such as CORRUPT",
-      },
-    }),
-    IngressUnsafe: {
-      expr: foundByStatus("IngressUnsafe"),
-      for: "15m",
-      severity: "warning",
-      summary: "an Ingress is served without its protection, or can take the requests of others",
-    },
-    ContainerdDropInConflict: {
-      expr: foundByStatus("ContainerdDropInConflict"),
-      for: "15m",
-      severity: "warning",
-      summary: "a drop-in of containerd cannot be read, or undoes a setting of the stack",
-    },
-    StaticPodDuplicate: {
-      expr: foundByStatus("StaticPodDuplicate"),
-      for: "15m",
-      severity: "warning",
-      summary: "a static pod has a second manifest",
-    },
-    LastRunFailed: {
-      expr: foundByStatus("LastRunFailed"),
-      for: "15m",
-      severity: "warning",
-      summary: "the last run of Pulumi has failed",
-    },
-    ProbeFailed: {
-      expr: foundByStatus("ProbeFailed"),
-      for: "1m",
-      severity: "critical",
-      summary: "the test pods of `kubeadm-ha status --probe` do not work",
-    },
-    StatusIncomplete: {
-      expr: foundByStatus("StatusIncomplete"),
-      for: "15m",
-      severity: "warning",
-      summary: "`kubeadm-ha status` cannot read a part of the cluster",
-    },
     FirewallDown: {
       expr: `${series("kubeadm_ha_firewall_loaded")} == 0`,
       for: "5m",

@@ -5,6 +5,7 @@ import { failureText } from "../../../config/common/failure";
 import { duration } from "../../shared/terminal/duration";
 import { factsOf, namesOf } from "./cluster";
 import { hostFactsOf } from "./hostFacts";
+import { expiringCertificatesIn } from "./ingressCertificates";
 import { unapprovedKubelets } from "./kubernetesProblems";
 import { isInFuture, kubeletExpiryMarginOf, expiryMarginOf } from "./limits";
 import type { Observations } from "./observations";
@@ -17,7 +18,21 @@ export function certificateProblems(seen: Observations): readonly string[] {
     ...staleCertificates(seen),
     ...expiringKubeletCertificates(seen),
     ...unapprovedKubelets(seen),
+    ...expiredDefaultCertificate(seen),
   ];
+}
+
+/** The stack file asks for the ingress's default certificate. The other certificates of Ingresses belong to applications. */
+function expiredDefaultCertificate({ spec, readings, now }: Observations): readonly string[] {
+  return expiringCertificatesIn(readings.ingressCertificates, now)
+    .filter(({ secret }) => secret === `kube-system/${spec.ingress?.defaultCertificate ?? ""}`)
+    .filter(({ expires }) => Date.parse(expires) <= now.getTime())
+    .map(({ secret }) =>
+      failureText(
+        `the ingress's default certificate in the Secret ${secret} has expired`,
+        "renew it: kubeadm-ha/docs/start/first-application.md#if-a-certificate-is-not-renewed",
+      ),
+    );
 }
 
 /** Returns the messages about certificates that are not valid yet, which belong to the problem ClockWrong. */

@@ -203,7 +203,7 @@ function loadBalancerPartOf(spec: Spec, answers: Answers, host: Entry): LoadBala
   const { loadBalancer: balancer } = factsOf(answers, host.name);
   const needsKeepalived = managedLoadBalancerOf(spec)?.virtualIp !== undefined;
   // keepalived moves the virtual IP between the hosts. `fault` means that it runs, but is in its state FAULT.
-  const keepalivedWorks = balancer?.keepalived && !balancer.fault;
+  const keepalivedWorks = balancer?.keepalived && !balancer.fault && !balancer.noSocket;
   const works = balancer?.answers && (keepalivedWorks || !needsKeepalived);
   const isOnlySlow = isSlowReading(answers, host.name, "loadBalancer");
   return {

@@ -9,11 +9,16 @@ import { packageDirectory } from "../../shared/terminal/packageDirectory";
 export const clusterProblems = {
   ApiUnavailable: "The Kubernetes API does not answer at its endpoint.",
   HostUnreachable: "A host does not answer.",
+  GoneHostRuns: "A machine with `gone: true` runs, and may serve an old copy of the cluster.",
+  HostStoodDown: "A host serves nobody, because the cluster has gone on without it.",
+  RedundancyLost:
+    "A control plane node, an etcd host or a load balancer is gone or in maintenance.",
   LoadBalancerDown: "A load balancer does not answer, or cannot take over the virtual IP.",
   VirtualIpMissing: "No load balancer has the virtual IP.",
   VirtualIpDuplicate: "Several load balancers have the virtual IP.",
   LoadBalancerServerDown: "A load balancer does not reach an API server that is ready.",
   ForwardedPortDown: "No node answers behind a port that a load balancer forwards, such as 443.",
+  IngressNodeDown: "The ingress of a node that is Ready does not answer.",
   ApiServerDown: "The API server on a control plane is not ready.",
   EtcdNoMajority: "etcd has no leader, because it has lost quorum.",
   EtcdMemberDown: "An etcd member does not work. The others still have quorum.",
@@ -27,8 +32,10 @@ export const clusterProblems = {
   ControllerDown: "The controller manager or the scheduler on a control plane does not answer.",
   KubeletRestarting: "A node's kubelet, or the containerd that it needs, starts again and again.",
   NodeNotReady: "A node is not Ready.",
+  NodeUnknown: "The cluster has a Node that does not belong to it.",
   PodsStuck: "Pods of StatefulSets, or volumes, wait for a node that does not answer.",
-  VolumesUnavailable: "Local volumes are on a node that does not answer.",
+  VolumesUnavailable:
+    "Local volumes are on a node that does not answer, or that has left the cluster.",
   NodeOutOfService:
     "A node has been declared to be off, and takes no pods until that is taken back.",
   NodeUnderPressure: "A node lacks disk space, memory or process ids.",
@@ -49,6 +56,8 @@ export const clusterProblems = {
   FirewallDown: "The rules of a host's firewall are not loaded, so its inner ports are open.",
   DiskSpaceLow: "A file system has less than 10 % of its space or of its inodes left.",
   VolumeDiskMissing: "The disk for a node's local volumes is not mounted.",
+  VolumeDataMissing: "A claim is bound to a local volume whose directory does not exist.",
+  VolumeProvisionerDown: "The provisioner of local volumes is not ready.",
   VolumeMoveUnfinished: "The move of a local volume has begun, and has not ended.",
   ClockWrong:
     "A host's clock is wrong or not synchronized, or a certificate or a backup has a date in the future.",

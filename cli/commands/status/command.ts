@@ -28,7 +28,7 @@ export function createCommand(): Command {
   })
     .option(
       "--all-workers",
-      `look for waiting updates and wrong drop-ins of containerd on all workers, not only on the first ${loginsAtOnce}`,
+      `ask all failing workers for the cause, not only the first ${loginsAtOnce}`,
     )
     .option("--json", "print it as JSON")
     .option("--metrics", "print its problems and waiting updates as metrics for Prometheus")

@@ -3,9 +3,9 @@
 // - `outOfService`: the user has declared with `kubeadm-ha out-of-service` that the machine is off.
 import { failureText } from "../../../config/common/failure";
 import { namesOf } from "./cluster";
-import type { ClusterProblem } from "./clusterProblems";
 import type { NodeFacts } from "./facts";
-import type { Observations } from "./observations";
+import { groupsBy } from "./kubernetesProblems";
+import type { Observations, ProblemRules } from "./observations";
 
 /** For each problem, a function that returns its messages, or none if all is well. `readings` is what was read from the Kubernetes API. */
 export const deadNodeRules = {
@@ -20,15 +20,26 @@ export const deadNodeRules = {
       );
     }),
   // `localClaims` are the PersistentVolumeClaims whose volumes only one node can use.
-  VolumesUnavailable: (observations) =>
-    nodesInUse(observations).flatMap(({ name, silent }) => {
-      const claims = observations.readings.localClaims?.filter(({ node }) => node === name) ?? [];
-      if (claims.length === 0 || !silent) return [];
-      return failureText(
-        `only ${name} has the data of these claims: ${namesOf(claims)}`,
-        "start the machine; or follow kubeadm-ha/docs/operate/volume-backups.md#after-the-death-of-a-node before you delete a claim",
-      );
-    }),
+  VolumesUnavailable(observations) {
+    const { nodes, localClaims = [] } = observations.readings;
+    return [...groupsBy(localClaims, ({ node }) => node)].flatMap(([name, claims]) => {
+      const hasLeft =
+        nodes !== undefined &&
+        [...nodes, ...observations.cluster.nodes].every((node) => node.name !== name);
+      const isSilent = nodesInUse(observations).some((node) => node.name === name && node.silent);
+      if (!hasLeft && !isSilent) return [];
+      const follow = "follow kubeadm-ha/docs/operate/volume-backups.md#after-the-death-of-a-node";
+      return hasLeft
+        ? failureText(
+            `${name} has left the cluster, but these claims are bound to it: ${namesOf(claims)}`,
+            `unless \`kubeadm-ha volumes list\` finds their data, ${follow}`,
+          )
+        : failureText(
+            `only ${name} has the data of these claims: ${namesOf(claims)}`,
+            `start the machine; or ${follow} before you delete a claim`,
+          );
+    });
+  },
   NodeOutOfService: (observations) =>
     nodesInUse(observations)
       .filter(({ outOfService }) => outOfService)
@@ -41,7 +52,7 @@ export const deadNodeRules = {
             )
           : failureText(`${name} is declared to be off`, `when the machine runs again, ${end}`);
       }),
-} satisfies Partial<Record<ClusterProblem, (observations: Observations) => readonly string[]>>;
+} satisfies ProblemRules;
 
 /** Returns the Nodes that the API lists, but only those that belong to the stack (`cluster.nodes`) and are not in maintenance. */
 function nodesInUse({ cluster, readings }: Observations): readonly NodeFacts[] {

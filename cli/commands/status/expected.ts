@@ -6,6 +6,9 @@ import type { Spec } from "../../../config/schema/spec";
 /** A component that elects a leader, and the name of its lease. */
 export type Leader = "kube-controller-manager" | "kube-scheduler";
 
+/** The Deployment in kube-system that creates the volumes of `localStorage`. */
+export const volumeProvisioner = "local-path-provisioner";
+
 /** Whether kubeadm installs CoreDNS or kube-proxy. */
 export function isKubeadmAddonEnabled({ kubernetes }: Spec, addon: "dns" | "proxy"): boolean {
   const settings = kubernetes.cluster[addon] as { readonly disabled?: unknown } | null | undefined;

@@ -32,6 +32,8 @@ export interface HostFacts {
     readonly keepalived: boolean;
     /** Only there if keepalived runs, the host lacks the virtual IP, and the last state that keepalived has logged is FAULT. */
     readonly fault?: true;
+    /** Only there if keepalived runs as a standby that is not in FAULT, and the host has no socket for VRRP. */
+    readonly noSocket?: true;
     /** Whether this host has the virtual IP now. */
     readonly virtualIp: boolean;
     /** The API servers that HAProxy sees down; `null` if it does not say. */
@@ -71,8 +73,13 @@ export interface HostFacts {
    * Names are `namespace/name`. Only there if a node is silent.
    */
   readonly stuckPods?: readonly { readonly name: string; readonly node: string }[];
-  /** The claims whose volumes only one node can use, as `namespace/name`. Only there if a node is silent. */
-  readonly localClaims?: readonly { readonly name: string; readonly node: string }[];
+  /** The claims whose volumes only one node can use, as `namespace/name`. Only there with `localStorage`, or if a node is silent. */
+  readonly localClaims?: readonly {
+    readonly name: string;
+    readonly node: string;
+    /** The volume's directory on that node, if it has one. */
+    readonly path?: string | null;
+  }[];
   /** The unfinished moves of `kubeadm-ha volumes` from one node to another. `claim` is the first of the claims that a move takes. */
   readonly volumeMoves?: readonly Readonly<Record<"claim" | "from" | "to", string>>[];
   /** By node: whether this host reaches it through the pod network. Empty if the pod network gives nodes no address that can be tested. */
@@ -139,10 +146,14 @@ export interface HostFacts {
   readonly volumeMount?: string;
   /** Only there if `localStorage.directory` has a disk of its own, which is not mounted. */
   readonly volumeDiskMissing?: true;
+  /** The names of the volumes' directories in `localStorage.directory`. */
+  readonly volumeDirectories?: readonly string[];
   /** The largest claims on this node. Only there if the host was asked, because their file system is filling up. */
   readonly largestVolumes?: readonly { readonly claim: string; readonly kib: number }[];
   /** Only there if the host has the firewall's file, and its rules are not loaded. */
   readonly firewallMissing?: true;
+  /** Only there if the host serves nobody, because the cluster has removed it, or was restored without it. */
+  readonly stoodDown?: "removed" | "restored";
   /** The host's clock, in seconds since 1970. */
   readonly time?: number;
   /** The host does not print this. It follows from `time`, and from when the host was asked. */

@@ -6,7 +6,7 @@ import { failureText } from "../../../config/common/failure";
 import { factsOf, isTooSlow, isUp, namesOf, type Cluster, type Part } from "./cluster";
 import type { Answers, Guard, TakenOutReason } from "./facts";
 import { groupsBy } from "./kubernetesProblems";
-import type { Observations } from "./observations";
+import { hostMessage, type Message, type Observations } from "./observations";
 
 /** Why a guard has taken a server out, in words. The reason `held` is no fault, and has no text: a command keeps that server out. */
 export const takenOutReasons: Readonly<Record<Exclude<TakenOutReason, "held">, string>> = {
@@ -77,10 +77,10 @@ export function serversTakenOut({ answers, cluster }: Observations): readonly st
 }
 
 /** Returns the messages of the problem GuardDown. */
-export function stoppedGuards({ answers }: Observations): readonly string[] {
+export function stoppedGuards({ answers }: Observations): readonly Message[] {
   return [...answers.keys()].flatMap((name) =>
     (factsOf(answers, name).stoppedGuards ?? []).map((guard) =>
-      failureText(stoppedGuardTexts[guard], `run \`kubeadm-ha repair ${name}\``, name),
+      hostMessage(name, stoppedGuardTexts[guard], `run \`kubeadm-ha repair ${name}\``),
     ),
   );
 }

@@ -9,10 +9,9 @@ import { podNetworkOf } from "../../../components/network/podNetwork";
 import { Failure } from "../../../config/common/failure";
 import { duration } from "../../shared/terminal/duration";
 import { factsOf, isUp, namesOf, type Part } from "./cluster";
-import type { ClusterProblem } from "./clusterProblems";
 import { isKubeadmAddonEnabled, type Leader } from "./expected";
 import type { PodFacts } from "./facts";
-import type { Observations } from "./observations";
+import type { Message, Observations, ProblemRules } from "./observations";
 
 const limitsInSeconds = {
   /** The default duration of a leader's lease. */
@@ -67,7 +66,7 @@ export const kubernetesRules = {
       `the scheduler has not looked at pods for up to ${duration(longest * 1000)}: ${namesOf(pods)}`,
     ];
   },
-} satisfies Partial<Record<ClusterProblem, (observations: Observations) => readonly string[]>>;
+} satisfies ProblemRules;
 
 /** Reports the kubelets that an API server cannot reach. API servers that miss the same kubelets for the same reason share a message. */
 function unreachableKubeletTexts(observations: Observations): readonly string[] {
@@ -87,19 +86,21 @@ function unreachableKubeletTexts(observations: Observations): readonly string[] 
 }
 
 /** Reports the nodes without a ready pod of the pod network or of kube-proxy, and other nodes with the condition NetworkUnavailable. */
-function nodeNetworkTexts(observations: Observations): readonly string[] {
+function nodeNetworkTexts(observations: Observations): readonly Message[] {
   const missing = missingDaemons(observations);
   const faultOf = ({ app, pod }: MissingDaemon): string =>
     pod === undefined ? `${app} has no pod` : `${app} is not ready${waitingReasonsOf([pod])}`;
-  const texts = [...groupsBy(missing, faultOf)].map(
-    ([fault, nodes]) => `${fault} on ${namesOf(nodes)}`,
-  );
+  const faultOn = (fault: string, nodes: readonly { name: string }[]): Message => ({
+    hosts: nodes.map(({ name }) => name),
+    text: `${fault} on ${namesOf(nodes)}`,
+  });
+  const texts = [...groupsBy(missing, faultOf)].map(([fault, nodes]) => faultOn(fault, nodes));
 
   const saysUnavailable = ({ name }: Part): boolean =>
     observations.readings.nodes?.find((node) => node.name === name)?.networkUnavailable === true;
   const unavailable = networkedNodes(observations).filter(saysUnavailable);
   if (unavailable.length > 0)
-    texts.push(`the pod network reports that it is unavailable on ${namesOf(unavailable)}`);
+    texts.push(faultOn("the pod network reports that it is unavailable", unavailable));
   return texts;
 }
 
@@ -144,7 +145,7 @@ export function restartingKubelets({
   return new Set(cluster.nodes.filter(isLooping).map(({ name }) => name));
 }
 
-/** The nodes whose hosts should be asked for a diagnosis even if they are Ready, because their kubelet or a control plane pod fails. */
+/** The nodes whose hosts should be asked for a diagnosis even if they are Ready, because their kubelet or a system pod fails. */
 export function failingNodes(observations: Observations): readonly string[] {
   const { cluster, readings } = observations;
   const statusesByServer = [...readings.kubelets.values()];
@@ -161,6 +162,8 @@ export function failingNodes(observations: Observations): readonly string[] {
     ...restartingKubelets(observations),
     ...cluster.nodes.filter(isInTrouble).map(({ name }) => name),
     ...missingControllers(observations).map(({ name }) => name),
+    // A node stays Ready if containerd can start no container, as with a damaged snapshotter. Only its pods show that.
+    ...missingDaemons(observations).map(({ name }) => name),
     ...loopingControllers.flatMap(({ node }) => node ?? []),
   ];
   // If a component has no leader, any control plane node may be at fault.

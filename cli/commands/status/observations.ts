@@ -1,8 +1,11 @@
 // The input of the rules with which `kubeadm-ha status` finds problems.
+import { failureText } from "../../../config/common/failure";
 import type { NamedSpec } from "../../../config/schema/spec";
 import type { Cluster } from "./cluster";
+import type { ClusterProblem } from "./clusterProblems";
 import type { Finding } from "./diagnosis";
 import type { Answers, KubeletCrashes } from "./facts";
+import type { GoneHost } from "./goneHosts";
 import type { LastRun } from "./lastRun";
 import type { SmokeTestResult } from "./probe";
 import type { Readings } from "./readings";
@@ -15,6 +18,20 @@ export interface Cause extends Finding {
   readonly fix: string | null;
   /** The command line that repairs the host; `null` if no command of kubeadm-ha helps. */
   readonly command: string | null;
+}
+
+/** What a rule says of one occurrence of its problem. It names `hosts` if the fault is those hosts' own, and not the cluster's. */
+export type Message = string | { readonly hosts: readonly string[]; readonly text: string };
+
+/** The rule of a problem. It returns one message for each occurrence, and none if the cluster does not have the problem. */
+export type ProblemRule = (seen: Observations) => readonly Message[];
+
+/** The rules of some problems. */
+export type ProblemRules = Partial<Record<ClusterProblem, ProblemRule>>;
+
+/** Returns the message about a host's own fault, which begins with the host's name. */
+export function hostMessage(host: string, problem: string, fix?: string): Message {
+  return { hosts: [host], text: failureText(problem, fix, host) };
 }
 
 /** Everything that `kubeadm-ha status` has learned about a cluster. */
@@ -36,6 +53,8 @@ export interface Observations {
   readonly probe: SmokeTestResult | undefined;
   /** The hosts' pending updates and reboots, if the hosts were asked for them. */
   readonly waiting: WaitingAnswers | undefined;
+  /** The hosts with `gone: true`; `undefined` for a caller that also works without the cluster's full redundancy, such as a drill. */
+  readonly goneHosts?: readonly GoneHost[] | undefined;
   /** Why the failing hosts do not work. The list is empty until they have been asked for a diagnosis. */
   readonly causes: readonly Cause[];
   readonly now: Date;

@@ -20,6 +20,7 @@ import { inPool } from "../../shared/hosts/pool";
 import type { StackHosts } from "../../shared/hosts/stackHosts";
 import { newestUpstreamRelease } from "../../shared/project/upstreamReleases";
 import { factsOf, isFailedHost } from "./cluster";
+import { volumeProvisioner } from "./expected";
 import { factsIn, type Answers, type HostFacts } from "./facts";
 import type { NetworkDaemon } from "./networkDaemons";
 import { partFactsIn } from "./partAnswer";
@@ -95,24 +96,33 @@ export async function observeAgain(
   return combinedAnswers(first, new Map(second));
 }
 
-/**
- * Asks a host about a single part. A host that fails, or exceeds the time limit, has no facts.
- *
- * @param VOLUMES_DIRECTORY the directory of the local volumes, for the part "volumes". It is spelled like the step's parameter.
- */
-export async function observePart(
+/** A group of facts that a host can be asked for alone. */
+type SinglePart = "waiting" | "kubelet" | "volumes" | "etcd" | "load-balancer";
+
+/** Asks a host about a single part. @param more the step's parameters that this part uses. */
+export function askForPart(
   hosts: Pick<StackHosts, "run">,
   { name, address }: HostAddress,
-  part: "waiting" | "kubelet" | "volumes" | "etcd",
-  milliseconds: number,
-  VOLUMES_DIRECTORY?: string,
-): Promise<HostFacts> {
-  // The step requires these parameters, but a single part does not use them.
+  part: SinglePart,
+  timeLimit: AbortSignal,
+  more: Partial<Values<"observe">> = {},
+): Promise<HostFacts | Failure> {
+  // The step requires these parameters, but most parts do not use them.
   const unused = { BACKEND: "", VIRTUAL_IP: "", NODE_NAMES: "", NETWORK_PODS: "" };
-  const values = { ADDRESS: address, PARTS: part, VOLUMES_DIRECTORY, ...unused };
+  const values = { ADDRESS: address, PARTS: part, ...unused, ...more };
   // A worker may print anything, so `partFactsIn` validates every field. The part "etcd" never comes from a worker, and needs no such care.
-  const read = part === "etcd" ? factsIn : partFactsIn;
-  const answer = await askHost(hosts, name, values, AbortSignal.timeout(milliseconds), read);
+  return askHost(hosts, name, values, timeLimit, part === "etcd" ? factsIn : partFactsIn);
+}
+
+/** Works like {@link askForPart}, but a host that fails, or exceeds the time limit, has no facts. */
+export async function observePart(
+  hosts: Pick<StackHosts, "run">,
+  host: HostAddress,
+  part: SinglePart,
+  milliseconds: number,
+  more: Partial<Values<"observe">> = {},
+): Promise<HostFacts> {
+  const answer = await askForPart(hosts, host, part, AbortSignal.timeout(milliseconds), more);
   return answer instanceof Failure ? {} : answer;
 }
 
@@ -155,6 +165,9 @@ function valuesByHost(
   const podQueries = ownNetwork.map(
     ({ namespace, selector }) => `${namespace}/pods?labelSelector=${encodeURIComponent(selector)}`,
   );
+  // The provisioner of local volumes is listed with the pods of the network.
+  if (volumesDirectoryOf(spec) !== undefined)
+    podQueries.push(`kube-system/pods?labelSelector=k8s-app%3D${volumeProvisioner}`);
   const common = {
     BACKEND: balancer?.kind === "haproxy" ? haproxyBackend : "",
     VIRTUAL_IP: balancer?.virtualIp ?? "",

@@ -24,6 +24,7 @@ const lineSchema = z
     ),
     volumeMount: printable,
     volumeDiskMissing: z.literal(true),
+    volumeDirectories: z.array(word),
     largestVolumes: z.array(z.object({ claim: word, kib: number })).max(5),
     certificatesBegin: number,
     certificatesExpire: number,
@@ -33,10 +34,17 @@ const lineSchema = z
     waiting: z.object({ updates: z.array(word), restarts: z.array(word), reboot: z.boolean() }),
     dropInProblem: printable,
     firewallMissing: z.literal(true),
+    stoodDown: z.enum(["removed", "restored"]),
+    loadBalancer: z.object({
+      answers: z.boolean(),
+      keepalived: z.boolean(),
+      virtualIp: z.boolean(),
+      down: z.array(word).nullable(),
+    }),
   })
   .partial();
 
-/** Reads what `observe` has printed for the part `waiting`, `kubelet` or `volumes`. Other facts and invalid lines are left out. */
+/** Reads what `observe` has printed for a single part other than `etcd`. Other facts and invalid lines are left out. */
 export function partFactsIn(printed: string): HostFacts {
   const factsByLine = printed.split("\n").map((line) => lineSchema.safeParse(jsonIn(line)).data);
   return Object.assign({}, ...factsByLine) as HostFacts;

@@ -1,14 +1,17 @@
 // Draws the text that `kubeadm-ha status` shows in a terminal.
 import { holderText } from "../../../components/lock/holder";
 import { hasSkippedChecks } from "../../../components/programs/warnings";
+import { formatList } from "../../../components/plan/words";
 import { duration } from "../../shared/terminal/duration";
 import { sizeText } from "../../shared/terminal/sizeText";
 import { behindLines } from "./behind";
 import { isUp, namesOf, type Part, type PartState } from "./cluster";
+import { runbookOf } from "./clusterProblems";
 import { findingLines } from "./diagnosis";
 import { slowDiskLine } from "./diskProblems";
 import { expiringLines, plainIngressLines } from "./ingressCertificates";
 import { keyReplacementLines } from "./keyReplacement";
+import { stoodDownLines } from "./memberProblems";
 import { portLines } from "./ports";
 import type { SmokeTestResult } from "./probe";
 import type { Status } from "./status";
@@ -34,6 +37,11 @@ export function picture(status: Status, now: Date, paint: Paint): string {
     lines.push(...row(label, texts));
   };
   addRow("ports", portLines(status.ports ?? []));
+  const { otherWorkers, singlePoints } = status;
+  if (otherWorkers)
+    addRow("other workers", [`${formatList(otherWorkers, 10)}: not in the stack file`]);
+  if (singlePoints) addRow("no spare", [`the API fails without ${singlePoints.join(" or ")}`]);
+  addRow("gone", stoodDownLines(status.goneHosts ?? []).map(yellow));
   // `operation` is the command that holds the cluster's lock. `behind` lists the workers whose kubelets are older than the control plane's.
   if (status.operation) addRow("under way", [yellow(holderText(status.operation))]);
   addRow("behind", behindLines(status.behind ?? []));
@@ -115,7 +123,7 @@ function layersOf({ loadBalancers, apiServers, etcd, nodes }: Status, paint: Pai
 }
 
 /** Lists the updates, restarts and reboots that wait for `kubeadm-ha maintenance`. Hosts with the same tasks share a line. */
-function waitingLines({ hosts, unchecked, skipped }: Waiting, paint: Paint): string[] {
+function waitingLines({ hosts, unchecked }: Waiting, paint: Paint): string[] {
   const tasksByHost = hosts.map(({ name, updates, restarts, reboot }) => {
     const parts = [
       updates.length > 0 && `update ${updates.join(", ")}`,
@@ -127,13 +135,12 @@ function waitingLines({ hosts, unchecked, skipped }: Waiting, paint: Paint): str
   const lines = [...new Set(tasksByHost.map(({ text }) => text))]
     .filter((text) => text !== "")
     .map((text) => `${namesOf(tasksByHost.filter((host) => host.text === text))}: ${text}`);
-  const dimLine = (names: readonly string[], text: string): string =>
-    names.length === 0 ? "" : paint("dim", `${namesOf(names.map((name) => ({ name })))}: ${text}`);
   return [
     ...lines,
     lines.length === 0 ? "" : paint("yellow", "this waits for `kubeadm-ha maintenance`"),
-    dimLine(unchecked, "not checked for updates"),
-    dimLine(skipped, "only checked for updates with --all-workers"),
+    unchecked.length === 0
+      ? ""
+      : paint("dim", `${namesOf(unchecked.map((name) => ({ name })))}: not checked for updates`),
   ];
 }
 
@@ -149,12 +156,16 @@ function row(label: string, texts: readonly string[]): string[] {
   return lines.map((text, i) => `  ${(i === 0 ? label : "").padEnd(14)}  ${text}`);
 }
 
-/** Lists the problems. Problems of one kind have the same `name`, and the link to their runbook follows the last of them. */
-function problemSection({ problems }: Status, paint: Paint): string[] {
-  const lines = problems.flatMap(({ name, text, runbook }, i) => {
-    const line = `  ${paint("red", name)}  ${text.replaceAll("\n", "\n  ")}`;
-    const isLastOfName = problems[i + 1]?.name !== name;
-    return isLastOfName ? [line, `    ${runbook}`] : [line];
+/** Lists the problems. Problems of one kind have the same `name`, and their general fix and their runbook follow the last of them. */
+function problemSection({ problems, causes }: Status, paint: Paint): string[] {
+  const lines = [...Map.groupBy(problems, ({ name }) => name)].flatMap(([name, ofName]) => {
+    // The causes come first, and have advice of their own, which a general fix could contradict.
+    const general = causes ? undefined : ofName.find(({ text, fix }) => !text.endsWith(fix));
+    return [
+      ...ofName.map(({ text }) => `  ${paint("red", name)}  ${text.replaceAll("\n", "\n  ")}`),
+      ...(general ? [`    fix: ${general.fix}`] : []),
+      `    ${runbookOf(name)}`,
+    ];
   });
   return lines.length === 0 ? [] : ["", ...lines];
 }

@@ -3,10 +3,9 @@
 // nodes have read from the Kubernetes API or have tested.
 import { networkDaemons } from "../../../components/network/daemons";
 import { isUp, namesOf } from "./cluster";
-import type { ClusterProblem } from "./clusterProblems";
 import type { NodeFacts } from "./facts";
 import { groupsBy, networkedNodes } from "./kubernetesProblems";
-import type { Observations } from "./observations";
+import type { Observations, ProblemRules } from "./observations";
 
 /** For each problem, a function that returns its messages. There are no messages if all is well. */
 export const podRules = {
@@ -33,7 +32,7 @@ export const podRules = {
     return [`no node accepts ordinary pods (${reasons.join("; ")}), and these wait: ${pods}`];
   },
   PodsUnreachable: unreachablePodTexts,
-} satisfies Partial<Record<ClusterProblem, (observations: Observations) => readonly string[]>>;
+} satisfies ProblemRules;
 
 /** A control plane node's attempt to reach a node through the pod network. */
 interface NetworkPath {

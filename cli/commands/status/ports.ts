@@ -1,9 +1,10 @@
 // Load balancers can forward ports such as 443 to the nodes. `kubeadm-ha status` shows which nodes pass their health checks.
-import { forwardedPortsOf } from "../../../config/facts/forwardedPorts";
+import { forwardedPortsOf, ingressNodesOf } from "../../../config/facts/forwardedPorts";
 import type { Spec } from "../../../config/schema/spec";
 import { factsOf, isUp, namesOf } from "./cluster";
 import type { Answers } from "./facts";
-import type { Observations } from "./observations";
+import { networkedNodes } from "./kubernetesProblems";
+import { hostMessage, type Message, type Observations } from "./observations";
 
 /** The state of a forwarded port. A node that no load balancer has reported, or that is in maintenance, is neither `up` nor `down`. */
 export interface PortStatus {
@@ -44,13 +45,13 @@ export function portLines(ports: readonly PortStatus[]): string[] {
 
 /**
  * Returns the messages of the problem that `status` calls ForwardedPortDown: a load balancer runs, but reaches no node behind a port.
- * It is no problem if only some nodes do not answer, because an application need not run on all nodes.
+ * An application need not run on all nodes, so only the ingress is a problem if just some nodes do not answer.
  */
 export function portProblems({ spec, answers, cluster }: Observations): string[] {
   return forwardedPortsOf(spec).flatMap(({ name, port }) => {
     const balancersWithoutNodes = cluster.loadBalancers.filter((balancer) => {
       const checks = factsOf(answers, balancer.name).forwardedPorts ?? [];
-      // A port has no checks until `pulumi up` has configured it, or if the load balancer has not reported in time. That is no problem.
+      // A port has no checks until `pulumi up` has configured it, or if the load balancer has not reported in time: see StatusIncomplete.
       const ofPort = checks.filter((check) => check.name === name);
       return isUp(balancer) && ofPort.length > 0 && !ofPort.some(({ up }) => up);
     });
@@ -58,4 +59,22 @@ export function portProblems({ spec, answers, cluster }: Observations): string[]
       ? []
       : `no node answers behind port ${port} (${name}) of ${namesOf(balancersWithoutNodes)}`;
   });
+}
+
+/** Returns the messages of IngressNodeDown. Nodes that other problems name are left out, and so are all while ForwardedPortDown applies. */
+export function ingressNodeProblems(seen: Observations): Message[] {
+  const { spec, answers } = seen;
+  // The two ports of the ingress come first.
+  const ports = portsOf(spec, answers).slice(0, 2);
+  if (ports.some(({ up }) => up.length === 0) && portProblems(seen).length > 0) return [];
+  const working = new Set(networkedNodes(seen).map(({ name }) => name));
+  return ingressNodesOf(spec)
+    .filter(({ name }) => working.has(name) && ports.some(({ down }) => down.includes(name)))
+    .map(({ name }) =>
+      hostMessage(
+        name,
+        "its ingress does not answer",
+        `restart Traefik there, which restores its host ports: \`kubectl -n kube-system delete pod -l k8s-app=traefik --field-selector spec.nodeName=${name}\`; if that does not help, read that pod's events, and check the firewalls on the way to the node`,
+      ),
+    );
 }

@@ -4,13 +4,8 @@
 //
 // A rule is silent about what another problem explains. For example, if a stacked etcd member is down, the API server beside it is not
 // reported, and neither is its Node.
-import { failureText } from "../../../config/common/failure";
-import {
-  endpointText,
-  etcdMembersOf,
-  quorumOf,
-  managedLoadBalancerOf,
-} from "../../../config/facts/topology";
+import { failureText, splitFix } from "../../../config/common/failure";
+import { endpointText, etcdMembersOf, quorumOf } from "../../../config/facts/topology";
 import { duration } from "../../shared/terminal/duration";
 import { oldBackups } from "./backupProblems";
 import { certificateProblems } from "./certificateProblems";
@@ -32,14 +27,17 @@ import { deadNodeRules } from "./deadNodeProblems";
 import { diskProblems } from "./diskProblems";
 import { etcdAlarmProblems, etcdAlarmsOf } from "./etcdAlarms";
 import { stuckMembersIn } from "./existingMembers";
+import { fixes } from "./fixes";
 import { serversTakenOut, stoppedGuards, takenOutNote } from "./guardProblems";
 import { hostFactsOf } from "./hostFacts";
 import { kubernetesRules, restartingKubelets } from "./kubernetesProblems";
 import { maxEtcdQuotaShare } from "./limits";
 import { lostVotersOf, lostVoterText } from "./lostVoters";
-import type { Observations } from "./observations";
+import { memberRules } from "./memberProblems";
+import { hostMessage, type Observations, type ProblemRule } from "./observations";
 import { podRules } from "./podProblems";
-import { portProblems } from "./ports";
+import { ingressNodeProblems, portProblems } from "./ports";
+import { virtualIpRules } from "./virtualIpProblems";
 import { volumeRules } from "./volumeProblems";
 
 /** Something that is wrong. */
@@ -47,6 +45,10 @@ export interface Problem {
   readonly name: ClusterProblem;
   /** What is wrong, and where. */
   readonly text: string;
+  /** Only there if the fault is these hosts' own, and not the cluster's. */
+  readonly hosts?: readonly string[];
+  /** What to do. If the fix is specific to this occurrence, `text` ends with it too. */
+  readonly fix: string;
   /** The link to the problem's section in the runbooks. */
   readonly runbook: string;
 }
@@ -61,8 +63,7 @@ const noVoteReasons: Readonly<Record<string, string>> = {
 const hasAnswered = (part: Part): boolean => isUp(part) || isDown(part);
 const mayWork = (part: Part): boolean => isUp(part) || isTooSlow(part);
 
-/** The rule of each problem: a function that returns one message for each occurrence, and none if the cluster does not have the problem. */
-const rules: Readonly<Record<ClusterProblem, (seen: Observations) => readonly string[]>> = {
+const rules: Readonly<Record<ClusterProblem, ProblemRule>> = {
   ApiUnavailable({ spec, cluster }) {
     if (!isApiDown(cluster)) return [];
     const endpoint = `https://${endpointText(spec)}`;
@@ -70,39 +71,20 @@ const rules: Readonly<Record<ClusterProblem, (seen: Observations) => readonly st
       ? [`the Kubernetes API does not answer at ${endpoint}`]
       : [`no control plane can be asked whether the Kubernetes API answers at ${endpoint}`];
   },
-  HostUnreachable: ({ answers, cluster }) =>
-    [...answers].flatMap(([name, answer]) => {
+  HostUnreachable: ({ answers, cluster, waiting }) =>
+    [...answers, ...(waiting?.failures ?? [])].flatMap(([name, answer]) => {
       // A host that has accepted the login and is only slow is left to StatusIncomplete.
       if (!isFailedHost(answer)) return [];
       const [reason = ""] = answer.problem.split("\n");
       const isMember = cluster.etcd.some((member) => member.name === name);
       return [failureText(reason + (isMember ? quorumWarning(cluster) : ""), answer.fix, name)];
     }),
-  LoadBalancerDown: ({ spec, answers, cluster }) =>
-    cluster.loadBalancers.filter(isDown).map(({ name }) => {
-      // `loadBalancer.answers` says whether HAProxy or nginx answers on that host.
-      const { loadBalancer } = factsOf(answers, name);
-      if (!loadBalancer?.answers) return `${spec.loadBalancer.kind} does not answer on ${name}`;
-      if (!loadBalancer.keepalived)
-        return `keepalived does not run on ${name}, which cannot take over the virtual IP`;
-      return `keepalived is in the state FAULT on ${name}, which cannot take over the virtual IP`;
-    }),
-  VirtualIpMissing({ spec, cluster }) {
-    const { loadBalancers } = cluster;
-    const virtualIp = managedLoadBalancerOf(spec)?.virtualIp;
-    if (virtualIp === undefined || loadBalancers.some(({ hasVirtualIp }) => hasVirtualIp))
-      return [];
-    // A load balancer that has not answered may have the virtual IP. That is ruled out if the API is down, and none of them is merely slow.
-    const nobodyServesAddress = isApiDown(cluster) && !loadBalancers.some(isTooSlow);
-    const isCertain = loadBalancers.every(hasAnswered) || nobodyServesAddress;
-    return isCertain ? [`no load balancer has the virtual IP ${virtualIp}`] : [];
-  },
-  VirtualIpDuplicate({ cluster }) {
-    const holders = cluster.loadBalancers.filter(({ hasVirtualIp }) => hasVirtualIp);
-    return holders.length > 1
-      ? [`several load balancers have the virtual IP: ${namesOf(holders)}`]
-      : [];
-  },
+  ...memberRules,
+  LoadBalancerDown: (seen) =>
+    seen.cluster.loadBalancers
+      .filter(isDown)
+      .map(({ name }) => ({ hosts: [name], text: loadBalancerFaultOf(seen, name) })),
+  ...virtualIpRules,
   LoadBalancerServerDown: ({ answers, cluster }) =>
     cluster.loadBalancers.filter(isUp).flatMap(({ name }) => {
       // `down` names the API servers that this load balancer considers down. Only those that are in fact ready are reported.
@@ -115,6 +97,7 @@ const rules: Readonly<Record<ClusterProblem, (seen: Observations) => readonly st
         : [`${name} does not reach the API server of ${namesOf(missed)}, which is ready`];
     }),
   ForwardedPortDown: portProblems,
+  IngressNodeDown: ingressNodeProblems,
   ApiServerDown: (seen) =>
     seen.spec.etcd.topology === "existing"
       ? serversDownWithExistingEtcd(seen)
@@ -171,25 +154,24 @@ const rules: Readonly<Record<ClusterProblem, (seen: Observations) => readonly st
   },
   ApiServiceUnavailable: unavailableApiServices,
   IngressUnsafe: ({ readings }) => readings.unsafeIngresses ?? [],
-  // A host reports a problem with containerd's drop-in files together with its pending updates, so the problem is in `waiting`.
-  ContainerdDropInConflict: ({ waiting }) =>
-    (waiting?.hosts ?? []).flatMap(({ name, dropInProblem }) =>
-      dropInProblem === undefined ? [] : [`${name}: ${dropInProblem}`],
+  ContainerdDropInConflict: (seen) =>
+    hostFactsOf(seen).flatMap(([name, { dropInProblem }]) =>
+      dropInProblem === undefined ? [] : hostMessage(name, dropInProblem),
     ),
   StaticPodDuplicate: ({ answers }) =>
     [...answers.keys()].flatMap((name) =>
-      (factsOf(answers, name).secondManifests ?? []).map(
-        ({ pod, file }) => `${name}: ${file} is a second manifest of ${pod}`,
+      (factsOf(answers, name).secondManifests ?? []).map(({ pod, file }) =>
+        hostMessage(name, `${file} is a second manifest of ${pod}`),
       ),
     ),
   FirewallDown: (seen) =>
     hostFactsOf(seen)
       .filter(([, { firewallMissing }]) => firewallMissing)
       .map(([name]) =>
-        failureText(
+        hostMessage(
+          name,
           "the firewall's rules are not loaded, so everybody reaches the inner ports",
           `run \`kubeadm-ha repair ${name}\``,
-          name,
         ),
       ),
   DiskSpaceLow: diskProblems,
@@ -210,7 +192,24 @@ const rules: Readonly<Record<ClusterProblem, (seen: Observations) => readonly st
 export function problemsIn(seen: Observations): readonly Problem[] {
   const names = Object.keys(clusterProblems) as ClusterProblem[];
   return names.flatMap((name) =>
-    rules[name](seen).map((text) => ({ name, text, runbook: runbookOf(name) })),
+    rules[name](seen).map((message) => {
+      const found = typeof message === "string" ? { text: message } : message;
+      const fix = splitFix(found.text).fix ?? fixes[name];
+      return { name, ...found, fix, runbook: runbookOf(name) };
+    }),
+  );
+}
+
+function loadBalancerFaultOf({ spec, answers }: Observations, name: string): string {
+  // `loadBalancer.answers` says whether HAProxy or nginx answers on that host.
+  const { loadBalancer } = factsOf(answers, name);
+  if (!loadBalancer?.answers) return `${spec.loadBalancer.kind} does not answer on ${name}`;
+  const where = `on ${name}, which cannot take over the virtual IP`;
+  if (!loadBalancer.keepalived) return `keepalived does not run ${where}`;
+  if (!loadBalancer.noSocket) return `keepalived is in the state FAULT ${where}`;
+  return failureText(
+    `keepalived has no socket for VRRP ${where}`,
+    `run \`kubeadm-ha ssh ${name} sudo systemctl reload keepalived\``,
   );
 }
 
@@ -250,8 +249,10 @@ function serversDownWithExistingEtcd(seen: Observations): readonly string[] {
 }
 
 /** Names what has not answered in time. The parts on a slow host are not named again. */
-function slowAnswerTexts({ spec, answers, cluster }: Observations): readonly string[] {
-  const slowHosts = [...answers.keys()].filter((name) => isSlowHost(answers.get(name)));
+function slowAnswerTexts({ spec, answers, cluster, waiting }: Observations): readonly string[] {
+  const slowHosts = [...answers, ...(waiting?.failures ?? [])].flatMap(([name, answer]) =>
+    isSlowHost(answer) ? [name] : [],
+  );
   const slow = slowHosts.map((name) => `the host ${name}`);
   const addSlowParts = (what: string, parts: readonly Part[]): void => {
     const slowParts = parts.filter((part) => isTooSlow(part) && !slowHosts.includes(part.name));

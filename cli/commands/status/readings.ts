@@ -1,6 +1,7 @@
 // For `kubeadm-ha status`, each control plane node reads Nodes, pods, leases and more from its own API server. This file combines these
 // readings into one, and lists what nobody could read. ./facts.ts describes each reading. A host's fact `slow` names the readings that have
 // timed out on that host.
+import { forwardedPortsOf } from "../../../config/facts/forwardedPorts";
 import type { Spec } from "../../../config/schema/spec";
 import { factsOf, isUp, type Cluster } from "./cluster";
 import { usesLease, type Leader } from "./expected";
@@ -98,6 +99,16 @@ export function readingsOf(spec: Spec, answers: Answers, cluster: Cluster): Read
     "the kubelets' requests for certificates": isReadOrNotTimedOut("unapprovedKubelets"),
     APIServices: isReadOrNotTimedOut("unavailableApis"),
     "the moves of volumes": isReadOrNotTimedOut("volumeMoves"),
+    "the local volumes": isReadOrNotTimedOut("localClaims"),
+    "the forwarded ports": forwardedPortsOf(spec).every((port) =>
+      cluster.loadBalancers
+        .filter(isUp)
+        .every(
+          ({ name }) =>
+            port.nodes.length === 0 ||
+            factsOf(answers, name).forwardedPorts?.some((check) => check.name === port.name),
+        ),
+    ),
     Ingresses: isReadOrNotTimedOut("unsafeIngresses"),
     "the replacement of keys":
       spec.keys?.replace === undefined || readings.keyReplacement !== undefined,

@@ -8,6 +8,7 @@ import { StackHosts } from "../../shared/hosts/stackHosts";
 import type { ChosenStack, StackOptions } from "../../shared/project/configuration";
 import { readStack } from "../../shared/project/stack";
 import { withProgress } from "../../shared/terminal/progress";
+import { withGoneLogins } from "./goneHosts";
 import { metricsOf } from "./metrics";
 import { picture } from "./picture";
 import type { Status } from "./status";
@@ -34,13 +35,13 @@ export async function report(
   wait: number,
 ): Promise<{ readonly text: string; readonly state: Status["state"] }> {
   const stack = await readStack(options, chosen);
-  const hosts = new StackHosts(stack);
+  const hosts = new StackHosts({ ...stack, settings: withGoneLogins(stack.settings) });
   const healthCheck = waitForHealth(stack, hosts, Date.now() + wait, {
     // A failure of Pulumi's last run counts as a problem.
     lastRun: true,
     probe: options.probe === true,
-    // The hosts are also asked for the updates and reboots that are waiting for `kubeadm-ha maintenance`.
-    waiting: { allWorkers: options.allWorkers === true },
+    redundancy: true,
+    waiting: true,
     // Hosts on which something is down are asked for the cause. The options say how many workers to ask, and which stack the advice names.
     causes: options,
   });

@@ -9,6 +9,7 @@ import type { Status } from "./status";
 /** The problems that a slow answer or a lost packet can cause. */
 const doubtfulProblems: readonly ClusterProblem[] = [
   "StatusIncomplete",
+  "VirtualIpMissing",
   "ApiServerDown",
   "KubeletUnreachable",
   "PodsUnreachable",

@@ -5,12 +5,14 @@ import { endpointText } from "../../../config/facts/topology";
 import type { NamedSpec } from "../../../config/schema/spec";
 import { newestBackupOf } from "./backupProblems";
 import { behindOf, type Behind } from "./behind";
-import { clusterOf, factsOf, isApiDown, type Cluster } from "./cluster";
+import { clusterOf, factsOf, isApiDown, namesOf, type Cluster } from "./cluster";
 import { slowDisksIn, type SlowDisk } from "./diskProblems";
 import type { Answers, KubeletCrashes } from "./facts";
+import type { GoneHost } from "./goneHosts";
 import { expiringCertificatesIn, type ExpiringCertificate } from "./ingressCertificates";
 import { keyReplacementOf, type KeyReplacement } from "./keyReplacement";
 import type { LastRun } from "./lastRun";
+import { otherWorkersOf, singlePointsOf } from "./memberProblems";
 import type { Cause, Observations } from "./observations";
 import { portsOf, type PortStatus } from "./ports";
 import type { SmokeTestResult } from "./probe";
@@ -49,6 +51,12 @@ export interface Status extends Cluster {
   readonly waiting?: Waiting;
   /** Only there while the stack file has `keys.replace`. This field and the following ones are information, and not problems. */
   readonly keyReplacement?: KeyReplacement;
+  /** The hosts with `gone: true`. Only there if there are any. */
+  readonly goneHosts?: readonly GoneHost[];
+  /** The working workers that the stack file does not have. Only there if there are any. */
+  readonly otherWorkers?: readonly string[];
+  /** The hosts without which the API fails, because the stack file has no redundancy for them. Only there if there are any. */
+  readonly singlePoints?: readonly string[];
   /** Only there while kubelets of workers are older than those of the control plane nodes. */
   readonly behind?: readonly Behind[];
   /** Only there while a version or a setting is at or near its end of support, has a known fault, or is unknown. */
@@ -82,6 +90,7 @@ export interface StatusInput {
   /** The hosts' answers about pending updates and reboots. */
   readonly waiting?: WaitingAnswers | undefined;
   readonly causes?: readonly Cause[] | undefined;
+  readonly goneHosts?: Observations["goneHosts"];
   readonly now: Date;
 }
 
@@ -91,6 +100,12 @@ export function observationsOf(input: StatusInput): Observations {
   // `cluster` has the state of the nodes and servers. `readings` has what control plane nodes have read from the API, such as the pods.
   const cluster = clusterOf(spec, answers);
   const readings = readingsOf(spec, answers, cluster);
+  // These workers have answered, but with nothing valid.
+  const mute = [...(waiting?.facts ?? [])].flatMap(([name, facts]) =>
+    Object.keys(facts).length > 0 || answers.has(name) || waiting?.failures?.has(name)
+      ? []
+      : [{ name }],
+  );
   return {
     spec,
     answers,
@@ -99,7 +114,12 @@ export function observationsOf(input: StatusInput): Observations {
     kubeletCrashes: input.kubeletCrashes ?? new Map(),
     ownNetwork,
     lastRun: input.lastRun === "unknown" ? undefined : input.lastRun,
-    unchecked: [...readings.unchecked, ...(input.lastRun === "unknown" ? ["the last run"] : [])],
+    unchecked: [
+      ...readings.unchecked,
+      ...(mute.length > 0 ? [`the disks and the firewall of ${namesOf(mute)}`] : []),
+      ...(input.lastRun === "unknown" ? ["the last run"] : []),
+    ],
+    goneHosts: input.goneHosts,
     probe,
     waiting,
     causes,
@@ -114,6 +134,9 @@ export function statusOf(input: StatusInput): Status {
   const problems = problemsIn(observations);
   const keyReplacement = keyReplacementOf(spec, readings.keyReplacement);
   const behind = behindOf(spec, cluster.nodes);
+  const { goneHosts = [] } = input;
+  const otherWorkers = otherWorkersOf(observations);
+  const singlePoints = singlePointsOf(observations);
   const ports = portsOf(spec, answers);
   const warnings = versionWarnings(spec, now);
   const slowDisks = slowDisksIn(answers);
@@ -145,6 +168,9 @@ export function statusOf(input: StatusInput): Status {
       waiting: { hosts: waiting.hosts, unchecked: waiting.unchecked, skipped: waiting.skipped },
     }),
     ...(keyReplacement && { keyReplacement }),
+    ...(goneHosts.length > 0 && { goneHosts }),
+    ...(otherWorkers.length > 0 && { otherWorkers }),
+    ...(singlePoints.length > 0 && { singlePoints }),
     ...(behind.length > 0 && { behind }),
     ...(warnings.length > 0 && { warnings }),
     ...(slowDisks.length > 0 && { slowDisks }),

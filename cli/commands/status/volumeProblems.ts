@@ -1,8 +1,12 @@
 // The checks of `kubeadm-ha status` for what keeps pods from their local volumes.
+import { posix } from "node:path";
+
+import { missingVolumeFix } from "../../../components/text/missingVolume";
 import { failureText } from "../../../config/common/failure";
-import type { ClusterProblem } from "./clusterProblems";
+import { volumesDirectoryOf } from "../../../config/facts/topology";
+import { volumeProvisioner } from "./expected";
 import { hostFactsOf } from "./hostFacts";
-import type { Observations } from "./observations";
+import { hostMessage, type ProblemRules } from "./observations";
 
 /** For each problem, a function that returns its messages. There are no messages if all is well. */
 export const volumeRules = {
@@ -18,10 +22,34 @@ export const volumeRules = {
       .filter(([, { volumeDiskMissing }]) => volumeDiskMissing)
       .map(([name]) => {
         const directory = observations.spec.localStorage?.directory;
-        return failureText(
+        return hostMessage(
+          name,
           `the disk for ${directory} is not mounted, so the volumes there do not work, and no volume is created`,
           `mount it; ${directory}/.not-mounted on that node says how to go on without the disk`,
-          name,
         );
       }),
-} satisfies Partial<Record<ClusterProblem, (observations: Observations) => readonly string[]>>;
+  VolumeDataMissing(observations) {
+    const { localClaims = [], volumeMoves = [] } = observations.readings;
+    const directory = volumesDirectoryOf(observations.spec) ?? "";
+    const facts = new Map(hostFactsOf(observations));
+    return localClaims.flatMap(({ name, node, path }) => {
+      const { volumeDirectories, volumeDiskMissing } = facts.get(node) ?? {};
+      // A move renames directories, and has a problem of its own, as a missing disk has.
+      const isMoving = volumeMoves.some(({ from, to }) => node === from || node === to);
+      if (volumeDirectories === undefined || volumeDiskMissing || isMoving) return [];
+      // A node only lists the provisioner's directories.
+      if (!path?.startsWith(posix.join(directory, "pvc-"))) return [];
+      const [volume = ""] = posix.relative(directory, path).split("/");
+      if (volumeDirectories.includes(volume)) return [];
+      const problem = `the directory of the claim ${name} is gone, so its pods cannot start`;
+      return hostMessage(node, problem, missingVolumeFix);
+    });
+  },
+  VolumeProvisionerDown({ spec, readings: { pods } }) {
+    if (volumesDirectoryOf(spec) === undefined || pods === undefined) return [];
+    const own = pods.filter(({ name }) => name.startsWith(`kube-system/${volumeProvisioner}-`));
+    return own.some(({ ready }) => ready)
+      ? []
+      : [`${volumeProvisioner} has no ready pod, so new claims get no volumes`];
+  },
+} satisfies ProblemRules;

@@ -11,11 +11,12 @@ import { note } from "../../shared/terminal/print";
 import { causesIn, type CauseOptions } from "./causes";
 import { clusterOf, isDown, isTooSlow, isUp } from "./cluster";
 import type { Answers, KubeletCrashes } from "./facts";
+import { goneHostsOf } from "./goneHosts";
 import { restartingKubelets } from "./kubernetesProblems";
 import { lastRunOf } from "./lastRun";
 import { customNetworkDaemonsOf, type NetworkDaemon } from "./networkDaemons";
 import { newerPatchOf, observe, observeAgain, observePart } from "./observe";
-import { probe, type SmokeTestResult } from "./probe";
+import { probe } from "./probe";
 import { readingsOf } from "./readings";
 import { hostsWithGuardInDoubt, hostsInDoubt, guardRecoveryTime } from "./secondLook";
 import { observationsOf, statusOf, type Status, type StatusInput } from "./status";
@@ -27,11 +28,10 @@ export interface HealthChecks {
   readonly lastRun?: boolean;
   /** The smoke test must pass. */
   readonly probe?: boolean;
-  /**
-   * In the last round, the hosts are asked which updates and reboots wait for `kubeadm-ha maintenance`, and whether containerd's drop-ins
-   * are right. Without `allWorkers`, only as many workers are asked as can be asked at once.
-   */
-  readonly waiting?: { readonly allWorkers: boolean };
+  /** No control plane node, etcd host or load balancer may be gone or in maintenance, and no host with `gone: true` may run. */
+  readonly redundancy?: boolean;
+  /** Once all else works, and in the last round, the workers are asked too, and all hosts say what waits for `kubeadm-ha maintenance`. */
+  readonly waiting?: boolean;
   /** In the last round, each host on which something is down is asked for the cause. */
   readonly causes?: CauseOptions;
 }
@@ -54,9 +54,10 @@ export async function waitForHealth(
   let printedProblems = "";
   for (;;) {
     // A host that already knows its pending updates reports them with this first answer, which spares a second login.
-    const includesUpdates = checks.waiting !== undefined;
-    const [answers, newerPatch, lastRun] = await Promise.all([
-      observe(spec, hosts, daemons, includesUpdates),
+    const firstLook = observe(spec, hosts, daemons, checks.waiting);
+    const [answers, goneHosts, newerPatch, lastRun] = await Promise.all([
+      firstLook,
+      checks.redundancy ? goneHostsOf(stack.settings, hosts, firstLook) : undefined,
       newerPatchLookup,
       checks.lastRun ? lastRunOf(stack) : undefined,
     ]);
@@ -64,6 +65,7 @@ export async function waitForHealth(
     let input: StatusInput = {
       spec,
       answers,
+      goneHosts,
       kubeletCrashes,
       newerPatch,
       ownNetwork: daemons.map(({ name }) => name),
@@ -75,32 +77,33 @@ export async function waitForHealth(
     let status = statusOf(input);
 
     let isLastRound = Date.now() >= deadline;
+    const isDone = (): boolean => isLastRound || isSettled(status);
+    if (checks.waiting && isDone()) {
+      input = { ...input, waiting: await waitingIn(spec, status, hosts, input.answers) };
+      status = statusOf(input);
+    }
     // In a cluster that does not work, the smoke test takes minutes, so it only runs when there is nothing else to wait for.
-    const isSmokeTestDue =
-      status.state === "healthy" || (status.state === "degraded" && isLastRound);
-    let smokeTest: SmokeTestResult | undefined;
-    if (checks.probe && isSmokeTestDue) {
-      smokeTest = await probe(spec, hosts, { names: smokeTestHostsOf(status) });
-      status = statusOf({ ...input, probe: smokeTest });
+    if (checks.probe && isDone() && status.state !== "unavailable") {
+      input = { ...input, probe: await probe(spec, hosts, { names: smokeTestHostsOf(status) }) };
+      status = statusOf(input);
       isLastRound ||= Date.now() >= deadline;
     }
-
-    if (status.state === "healthy" || isLastRound) {
-      const [waiting, causes] = await Promise.all([
-        checks.waiting && waitingIn(spec, status, hosts, checks.waiting.allWorkers, input.answers),
-        checks.causes && causesIn(observationsOf(input), hosts, checks.causes),
-      ]);
-      // A cause can add a problem, such as ControllerDown, and then the loop goes on.
-      // The pending updates (`waiting`) are only added to the status that is returned.
-      input = { ...input, probe: smokeTest, causes };
-      status = statusOf(input);
-      if (status.state === "healthy" || isLastRound) return statusOf({ ...input, waiting });
+    // A cause can add a problem, such as ControllerDown, and then the loop goes on.
+    if (checks.causes && isDone()) {
+      const causes = await causesIn(observationsOf(input), hosts, checks.causes);
+      status = statusOf({ ...input, causes });
     }
+    if (isDone()) return status;
     const problems = [...new Set(status.problems.map(({ name }) => name))].join(", ");
     if (problems !== printedProblems) note(`waiting: ${problems}`);
     printedProblems = problems;
     await sleep(5000);
   }
+}
+
+/** Whether waiting is of no use: the cluster is healthy, or only lacks hosts that the stack file says are away. */
+function isSettled({ problems }: Status): boolean {
+  return problems.every(({ name }) => name === "RedundancyLost");
 }
 
 /** Asks the hosts again that may only have been too slow. `observe` has short time limits, and `observeAgain` gives them more time. */

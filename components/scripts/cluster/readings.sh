@@ -86,9 +86,13 @@ read_nodes() {
 # read_what_waits NODES-READING: prints the pods and the volume claims that wait for a silent node, a node whose condition Ready is Unknown.
 read_what_waits() {
   read_stuck_pods "$1"
-  # A local claim is one whose volume has a node affinity that names exactly one host.
+  read_local_claims
+}
+
+# read_local_claims: prints the claims whose volumes have a node affinity that names exactly one host, each with its node and directory.
+read_local_claims() {
   read_lists localClaims '{localClaims: map(select(.status.phase == "Bound").spec | {name: "\(.claimRef.namespace)/\(.claimRef.name)",
-    node: (.nodeAffinity.required.nodeSelectorTerms | select(length == 1)[0].matchExpressions[]?
+    path: (.local // .hostPath).path, node: (.nodeAffinity.required.nodeSelectorTerms | select(length == 1)[0].matchExpressions[]?
       | select(.key == "kubernetes.io/hostname" and .operator == "In").values | select(length == 1)[0])})}' '/api/v1/persistentvolumes?resourceVersion=0'
 }
 

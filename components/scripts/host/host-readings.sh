@@ -1,4 +1,4 @@
-# Reads a host's clock, disks and certificate dates, for `kubeadm-ha status` and for the metrics. Each function read_* prints a line of JSON
+# Reads a host's clock, disks, certificates and more, for `kubeadm-ha status` and for the metrics. Each function read_* prints a line of JSON
 # (cli/commands/status/facts.ts), or nothing if this host has nothing to report.
 # Uses lib/dates.sh (epoch_seconds).
 
@@ -32,6 +32,25 @@ read_disks() {
 # for its state, would write a file and add to its log.
 keepalived_in_fault() {
   [[ $(timeout 1 journalctl -q -b -u keepalived -r -o cat 2>>"$LOG" | grep -im 1 'entering [a-z]* state') == *" FAULT "* ]]
+}
+
+# lacks_vrrp_socket: succeeds if no program has a raw socket for VRRP, the IP protocol 112. keepalived 2.2 loses its sockets when its
+# interface is created again, and still logs the state BACKUP.
+lacks_vrrp_socket() {
+  local sockets
+  sockets=$(ss -Hwan 2>>"$LOG") && [[ $sockets != *":112 "* ]]
+}
+
+# read_stood_down: prints why this host has stood down, if it has.
+read_stood_down() {
+  [[ ! -f $STATE/stood-down ]] || sed -nE '1s/^(removed|restored)$/{"stoodDown":"&"}/p' "$STATE/stood-down"
+}
+
+# read_volume_directories DIRECTORY: prints the names of the local volumes' directories, or nothing if the disk does not list them.
+read_volume_directories() {
+  local names=''
+  [[ ! -e $1 ]] || names=$(timeout "${READ_SECONDS:-2}" find "$1/" -mindepth 1 -maxdepth 1 -name 'pvc-*' -printf '%f\n' 2>>"$LOG") || return 0
+  jq -Rnc '{volumeDirectories: [inputs | select(test("^[!-~]+$"))]}' <<<"$names"
 }
 
 # read_certificate_dates: prints the period of validity of the kubelet's client certificate. For all other certificates together, it prints

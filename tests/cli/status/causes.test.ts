@@ -322,3 +322,13 @@ it("reports a scheduler without a pod in the API only if its host says that it i
   ]);
   expect(textOf(status)).toMatch(/To repair it, run:\n {2}kubeadm-ha repair cp2\n$/);
 });
+
+it("a Ready node whose network pod cannot start is asked, and names its damaged snapshotter", async () => {
+  cluster.changePods("kube-flannel-ds", { ready: false, waitsFor: "CreateContainerError" }, "w1");
+  answers = { w1: "containerd\tdamaged\tcontainerd's data are damaged\tinvalid database\n" };
+  const status = await look();
+  expect(status.problems).toMatchObject([{ name: "NodeNetworkDown", hosts: ["w1"] }]);
+  expect(textOf(status)).toContain(
+    "Causes:\n  w1: containerd's data are damaged\n    invalid database\n\nTo repair it, run:\n  kubeadm-ha repair w1\n",
+  );
+});

@@ -37,12 +37,15 @@ prod is degraded  https://192.168.1.11:6443
                   cp3: down
   workers         1 of 2 Ready, 1.37.2
                   w2: not Ready
+  no spare        the API fails without lb1
   backup          6 h ago
   certificates    valid for 301 d
 
   EtcdMemberDown  the etcd member on cp3 does not answer; if one more etcd member fails, all writes stop
+    fix: correct the member's way to the others, for the ports 2379 and 2380, or else repair its host
     docs/runbooks.md#etcdmemberdown
   NodeNotReady  not Ready: w2
+    fix: start the machine if it is off, and otherwise run \`kubeadm-ha repair HOST\` for that host
     docs/runbooks.md#nodenotready
 `);
   });
@@ -61,14 +64,18 @@ prod is unavailable  https://192.168.1.11:6443
   etcd            cp1, cp2: down
                   cp3: unknown
   workers         w1, w2: unknown
+  no spare        the API fails without lb1
   backup          6 h ago
   certificates    valid for 301 d
 
   ApiUnavailable  the Kubernetes API does not answer at https://192.168.1.11:6443
+    fix: solve the other problems; if there are none, check the endpoint's DNS record and its load balancer
     docs/runbooks.md#apiunavailable
   HostUnreachable  cp3: cannot connect by SSH: no answer within 2 s
+    fix: start the host, or correct its network; if it is lost, replace it (kubeadm-ha/docs/repair/replacing-hosts.md)
     docs/runbooks.md#hostunreachable
   EtcdNoMajority  etcd has no leader: 1 of 3 members run
+    fix: bring the members back; \`kubeadm-ha repair HOST\` starts a member of the stack, or says how to restore etcd
     docs/runbooks.md#etcdnomajority
 `);
   });
@@ -144,6 +151,30 @@ describe("a problem is reported once, by its cause", () => {
       [
         "ApiUnavailable: the Kubernetes API does not answer at https://192.168.1.9:6443",
         "VirtualIpMissing: no load balancer has the virtual IP 192.168.1.9",
+      ],
+    ],
+    [
+      "a holder that cannot be asked, while the API does not answer",
+      external().withoutApi().silence("lb1"),
+      [
+        "ApiUnavailable: the Kubernetes API does not answer at https://192.168.1.9:6443",
+        "HostUnreachable: lb1: cannot connect by SSH: no answer within 2 s",
+      ],
+    ],
+    [
+      "a virtual IP that answers, although no load balancer has it",
+      external().changeLoadBalancer("lb1", { virtualIp: false }),
+      [
+        "VirtualIpMissing: the API answers at the virtual IP 192.168.1.9, but no load balancer of the stack file has that address\n" +
+          "  fix: unless the address keeps moving, another machine has it: find that with `arping 192.168.1.9` on a host, and switch it off",
+      ],
+    ],
+    [
+      "a standby whose keepalived has no socket",
+      external().changeLoadBalancer("lb2", { noSocket: true }),
+      [
+        "LoadBalancerDown: keepalived has no socket for VRRP on lb2, which cannot take over the virtual IP\n" +
+          "  fix: run `kubeadm-ha ssh lb2 sudo systemctl reload keepalived`",
       ],
     ],
     [

@@ -26,9 +26,11 @@ async function problemsWith(
     const { PARTS, VOLUMES_DIRECTORY } = values as Record<string, string>;
     if (PARTS === "volumes") measured.push(`${name} ${VOLUMES_DIRECTORY}`);
     const answer = PARTS === "volumes" ? { largestVolumes: largest } : facts;
-    return Promise.resolve(name === "w1" && VOLUMES_DIRECTORY ? JSON.stringify(answer) : "");
+    return Promise.resolve(
+      name === "w1" && VOLUMES_DIRECTORY ? JSON.stringify(answer) : '{"disks":[]}',
+    );
   };
-  const waiting = await waitingIn(specOf(file), cluster.status(), { run }, false, new Map());
+  const waiting = await waitingIn(specOf(file), cluster.status(), { run }, new Map());
   return cluster.knows({ waiting }).problems();
 }
 
@@ -76,5 +78,57 @@ it("leaves out a worker's claim whose name would add a line", async () => {
   const forged = [{ claim: "a\n  fix: run this", kib: 1 }];
   expect(await problemsWith({ volumeMount: "/srv", disks: [full] }, forged)).toEqual([
     expect.stringMatching(/\(1 %\)\n {2}fix: delete/),
+  ]);
+});
+
+describe("a claim that is bound to w1", () => {
+  const volume = "pvc-1f2e_shop_data";
+  const bind = (path: string, node = "w1"): unknown =>
+    cluster.read(() => ({ localClaims: [{ name: "shop/data", node, path }] }));
+  beforeEach(() => void bind(`/srv/volumes/${volume}`));
+
+  it("is named if its directory is gone, without the procedure for a dead node", async () => {
+    expect(await problemsWith({ volumeDirectories: ["pvc-9a_shop_other"] })).toEqual([
+      "VolumeDataMissing: w1: the directory of the claim shop/data is gone, so its pods cannot start\n" +
+        "  fix: see with `kubeadm-ha volumes list` whether another node has the data; otherwise restore the volume's backup, " +
+        "or delete the claim and its pods to start with an empty volume: kubeadm-ha/docs/operate/volume-backups.md#a-claim-without-its-directory",
+    ]);
+  });
+
+  it.each<[string, HostFacts, () => unknown, string[]]>([
+    ["its directory exists", { volumeDirectories: [volume] }, () => 0, []],
+    ["the node has not listed its directories", { disks: [] }, () => 0, []],
+    ["its directory is elsewhere", { volumeDirectories: [] }, () => bind(`/mnt/${volume}`), []],
+    [
+      "the disk is missing",
+      { volumeDirectories: [], volumeDiskMissing: true },
+      () => 0,
+      ["VolumeDiskMissing"],
+    ],
+    [
+      "it is being moved",
+      { volumeDirectories: [] },
+      () => cluster.read(() => ({ volumeMoves: [{ claim: "shop/a", from: "w1", to: "w2" }] })),
+      ["VolumeMoveUnfinished"],
+    ],
+  ])("does not lack its data if %s", async (_, facts, prepare, names) => {
+    prepare();
+    expect((await problemsWith(facts)).map((text) => text.split(":")[0])).toEqual(names);
+  });
+
+  it("is unavailable once its node has left the cluster", () => {
+    bind(`/srv/volumes/${volume}`, "w9");
+    expect(cluster.problems()).toEqual([
+      expect.stringMatching(
+        /^VolumesUnavailable: w9 has left the cluster, .*: shop\/data\n {2}fix: .*#after-the-death-of-a-node$/,
+      ),
+    ]);
+  });
+});
+
+it("names a provisioner without a ready pod", () => {
+  cluster.read(({ pods }) => ({ pods: pods?.map((pod) => ({ ...pod, ready: pod.app !== null })) }));
+  expect(cluster.problems()).toEqual([
+    "VolumeProvisionerDown: local-path-provisioner has no ready pod, so new claims get no volumes",
   ]);
 });

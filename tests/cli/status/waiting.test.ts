@@ -14,7 +14,7 @@ let asked: string[];
 
 async function look(
   answers: Readonly<Record<string, Partial<WaitingFacts> | string | Failure>>,
-  { workers = 2, allWorkers = false, down = [] as string[], told = [] as string[] } = {},
+  { workers = 2, down = [] as string[], told = [] as string[] } = {},
 ): Promise<Status> {
   const file = stackFile({ workers }, { backup: { enabled: false } });
   const spec = { ...specOf(file), name: "prod" };
@@ -47,14 +47,14 @@ async function look(
   };
   return statusOf({
     ...known,
-    waiting: await waitingIn(spec, statusOf(known), { run }, allWorkers, known.answers),
+    waiting: await waitingIn(spec, statusOf(known), { run }, known.answers),
   });
 }
 
-/** The lines of the row `maintenance`, which is the last one in a healthy cluster. */
+/** The lines of the row `maintenance`. */
 function rowOf(status: Status): string[] {
   const [, row = ""] = picture(status, new Date(), (_, text) => text).split("  maintenance  ");
-  return row.split("\n").flatMap((line) => line.trim() || []);
+  return (row.split("\n\n")[0] ?? "").split("\n").flatMap((line) => line.trim() || []);
 }
 
 it("shows nothing if nothing waits on any host", async () => {
@@ -70,8 +70,11 @@ it.each([
   '{"waiting":{"updates":7},"disks":"x"}',
   JSON.stringify({ waiting: { ...nothing, updates: ["a\n  fix: run this"] } }),
 ])("a worker that answers %s is not checked, and the others are", async (answer) => {
-  const { state, waiting } = await look({ w1: answer });
-  expect({ state, unchecked: waiting?.unchecked }).toEqual({ state: "healthy", unchecked: ["w1"] });
+  const { problems, waiting } = await look({ w1: answer });
+  expect([problems.map(({ text }) => text), waiting?.unchecked]).toEqual([
+    ["could not be read: the disks and the firewall of w1"],
+    ["w1"],
+  ]);
 });
 
 it("a worker cannot answer under another name", async () => {
@@ -103,8 +106,8 @@ it("names what waits, once for hosts with the same, in a cluster that stays heal
   ]);
 });
 
-it("names hosts that do not answer or have older scripts, and gives them no metrics", async () => {
-  const status = await look({ cp2: '{"certificatesExpire":1}\n', w1: new Failure("no answer") });
+it("names hosts on which apt does not answer, or that have older scripts, and gives them no metrics", async () => {
+  const status = await look({ cp2: '{"certificatesExpire":1}\n', w1: '{"disks":[]}' });
   expect([status.state, rowOf(status)]).toEqual(["healthy", ["cp2, w1: not checked for updates"]]);
   expect(metricsOf(status)).not.toMatch(/host="(cp2|w1)"/);
 });
@@ -123,15 +126,25 @@ it("does not wait for hosts that are known to be down", async () => {
   ]);
 });
 
-it("asks eight workers and names the others, unless all are wanted", async () => {
-  const status = await look({}, { workers: 10 });
-  expect([asked.length, rowOf(status)]).toEqual([
-    12,
-    ["w9, w10: only checked for updates with --all-workers"],
-  ]);
-  const { waiting } = await look({}, { workers: 10, allWorkers: true });
-  expect([waiting?.hosts.length, waiting?.skipped]).toEqual([14, []]);
+it("checks the firewall of the hundredth worker", async () => {
+  const w100 = JSON.stringify({ waiting: nothing, firewallMissing: true });
+  const { problems, waiting } = await look({ w100 }, { workers: 100 });
+  expect([waiting?.hosts.length, waiting?.skipped]).toEqual([104, []]);
+  expect(problems).toMatchObject([{ name: "FirewallDown", fix: "run `kubeadm-ha repair w100`" }]);
 });
+
+it.each([
+  ["unreachable", 1, "HostUnreachable", "w1: no answer"],
+  ["silent", 2, "HostUnreachable", "w1: no answer"],
+  ["slow", 2, "StatusIncomplete", "the host w1 has not answered in time"],
+] as const)(
+  "a Ready worker that is %s is asked %d times, and is a problem",
+  async (code, tries, name, text) => {
+    const { problems } = await look({ w1: new Failure("no answer", { code }) });
+    expect(problems).toMatchObject([{ name, text }]);
+    expect(asked.filter((host) => host === "w1")).toHaveLength(tries);
+  },
+);
 
 it("a worker's drop-in that undoes a setting of containerd makes the cluster degraded", async () => {
   const dropInProblem = "a file in /etc/containerd/conf.d undoes settings of kubeadm-ha: a.b";

@@ -144,7 +144,8 @@ it("the claims that only one node can use are read while a node is silent", () =
   const volume = (name: string, phase: string, ...nodes: string[]): object => {
     const nodeSelectorTerms = [term("kubernetes.io/hostname", "In", ...nodes)];
     const affinity = nodes.length > 0 && { nodeAffinity: { required: { nodeSelectorTerms } } };
-    return { spec: { claimRef: { namespace: "shop", name }, ...affinity }, status: { phase } };
+    const spec = { claimRef: { namespace: "shop", name }, local: { path: `/srv/${name}` } };
+    return { spec: { ...spec, ...affinity }, status: { phase } };
   };
   list(
     "persistentvolumes",
@@ -157,7 +158,7 @@ it("the claims that only one node can use are read while a node is silent", () =
     conditions: [{ type: "Ready", status: "Unknown" }],
   };
   list("nodes", { metadata: { name: "w1" }, spec: {}, status });
-  expect(observed().localClaims).toEqual([{ name: "shop/data", node: "w1" }]);
+  expect(observed().localClaims).toEqual([{ name: "shop/data", node: "w1", path: "/srv/data" }]);
 });
 
 it("each unfinished move of volumes is read with its first claim", () => {

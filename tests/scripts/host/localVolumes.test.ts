@@ -152,6 +152,13 @@ describe("on a node", () => {
     return factsIn(stdout);
   }
 
+  it("status lists the volumes' directories", () => {
+    host.write("/srv/volumes/other/file", "");
+    expect(observe("waiting").volumeDirectories).toEqual(["pvc-1_shop_data"]);
+    host.delete("/srv/volumes");
+    expect(observe("waiting").volumeDirectories).toEqual([]);
+  });
+
   it("status reads the volumes' file system, and whether their disk is missing", () => {
     host.stub(
       "df",

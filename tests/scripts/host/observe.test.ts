@@ -327,6 +327,24 @@ describe("on a load balancer", () => {
     expect(observe(machine, "load-balancer", parameters).loadBalancer?.fault).toBe(fault);
   });
 
+  it.each([
+    ["", true],
+    ["UNCONN 0      0      192.168.1.112:1 0.0.0.0:*\n", true],
+    ["UNCONN 0      0      192.168.1.11:112 0.0.0.0:*\n", undefined],
+  ])("on a standby with the raw sockets %j, noSocket is %s", (sockets, noSocket) => {
+    machine.stub("journalctl", "echo '(kubernetes) Entering BACKUP STATE'");
+    machine.stub("ss", `printf '%s' '${sockets}'`);
+    expect(observe(machine, "load-balancer", parameters).loadBalancer?.noSocket).toBe(noSocket);
+  });
+
+  it.each([
+    ["restored\nmore\n", "restored"],
+    ['"}\n', undefined],
+  ])("with the marker %j, the host has stood down: %s", (text, cause) => {
+    machine.write("/var/lib/kubeadm-ha/stood-down", text);
+    expect(observe(machine, "load-balancer", parameters).stoodDown).toBe(cause);
+  });
+
   it("does not say that no server is down if HAProxy gives no statistics", () => {
     machine.stub("socat", "exit 1");
     expect(

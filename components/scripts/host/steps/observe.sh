@@ -10,16 +10,16 @@
 # BACKEND names the API servers' backend in HAProxy's statistics, and is empty without HAProxy. NODE_NAMES are the nodes whose kubelets are
 # asked. NETWORK_PODS selects the pods of the user's own pod network, with one query for read_system_pods on each line.
 # Uses addons/ingress.sh (read_ingress_certificates, read_unsafe_ingresses), backup/snapshots.sh (backup_records, newest_record).
-# Uses cluster/readings.sh (read_key_replacement, read_kubelet_starts, read_kubelets, read_leases, read_nodes, read_system_pods).
-# Uses cluster/readings.sh (read_together, read_unapproved, read_unavailable_apis, read_volume_moves, read_waiting_pods).
+# Uses cluster/readings.sh (read_key_replacement, read_kubelet_starts, read_kubelets, read_leases, read_local_claims, read_nodes).
+# Uses cluster/readings.sh (read_system_pods, read_together, read_unapproved, read_unavailable_apis, read_volume_moves, read_waiting_pods).
 # Uses control-plane/certificate-dates.sh (stale_components), control-plane/running-pods.sh (second_manifests).
 # Uses etcd/etcdctl.sh (etcdctl_at, host_of), etcd/voters.sh (lost_voters), guard/guards.sh (stopped_guards, taken_out).
 # Uses host/drop-ins.sh (drop_in_problem), host/firewall.sh (firewall_is_missing).
-# Uses host/host-readings.sh (keepalived_in_fault, read_certificate_dates, read_disks, read_time).
-# Uses host/local-volumes.sh (read_largest_volumes, read_volume_disk), host/maintenance.sh (is_step_running, json_list).
-# Uses host/service-updates.sh (outdated_services), lib/lib.sh (as_number, owner), lib/ports.sh (has_address, tcp_open).
-# Uses load-balancer/backends.sh (server_states), load-balancer/forwarded-ports.sh (read_ports), network/pod-paths.sh (read_pod_paths).
-# Uses node/node.sh (api_answers), os/debian-updates.sh (exempted_updates, reboot_needed).
+# Uses host/host-readings.sh (keepalived_in_fault, lacks_vrrp_socket, read_certificate_dates, read_disks, read_stood_down, read_time).
+# Uses host/host-readings.sh (read_volume_directories), host/local-volumes.sh (read_largest_volumes, read_volume_disk).
+# Uses host/maintenance.sh (is_step_running, json_list), host/service-updates.sh (outdated_services), lib/lib.sh (as_number, owner).
+# Uses lib/ports.sh (has_address, tcp_open), load-balancer/backends.sh (server_states), load-balancer/forwarded-ports.sh (read_ports).
+# Uses network/pod-paths.sh (read_pod_paths), node/node.sh (api_answers), os/debian-updates.sh (exempted_updates, reboot_needed).
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${PARTS:?}" "${BACKEND?}" "${VIRTUAL_IP?}" "${NODE_NAMES?}" "${NETWORK_PODS?}"
 : "${READ_SECONDS:=}" "${INGRESS_RULES:=}" "${DEFAULT_CERTIFICATE:=}" "${ETCD_ENDPOINTS:=}" "${VOLUMES_DIRECTORY:=}"
 READ_SECONDS=${READ_SECONDS:-2}
@@ -56,16 +56,19 @@ main() {
     <([[ -z $INGRESS_RULES ]] || for_part control-plane ingresses)
 }
 
-# own_readings: reports on the host itself, whatever its role: its time, firewall, disks and certificates.
+# own_readings: reports on the host itself, whatever its role: its time, firewall, disks and certificates, and whether it has stood down.
 own_readings() {
   read_time
   if firewall_is_missing; then printf '{"firewallMissing":true}\n'; fi
+  read_stood_down
   cat <(read_disks) <(read_certificate_dates) <(volume_disk)
 }
 
-# volume_disk: reports the disk of the local volumes. Only nodes have local-volumes.sh, which defines read_volume_disk.
+# volume_disk: reports the disk and the directories of the local volumes. Only nodes have local-volumes.sh, which defines read_volume_disk.
 volume_disk() {
-  if [[ -n $VOLUMES_DIRECTORY ]] && declare -F read_volume_disk >/dev/null; then read_volume_disk "$VOLUMES_DIRECTORY"; fi
+  if [[ -z $VOLUMES_DIRECTORY ]] || ! declare -F read_volume_disk >/dev/null; then return 0; fi
+  read_volume_disk "$VOLUMES_DIRECTORY"
+  read_volume_directories "$VOLUMES_DIRECTORY"
 }
 
 # kubernetes: reports what the API lists, whether the kubelets answer, and whether this host reaches the pods of the other nodes.
@@ -88,6 +91,7 @@ cluster_lists() {
   read_unapproved
   read_unavailable_apis
   read_volume_moves
+  [[ -z $VOLUMES_DIRECTORY ]] || read_local_claims
 }
 
 # slow READING: reports that a reading has timed out.
@@ -146,7 +150,7 @@ for_part() {
   [[ " $PARTS " != *" $1 "* ]] || "${@:2}"
 }
 
-# load_balancer: reports whether this host's load balancer answers, whether keepalived runs, has the virtual IP or is in the state FAULT,
+# load_balancer: reports whether this host's load balancer answers, whether keepalived runs, has the virtual IP or cannot take it,
 # and which servers HAProxy sees as down. `down` is null if HAProxy gives no statistics. `timeout` exits with 124 after its time limit.
 load_balancer() {
   local answers=false keepalived=false virtual_ip=false down='[]' fault=''
@@ -157,7 +161,9 @@ load_balancer() {
   fi
   if systemctl is-active -q keepalived; then keepalived=true; fi
   if [[ -n $VIRTUAL_IP ]] && has_address "$VIRTUAL_IP"; then virtual_ip=true; fi
-  if [[ -n $VIRTUAL_IP && $keepalived == true && $virtual_ip == false ]] && keepalived_in_fault; then fault=',"fault":true'; fi
+  if [[ -n $VIRTUAL_IP && $keepalived == true && $virtual_ip == false ]]; then
+    if keepalived_in_fault; then fault=',"fault":true'; elif lacks_vrrp_socket; then fault=',"noSocket":true'; fi
+  fi
   if [[ $answers == true && -n $BACKEND ]]; then
     down=[$(server_states "$BACKEND" 2>>"$LOG" | awk '$2 == "DOWN" { printf "%s\"%s\"", comma, $1; comma = "," } END { exit !NR }')] ||
       down=null
