@@ -106,6 +106,10 @@ const pressure = 'kubeadm_ha_node_pressure{node="w1",condition="DiskPressure",ho
 const apiService = (host: string): string =>
   `aggregator_unavailable_apiservice{job="apiserver",host="${host}",name="v1beta1.metrics.k8s.io"}`;
 const found = (problem: string): string => `kubeadm_ha_status_problem{problem="${problem}"}`;
+/** The alerts that use the metrics of `kubeadm-ha status`. */
+const ofStatus = alertsOf(spec, { source: "all", runbooks: "" }).flatMap(({ alert, expr }) =>
+  expr.startsWith("kubeadm_ha_status_problem") ? [alert] : [],
+);
 const takenOut = (guard: string, name: string, reason: string): string =>
   `kubeadm_ha_server_taken_out{host="cp1",guard="${guard}",server="${name}",reason="${reason}"}`;
 
@@ -130,14 +134,7 @@ const healthy: Series = {
   [pod("ready", "kube-dns", "w1")]: constant(1),
   [pod("ready", "kube-dns", "w2")]: constant(0),
   [pod("restarts_total", "kube-scheduler", "cp3")]: constant(40),
-  [found("EtcdVoterLost")]: constant(0),
-  [found("EtcdAlarm")]: constant(0),
-  [found("IngressUnsafe")]: constant(0),
-  [found("ContainerdDropInConflict")]: constant(0),
-  [found("StaticPodDuplicate")]: constant(0),
-  [found("LastRunFailed")]: constant(0),
-  [found("ProbeFailed")]: constant(0),
-  [found("StatusIncomplete")]: constant(0),
+  ...Object.fromEntries(ofStatus.map((name) => [found(name), constant(0)])),
   [pressure]: constant(0),
   [apiService("cp1")]: constant(0),
   [apiService("cp2")]: constant(0),
@@ -187,6 +184,7 @@ const healthy: Series = {
 
 /** For each alert, what is different from a healthy cluster. */
 const faults: Readonly<Record<string, Series>> = {
+  ...Object.fromEntries(ofStatus.map((name) => [name, { [found(name)]: constant(1) }])),
   ApiUnavailable: upSeries((job) => job === "kubernetes-endpoint"),
   HostUnreachable: {
     ...upSeries((_, host) => host === "cp1"),
@@ -208,9 +206,7 @@ const faults: Readonly<Record<string, Series>> = {
     'etcd_server_has_leader{host="etcd1",job="kube-etcd"}': "_",
     [takenOut("etcd", "etcd1", "unreachable")]: constant(1),
   },
-  EtcdVoterLost: { [found("EtcdVoterLost")]: constant(1) },
   EtcdSpaceLow: ofMembers("etcd_mvcc_db_total_size_in_bytes", constant(900)),
-  EtcdAlarm: { [found("EtcdAlarm")]: constant(1) },
   ServerTakenOut: { [takenOut("etcd", "etcd2", "silent")]: constant(1) },
   GuardDown: { 'kubeadm_ha_guard_stopped{host="cp1",guard="etcd"}': constant(1) },
   ControllerManagerMissing: { [leader("kube-controller-manager", "cp2")]: "_" },
@@ -239,9 +235,6 @@ const faults: Readonly<Record<string, Series>> = {
   PodsNotScheduled: { [queue("active", "cp2")]: constant(5) },
   NoNodeForPods: { [onHost("kubeadm_ha_pods_without_node")]: constant(3) },
   ApiServiceUnavailable: { [apiService("cp2")]: constant(1) },
-  IngressUnsafe: { [found("IngressUnsafe")]: constant(1) },
-  ContainerdDropInConflict: { [found("ContainerdDropInConflict")]: constant(1) },
-  StaticPodDuplicate: { [found("StaticPodDuplicate")]: constant(1) },
   FirewallDown: { [onHost("kubeadm_ha_firewall_loaded")]: constant(0) },
   DiskSpaceLow: { [onHost("node_filesystem_avail_bytes")]: constant(9) },
   ClockWrong: { [onHost("node_timex_sync_status")]: constant(0) },
@@ -251,9 +244,6 @@ const faults: Readonly<Record<string, Series>> = {
   BackupTooOld: {
     [onHost("kubeadm_ha_newest_backup_timestamp_seconds")]: constant(-3 * 24 * hour),
   },
-  LastRunFailed: { [found("LastRunFailed")]: constant(1) },
-  ProbeFailed: { [found("ProbeFailed")]: constant(1) },
-  StatusIncomplete: { [found("StatusIncomplete")]: constant(1) },
   ApiErrors: { [requests(504)]: rising(10) },
   ApiSlow: { [latency("1")]: rising(90) },
   IngressErrors: { [ingressRequests(502)]: rising(20) },
@@ -392,6 +382,6 @@ describe("alerts", () => {
   it("are all tested here", () => {
     const rules = monitoringFiles(spec, access, "")["rules.yml"] ?? "";
     const names = [...rules.matchAll(/alert: (\w+)/g)].map(([, name]) => name);
-    expect(names).toEqual([...Object.keys(faults), "MaintenanceDue"]);
+    expect(names.sort()).toEqual([...Object.keys(faults), "MaintenanceDue"].sort());
   });
 });

@@ -227,7 +227,11 @@ export class LabSite implements Site {
     const { code, stdout, stderr } = await clusterStatus(this.suite.lab, args);
     if (code > 2) return [`kubeadm-ha status has failed: ${stderr}`];
     const { state, problems } = JSON.parse(stdout) as Status;
-    if (code !== 0) {
+    // A host in maintenance that is no worker costs redundancy, and must cause no other problem.
+    const lacksHost = wish.members.some(
+      ({ role, maintenance }) => maintenance && role !== "worker",
+    );
+    if (problems.some(({ name }) => name !== "RedundancyLost" || !lacksHost)) {
       return [`status: ${state}`, ...problems.map(({ name, text }) => `status: ${name}: ${text}`)];
     }
     const wanted = withRole(wish, "controlPlane").map(({ name }) => name);
