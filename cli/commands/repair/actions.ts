@@ -62,6 +62,10 @@ const descriptions = {
     summary: "delete this node's pod of the pod network",
     detail: ", whose successor sets the node up",
   },
+  "restart:ingress": {
+    summary: "delete this node's pod of Traefik",
+    detail: ", whose successor gets the host ports again",
+  },
   "restart:haproxy": ifItFails("HAProxy"),
   "restart:nginx": ifItFails("nginx"),
   "restart:keepalived": { summary: "restart keepalived, if it is in the state FAULT" },

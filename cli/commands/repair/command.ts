@@ -9,6 +9,7 @@ import { readStack } from "../../shared/project/stack";
 import { stackCommand } from "../../shared/terminal/commandLine";
 import { confirm, yesOption } from "../../shared/terminal/confirm";
 import { note, print } from "../../shared/terminal/print";
+import { waitForHealth } from "../status/waitForHealth";
 import type { RepairOptions } from "./context";
 import { patientOf } from "./patient";
 import { partsWithData } from "./plan";
@@ -25,7 +26,7 @@ export function createCommand(): Command {
   return stackCommand("repair", {
     summary: "bring a damaged host back, without a reinstallation",
     description:
-      "Finds out why a host does not work, shows what it will do, asks, and does the least that helps. It restarts a service, repeats the host's steps as the last runs have applied them, or puts the damaged data of etcd, containerd or the kubelet aside and lets the node join again in place. The Node, local volumes and snapshots stay. It ends with the smoke test.",
+      "Finds out why a host does not work, shows what it will do, asks, and does the least that helps. It restarts a service, repeats the host's steps as the last runs have applied them, or puts the damaged data of etcd, containerd or the kubelet aside and lets the node join again in place. The Node, local volumes and snapshots stay. It ends with the checks of `status` for that host, and with the smoke test.",
     examples: [
       ["repair w1 --stack prod", "repair a worker"],
       ["repair cp1 --dry-run", "only show what is wrong, and what would be done"],
@@ -66,6 +67,7 @@ async function run(name: string, options: Options): Promise<void> {
       patient,
       options: { ...options, stack: options.stack ?? stack.name },
       report,
+      status: () => waitForHealth(stack, hosts, 0, { waiting: true }),
       // With --json, standard output is kept for the report, so progress goes to standard error.
       say: options.json ? note : print,
       confirm: () =>

@@ -2,6 +2,7 @@
 import type { HostSpec, Spec } from "../../../config/schema/spec";
 import type { StackHosts } from "../../shared/hosts/stackHosts";
 import type { StackOptions } from "../../shared/project/stack";
+import type { Status } from "../status/status";
 import type { Patient } from "./patient";
 import type { ForcedActions } from "./plan";
 import type { RepairReport } from "./report";
@@ -19,6 +20,8 @@ export interface RepairContext {
   readonly options: RepairOptions & { readonly stack: string };
   /** Collects what the repair finds and does. */
   readonly report: RepairReport;
+  /** Checks the cluster once, as `kubeadm-ha status` does. */
+  readonly status: () => Promise<Status>;
   readonly say: (line: string) => void;
   /** Asks the user whether to go on. @throws Failure if the answer is no. */
   readonly confirm: () => Promise<void>;

@@ -80,6 +80,15 @@ export function planRepair(
   const stepActions = actionNames.filter((action) => stepOf(action) !== undefined);
   if (allSteps) wanted.push(...stepActions, "metadata");
   if (putAside !== undefined) wanted.push(...forcedActionsFor(patient, putAside));
+  return planOf(patient, wanted, drift);
+}
+
+/** Orders the wanted actions, and drops those that do not apply to the host. */
+export function planOf(
+  patient: Patient,
+  wanted: readonly string[],
+  drift: HostAnswer | undefined,
+): RepairPlan {
   // Filtering the list of all actions also removes duplicates, and puts the actions in their proper order.
   const possible = actionNames.filter(
     (action) => wanted.includes(action) && appliesTo(patient, action),

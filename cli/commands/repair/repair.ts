@@ -11,9 +11,10 @@ import { fullText, shortText, type Action } from "./actions";
 import type { RepairContext } from "./context";
 import { lostEmptyDirs } from "./emptyDirs";
 import { examine, examineAgain, findDifferences } from "./examine";
+import { actionsForProblems, lastingProblems, problemFailure } from "./ownProblems";
 import { hasEtcdMember } from "./patient";
 import { checkActions, setRepairMarker, performAction } from "./perform";
-import { planRepair, type ForcedActions, type RepairPlan } from "./plan";
+import { planOf, planRepair, type ForcedActions, type RepairPlan } from "./plan";
 import { unfixableFailure, leftToPulumiFailure, obstacleIn, refuseDuringRestore } from "./refusals";
 import { runSmokeTest } from "./smokeTest";
 
@@ -22,28 +23,46 @@ function remediesOf({ actions }: RepairPlan): readonly Action[] {
   return actions.filter((action) => action !== "metadata");
 }
 
+/** `leftToPulumi` are steps that the host needs, but that only `pulumi up` may repeat now. */
+function isNeeded({ actions, leftToPulumi }: RepairPlan): boolean {
+  return actions.length + leftToPulumi.length > 0;
+}
+
+/** Drops the actions of earlier plans, because none is tried twice. */
+function untriedPart({ report }: RepairContext, plan: RepairPlan): RepairPlan {
+  const isNew = (action: Action): boolean => report.actions.every(({ name }) => name !== action);
+  return { ...plan, actions: plan.actions.filter(isNew) };
+}
+
 /** Repairs a host, and ends with the smoke test. @throws Failure if the host or the cluster does not work in the end. */
 export async function repair(context: RepairContext): Promise<void> {
   const { patient, options, report, say } = context;
   const diagnosis = await examine(context);
-  const plan = await nextPlan(context, diagnosis, options);
-  // `leftToPulumi` are steps that the host needs, but that only `pulumi up` may repeat now.
-  const isNeeded = plan.actions.length + plan.leftToPulumi.length > 0;
+  let plan = await nextPlan(context, diagnosis, options);
+  if (!isNeeded(plan)) {
+    // An interrupted repair may have left its marker on the host. "end" removes the marker.
+    if (diagnosis.unfinished !== undefined && !options.dryRun)
+      await setRepairMarker(context, "end");
+    plan = await planForProblems(context);
+  }
   if (options.dryRun) {
-    report.state = isNeeded ? "planned" : "healthy";
+    report.state = isNeeded(plan) ? "planned" : "healthy";
     const noFinding = `nothing to repair was found on ${patient.name}; only without --dry-run is a test pod started there`;
-    say(isNeeded ? "nothing was changed" : noFinding);
+    say(isNeeded(plan) ? "nothing was changed" : noFinding);
     return;
   }
-  if (isNeeded) {
-    await carryOutPlans(context, plan).finally(() => showPutAside(context));
+  if (isNeeded(plan)) {
+    try {
+      for (; isNeeded(plan); plan = await planForProblems(context))
+        await carryOutPlans(context, plan);
+    } finally {
+      showPutAside(context);
+    }
     say(`${patient.name} works again`);
     await runSmokeTest(context);
     report.state = "repaired";
     return;
   }
-  // Nothing is left to do, but an interrupted repair may have left its marker on the host. "end" removes the marker.
-  if (diagnosis.unfinished !== undefined) await setRepairMarker(context, "end");
   const hasRunAllChecks = await runSmokeTest(context);
   say(
     hasRunAllChecks
@@ -78,7 +97,7 @@ async function carryOutPlans(context: RepairContext, first: RepairPlan): Promise
     plan = await nextPlan(context, diagnosis, {}).catch(giveUp);
   }
   // `metadata` needs the API, so it runs last, when the host works.
-  if (context.report.actions.some(({ name }) => name === "metadata"))
+  if (context.report.actions.some(({ name, done }) => name === "metadata" && !done))
     await carryOut(context, "metadata");
   await setRepairMarker(context, "end");
 }
@@ -99,16 +118,14 @@ async function nextPlan(
   diagnosis: Diagnosis,
   forcedActions: ForcedActions,
 ): Promise<RepairPlan> {
-  const { patient, report } = context;
+  const { patient } = context;
   const { findings } = diagnosis;
   // An obstacle is a finding that rules out any repair.
   const obstacle = obstacleIn(findings);
   if (obstacle !== undefined) throw await unfixableFailure(context, obstacle);
   // `findDifferences` asks the host how its files differ from what the steps have put there.
   const fullPlan = planRepair(patient, diagnosis, await findDifferences(context), forcedActions);
-  // `report.actions` has the actions of all earlier plans, and none of them is tried twice.
-  const isNew = (action: Action): boolean => report.actions.every(({ name }) => name !== action);
-  const plan = { ...fullPlan, actions: fullPlan.actions.filter(isNew) };
+  const plan = untriedPart(context, fullPlan);
   refuseDuringRestore(context, plan);
   // The action "etcd" puts a member's data aside. Without quorum, the member could not get them back from the others.
   const noQuorum = findings.find(({ code }) => code === "no-quorum");
@@ -121,6 +138,21 @@ async function nextPlan(
   // The host checks that the actions risk neither etcd's quorum nor the last good copy of its data.
   await checkActions(context, plan.actions);
   await showPlan(context, plan, diagnosis);
+  return plan;
+}
+
+/**
+ * Finds and shows what is left to do about the problems that `kubeadm-ha status` has for a host whose diagnosis finds nothing.
+ *
+ * @throws Failure if a problem is left, and no action.
+ */
+async function planForProblems(context: RepairContext): Promise<RepairPlan> {
+  const problems = await lastingProblems(context);
+  if (problems[0] === undefined) return { actions: [], leftToPulumi: [] };
+  const drift = await findDifferences(context);
+  const plan = untriedPart(context, planOf(context.patient, actionsForProblems(problems), drift));
+  if (!isNeeded(plan)) throw problemFailure(context, problems[0]);
+  await showPlan(context, plan, { findings: [], unfinished: undefined, emptyDirs: new Map() });
   return plan;
 }
 

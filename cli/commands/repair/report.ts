@@ -1,6 +1,7 @@
 // The types of the JSON that `kubeadm-ha repair --json` prints.
 import type { Difference } from "../drift/hostAnswer";
 import type { Finding } from "../status/diagnosis";
+import type { Problem } from "../status/problems";
 
 /** The state of a copy of etcd's data on a host: a member's database, or a snapshot. */
 export interface EtcdCopy {
@@ -26,6 +27,8 @@ export interface RepairReport {
   state: "healthy" | "planned" | "repaired" | "failed";
   /** What the diagnosis of the host has found. */
   readonly findings: Finding[];
+  /** The problems that `kubeadm-ha status` had for the host when the repair last asked. */
+  problems: readonly Problem[];
   /** What `kubeadm-ha drift` shows for the host, without the diffs. */
   readonly differences: Omit<Difference, "diff">[];
   /** The planned actions in their order, each with its description for the user, and whether it was carried out. */
@@ -48,6 +51,7 @@ export function emptyReport(host: string): RepairReport {
     host,
     state: "failed",
     findings: [],
+    problems: [],
     differences: [],
     actions: [],
     lostEmptyDirs: [],

@@ -1,12 +1,14 @@
 // `kubeadm-ha repair`, from its command line to the hosts' steps.
 import { createCommand } from "../../../cli/commands/repair/command";
 import type { RepairReport } from "../../../cli/commands/repair/report";
+import { waitForHealth } from "../../../cli/commands/status/waitForHealth";
 import { StackHosts, type RecordedCall } from "../../../cli/shared/hosts/stackHosts";
 import { readStack } from "../../../cli/shared/project/stack";
 import { readAssignments } from "../../../components/text/assignments";
 import { validate } from "../../../config/checks/validate";
 import { asFailure, Failure } from "../../../config/common/failure";
 import { separateLostHosts } from "../../../config/facts/lostHosts";
+import { ObservedCluster } from "../../support/observedCluster";
 import { edited, stateAfter, type State } from "../../support/plans";
 import { up } from "../../support/runs";
 import { specOf } from "../../support/spec";
@@ -14,6 +16,13 @@ import { hosts } from "../../support/stackFile";
 import { fakeTerminal } from "../../support/terminal";
 import { clusterStateOf, difference, external, findings, stacked } from "./clusters";
 
+jest.mock("node:timers/promises", () => ({
+  ...jest.requireActual("node:timers/promises"),
+  setTimeout: async (milliseconds: number) => {
+    jest.spyOn(Date, "now").mockReturnValue(Date.now() + milliseconds);
+  },
+}));
+jest.mock("../../../cli/commands/status/waitForHealth");
 jest.mock("../../../cli/shared/project/stack", () => ({ readStack: jest.fn() }));
 jest.mock("../../../cli/shared/hosts/stackHosts", () => ({ StackHosts: jest.fn() }));
 jest.mock("../../../components/engine/firstContact", () => ({
@@ -36,8 +45,10 @@ let answers: Record<string, string | Failure>;
 let calls: [name: string, given: any][];
 /** The answers that hold from a call on. */
 let afterCall: Record<string, typeof answers>;
+/** What `status` sees. Default: a cluster that works. */
+let observed: (() => ObservedCluster) | undefined;
 beforeEach(() => {
-  afterCall = {};
+  [afterCall, observed] = [{}, undefined];
   [file, state, diagnoses, answers, calls] = [stacked, installed, [], {}, []];
 });
 afterEach(() => jest.restoreAllMocks());
@@ -75,6 +86,9 @@ async function repair(line: string, typed?: string) {
     settings: separateLostHosts({ ...specOf(file), name: "prod" }),
     state: async () => clusterStateOf(state),
   } as any);
+  jest
+    .mocked(waitForHealth)
+    .mockImplementation(async () => observed?.().status() ?? ({ problems: [] } as any));
   const said = fakeTerminal(typed);
   let printed = "";
   jest.spyOn(process.stdout, "write").mockImplementation((text) => !!(printed += text));
@@ -229,6 +243,12 @@ describe("the course", () => {
     expect(changes()).toEqual(["w1 repair begin", "w1 repair restart:containerd", "w1 repair end"]);
   });
 
+  it("leaves no marker if it gives up when only the Node's labels were planned", async () => {
+    diagnoses = ["unfinished\t\n", findings("network cut-off")];
+    expect((await repair("w1 --yes")).error).toContain("a repair cannot cure that");
+    expect(changes()).toEqual(["w1 repair begin", "w1 repair end"]);
+  });
+
   it("keeps the marker after an action that fails, and reports what has happened", async () => {
     diagnoses = [findings("kubelet credential")];
     const printed = "aside\t/etc/kubernetes/kubeadm-ha-aside/1\n";
@@ -263,6 +283,76 @@ describe("the course", () => {
     expect(text).not.toContain("needs no repair");
     expect(error).toContain("`kubeadm-ha repair w1 --put-aside containerd");
     expect(error).toMatch(/DNS does not answer\n.*`kubeadm-ha status --stack live`/);
+  });
+});
+
+describe("the problems that only `status` sees", () => {
+  beforeEach(() => {
+    file = { ...stacked, ingress: { enabled: true } };
+  });
+
+  /** No load balancer reaches the ingress of these nodes. */
+  function withoutIngress(...down: string[]): ObservedCluster {
+    const hosts = ["cp1", "cp2", "cp3"];
+    const forwardedPorts = ["http", "https"].flatMap((name) =>
+      hosts.map((node) => ({ name, node, up: !down.includes(node) })),
+    );
+    const cluster = new ObservedCluster(file);
+    for (const host of hosts) cluster.change(host, { forwardedPorts });
+    return cluster;
+  }
+
+  it.each([[["cp1"]], [["cp1", "cp2", "cp3"]]])("are mended: no ingress on %j", async (down) => {
+    let looksSinceAction = 0;
+    observed = () => {
+      if (names().includes("cp1 repair restart:ingress")) looksSinceAction++;
+      return withoutIngress(...down.slice(looksSinceAction > 3 ? 1 : 0));
+    };
+    const { report, text } = await repair("cp1 --yes");
+    expect(changes()).toEqual(["cp1 repair begin", "cp1 repair restart:ingress", "cp1 repair end"]);
+    expect(report).toMatchObject({ state: "repaired", problems: [] });
+    expect(text).toContain("cp1 works again");
+  });
+
+  it("fail the repair with their fix if they outlast all actions", async () => {
+    [diagnoses, observed] = [[findings("kubelet stopped")], () => withoutIngress("cp1")];
+    const { report, text, error } = await repair("cp1 --yes");
+    expect(error).toMatch(/^cp1 still has the problem IngressNodeDown: .*\n {2}fix: .*Traefik/);
+    expect(text).not.toContain("works again");
+    expect(report).toMatchObject({ state: "failed", problems: [{ name: "IngressNodeDown" }] });
+    expect(changes().slice(-2)).toEqual(["cp1 repair restart:ingress", "cp1 repair end"]);
+  });
+
+  it("are planned in a dry run", async () => {
+    observed = () => withoutIngress("cp1");
+    expect((await repair("cp1 --dry-run")).report.state).toBe("planned");
+    expect(changes()).toEqual([]);
+  });
+
+  it("fail the repair at once if no action mends them", async () => {
+    observed = () => withoutIngress().change("cp1", { volumeDiskMissing: true });
+    const { text, error } = await repair("cp1 --yes");
+    expect(error).toMatch(/VolumeDiskMissing: .*\n {2}fix: mount it/);
+    expect(text).not.toContain("needs no repair");
+    expect(changes()).toEqual([]);
+  });
+
+  it("do not count for a host that only reports them, or if they are the cluster's", async () => {
+    const takenOut = [{ guard: "api", server: "cp3", reason: "unhealthy" }] as const;
+    observed = () =>
+      withoutIngress("cp2")
+        .change("cp1", { takenOut: [...takenOut, { ...takenOut[0], server: "cp2" }] })
+        .change("cp1", { kubelets: { cp1: 200, cp2: 200, cp3: 200, w1: 503, w2: 200 } })
+        .change("cp3", { apiServerReady: false })
+        .knows({ lastRun: { failed: true, command: "up", ended: new Date(0) } as any });
+    expect(
+      observed()
+        .status()
+        .problems.map(({ name }) => name),
+    ).toEqual(expect.arrayContaining(["ApiServerDown", "ServerTakenOut", "KubeletUnreachable"]));
+    expect((await repair("cp1 --yes")).text).toContain("cp1 needs no repair");
+    expect((await repair("cp3 --yes")).error).toContain("ApiServerDown");
+    expect((await repair("w1 --yes")).error).toContain("KubeletUnreachable");
   });
 });
 

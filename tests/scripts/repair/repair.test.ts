@@ -30,6 +30,15 @@ function expectRefusal(remedy: string, message: string, more = {}): void {
   expect(host.read(`/var/lib/etcd/${etcdLog}`)).toBe("own data");
 }
 
+it("the restart of the ingress deletes Traefik's pod on this node only", () => {
+  use("worker");
+  host.extendStub("kubectl", `[[ $* != *' delete '* ]] || { echo "$*" >/host/deleted; exit; }`);
+  expect(host.repair("restart:ingress")).toEqual(succeeded);
+  expect(host.read("/host/deleted")).toContain(
+    `-n kube-system delete pod -l k8s-app=traefik --field-selector spec.nodeName=${host.name} `,
+  );
+});
+
 describe("an etcd member's data stay", () => {
   it.each([
     [1, [], "no other etcd member has quorum"],

@@ -9,8 +9,8 @@
 # are for repair-kubelet.sh. APT_SOURCE, the two repositories and PROXY_EXCEPTIONS serve to download a damaged binary again (binaries.sh).
 # Uses control-plane/static-pods.sh (end_containers, without_kubelet, works), etcd/etcdctl.sh (serves).
 # Uses host/host-readings.sh (keepalived_in_fault), lib/commands.sh (attempt, unmask), lib/files.sh (write_file, write_if_changed).
-# Uses lib/flush.sh (end_work, mark_done), lib/lib.sh (note), node/node-baseline.sh (undo_kubelet_edits), repair/aside.sh (report_aside).
-# Uses repair/diagnose-host.sh (load_balancer_works), repair/diagnose-node.sh (containerd_works).
+# Uses lib/flush.sh (end_work, mark_done), lib/lib.sh (note), node/node-baseline.sh (undo_kubelet_edits), node/node.sh (kube).
+# Uses repair/aside.sh (report_aside), repair/diagnose-host.sh (load_balancer_works), repair/diagnose-node.sh (containerd_works).
 : "${HOST_NAME:?}" "${ROLE:?}" "${ADDRESS:?}" "${MEMBERS?}" "${REMEDIES?}" "${ONLY_CHECK:=}"
 : "${JOIN_KUBECONFIG:=}" "${JOIN_CONFIG:=}" "${PATCHES:=}" "${KUBEADM_CONFIG:=}"
 : "${APT_SOURCE:=}" "${KUBERNETES_REPOSITORY:=}" "${KUBELET_REPOSITORY:=}" "${PROXY_EXCEPTIONS:=}"
@@ -65,6 +65,7 @@ restart_part() {
       OPEN_FILES=0 undo_kubelet_edits
       restart_service kubelet
       ;;
+    ingress) attempt kube -n kube-system delete pod -l k8s-app=traefik --field-selector "spec.nodeName=$HOST_NAME" --wait=false ;;
     haproxy | nginx) load_balancer_works "$1" || restart_service "$1" ;;
     # A stopped keepalived stays stopped, because its start could take the virtual IP from another host. The step configure-load-balancer
     # starts it safely.

@@ -1,0 +1,93 @@
+// A host's diagnosis cannot see all that `kubeadm-ha status` sees, such as an ingress that no load balancer reaches. So a repair ends with
+// status's judgement. This file picks the problems of the repaired host, and says which actions may mend them.
+import { setTimeout as pause } from "node:timers/promises";
+
+import { printableLine } from "../../../components/text/printable";
+import { Failure, splitFix } from "../../../config/common/failure";
+import { ingressNodesOf } from "../../../config/facts/forwardedPorts";
+import { withProgress } from "../../shared/terminal/progress";
+import type { ClusterProblem } from "../status/clusterProblems";
+import type { Problem } from "../status/problems";
+import type { Status } from "../status/status";
+import type { Action } from "./actions";
+import type { RepairContext } from "./context";
+
+/** How long a problem may outlast its repair, in seconds: pods must start, and health checks must notice that. */
+const recoverySeconds = 120;
+
+const actionsForProblem: Readonly<Partial<Record<ClusterProblem, readonly Action[]>>> = {
+  LoadBalancerDown: ["step:configure"],
+  ForwardedPortDown: ["restart:ingress"],
+  IngressNodeDown: ["restart:ingress"],
+  GuardDown: ["step:configure", "step:etcd-guard"],
+  NodeNetworkDown: ["pod-network"],
+  PodsUnreachable: ["pod-network"],
+  FirewallDown: ["step:firewall"],
+};
+
+/** These problems may name a host, but are the whole cluster's, or an application's. */
+const sharedProblems: readonly ClusterProblem[] = [
+  "ApiUnavailable",
+  "VirtualIpDuplicate",
+  "EtcdNoMajority",
+  "NoNodeForPods",
+  "IngressUnsafe",
+  "VolumeMoveUnfinished",
+  "BackupTooOld",
+];
+
+/** Returns the actions that may mend these problems. */
+export function actionsForProblems(problems: readonly Problem[]): readonly Action[] {
+  return problems.flatMap(({ name }) => actionsForProblem[name] ?? []);
+}
+
+/** Returns the host's problems that remain, and shows them. After an action, they get time to pass. */
+export async function lastingProblems(context: RepairContext): Promise<readonly Problem[]> {
+  const { patient, report, say } = context;
+  const deadline = Date.now() + (report.actions.length > 0 ? recoverySeconds * 1000 : 0);
+  const awaitRecovery = async (): Promise<readonly Problem[]> => {
+    for (;;) {
+      const status = await context.status();
+      const own = status.problems.filter((problem) => isOwn(context, status, problem));
+      if (own.length === 0 || Date.now() >= deadline) return own;
+      await pause(5000);
+    }
+  };
+  const problems = await withProgress(`checking the status of ${patient.name}`, awaitRecovery());
+  for (const { name, text } of problems) say(`${name}: ${printableLine(splitFix(text).problem)}`);
+  report.problems = problems;
+  return problems;
+}
+
+/** Returns the failure for a problem that no action mends. */
+export function problemFailure({ patient }: RepairContext, { name, text, fix }: Problem): Failure {
+  const problem = `${patient.name} still has the problem ${name}: ${splitFix(text).problem}`;
+  return new Failure(printableLine(problem), printableLine(fix));
+}
+
+/** A problem is the host's own if it names the host, unless that host only reports the fault of another. */
+function isOwn({ spec, patient }: RepairContext, status: Status, problem: Problem): boolean {
+  const host = patient.name;
+  const isNamedIn = (text: string): boolean => text.split(/[^\w./-]+/).includes(host);
+  const isDownAmong = (parts: Status["etcd" | "apiServers"]): boolean =>
+    parts.some(({ name, state }) => name === host && state === "down");
+  switch (problem.name) {
+    case "ApiServerDown":
+      return isDownAmong(status.apiServers);
+    case "EtcdMemberDown":
+      return isDownAmong(status.etcd);
+    case "ForwardedPortDown": {
+      // If no node's ingress answers, `status` names only the load balancers. The two ports of the ingress come first.
+      const ports = ingressNodesOf(spec).length > 0 ? (status.ports ?? []).slice(0, 2) : [];
+      return ports.some(({ up, down }) => up.length === 0 && down.includes(host));
+    }
+    case "ServerTakenOut":
+    case "PodsUnreachable":
+      return isNamedIn(problem.fix);
+    case "KubeletUnreachable":
+      // Control plane nodes are also named as the callers. The smoke test checks their kubelets.
+      return patient.values.ROLE === "worker" && isNamedIn(problem.text);
+    default:
+      return !sharedProblems.includes(problem.name) && isNamedIn(splitFix(problem.text).problem);
+  }
+}
