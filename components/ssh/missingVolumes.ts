@@ -51,7 +51,7 @@ export async function missingAmong(
   const nodes = nodesOf(spec).filter(({ name }) => volumesByNode.has(name));
   const answers: MissingVolumes[] = [];
   while (nodes.length > 0) {
-    const asked = nodes.splice(0, nodesAtOnce).map(({ name, maintenance }) => {
+    const asked = nodes.splice(0, nodesAtOnce).map(async ({ name, maintenance }) => {
       if (maintenance) return uncheckedVolumes(`the volumes on ${name}, which is in maintenance`);
       return missingOn(name, volumesByNode.get(name) ?? [], look);
     });

@@ -111,4 +111,5 @@ it("a StatefulSet gets a new claim once the claim and then its pod are deleted",
   // No kubelet confirms the pod's end here.
   await api.kubectl("delete pod db-0 --force");
   await until(`kube get pvc data-db-0 | grep Pending && kube get pod db-0`);
+  expect(await api.kubectl("get pv pvc-0 -o jsonpath={.status.phase}")).not.toBe("Bound");
 });
