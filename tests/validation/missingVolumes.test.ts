@@ -5,7 +5,6 @@ import { join } from "node:path";
 import { missingInSnapshot } from "../../cli/commands/plan/snapshotVolumes";
 import { missingInCluster } from "../../components/resources/kubernetes/restoredVolumes";
 import { textOverSsh } from "../../components/ssh/runOverSsh";
-import { readAssignments } from "../../components/text/assignments";
 import { etcd } from "../../lab/build/recipes/programs";
 import { currentReleases, currentVersion } from "../../lab/build/versions";
 import { ApiServer } from "../support/apiServer";
@@ -93,8 +92,7 @@ it("the plan reads the bound volumes as etcd stores them", async () => {
 
 it("the run reads them as the API lists them", async () => {
   jest.mocked(textOverSsh).mockImplementation(async (_, host, { input }) => {
-    const value = (name: string) =>
-      readAssignments(new RegExp(`^${name}=.*`, "m").exec(String(input))?.[0] ?? "")[name];
+    const value = (name: string) => new RegExp(`^${name}='([^']*)'`, "m").exec(String(input))?.[1];
     return host === "cp1"
       ? api.kubectl(`get --raw ${value("API_PATH")}`)
       : look(host, value("PATHS"));
