@@ -12,8 +12,10 @@ import type { Status } from "../status/status";
 import type { Action } from "./actions";
 import type { RepairContext } from "./context";
 
-/** How long a problem may outlast its repair, in seconds: pods must start, and health checks must notice that. */
-const recoverySeconds = 120;
+/** How long a problem may outlast its repair, in seconds. A kubelet waits up to five minutes before it starts a crashed pod again. */
+function recoverySecondsOf({ name }: Problem): number {
+  return name === "PodRestarting" ? 360 : 120;
+}
 
 const actionsForProblem: Readonly<Partial<Record<ClusterProblem, readonly Action[]>>> = {
   LoadBalancerDown: ["step:configure"],
@@ -44,12 +46,14 @@ export function actionsForProblems(problems: readonly Problem[]): readonly Actio
 /** Returns the host's problems that remain, and shows them. After an action, they get time to pass. */
 export async function lastingProblems(context: RepairContext): Promise<readonly Problem[]> {
   const { patient, report, say } = context;
-  const deadline = Date.now() + (report.actions.length > 0 ? recoverySeconds * 1000 : 0);
+  const begin = Date.now();
+  const mayPass = (problem: Problem): boolean =>
+    report.actions.length > 0 && Date.now() - begin < recoverySecondsOf(problem) * 1000;
   const awaitRecovery = async (): Promise<readonly Problem[]> => {
     for (;;) {
       const status = await context.status();
       const own = status.problems.filter((problem) => isOwn(context, status, problem));
-      if (own.length === 0 || Date.now() >= deadline) return own;
+      if (!own.some(mayPass)) return own;
       await pause(5000);
     }
   };
@@ -65,9 +69,10 @@ export function problemFailure({ patient }: RepairContext, { name, text, fix }: 
   return new Failure(printableLine(problem), printableLine(fix));
 }
 
-/** A problem is the host's own if it names the host, unless that host only reports the fault of another. */
+/** Not every rule of `status` lists its `hosts`. Such a problem counts if it names the host, unless that only reports another's fault. */
 function isOwn({ spec, patient }: RepairContext, status: Status, problem: Problem): boolean {
   const host = patient.name;
+  if (problem.hosts !== undefined) return problem.hosts.includes(host);
   const isNamedIn = (text: string): boolean => text.split(/[^\w./-]+/).includes(host);
   const isDownAmong = (parts: Status["etcd" | "apiServers"]): boolean =>
     parts.some(({ name, state }) => name === host && state === "down");
