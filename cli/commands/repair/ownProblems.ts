@@ -76,23 +76,16 @@ function isOwn({ spec, patient }: RepairContext, status: Status, problem: Proble
   const isNamedIn = (text: string): boolean => text.split(/[^\w./-]+/).includes(host);
   const isDownAmong = (parts: Status["etcd" | "apiServers"]): boolean =>
     parts.some(({ name, state }) => name === host && state === "down");
-  switch (problem.name) {
-    case "ApiServerDown":
-      return isDownAmong(status.apiServers);
-    case "EtcdMemberDown":
-      return isDownAmong(status.etcd);
-    case "ForwardedPortDown": {
-      // If no node's ingress answers, `status` names only the load balancers. The two ports of the ingress come first.
-      const ports = ingressNodesOf(spec).length > 0 ? (status.ports ?? []).slice(0, 2) : [];
-      return ports.some(({ up, down }) => up.length === 0 && down.includes(host));
-    }
-    case "ServerTakenOut":
-    case "PodsUnreachable":
-      return isNamedIn(problem.fix);
-    case "KubeletUnreachable":
-      // Control plane nodes are also named as the callers. The smoke test checks their kubelets.
-      return patient.values.ROLE === "worker" && isNamedIn(problem.text);
-    default:
-      return !sharedProblems.includes(problem.name) && isNamedIn(splitFix(problem.text).problem);
+  const { name, text, fix } = problem;
+  if (name === "ApiServerDown") return isDownAmong(status.apiServers);
+  if (name === "EtcdMemberDown") return isDownAmong(status.etcd);
+  if (name === "ServerTakenOut" || name === "PodsUnreachable") return isNamedIn(fix);
+  // Control plane nodes are also named as the callers. The smoke test checks their kubelets.
+  if (name === "KubeletUnreachable") return patient.values.ROLE === "worker" && isNamedIn(text);
+  if (name === "ForwardedPortDown") {
+    // If no node's ingress answers, `status` names only the load balancers. The two ports of the ingress come first.
+    const ports = ingressNodesOf(spec).length > 0 ? (status.ports ?? []).slice(0, 2) : [];
+    return ports.some(({ up, down }) => up.length === 0 && down.includes(host));
   }
+  return !sharedProblems.includes(name) && isNamedIn(splitFix(text).problem);
 }
