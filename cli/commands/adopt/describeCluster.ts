@@ -12,6 +12,7 @@ import { describeCredentials } from "./credentials";
 import type { Describer, Description } from "./description";
 import { describeDualStack } from "./dualStack";
 import { describeEtcd } from "./etcd/describe";
+import { describeFailover } from "./failover";
 import { obstacleOf } from "./findings";
 import { describeFirewall } from "./firewall";
 import { describeFormerStack } from "./formerStack";
@@ -84,6 +85,7 @@ export async function describeCluster(
   const readNodes = async (): Promise<void> => {
     // A "former stack" is a stack of kubeadm-ha that has lost its state and its stack file.
     await add(describeFormerStack(cluster, overrides));
+    await add(describeFailover(cluster));
     await add(describePodSubnet(cluster, overrides));
     await add(describePodNetwork(cluster, overrides));
     for (const describe of describers) await add(describe(clusterWithPodSubnet));

@@ -16,7 +16,6 @@ const revealingFiles = {
   balancers: ["/etc/haproxy/haproxy.cfg", "/etc/nginx/nginx.conf"],
   backup: "/var/lib/kubeadm-ha/backup.env",
   firstVersion: "/usr/local/lib/kubeadm-ha/run",
-  failover: "/var/lib/kubeadm-ha/failover-server",
   monitoring: "/etc/kubeadm-ha-metrics.nft",
 } as const;
 
@@ -42,7 +41,6 @@ export async function describeFormerStack(
   const hasObjectsOf = (part: string): boolean => (data[`objects.${part}`] ?? "").trim() !== "";
   const hostFiles = await first.readFiles([
     revealingFiles.backup,
-    revealingFiles.failover,
     revealingFiles.monitoring,
     revealingFiles.firstVersion,
   ]);
@@ -91,11 +89,6 @@ export async function describeFormerStack(
       "backup.repository",
       /^(export )?RESTIC_REPOSITORY=/m.test(hostFiles.get(revealingFiles.backup) ?? ""),
       "backups are no longer copied to their repository",
-    ),
-    ...lossUnlessSet(
-      "failover",
-      hostFiles.has(revealingFiles.failover),
-      "the fast failover's short timers stay, but the rest of it is no longer managed, so healthy nodes can lose their pods when an API server dies",
     ),
     ...lossUnlessSet(
       "monitoring",

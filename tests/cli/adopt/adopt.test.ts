@@ -591,15 +591,20 @@ describe("a cluster of kubeadm-ha", () => {
     ]);
   });
 
-  it("names the fast failover as lost, unless it is given again", async () => {
-    mark(id);
-    record({});
-    cluster.host("cp2").files["/var/lib/kubeadm-ha/failover-server"] = "192.168.1.100:6443\n";
-    expect(await refusal()).toContain("the fast failover's short timers");
-    const given = await refusal("--set", "failover=fast");
-    expect(given).toContain("its hosts do not tell all of its stack file");
-    expect(given).not.toContain("short timers");
-  });
+  it.each([
+    [id, "# Written by kubeadm-ha.", "fast"],
+    [`released-${id}`, "# Written by kubeadm-ha.", "fast"],
+    [`released-${id}`, "# The user's own.", undefined],
+  ])(
+    "marked %s, with the kubelet's variables below `%s`, has failover: %s",
+    async (owner, heading, wanted) => {
+      mark(owner);
+      record({});
+      cluster.host("cp2").files["/etc/default/kubelet"] =
+        `${heading}\nKUBELET_EXTRA_ARGS=\nHTTP2_READ_IDLE_TIMEOUT_SECONDS=3\nHTTP2_PING_TIMEOUT_SECONDS=4\n`;
+      expect((await settings("--accept-losses")).failover).toBe(wanted);
+    },
+  );
 
   it("needs that file for what kubeadm-ha has installed", async () => {
     mark(id);

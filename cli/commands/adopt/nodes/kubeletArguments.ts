@@ -8,6 +8,7 @@ import { canonicalList } from "../../../../config/schema/ipv6";
 import { kubernetes } from "../../../../config/schema/kubernetes";
 import type { Finding } from "../description";
 import { ipv6AddressIn } from "../dualStack";
+import { failoverVariablesIn } from "../failover";
 import { loss, findingIfAny, note, obstacle } from "../findings";
 import { setKubeletArgument } from "../fixes";
 import { textAt } from "../record";
@@ -180,15 +181,16 @@ function pendingFindings(inventory: Inventory): Finding[] {
 }
 
 /**
- * Reports the variables in the user's file other than KUBELET_EXTRA_ARGS.
+ * Reports the variables in the user's file that the takeover does not write again.
  *
  * @param isFileReplaced whether kubeadm-ha overwrites that file, which it does if the node gets `kubeletArguments`.
  */
 function variableFindings(inventory: Inventory, isFileReplaced: boolean): Finding[] {
   const names = [...variablesIn(inventory, usersFile).keys()];
+  const kept = ["KUBELET_EXTRA_ARGS", ...failoverVariablesIn(inventory.files.get(usersFile))];
   const fix = "move them to a drop-in of the service kubelet: systemctl edit kubelet";
   return findingIfAny(
-    names.filter((name) => name !== "KUBELET_EXTRA_ARGS"),
+    names.filter((name) => !kept.includes(name)),
     (list) =>
       isFileReplaced
         ? loss(`${usersFile} is replaced, and its variables ${list} end`, fix)
