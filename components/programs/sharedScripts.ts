@@ -119,7 +119,7 @@ const sharedScripts: readonly (readonly [roles: readonly Role[], ...names: strin
   [controlPlanes, "control-plane-servers"],
 
   // failover/
-  [controlPlanes, "failover-server", "node-dns"],
+  [controlPlanes, "failover-server", "dead-endpoint", "node-dns"],
 
   // backup/
   [etcdMembers, "snapshots", "upgrade-snapshots", "repository", "restore", "etcd-data"],

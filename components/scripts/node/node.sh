@@ -91,9 +91,9 @@ delete_node() {
     kube delete node "$1" --ignore-not-found --timeout=60s
 }
 
-# api_answers HOST:PORT PATH: succeeds if an API server with this cluster's CA answers with the status 200 within API_SECONDS.
+# api_answers HOST:PORT PATH [CURL-OPTION...]: succeeds if an API server with this cluster's CA answers with the status 200 within API_SECONDS.
 api_answers() {
-  [[ $(curl -s -o /dev/null -m "${API_SECONDS:-3}" -w '%{http_code}' --cacert "$PKI/ca.crt" "https://$1$2") == 200 ]]
+  [[ $(curl -s -o /dev/null -m "${API_SECONDS:-3}" -w '%{http_code}' --cacert "$PKI/ca.crt" "${@:3}" "https://$1$2") == 200 ]]
 }
 
 # kubeadm_images: prints the images that kubeadm needs for KUBEADM_CONFIG. LISTED_IMAGES is the cache that remember_images fills.
@@ -125,9 +125,9 @@ reset_kubeadm() {
   # The next Node may get another pod range, but a bridge would keep its old address, and no pod would start.
   within 300 "the pod network" reset_network
   refuse_leftovers
-  # The markers of unfinished work, and the baseline of the step `update`, describe a node that no longer exists.
+  # The markers of unfinished work, the baseline of the step `update` and the kubelet's chosen server describe a node that no longer exists.
   forget_work_after_reset
-  rm -rf "$BASELINES/update"
+  rm -rf "$BASELINES/update" "$STATE/failover-server"
 }
 
 # refuse_leftovers: ends the step if something could not be removed. Unlike a teardown, a reset must be complete, because the host is used

@@ -627,6 +627,7 @@ describe("a control plane that is no member of stacked etcd any more", () => {
     host.write(`${snapshots}/old.db`, "a snapshot\n");
     host.delete("/etc/kubernetes/kubelet.conf");
     expect(host.has(baseline)).toBe(true);
+    host.write("/var/lib/kubeadm-ha/failover-server", "192.168.1.9:8443\n");
     // The real `kubeadm init` refuses the manifests of an earlier one, and would keep its certificates with the previous address.
     host.stub(
       "kubeadm",
@@ -651,10 +652,11 @@ describe("a control plane that is no member of stacked etcd any more", () => {
     expect(host.list(snapshots)).toEqual(["old.db"]);
     // An update could otherwise return to the manifests with the previous address.
     expect(host.has(baseline)).toBe(false);
+    expect(host.has("/var/lib/kubeadm-ha/failover-server")).toBe(false);
     expect(host.list("/var/lib/kubeadm-ha/stopped-manifests")).toEqual([]);
   });
 
-  it("starts the restored control plane with a kubelet that avoids the load balancer, and keeps its kubeconfig", () => {
+  it("starts the restored control plane without a change of the kubelet's kubeconfig, which an interruption would leave", () => {
     const kubeconfig = `    server: https://${controlPlane.ENDPOINT}\n`;
     host.write("/etc/kubernetes/kubelet.conf", kubeconfig);
     host.write(database, databaseAt(7));
@@ -669,9 +671,7 @@ describe("a control plane that is no member of stacked etcd any more", () => {
     );
     const outcome = restoreControlPlane();
     expect(outcome).toEqual(succeeded);
-    expect(host.read("/tmp/read-by-kubelet")).toBe(
-      `    server: https://${controlPlane.ADDRESS}:6443\n`,
-    );
+    expect(host.read("/tmp/read-by-kubelet")).toBe(kubeconfig);
     expect(host.read("/etc/kubernetes/kubelet.conf")).toBe(kubeconfig);
   });
 

@@ -7,13 +7,12 @@
 # Uses backup/restore.sh (disarm_former_alarm, put_data_aside, record_restore, replace_data, took_part).
 # Uses cluster/check-upgrade.sh (write_kubeadm_configmap).
 # Uses cluster/cluster.sh (cluster_record, install_pki, record_adopted_cluster, write_cluster_record).
-# Uses control-plane/kubeadm-upgrade.sh (update_kubeadm_rbac, use_own_api_server).
-# Uses control-plane/static-pods.sh (start_static_pods, stop_stacked_etcd).
+# Uses control-plane/kubeadm-upgrade.sh (update_kubeadm_rbac), control-plane/static-pods.sh (start_static_pods, stop_stacked_etcd).
 # Uses control-plane/user-pods.sh (end_all_user_pods, install_user_pods), etcd/etcd-programs.sh (find_own_etcd).
 # Uses etcd/etcdctl.sh (etcdctl_at, serves), keys/cluster-keys.sh (grant_access), keys/restored-objects.sh (delete_outdated_objects).
 # Uses lib/commands.sh (cannot_check, run_logged), lib/files.sh (write_if_changed), lib/flush.sh (end_work), lib/lib.sh (die, note).
-# Uses lib/members.sh (new_record, replaced_members, wanted_members), lib/ports.sh (tcp_open), lib/records.sh (except, pick).
-# Uses lib/wait.sh (wait_until), node/node.sh (api_answers, delete_node, kube, reset_kubeadm), node/patches.sh (write_patches).
+# Uses lib/members.sh (new_record, replaced_members, wanted_members), lib/records.sh (except, pick), lib/wait.sh (wait_until).
+# Uses node/node.sh (api_answers, delete_node, kube, reset_kubeadm), node/patches.sh (write_patches).
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${ENDPOINT:?}" "${KUBEADM_CONFIG:?}" "${ETCD_TOPOLOGY:?}"
 : "${MEMBERS:?}" "${FROM:?}" "${RESTORE:?}" "${PATCHES:=}" "${CREDENTIALS:=}" "${ACCESS_RBAC:=}" "${CURRENT_CAS:=}" "${HAS_REVOKED:=}"
 : "${CURRENT_PROXY_CAS:=}"
@@ -118,7 +117,7 @@ start_control_plane() {
   # The user's static pods come first, because they may serve the API endpoint.
   install_user_pods
   if [[ -e /etc/kubernetes/kubelet.conf ]]; then
-    start_stopped_pods
+    start_static_pods etcd kube-apiserver
     return
   fi
   # This machine is new, or was reset. Everything that kubeadm would create in the cluster is already in etcd's data.
@@ -131,19 +130,6 @@ start_control_plane() {
   # kubeadm has just tainted the node, whatever the stack file says. The trailing `-` removes our annotation, which makes the step
   # reconcile-members apply the stack file's choice again.
   run_logged kube annotate node "$HOST_NAME" kubeadm-ha/control-plane-
-}
-
-# start_stopped_pods: starts etcd and the API server, with a kubelet that uses this node's own API server until the node's next step restarts
-# the kubelet. While no API server runs, a load balancer accepts connections and then closes them. A kubelet repeats such a request ten
-# times, and would start its static pods a minute later. It does not repeat a request whose connection is refused.
-start_stopped_pods() {
-  local kubeconfig
-  kubeconfig=$(<"$KUBELET_CONF")
-  use_own_api_server
-  start_static_pods etcd kube-apiserver
-  # A kubelet that listens on its port has read its kubeconfig. If the kubelet does not start, the caller's next wait reports that.
-  wait_until 30 "the kubelet" tcp_open "$ADDRESS" 10250 || true
-  write_if_changed "$KUBELET_CONF" 0600 "$kubeconfig"
 }
 
 # record_running_settings: rewrites the ConfigMap kubeadm-config, which nodes read when they join. The snapshot's copy may be older than a
