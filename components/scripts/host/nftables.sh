@@ -27,7 +27,7 @@ drop_in_for() {
   printf %s "$NFTABLES_DROP_INS/${name%.nft}.conf"
 }
 
-# drops_packets 'FAMILY TABLE': succeeds if the table is loaded with a `drop`. It fails after `nft flush table`, which leaves empty chains.
+# drops_packets 'FAMILY TABLE': succeeds if the table is loaded with a `drop` or a `reject`. `nft flush table` leaves empty chains.
 drops_packets() {
-  [[ $(nft list table "${1% *}" "${1#* }" 2>>"$LOG") == *" drop"* ]]
+  [[ $(nft list table "${1% *}" "${1#* }" 2>>"$LOG") =~ \ (drop|reject) ]]
 }

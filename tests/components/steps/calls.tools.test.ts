@@ -45,9 +45,10 @@ describe("the `# Uses` lines below a script's header", () => {
   });
 });
 
-it("the file that the kubelet's service loads alone calls no other file's function", () => {
-  expect(undefinedCalls("inotify", [])).toEqual([]);
-});
+it.each(["inotify", "flushed-network"])(
+  "%s, which a service loads alone, calls no other file's function",
+  (name) => expect(undefinedCalls(name, [])).toEqual([]),
+);
 
 const hosts: Role[][] = [
   ["load-balancer"],

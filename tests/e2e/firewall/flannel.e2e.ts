@@ -132,8 +132,19 @@ it("with the firewall, the stranger reaches SSH, the endpoint and the ingress, a
   expect(await statusOf(cluster, "--probe")).toMatchObject({ problems: [] });
 });
 
-it("status and drift notice that the rules are gone, and repair loads them again", async () => {
-  await cluster.outputOf("w1", "nft flush table inet kubeadm-ha-firewall");
+it("flushed rules come back by themselves", async () => {
+  const isBack = "nft list table inet kubeadm-ha-firewall | grep -q drop";
+  await cluster.outputOf(
+    "w1",
+    `nft flush table inet kubeadm-ha-firewall; timeout 60 sh -c 'until ${isBack}; do sleep 1; done'`,
+  );
+});
+
+it("status and drift notice that the firewall was turned off, and repair loads it again", async () => {
+  await cluster.outputOf(
+    "w1",
+    "systemctl stop kubeadm-ha-firewall; nft flush table inet kubeadm-ha-firewall",
+  );
   expect((await statusOf(cluster)).problems).toMatchObject([
     { name: "FirewallDown", text: expect.stringContaining("kubeadm-ha repair w1") },
   ]);

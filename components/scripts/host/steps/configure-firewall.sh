@@ -30,7 +30,9 @@ include \"${FIREWALL_LEAVING%.nft}*.nft\""
   write_unit "$FIREWALL_UNIT" < <(firewall_unit)
   # Debian's nftables service drops all rules when it starts, reloads or stops. keep_loaded makes it load ours again.
   keep_loaded "$FIREWALL_RULES"
-  systemctl is-enabled -q "$FIREWALL_SERVICE" || run_logged systemctl enable --now "$FIREWALL_SERVICE"
+  systemctl is-enabled -q "$FIREWALL_SERVICE" || run_logged systemctl enable "$FIREWALL_SERVICE"
+  # Flushed rules only come back while the service is active (host/flushed-rules.sh).
+  run_logged systemctl start "$FIREWALL_SERVICE"
   # add_to_baseline records what `kubeadm-ha drift` must find on this host: here the enabled service, and below the loaded table.
   add_to_baseline enabled "$FIREWALL_SERVICE"
   run_or_die "nftables does not load the firewall's rules" "" nft -f - <<<"include \"$FIREWALL_RULES\"

@@ -101,7 +101,7 @@ mark_released() {
   mark_done "$MARKER" "cluster=released-$CLUSTER_ID
 name=$HOST_NAME
 role=$ROLE"
-  for step in backup renew-certificates approve-kubelets write-metrics; do unschedule "$step"; done
+  for step in backup renew-certificates approve-kubelets write-metrics restore-rules; do unschedule "$step"; done
 }
 
 # refusing_runner: prints a replacement for launch/run.sh that refuses every step, except for the steps that Pulumi runs for a deletion.

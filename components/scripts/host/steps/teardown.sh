@@ -37,6 +37,7 @@ tear_down() {
   within 60 "the timer of the backups" unschedule backup
   within 60 "the timer that renews certificates" unschedule renew-certificates
   within 60 "the timer that approves certificates" unschedule approve-kubelets
+  within 60 "the timer that restores flushed rules" unschedule restore-rules
   clean_role
   # The rules of the monitoring and of the firewall protect ports, so they stay until the services have ended.
   within 60 "the monitoring" remove_monitoring
