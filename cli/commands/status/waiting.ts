@@ -87,11 +87,11 @@ export async function waitingIn(
   };
   const pool = new Pool(spec.ssh.bastion === undefined ? directLoginsAtOnce : loginsAtOnce);
   await inPool(withoutAnswer, (host) => ask(host, answerTimeouts.first), pool);
-  // Many logins at once can overload this machine, so a single timeout proves nothing.
+  // Many logins at once can overload this machine, so a host that has timed out is asked again, among fewer others.
   const late = withoutAnswer.filter(({ name }) =>
     ["silent", "slow"].includes(failures.get(name)?.code ?? ""),
   );
-  await inPool(late, (host) => ask(host, answerTimeouts.second), pool);
+  await inPool(late, (host) => ask(host, answerTimeouts.second));
   // Where the disk for local volumes is nearly full, the node is also asked for its largest volumes, which the problem DiskSpaceLow names.
   const nearlyFull = available.filter(({ name }) => isVolumeDiskLow(facts.get(name) ?? {}));
   await inPool(nearlyFull, async (host) => {

@@ -42,3 +42,16 @@ it("names the Ingresses without their redirect, and still calls the cluster heal
   expect(cluster.status()).toMatchObject({ problems: [], plainIngresses: ["shop/web"] });
   expect(cluster.picture()).toContain("plain HTTP, in spite of tls: shop/web");
 });
+
+it("the default certificate, which the stack file names, is a problem once it has expired", () => {
+  const problemsWith = (certificate: string): string[] =>
+    new ObservedCluster(stackFile({}, { ingress: { defaultCertificate: "wildcard" } }))
+      .read(() => ({ ingressCertificates: [{ secret: "kube-system/wildcard", certificate }] }))
+      .problems();
+  expect(problemsWith(validFor(-80, 10))).toEqual([]);
+  expect(problemsWith(validFor(-92, -2))).toEqual([
+    expect.stringMatching(
+      /^CertificateExpiresSoon: .* kube-system\/wildcard has expired\n {2}fix: renew/,
+    ),
+  ]);
+});

@@ -10,6 +10,7 @@ import type { StackSettings } from "../../../config/settings/stackSettings";
 import { ObservedCluster } from "../../support/observedCluster";
 import { specOf } from "../../support/spec";
 import { stackFile } from "../../support/stackFile";
+import { fakeTerminal } from "../../support/terminal";
 
 const file = stackFile({}, { backup: { enabled: false } });
 const spec = { ...specOf(file), name: "prod" };
@@ -177,4 +178,43 @@ describe("the probe", () => {
       "no control plane can run the test pods\n  cp1: cannot connect",
     );
   });
+});
+
+describe("the workers", () => {
+  const stack = (workers: number): Parameters<typeof waitForHealth>[0] => {
+    const many = stackFile({ workers }, { backup: { enabled: false } });
+    cluster = new ObservedCluster(many);
+    const settings = { spec: { ...specOf(many), name: "prod" } } as StackSettings;
+    return { settings, state: jest.fn(), history: jest.fn() };
+  };
+  /** Each login takes a second, and a worker answers with these facts. */
+  const slowHosts = (facts: () => object): Pick<StackHosts, "run"> => ({
+    async run(host, ...rest) {
+      await new Promise((end) => setTimeout(end, 1000));
+      return host.startsWith("w") ? JSON.stringify(facts()) : hosts.run(host, ...rest);
+    },
+  });
+  afterEach(() => jest.useRealTimers());
+
+  it("take at most four times as long if they are 100 and not 10", async () => {
+    jest.useFakeTimers();
+    const millisecondsFor = async (workers: number): Promise<number> => {
+      const begin = Date.now();
+      const answering = slowHosts(() => ({ disks: [] }));
+      const check = waitForHealth(stack(workers), answering, 0, { waiting: true });
+      const end = check.then(() => Date.now());
+      await jest.advanceTimersByTimeAsync(60_000);
+      expect((await check).state).toBe("healthy");
+      return (await end) - begin;
+    };
+    expect([await millisecondsFor(10), await millisecondsFor(100)]).toEqual([2000, 4000]);
+  });
+
+  it("are waited for, until their firewall is back", async () => {
+    fakeTerminal();
+    const answers = [{ firewallMissing: true }, { disks: [] }];
+    const recovering = slowHosts(() => answers.shift() ?? {});
+    const status = await waitForHealth(stack(1), recovering, Date.now() + 60_000, { waiting: true });
+    expect([status.state, answers]).toEqual(["healthy", []]);
+  }, 30_000);
 });
