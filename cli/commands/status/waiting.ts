@@ -41,7 +41,7 @@ export interface WaitingAnswers extends Waiting {
 const answerTimeouts = { first: 6000, second: 12_000 };
 
 /** How many hosts are asked at the same time if no jump host limits the logins. Each login is a process on this machine. */
-const directLoginsAtOnce = 50;
+const directLoginsAtOnce = 25;
 
 /** How long a node may take to find its largest volumes, in milliseconds. On the node, `du` gets 20 seconds. */
 const measuringTimeout = 25_000;

@@ -207,7 +207,7 @@ describe("the workers", () => {
       expect((await check).state).toBe("healthy");
       return (await end) - begin;
     };
-    expect([await millisecondsFor(10), await millisecondsFor(100)]).toEqual([2000, 4000]);
+    expect([await millisecondsFor(10), await millisecondsFor(100)]).toEqual([2000, 5000]);
   });
 
   it("are waited for, until their firewall is back", async () => {
