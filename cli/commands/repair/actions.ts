@@ -35,6 +35,7 @@ const descriptions = {
   },
   "step:firewall": { summary: "load the rules of the host's firewall again" },
   "step:monitoring": { summary: "set the host's monitoring up again" },
+  "step:watch-roster": { summary: "let the host follow the cluster's roster again" },
   "step:certificates": { summary: "install the cluster's keys and certificates again" },
   credential: {
     summary:

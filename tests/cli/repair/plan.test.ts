@@ -57,6 +57,17 @@ it.each([
 });
 
 it.each([
+  [
+    "stacked cp1",
+    ["keepalived stopped", "haproxy stopped", "kubelet stopped", "etcd damaged"],
+    "restart:kubelet step:configure etcd restart:haproxy restart:keepalived metadata",
+  ],
+  ["external etcd1", ["etcd damaged"], "etcd step:join"],
+])("%s, which has stood down, never starts etcd on its old data", async (host, causes, actions) => {
+  expect(await actionsFor(host, findings(...causes))).toBe(actions);
+});
+
+it.each([
   ["stacked w1", "prepare sysctl net.ipv4.ip_forward 1 0", "step:prepare"],
   ["stacked w1", "prepare file /etc/containerd/config.toml a changed", "step:prepare step:update"],
   ["stacked w1", "prepare package kubeadm installed missing", "step:prepare"],
