@@ -42,6 +42,7 @@ import {
 } from "./resources/kubernetes/members";
 import { restoreCluster } from "./resources/kubernetes/restore";
 import { rollBackKubelets } from "./resources/kubernetes/rollback";
+import { publishRoster, restoreRoster } from "./resources/kubernetes/roster";
 import { protectCluster, verifyCluster } from "./resources/kubernetes/verify";
 import { admitWorkers, type BeforeWorkers } from "./resources/kubernetes/waitingWorkers";
 import { beginRun, clusterContextOf, createKeys, prepareHosts } from "./resources/run/beginRun";
@@ -113,8 +114,10 @@ export async function createCluster(
   // The first control plane node creates, takes over or restores the cluster, and compares the cluster's members with the stack file.
   const initialized = initializeCluster(cluster);
   const restored = restoreCluster(cluster, initialized);
-  const endpointPublished = publishEndpoint(cluster, [initialized, restored]);
-  const membersChecked = checkMembers(cluster, [initialized, restored, endpointPublished]);
+  const rosterRestored = restoreRoster(cluster, restored);
+  const running = [initialized, restored, rosterRestored];
+  const endpointPublished = publishEndpoint(cluster, running);
+  const membersChecked = checkMembers(cluster, [...running, endpointPublished]);
 
   // Running nodes are updated, and new nodes join. The mode `in-turns` rolls a working cluster back a minor version, node by node.
   const { updates, keysPublished, controlPlanes, workers } =
@@ -132,9 +135,12 @@ export async function createCluster(
   const ownSettingsApplied = applyOwnSettings(cluster, controlPlanes, keysChanged);
   const kubeletsVerified = verifyKubelets(cluster, updates, ownSettingsApplied);
 
-  // The smoke test shows that the cluster works. The steps that need a working cluster follow.
+  // From here on, a machine that the cluster no longer has stands down.
   const nodesDone = [ownSettingsApplied, kubeletsVerified];
-  const verified = verifyCluster(cluster, members, nodesDone, etcdReconciled);
+  const rosterPublished = publishRoster(cluster, [...nodesDone, etcdReconciled]);
+
+  // The smoke test shows that the cluster works. The steps that need a working cluster follow.
+  const verified = verifyCluster(cluster, members, [...nodesDone, rosterPublished], etcdReconciled);
   const finalSteps = [
     verified,
     ...loadBalancer.verify(controlPlanes, verified),

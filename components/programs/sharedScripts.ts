@@ -124,6 +124,9 @@ const sharedScripts: readonly (readonly [roles: readonly Role[], ...names: strin
 
   // backup/
   [etcdMembers, "snapshots", "upgrade-snapshots", "repository", "restore", "etcd-data"],
+
+  // roster/
+  [everyHost, "roster", "standing-down"],
 ];
 
 /** Scripts of `components/scripts`, by their names without the directory and `.sh`. A jq file keeps its `.jq`. */

@@ -13,6 +13,7 @@ import { loadBalancerSteps } from "./loadBalancer";
 import { nodeSteps } from "./node";
 import { operationSteps } from "./operation";
 import { repairSteps } from "./repair";
+import { rosterSteps } from "./roster";
 import { turnSteps } from "./turn";
 import { volumeSteps } from "./volume";
 
@@ -24,6 +25,7 @@ const definitions = {
   ...nodeSteps,
   ...controlPlaneSteps,
   ...clusterSteps,
+  ...rosterSteps,
   ...turnSteps,
   ...backupSteps,
   ...operationSteps,

@@ -3,7 +3,7 @@
 import { isTree, listAt, valueAt } from "../common/tree";
 import { loadYaml } from "../common/yaml";
 import { controlPlaneFilesPath, type ControlPlaneFiles } from "../sources/controlPlaneFiles";
-import { healthPaths } from "./files";
+import { healthPaths, rosterPath } from "./files";
 
 /** What a control demands of a setting's value. */
 export interface Demand {
@@ -95,7 +95,7 @@ function tryParseYaml(text: string): unknown {
   }
 }
 
-/** An AuthenticationConfiguration that allows anonymous requests only for the health checks. */
+/** An AuthenticationConfiguration that allows anonymous requests only for the health checks and the roster. */
 export const anonymousHealthOnly = fileDemand(
   `limits anonymous access to ${healthPaths.join(", ")}`,
   (content) => {
@@ -103,7 +103,8 @@ export const anonymousHealthOnly = fileDemand(
       valueAt(condition, "path"),
     );
     return (
-      paths.length > 0 && paths.every((path) => /^\/(healthz|livez|readyz)\b/.test(String(path)))
+      paths.length > 0 &&
+      paths.every((path) => path === rosterPath || /^\/(healthz|livez|readyz)\b/.test(String(path)))
     );
   },
 );

@@ -17,6 +17,9 @@ export const auditDirectory = "/var/log/kubeadm-ha/audit";
 /** The paths of the API server that load balancers and the kubelet's probes request without a credential. */
 export const healthPaths: readonly string[] = ["/healthz", "/livez", "/readyz"];
 
+/** The path of the roster, which hosts read without a credential. It has only digests, and the API's addresses. */
+export const rosterPath = "/api/v1/namespaces/kube-system/configmaps/kubeadm-ha-roster";
+
 /** The first minor version of Kubernetes (1.32) that can limit anonymous access to some paths. */
 export const limitsAnonymousFrom = 32;
 
@@ -57,8 +60,14 @@ function auditPolicy(): Tree {
         level: "Metadata",
         resources: [{ group: "", resources: ["secrets", "serviceaccounts/token"] }],
       },
-      // These are not logged: health checks, the components' reads, and their Leases. They would soon push everything else out of the log.
+      // These are not logged: health checks, reads of the roster, the components' reads, and their Leases. They would soon fill the log.
       { level: "None", nonResourceURLs: healthPaths },
+      {
+        level: "None",
+        verbs: ["get"],
+        namespaces: ["kube-system"],
+        resources: [{ group: "", resources: ["configmaps"], resourceNames: ["kubeadm-ha-roster"] }],
+      },
       ...components.flatMap((requester) => [
         { level: "None", ...requester, verbs: ["get", "list", "watch"] },
         { level: "None", ...requester, resources: [{ group: "coordination.k8s.io" }] },
@@ -91,11 +100,14 @@ function admissionConfiguration(namespaces: readonly string[]): Tree {
   };
 }
 
-/** Allows requests without a credential only for the health paths. This file's format is `v1` since Kubernetes 1.34. */
+/** Allows requests without a credential only for the health paths and the roster. This file's format is `v1` since Kubernetes 1.34. */
 function authenticationConfiguration(version: string): Tree {
   return {
     apiVersion: `apiserver.config.k8s.io/${minorOf(version) < 34 ? "v1beta1" : "v1"}`,
     kind: "AuthenticationConfiguration",
-    anonymous: { enabled: true, conditions: healthPaths.map((path) => ({ path })) },
+    anonymous: {
+      enabled: true,
+      conditions: [...healthPaths, rosterPath].map((path) => ({ path })),
+    },
   };
 }

@@ -24,6 +24,8 @@ it("has these Commands and no others", () => {
         ["encrypt", "verify-kubelets", "schedule-backups"].map((step) => `${name}-${step}`),
       ),
       ...["init", "check-members", "addons", "reconcile-members", "verify", "backups-check"],
+      ...["lb1", "cp1", "cp2", "cp3"].map((name) => `${name}-watch-roster`),
+      "publish-roster",
     ].sort(),
   );
 });
@@ -35,7 +37,9 @@ describe("every host", () => {
     // The claim is released before the teardown runs, and it is in the state before the preparation writes it on the host.
     expect(product.edges(`${name}-claim`)).toEqual([`${name}-teardown`]);
     expect(product.edges(`${name}-prepare`)).toEqual([`${name}-claim`]);
-    expect(product.edges(`${name}-firewall`)).toEqual([`${name}-prepare`]);
+    const before = name.startsWith("w") ? "prepare" : "watch-roster";
+    expect(product.edges(`${name}-firewall`)).toEqual([`${name}-${before}`]);
+    expect(product.waitsFor(`${name}-firewall`)).toContain(`${name}-prepare`);
   });
 
   it.each(nodes)("%s gets its certificates after its firewall", (name) => {
@@ -88,7 +92,13 @@ describe("the cluster", () => {
       [...joins, "w1-update", "w2-update", "addons", "check-members"].sort(),
     );
     expect(product.edges("verify")).toEqual(
-      [...joins, "check-members", "reconcile-members", "cp3-verify-kubelets"].sort(),
+      [
+        ...joins,
+        "check-members",
+        "reconcile-members",
+        "cp3-verify-kubelets",
+        "publish-roster",
+      ].sort(),
     );
     // Also removes a node that joined in a failed run and then left the stack file: no other input would change.
     for (const step of ["reconcile-members", "verify"]) {

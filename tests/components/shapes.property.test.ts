@@ -241,9 +241,11 @@ describe.each(shapes)("a cluster of %j", (shape) => {
       `${name}-configure`,
       `${name}-verify`,
     ]);
-    expect(difference(product, other).filter((name) => !own.test(name))).toEqual(
+    // In a running cluster, `watch-roster` keeps its servers from the state (kubernetes/roster.test.ts).
+    const changed = difference(product, other).filter((name) => !name.endsWith("-watch-roster"));
+    expect(changed.filter((name) => !own.test(name))).toEqual(
       [
-        ...[...balancers, "check-members", "reconcile-members", "verify"],
+        ...[...balancers, "publish-roster", "check-members", "reconcile-members", "verify"],
         ...firewallStepsOf({ ...shape, controlPlanes: more - 2 }),
         // They have members of a stacked etcd.
         ...(shape.etcd === 0 ? ["backups-check"] : []),
@@ -269,7 +271,7 @@ describe.each(shapes)("a cluster of %j", (shape) => {
       ...firewallStepsOf({ ...shape, etcd: more - 2 }),
       ...["etcd-check-members", "etcd-reconcile-members", "backups-check"],
       // They have kubeadm's configuration, too.
-      ...["addons", "verify"],
+      ...["addons", "publish-roster", "verify"],
     ];
     expect(
       difference(product, other).filter(

@@ -26,6 +26,7 @@ const optionalSteps = [
   "registries",
   "firewall",
   "monitoring",
+  "watch-roster",
   "configure",
   "static-pods",
   "etcd-guard",

@@ -16,6 +16,7 @@ import { configureFirewall } from "./firewall";
 import type { Machine } from "./machine";
 import { configureRegistries } from "./registries";
 import { configureMonitoring, type ClaimedHost } from "./removable";
+import { watchRoster } from "./watchRoster";
 
 /**
  * A machine that is prepared for its role. The constructor registers the steps for that: registries, packages and images, the firewall and
@@ -41,12 +42,17 @@ export class Host {
    *
    * @param protection in a takeover, the resource that carries the setting `protect`. It must exist before anything is changed on the host.
    * @param dependsOn what else must have succeeded before the preparation.
+   * @param roster the preflights' outputs and the cluster's CA, for a host that follows the roster.
    */
   constructor(
     readonly machine: Machine,
     { teardown, claim }: ClaimedHost,
     protection: readonly pulumi.Resource[],
     dependsOn: readonly pulumi.Resource[] = [],
+    roster?: {
+      readonly results: pulumi.Output<Readonly<Record<string, string>>>;
+      readonly caCertificate: pulumi.Input<string>;
+    },
   ) {
     const { resourceName: name, target } = machine;
     this.name = machine.name;
@@ -71,8 +77,13 @@ export class Host {
         dependsOn: [...dependsOn, ...beforePreparation],
       },
     );
-    // The firewall and the monitoring are optional. `this.prepared` is the last of the three steps that the host has.
-    const withFirewall = configureFirewall(machine, [prepared]) ?? prepared;
+    const access = roster && {
+      identity: roster.results.apply((results) => this.identity(results)),
+      caCertificate: roster.caCertificate,
+    };
+    const watching = access ? watchRoster(machine, access, prepared) : prepared;
+    // The firewall and the monitoring are optional. `this.prepared` is the last of the steps that the host has.
+    const withFirewall = configureFirewall(machine, [watching]) ?? watching;
     this.prepared =
       configureMonitoring(machine, teardown, { dependsOn: [withFirewall] }) ?? withFirewall;
   }

@@ -35,6 +35,8 @@ export interface HostsArgs {
   readonly config: ClusterConfig;
   readonly state: StackState;
   readonly clusterId: pulumi.Input<string>;
+  /** The cluster's CA, by which a host recognizes the API servers that show it the roster. */
+  readonly caCertificate: pulumi.Input<string>;
   /** Whether the stack has taken the cluster over, or is about to. */
   readonly isAdopted: boolean;
   /** Whether the workers are left out until {@link Hosts.withWorkers}, because a restore must bring the control plane back first. */
@@ -246,8 +248,8 @@ function checkTogether(machines: readonly Machine[], earlier?: CheckedMachines):
 /** Registers the claim and the preparation of each checked machine: first a canary, then the others, and last the new hosts. */
 async function prepareMachines(
   name: string,
-  { config, state, isAdopted, parent }: HostsArgs,
-  { machines, ready }: CheckedMachines,
+  { config, state, caCertificate, isAdopted, parent }: HostsArgs,
+  { machines, results, ready }: CheckedMachines,
   postponed: ReadonlySet<string>,
 ): Promise<Host[]> {
   // In a takeover, `protectAdopted` registers the resource through which the setting `protect` keeps the hosts from being erased. That
@@ -260,7 +262,8 @@ async function prepareMachines(
   const protection = isAdopted ? [protectAdopted(name, config.spec, claimed, parent)] : [];
   const prepare = (machine: Machine, dependsOn: readonly pulumi.Resource[] = []): Host => {
     const claim = earlyClaims.get(machine) ?? claimMachine(machine, ready);
-    return new Host(machine, claim, protection, dependsOn);
+    const roster = machine.role === "worker" ? undefined : { results, caCertificate };
+    return new Host(machine, claim, protection, dependsOn, roster);
   };
 
   // In a running cluster, the first control plane node is prepared before the other nodes, as a canary. It shows whether the new packages

@@ -139,12 +139,13 @@ export function createKeys(run: Run): ClusterPki {
 /** Checks all hosts, records that the run may change them, and prepares them. */
 export async function prepareHosts(
   { name, parent, config, state, plan, move }: Run,
-  { clusterId, isAdopted }: ClusterPki,
+  { clusterId, caCertificate, isAdopted }: ClusterPki,
 ): Promise<Hosts> {
   const hosts = await Hosts.create(name, {
     config: { ...config, movesEndpoint: move !== undefined },
     state,
     clusterId,
+    caCertificate,
     isAdopted,
     // During a restore, the workers are left alone until all control plane nodes are restored.
     workersWait: workersWaitForRestore(state, config.spec, isAdopted),

@@ -39,14 +39,14 @@ remove_cluster_records() {
   jq -r '.data | to_entries[] | select(.key | startswith("objects.")).value' <<<"$record" | disown_objects
   # kubeadm-ha keeps its records of add-ons in Secrets with this label.
   run_logged kube -n kube-system delete secrets -l "$ADDON_LABEL"
-  run_logged kube -n kube-system delete configmap kubeadm-ha --ignore-not-found
+  run_logged kube -n kube-system delete configmap "$ROSTER_NAME" kubeadm-ha --ignore-not-found
 }
 
 # remove_our_roles: deletes our roles and their bindings. Those of the joiners are left if no run has followed a release before 2.0.
 remove_our_roles() {
   local all ours
   all=$(kube -n kube-system get rolebindings,clusterrolebindings,roles,clusterroles -o name)
-  mapfile -t ours < <(grep -E '/kubeadm-ha:(joiners:.*|drain|probe)$' <<<"$all" || true)
+  mapfile -t ours < <(grep -E '/kubeadm-ha:(joiners:.*|drain|probe|roster)$' <<<"$all" || true)
   ((${#ours[@]} == 0)) || run_logged kube -n kube-system delete --ignore-not-found "${ours[@]}"
 }
 

@@ -11,6 +11,7 @@
 UNFINISHED_WORK="\
 maintenance                maintenance -     its maintenance has not ended
 repair                     repair      -     a repair has not ended
+stood-down                 repair      -     it has stood down, because the cluster has gone on without it
 conversion/begun           convert     -     its conversion has not ended
 pki/signer.crt             keys        -     a rotation of the cluster's CA has not ended
 new-keys                   up          reset static pods have not read the new keys

@@ -3,7 +3,7 @@
 # finding and always fails. So `CHECK || report_cause … || return` leaves the function at the first fault.
 # service_finding reports a service that does not work, and fails in the same way.
 # Uses host/containerd-service.sh (containerd_root), host/host-readings.sh (keepalived_in_fault), lib/lib.sh (as_number, owner).
-# Uses repair/findings.sh (report_cause, service_finding, service_log, service_state).
+# Uses repair/findings.sh (report_cause, service_finding, service_log, service_state), roster/standing-down.sh (watched_services).
 
 # This file lists the remedies that a repair has begun and not ended, one a line. It exists from the beginning of a repair to its end.
 REPAIR=$STATE/repair
@@ -22,6 +22,17 @@ examine_machine() {
   if systemctl is-active -q kubeadm-ha-end-drill.timer; then report_cause host busy "a drill is under way" || return; fi
   # A step holds the file LOCK while it changes the host.
   [[ ! -e $LOCK ]] || flock --nonblock --shared "$LOCK" true || report_cause host busy "a step is changing this host"
+}
+
+# examine_standing: reports a host that has stood down. Its services are stopped, and its etcd member has outdated data.
+examine_standing() {
+  local service
+  [[ -e $STOOD_DOWN ]] || return 0
+  for service in $(watched_services); do
+    [[ $service == etcd ]] || report_cause "$service" stopped "$service is stopped, because this host has stood down" || true
+  done
+  [[ -z $MEMBERS ]] || report_cause etcd damaged "its etcd member must join again, because this host has stood down"
+  return 1
 }
 
 # used_directories: prints the directories that the host's services write to, one a line.

@@ -18,7 +18,7 @@ it("has these Commands for etcd, and no others", () => {
       ...members.flatMap((name) =>
         [
           ...["preflight", "teardown", "claim", "prepare", "certificates", "join"],
-          ...["firewall", "dismiss-hosts", "schedule-backups"],
+          ...["firewall", "dismiss-hosts", "watch-roster", "schedule-backups"],
         ].map((step) => `${name}-${step}`),
       ),
       ...["etcd-init", "etcd-check-members", "etcd-reconcile-members"],

@@ -27,7 +27,7 @@ describe("with the setting", () => {
     expect(stepsOf(monitored)).toHaveLength(2 + 3 + 3 + 2);
     for (const name of stepsOf(monitored)) {
       const host = name.replace("-monitoring", "");
-      expect(monitored.edges(`${host}-firewall`)).toContain(`${host}-prepare`);
+      expect(monitored.waitsFor(`${host}-firewall`)).toContain(`${host}-prepare`);
       expect(monitored.edges(name)).toContain(`${host}-firewall`);
     }
     expect(monitored.edges("w1-certificates")).toContain("w1-monitoring");

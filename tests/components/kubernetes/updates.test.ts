@@ -48,7 +48,7 @@ it("in a cluster that exists, one node is prepared before the others", async () 
   expect((await plan(file)).edges("w1-prepare")).toEqual(["w1-claim"]);
   const product = await plan(file, { inState: ["cp1-prepare"] });
   expect(product.edges("cp1-prepare")).toEqual(["cp1-claim"]);
-  expect(product.edges("cp1-firewall")).toEqual(["cp1-prepare"]);
+  expect(product.waitsFor("cp1-firewall")).toContain("cp1-prepare");
   expect(product.edges("cp2-prepare")).toEqual(["cp1-firewall", "cp2-claim"]);
   expect(product.edges("w1-prepare")).toEqual(["cp1-firewall", "w1-claim"]);
   expect(product.edges("lb1-prepare")).toEqual(["lb1-claim"]);

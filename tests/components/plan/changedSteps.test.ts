@@ -29,7 +29,7 @@ const restarting: [RegExp, Step][] = [
 
 /** These check, record or copy files, load the firewall, or do nothing on a member whose API server verifies kubelets. */
 const stepsWithoutRestarts =
-  /(^|-)(preflight|certificates|init|check-members|reconcile-members|verify|verify-kubelets|firewall|dismiss-hosts|monitoring|etcd-guard|backups-check|backup)$|^(cp|w)\d-join$|^(lb|etcd)\d-prepare$/;
+  /(^|-)(preflight|certificates|init|check-members|reconcile-members|verify|verify-kubelets|firewall|dismiss-hosts|monitoring|etcd-guard|roster|backups-check|backup)$|^(cp|w)\d-join$|^(lb|etcd)\d-prepare$/;
 
 /** The step of a host that restarts a service there. */
 const restartingStep = (host: string, service: Service): string =>

@@ -45,7 +45,7 @@ describe("the `# Uses` lines below a script's header", () => {
   });
 });
 
-it.each(["inotify", "flushed-network"])(
+it.each(["inotify", "flushed-network", "roster"])(
   "%s, which a service loads alone, calls no other file's function",
   (name) => expect(undefinedCalls(name, [])).toEqual([]),
 );
@@ -63,7 +63,7 @@ const branchOnRole = [
   ...["prepare-node", "join", "teardown", "write-metrics", "observe", "begin-drill"],
   ...["begin-maintenance", "verify-host", "end-maintenance", "stop-etcd", "drift"],
   ...["trust-etcd-ca", "certificates-reissued", "use-endpoint"],
-  ...["inspect-etcd-data", "fetch-snapshot"],
+  ...["inspect-etcd-data", "fetch-snapshot", "watch-roster", "stand-down"],
 ];
 const sharedWith = (step: string): string[] =>
   hosts.map(scriptsOf).flatMap(({ shared, steps }) => (steps.includes(step) ? shared : []));

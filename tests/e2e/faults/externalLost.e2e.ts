@@ -1,7 +1,10 @@
 import { members } from "../support/cluster/etcd";
-import { powerOff } from "../support/faults/machines";
+import { powerOff, powerOn } from "../support/faults/machines";
+import { expectServing, expectStoodDown } from "../support/faults/standDown";
+import { restoring } from "../support/restore/backup";
 import {
   balancers,
+  controlPlanes,
   etcdHosts,
   etcdHostsIn,
   expectEtcdServers,
@@ -91,6 +94,13 @@ describe("an etcd member and the load balancer with the virtual IP, permanently 
     expect((await external.pulumiUp(["--expect-no-changes"])).changed).toEqual([]);
   });
 
+  it("stand down when they return", async () => {
+    await Promise.all(lost.map((name) => powerOn(external, name)));
+    for (const name of lost) await expectStoodDown(external, name);
+    expect(await holders()).toEqual(remainingBalancers);
+    await Promise.all(lost.map((name) => powerOff(external, name)));
+  });
+
   it("leave the state when their entries are deleted, without contacting any host", async () => {
     const others = [...remainingBalancers, ...membersAfter, ...nodeNames];
     const logins = await external.sshLoginsOf(others);
@@ -100,5 +110,32 @@ describe("an etcd member and the load balancer with the virtual IP, permanently 
       lost.flatMap((name) => [`deleted ${name}-claim`, `deleted ${name}-teardown`]).sort(),
     );
     expect(await external.sshLoginsOf(others)).toEqual(logins);
+  });
+
+  it("two more members stand down if they return after a restore, and a run takes them back", async () => {
+    const left = membersAfter.slice(0, -1);
+    const restored: Edit = (stack) => {
+      entriesDeleted(stack);
+      restoring({ from: "member", host: "etcd4", reason: "two members lost" })(stack);
+    };
+    await Promise.all(left.map((name) => powerOff(external, name)));
+    external.writeStackFile((stack) => {
+      restored(stack);
+      for (const host of etcdHostsIn(stack)) if (left.includes(host.name)) host["gone"] = true;
+    });
+    await external.pulumiUp();
+    await Promise.all(left.map((name) => powerOn(external, name)));
+    for (const name of left) {
+      await expectStoodDown(external, name);
+      expect(await external.outputOf(name, "ls /var/lib/etcd/member/snap")).toContain("db");
+    }
+    for (const name of ["etcd4", ...remainingBalancers, ...controlPlanes])
+      await expectServing(external, name);
+
+    external.writeStackFile(entriesDeleted);
+    await external.pulumiUp();
+    for (const name of left) await expectServing(external, name);
+    await expectMembers(membersAfter);
+    await healthy({ balancers: remainingBalancers, etcdHosts: membersAfter });
   });
 });

@@ -300,7 +300,7 @@ describe("the cluster", () => {
       "-n kube-flannel annotate DaemonSet.apps/kube-flannel-ds kubeadm-ha/owner-",
       "-n shop annotate Widget.example.com/one kubeadm-ha/owner-",
       "-n kube-system delete secrets -l kubeadm-ha/addon",
-      "-n kube-system delete configmap kubeadm-ha --ignore-not-found",
+      "-n kube-system delete configmap kubeadm-ha-roster kubeadm-ha --ignore-not-found",
       "etcdctl del kubeadm-ha/ --prefix",
     ]);
   });

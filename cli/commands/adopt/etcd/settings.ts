@@ -46,7 +46,7 @@ const resourceDirectives =
 
 /** Directives that our unit replaces with its own, so that dropping them is no loss. */
 const replacedDirectives =
-  /^(Install\.|Unit\.(Description|Documentation|After|Before|Wants|Conflicts|RequiresMountsFor|StartLimit)|Service\.(Environment|Restart|Timeout|StartLimit|WorkingDirectory|NotifyAccess|PermissionsStartOnly|ReadWritePaths|Standard|Syslog))/;
+  /^(Install\.|Unit\.(Description|Documentation|After|Before|Wants|Conflicts|ConditionPathExists|RequiresMountsFor|StartLimit)|Service\.(Environment|Restart|Timeout|StartLimit|WorkingDirectory|NotifyAccess|PermissionsStartOnly|ReadWritePaths|Standard|Syslog))/;
 
 /** Returns the section `etcd` without its hosts, and the losses. */
 export function describeSettings(etcd: RunningEtcd): { settings: Tree; findings: Finding[] } {

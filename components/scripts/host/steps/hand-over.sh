@@ -11,7 +11,7 @@
 # Uses host/adoptee.sh (is_unowned), host/adoption.sh (was_adopted), host/hand-over-files.sh (leave_host).
 # Uses host/maintenance.sh (is_step_running), host/unfinished-work.sh (how_to_finish, unfinished_work), lib/files.sh (write_if_changed).
 # Uses lib/flush.sh (mark_done), lib/lib.sh (die, owner), lib/schedule.sh (unschedule).
-# Uses node/node-rollback.sh (differs_from_former, node_files).
+# Uses node/node-rollback.sh (differs_from_former, node_files), roster/standing-down.sh (unwatch_roster).
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${ROLE:?}" "${CLUSTER_ID:?}" "${ACTION:?}" "${APT_SOURCE?}" "${KUBERNETES_REPOSITORY?}" "${ADOPT:=}"
 
 # The advice in error messages ends with these words.
@@ -102,6 +102,7 @@ mark_released() {
 name=$HOST_NAME
 role=$ROLE"
   for step in backup renew-certificates approve-kubelets write-metrics restore-rules; do unschedule "$step"; done
+  unwatch_roster
 }
 
 # refusing_runner: prints a replacement for launch/run.sh that refuses every step, except for the steps that Pulumi runs for a deletion.

@@ -7,6 +7,7 @@
 # Uses lib/lib.sh (note, owner), lib/schedule.sh (unschedule), load-balancer/teardown-load-balancer.sh (clean_load_balancer).
 # Uses node/teardown-node.sh (clean_node), os/debian-repositories.sh (remove_repository_keys).
 # Uses os/debian-updates.sh (allow_automatic_updates), os/debian.sh (is_installed, remove_packages), os/packages.sh (installed_by_us).
+# Uses roster/standing-down.sh (unwatch_roster).
 : "${HOST_NAME:?}" "${ROLE:?}" "${CLUSTER_ID:?}" "${LOGIN_USER:?}"
 
 # A step that still runs here would undo the teardown. TAKE_OVER makes the teardown end that step, instead of waiting for the host's lock.
@@ -38,6 +39,7 @@ tear_down() {
   within 60 "the timer that renews certificates" unschedule renew-certificates
   within 60 "the timer that approves certificates" unschedule approve-kubelets
   within 60 "the timer that restores flushed rules" unschedule restore-rules
+  within 60 "the check of the roster" unwatch_roster
   clean_role
   # The rules of the monitoring and of the firewall protect ports, so they stay until the services have ended.
   within 60 "the monitoring" remove_monitoring

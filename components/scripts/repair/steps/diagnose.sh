@@ -9,7 +9,7 @@
 # Uses lib/wait.sh (wait_until), repair/binaries.sh (examine_binaries).
 # Uses repair/diagnose-control-plane.sh (examine_certificates, examine_static_pods).
 # Uses repair/diagnose-etcd.sh (examine_etcd, examine_member_certificates).
-# Uses repair/diagnose-host.sh (examine_clock, examine_disks, examine_load_balancer, examine_machine).
+# Uses repair/diagnose-host.sh (examine_clock, examine_disks, examine_load_balancer, examine_machine, examine_standing).
 # Uses repair/diagnose-node.sh (examine_containerd, examine_kubelet, examine_node, report_empty_dirs), repair/findings.sh (report_cause).
 : "${HOST_NAME:?}" "${ROLE:?}" "${ADDRESS:?}" "${MEMBERS?}" "${NOW:?}" "${CLUSTER_ID:=}" "${WAIT_SECONDS:=}"
 
@@ -45,7 +45,7 @@ is_lasting() {
 
 diagnose() {
   local found
-  examine_disks && examine_machine && examine_binaries || return
+  examine_disks && examine_machine && examine_binaries && examine_standing || return
   # The load balancer and the services do not depend on each other, so each may have a finding.
   found=$(
     examine_load_balancer

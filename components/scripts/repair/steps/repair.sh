@@ -11,6 +11,7 @@
 # Uses host/host-readings.sh (keepalived_in_fault), lib/commands.sh (attempt, unmask), lib/files.sh (write_file, write_if_changed).
 # Uses lib/flush.sh (end_work, mark_done), lib/lib.sh (note), node/node-baseline.sh (undo_kubelet_edits), node/node.sh (kube).
 # Uses repair/aside.sh (report_aside), repair/diagnose-host.sh (load_balancer_works), repair/diagnose-node.sh (containerd_works).
+# Uses roster/standing-down.sh (end_standing_down).
 : "${HOST_NAME:?}" "${ROLE:?}" "${ADDRESS:?}" "${MEMBERS?}" "${REMEDIES?}" "${ONLY_CHECK:=}"
 : "${JOIN_KUBECONFIG:=}" "${JOIN_CONFIG:=}" "${PATCHES:=}" "${KUBEADM_CONFIG:=}"
 : "${APT_SOURCE:=}" "${KUBERNETES_REPOSITORY:=}" "${KUBELET_REPOSITORY:=}" "${PROXY_EXCEPTIONS:=}"
@@ -27,6 +28,7 @@ main() {
   [[ -z $ONLY_CHECK ]] || return 0
   # The file REPAIR is the marker of an unfinished repair. It lists the remedies that have begun and not ended.
   [[ -f $REPAIR ]] || write_file "$REPAIR" 0600 </dev/null
+  end_standing_down
   for remedy in $REMEDIES; do
     note "remedy: $remedy"
     case $remedy in
