@@ -47,6 +47,8 @@ export interface WriterOptions {
   readonly hasNewConnections?: boolean;
   /** The milliseconds from one write to the next. Default: 100. */
   readonly interval?: number;
+  /** The file of the network namespace in which it runs. Default: the host's. */
+  readonly network?: string;
 }
 
 /** Starts the writer. It writes ConfigMaps. */
@@ -72,7 +74,7 @@ export async function startWriter(suite: Suite, options: WriterOptions): Promise
   );
   await suite.outputOf(
     on,
-    `systemd-run --quiet --unit kha-writer --setenv INTERVAL=${interval}ms --setenv NEW_CONNECTIONS=${options.hasNewConnections === true} /usr/local/bin/kha-writer ${access} ${namespace} ${records}`,
+    `systemd-run --quiet --unit kha-writer --property NetworkNamespacePath=${options.network ?? ""} --setenv INTERVAL=${interval}ms --setenv NEW_CONNECTIONS=${options.hasNewConnections === true} /usr/local/bin/kha-writer ${access} ${namespace} ${records}`,
   );
 
   const writes = async (): Promise<Write[]> =>

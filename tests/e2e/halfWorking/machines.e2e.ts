@@ -1,0 +1,250 @@
+// Faults of whole machines, on the README's three with a worker. A pod writes to the API, and a client outside asks the application.
+import { setTimeout as sleep } from "node:timers/promises";
+
+import { clusterStatus } from "../../../lab/pulumi";
+import { eventually } from "../support/eventually";
+import { runCommand } from "../support/faults/deadMachine";
+import { HalfWorking, type Injection } from "../support/faults/halfWorking";
+import { powerOff, powerOn } from "../support/faults/machines";
+import { statusOf } from "../support/faults/repair";
+import { expectServing, expectStoodDown } from "../support/faults/standDown";
+import { inNetworkOf } from "../support/hosts/hostSnapshot";
+import { say } from "../support/life/stages";
+import { restoring } from "../support/restore/backup";
+import type { Edit } from "../support/suite/stackFile";
+import { machines, three, threeMachines, virtualIp } from "../support/suite/threeMachines";
+import { expectVisit, publishApplication, writeVolume } from "../support/trust/application";
+import { clientNetwork, failedAfter, startClientPod, withClients } from "../support/writes/clients";
+
+const hosts = [...machines, "w1"];
+const cluster = new HalfWorking({
+  suite: three,
+  virtualIp,
+  controlPlanes: machines,
+  etcdHosts: machines,
+  balancers: machines,
+});
+const holder = () => cluster.parts["the load balancer with the virtual IP"].host();
+const standby = () => cluster.parts["the standby load balancer"].host();
+
+const readme: Edit = (stack) => {
+  const { config } = stack;
+  threeMachines(stack);
+  delete config["kubeadm-ha:monitoring"];
+  delete config["kubeadm-ha:network"];
+  config["kubeadm-ha:workers"] = [three.hostEntry("w1", 21)];
+  config["kubeadm-ha:failover"] = "fast";
+  config["kubeadm-ha:ingress"] = { enabled: true };
+  config["kubeadm-ha:localStorage"] = { enabled: true };
+};
+
+async function expectHealthy(): Promise<void> {
+  const { code, stdout } = await clusterStatus(three.lab, ["--wait", "6m"]);
+  if (code !== 0) throw new Error(stdout);
+}
+
+/** Waits until `status` has this problem. @returns the text of all its problems. */
+function problem(name: string, host: string): Promise<string> {
+  return eventually(90, async () => {
+    const { problems } = await statusOf(three);
+    expect(problems).toContainEqual(
+      expect.objectContaining({ name, text: expect.stringContaining(host) }),
+    );
+    const texts = problems.map((found) => `${found.name}: ${found.text}`).join("\n");
+    say(texts);
+    return texts;
+  });
+}
+
+/** The load balancers that have taken the virtual IP since a time. */
+async function takeoversSince(time: number): Promise<string[]> {
+  const look = `journalctl -u keepalived --since @${Math.floor(time / 1000)} | grep -q 'Entering MASTER'`;
+  const results = await Promise.all(machines.map((host) => three.onHost(host, look)));
+  return machines.filter((_, i) => results[i].code === 0);
+}
+
+async function during(inject: Injection, host: string, work: () => Promise<unknown>) {
+  const end = await inject(host);
+  await work().finally(end);
+}
+
+beforeAll(async () => {
+  three.writeStackFile(readme);
+  await three.freshHosts();
+  await three.pulumiUp();
+  await Promise.all([
+    publishApplication(three),
+    writeVolume(three, "data", "w1"),
+    startClientPod(three),
+  ]);
+}, 1_800_000);
+
+afterAll(() => (process.env["KUBEADM_HA_KEEP"] === "1" ? undefined : three.removeHosts()));
+
+describe("a cluster with all its machines", () => {
+  beforeEach(expectHealthy);
+
+  it("moves the virtual IP away from a link that loses packets, and `status` names the link", async () => {
+    const host = await holder();
+    const seen = await withClients(three, () =>
+      during(cluster.lossyLink(30), host, async () => {
+        await sleep(60_000);
+        await problem("LinkLosesPackets", host);
+      }),
+    );
+    const failed = failedAfter("a lossy holder", seen, 20);
+    expect(Math.max(failed.writes, failed.requests)).toBeLessThan(0.02);
+    expect(await holder()).not.toBe(host);
+  });
+
+  it("keeps the virtual IP in place through an overload, a lossy standby and a lossy worker", async () => {
+    const began = Date.now();
+    const busy = "for _ in 1 2 3 4; do timeout 120 bash -c 'while :; do :; done' & done; wait";
+    await Promise.all(hosts.map((host) => three.onHost(host, busy, { timeout: 180 })));
+    await during(cluster.lossyLink(30), await standby(), () => sleep(40_000));
+    await during(cluster.lossyLink(30), "w1", () => sleep(40_000));
+    expect(await takeoversSince(began)).toEqual([]);
+  });
+
+  it.each(["etcd's leader", "an etcd follower"] as const)("passes over %s, frozen", async (name) => {
+    const part = cluster.parts[name];
+    const host = await part.host();
+    const seen = await withClients(three, () =>
+      during(cluster.faultsOf(part).freezes, host, () => sleep(25_000)),
+    );
+    expect(failedAfter(`${name} freezes`, seen, 15).writes).toBe(0);
+  });
+
+  it("keeps the virtual IP from a standby that has lost its routes", async () => {
+    const host = await standby();
+    const seen = await withClients(three, () =>
+      during(cluster.routeLoss, host, () => sleep(25_000)),
+    );
+    // The standby's API server and its etcd member are cut off too, which costs some writes at first.
+    expect(failedAfter("a standby without routes", seen, 15).writes).toBe(0);
+    expect(await takeoversSince(seen.began)).toEqual([]);
+  });
+
+  it("gets its ingress, its firewall and its pods' way out back after a flush", async () => {
+    const [node, began] = [await standby(), Date.now()];
+    await Promise.all([node, "w1"].map((host) => inNetworkOf(three, host, "nft flush ruleset")));
+    const seconds = async (host: string, command: string): Promise<number> => {
+      await eventually(60, () => three.outputOf(host, command));
+      return Math.round((Date.now() - began) / 1000);
+    };
+    const inPod = `nsenter --net=${await clientNetwork(three)}`;
+    const [ingress, firewall, masquerading] = await Promise.all([
+      seconds(await holder(), `curl -sk -m 2 https://${three.addressOf(node)}:10443`),
+      seconds(node, "nft list tables | grep kubeadm-ha-firewall"),
+      seconds("w1", `${inPod} curl -sk -m 2 https://${virtualIp}:8443/livez`),
+    ]);
+    say(`back after a flush: ingress ${ingress} s, firewall ${firewall} s, pods ${masquerading} s`);
+  });
+
+  it("lets a standby take the virtual IP after its interface was created again", async () => {
+    const first = await holder();
+    const others = machines.filter((host) => host !== first);
+    for (const host of others) await cluster.interfaceRecreation(host);
+    await sleep(15_000);
+    await during(cluster.shell("systemctl stop keepalived", "systemctl start keepalived"), first, () =>
+      eventually(15, async () => expect(others).toContain(await holder())),
+    );
+  });
+});
+
+describe("the site's power returns", () => {
+  /** The seconds from the kubelet's first start to etcd's. */
+  async function etcdDelayOn(host: string): Promise<number> {
+    const kubelet = "journalctl --boot -u kubelet -o short-unix | awk '{ print $1; exit }'";
+    const etcd = `date +%s.%N -d "$(crictl inspect "$(crictl ps -q --name '^etcd$')" | jq -r .status.startedAt)"`;
+    const [first, second] = await Promise.all(
+      [kubelet, etcd].map(async (command) => Number(await three.outputOf(host, command))),
+    );
+    return second - first;
+  }
+
+  it.each([
+    ["all at once", [hosts]],
+    ["cp3 first", [["cp3"], ["w1", "cp2"], ["cp1"]]],
+    ["cp3 last", [["w1", "cp1"], ["cp2"], ["cp3"]]],
+  ])("to %s, and no host stands down", async (name, order) => {
+    await Promise.all(hosts.map((host) => powerOff(three, host)));
+    for (const group of order) {
+      await Promise.all(group.map((host) => powerOn(three, host)));
+      await sleep(20_000);
+    }
+    await expectHealthy();
+    await expectVisit(three, "hello");
+    for (const host of machines) await expectServing(three, host);
+    const delays = await Promise.all(machines.map(etcdDelayOn));
+    say(`${name}: etcd starts ${delays.map((one) => one.toFixed(1)).join(", ")} s after its kubelet`);
+    expect(Math.max(...delays)).toBeLessThan(30);
+  });
+});
+
+describe("two machines are lost, and the third is restored", () => {
+  const lost = ["cp2", "cp3"];
+  const namespace = "both-clusters";
+  const restore = restoring({ reason: "two machines lost", from: "member", host: "cp1" });
+
+  it("names a volume whose directory is gone before the restore, after it, and in `status`", async () => {
+    await three.kubectl(`create namespace ${namespace}`);
+    await three.outputOf("w1", "rm -r /var/lib/local-storage/*_data");
+    await problem("VolumeDataMissing", "default/data");
+    await Promise.all(lost.map((host) => powerOff(three, host)));
+    three.writeStackFile((stack) => {
+      [readme, restore].forEach((edit) => edit(stack));
+      for (const entry of stack.config["kubeadm-ha:controlPlanes"].slice(1)) entry["gone"] = true;
+    });
+    const plan = await runCommand(three, ["plan", "--live"]);
+    const { output } = await three.pulumiUp();
+    await three.kubectl("delete job/data persistentvolumeclaim/data");
+    expect(plan.stdout).toContain("default/data");
+    expect(output).toContain("default/data");
+  });
+
+  it("is not healthy with one etcd member", () => problem("RedundancyLost", "cp2"));
+
+  it("loses no write when they return", async () => {
+    const seen = await withClients(three, async () => {
+      await Promise.all(lost.map((host) => powerOn(three, host)));
+      await sleep(45_000);
+    });
+    failedAfter("the lost machines return", seen, 0);
+    for (const host of lost) await expectStoodDown(three, host);
+    await expectServing(three, "cp1");
+    expect(seen.lost).toEqual([]);
+    expect(await three.kubectl("get nodes -o name")).toBe("node/cp1\nnode/w1");
+    say((await clusterStatus(three.lab, [])).stdout);
+  });
+
+  it("prevails when they have booted before it", async () => {
+    for (const host of lost) await three.outputOf(host, "rm /var/lib/kubeadm-ha/stood-down");
+    await Promise.all(lost.map((host) => powerOff(three, host)));
+    const seen = await withClients(
+      three,
+      async () => {
+        await powerOff(three, "cp1");
+        await Promise.all(lost.map((host) => powerOn(three, host)));
+        await eventually(180, () => three.kubectl("get --raw /readyz", { on: "cp2" }));
+        const served = Date.now();
+        await sleep(20_000);
+        await powerOn(three, "cp1");
+        const returned = Date.now();
+        for (const host of lost) await eventually(180, () => expectStoodDown(three, host));
+        const seconds = (time: number) => Math.round((Date.now() - time) / 1000);
+        say(`they served for ${seconds(served)} s, ${seconds(returned)} s of them after cp1's boot`);
+      },
+      namespace,
+    );
+    say(`${seen.lost.length} acknowledged writes are lost`);
+    await expectServing(three, "cp1");
+  });
+
+  it("takes them back in a run", async () => {
+    three.writeStackFile(readme);
+    await three.pulumiUp();
+    await expectHealthy();
+    for (const host of machines) await expectServing(three, host);
+  });
+});
