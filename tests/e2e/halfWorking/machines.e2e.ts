@@ -14,6 +14,7 @@ import { restoring } from "../support/restore/backup";
 import type { Edit } from "../support/suite/stackFile";
 import { machines, three, threeMachines, virtualIp } from "../support/suite/threeMachines";
 import { expectVisit, publishApplication, writeVolume } from "../support/trust/application";
+import { kubernetesVersion } from "../support/upgrade";
 import { clientNetwork, failedAfter, startClientPod, withClients } from "../support/writes/clients";
 
 const hosts = [...machines, "w1"];
@@ -29,9 +30,8 @@ const standby = () => cluster.parts["the standby load balancer"].host();
 
 const readme: Edit = (stack) => {
   const { config } = stack;
-  threeMachines(stack);
+  [threeMachines, kubernetesVersion("1.34.3")].forEach((edit) => edit(stack));
   delete config["kubeadm-ha:monitoring"];
-  delete config["kubeadm-ha:network"];
   config["kubeadm-ha:workers"] = [three.hostEntry("w1", 21)];
   config["kubeadm-ha:failover"] = "fast";
   config["kubeadm-ha:ingress"] = { enabled: true };
