@@ -32,6 +32,7 @@ role=$ROLE"
   reserve_service_updates "$SERVICE_UPDATES"
   # Another step installs the firewall, but an unwanted firewall is removed here, before any new host tries to join.
   [[ -n $HAS_FIREWALL ]] || remove_firewall
+  schedule_restore_of_rules "$ROLE"
   use_proxy
   trust_mirror
 }

@@ -64,6 +64,16 @@ kernel.keys.root_maxbytes=25000000
     );
   });
 
+  it.each([
+    ["worker", false],
+    ["control-plane", true],
+  ] as const)("as a %s restores flushed rules; refuses a dead endpoint: %s", (ROLE, refuses) => {
+    expect(host.prepare({ ROLE })).toEqual(succeeded);
+    expect(host.calls()).toContain("systemctl enable --now kubeadm-ha-restore-rules.timer");
+    const unit = host.read("/etc/systemd/system/kubelet.service.d/kubeadm-ha.conf") ?? "";
+    expect(/^ExecStartPre=.*refuse_dead_endpoint'\nExecStartPost=/m.test(unit)).toBe(refuses);
+  });
+
   it("is not changed by a second run", () => {
     host.prepare();
     host.forget();

@@ -69,14 +69,16 @@ main() {
 # - It waits for the disks of etcd and the kubelet. A boot does not wait for a disk that has `nofail` in /etc/fstab.
 # - It raises the limits of inotify.
 # - With local volumes, it runs mark_below_disk, in case a disk for the volumes has been added since this step.
+# A control plane node also gets the lines of failover/dead-endpoint.sh.
 write_kubelet_drop_in() {
-  local volumes="
+  local hooks='' volumes="
 ExecStartPre=-/usr/bin/timeout 10 /bin/bash -c 'source $SCRIPTS/shared/local-volumes.sh && mark_below_disk $VOLUMES_DIRECTORY'"
+  [[ $ROLE != control-plane ]] || hooks=$'\n'$(dead_endpoint_hooks)
   write_if_changed "$KUBELET_MOUNTS" 0644 "# Written by kubeadm-ha.
 [Unit]
 RequiresMountsFor=$(realpath -m /var/lib/{etcd,kubelet} | xargs)
 [Service]
-ExecStartPre=-/bin/bash -c 'source $SCRIPTS/shared/inotify.sh && raise_inotify_limits'${VOLUMES_DIRECTORY:+$volumes}"
+ExecStartPre=-/bin/bash -c 'source $SCRIPTS/shared/inotify.sh && raise_inotify_limits'${VOLUMES_DIRECTORY:+$volumes}$hooks"
 }
 
 # schedule_approvals: starts or removes the service that approves the kubelets' serving certificates. The service is restarted here, so
