@@ -207,7 +207,8 @@ describe("the workers", () => {
       expect((await check).state).toBe("healthy");
       return (await end) - begin;
     };
-    expect([await millisecondsFor(10), await millisecondsFor(100)]).toEqual([2000, 5000]);
+    // After the first look, the four other hosts are asked for their updates too, so 104 hosts take five rounds.
+    expect([await millisecondsFor(10), await millisecondsFor(100)]).toEqual([2000, 6000]);
   });
 
   it("are waited for, until their firewall is back", async () => {
