@@ -41,7 +41,7 @@ const sharedScripts: readonly (readonly [roles: readonly Role[], ...names: strin
   [everyHost, "prepare-base", "teardown-folders", "teardown-limits"],
   [everyHost, "maintenance", "unfinished-work", "networkd"],
   [everyHost, "service-updates", "nftables", "firewall", "monitoring", "host-readings"],
-  [everyHost, "flushed-rules"],
+  [everyHost, "flushed-rules", "traces"],
   [nodes, "inotify", "containerd-version", "drop-ins", "registry-files", "registry-client"],
   [nodes, "containerd-service", "containerd-package", "containerd", "kernel", "ipv6"],
   [nodes, "shutdown-delay", "adopted-node", "node-network", "node-packages", "images"],
@@ -58,7 +58,7 @@ const sharedScripts: readonly (readonly [roles: readonly Role[], ...names: strin
   [[...loadBalancers, ...controlPlanes], "teardown-load-balancer"],
 
   // etcd/
-  [etcdMembers, "etcdctl", "etcd-upgrade", "checkpoint.jq", "voters"],
+  [etcdMembers, "etcdctl", "etcd-upgrade", "checkpoint.jq", "voters", "etcd-disk"],
   [etcdHosts, "etcd-release"],
   [nodesAndEtcd, "etcd-user"],
   [etcdHosts, "etcd-member", "former-etcd"],
@@ -97,7 +97,7 @@ const sharedScripts: readonly (readonly [roles: readonly Role[], ...names: strin
   ],
   [controlPlanes, "manifests", "fields", "prune", "pod-security", "workloads", "charts"],
   [controlPlanes, "applied-addons", "uninstall", "helm-release", "metrics-server", "readings"],
-  [controlPlanes, "built-in-addons", "ingress.jq", "ingress", "pod-paths"],
+  [controlPlanes, "built-in-addons", "ingress.jq", "ingress", "pod-paths", "node-events"],
   [nodes, "teardown-node"],
   [controlPlanes, "teardown-control-plane"],
 

@@ -14,6 +14,7 @@ import { cutOffFromEtcd, diagnose, isRepairable, manualFixes, type Finding } fro
 import { etcdAlarmsOf } from "./etcdAlarms";
 import { stuckMembersIn } from "./existingMembers";
 import { serversOutIn } from "./guardProblems";
+import { withHardwareCauses } from "./hardwareCauses";
 import { failingNodes } from "./kubernetesProblems";
 import { lostVotersOf, withLostVoters, type LostVoter } from "./lostVoters";
 import type { Cause, Observations } from "./observations";
@@ -64,7 +65,10 @@ export async function causesIn(
   });
   // `stuckMembersIn` adds the members of an existing etcd that accept connections and serve nothing. `withoutSymptoms` drops the causes
   // that may only follow from a sick etcd member or API server.
-  return withoutSymptoms(seen, [...stuckMembersIn(seen), ...causes.flat()]);
+  return withoutSymptoms(seen, [
+    ...stuckMembersIn(seen),
+    ...withHardwareCauses(seen, causes.flat()),
+  ]);
 }
 
 /** Adds to a finding what the user has to do. */

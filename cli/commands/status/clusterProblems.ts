@@ -13,6 +13,7 @@ export const clusterProblems = {
   HostStoodDown: "A host serves nobody, because the cluster has gone on without it.",
   RedundancyLost:
     "A control plane node, an etcd host or a load balancer is gone or in maintenance.",
+  LinkLossy: "A host's link loses packets.",
   LoadBalancerDown: "A load balancer does not answer, or cannot take over the virtual IP.",
   VirtualIpMissing: "No load balancer has the virtual IP.",
   VirtualIpDuplicate: "Several load balancers have the virtual IP.",

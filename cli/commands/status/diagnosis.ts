@@ -42,6 +42,9 @@ export const manualFixes = {
   "disk-read-only":
     "see `sudo dmesg` on the host; check the disk with fsck, or replace it, and restart the host",
   "disk-full": "make room there, or enlarge the disk; `sudo du -xhd 2` shows what fills it",
+  // No host reports this code. `kubeadm-ha status` finds it by comparing the members.
+  "slow-disk":
+    "move the programs that write much off this disk, or replace it with an SSD; `sudo dmesg` shows its errors",
   clock: "correct the clock that is wrong, with chrony or systemd-timesyncd",
   // A static pod that does not work has two manifests.
   "second-manifest": "move that file out of /etc/kubernetes/manifests, for example to /root",

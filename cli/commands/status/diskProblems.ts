@@ -1,6 +1,5 @@
 // The checks of `kubeadm-ha status` on disks: file systems that are nearly full, and disks that are too slow for etcd.
 import { formatList } from "../../../components/plan/words";
-import { failureText } from "../../../config/common/failure";
 import { shellLine } from "../../shared/terminal/commandFor";
 import { sizeText } from "../../shared/terminal/sizeText";
 import { factsOf } from "./cluster";
@@ -8,10 +7,10 @@ import { runbookOf } from "./clusterProblems";
 import type { Answers } from "./facts";
 import { hostFactsOf } from "./hostFacts";
 import { shortageOf } from "./lowDisks";
-import type { Observations } from "./observations";
+import { hostMessage, type Message, type Observations } from "./observations";
 
 /** Returns a message for each file system that is low on space or inodes. For the one with the local volumes, it names the largest ones. */
-export function diskProblems(observations: Observations): readonly string[] {
+export function diskProblems(observations: Observations): readonly Message[] {
   return hostFactsOf(observations).flatMap(([host, { disks = [], volumeMount }]) =>
     disks.flatMap((disk) => {
       const shortage = shortageOf(disk);
@@ -26,10 +25,10 @@ export function diskProblems(observations: Observations): readonly string[] {
         claims.length === 0 ? "" : `; its largest claims are ${formatList(claims)}`;
       const moveFix = claims.length === 0 ? "" : "move a claim with `kubeadm-ha volumes move`, ";
       // `shortage.option` makes `du` count whichever is short: space or inodes.
-      return failureText(
+      return hostMessage(
+        host,
         `the file system ${disk.mount} has only ${shortage.amount} free (${Math.floor(shortage.share * 100)} %)${largestText}`,
         `${moveFix}delete what nobody needs, or enlarge the disk; \`kubeadm-ha ssh ${host} sudo du ${shortage.option} -xhd 3 ${shellLine([disk.mount])}\` shows what fills it`,
-        host,
       );
     }),
   );
@@ -38,15 +37,26 @@ export function diskProblems(observations: Observations): readonly string[] {
 /** An etcd member whose disk is slow. */
 export interface SlowDisk {
   readonly host: string;
-  /** How long the fastest of several small writes took to flush. */
+  /** How long etcd waits for a flush of its log. */
   readonly milliseconds: number;
 }
 
-/** Returns the etcd members whose disks are slow. A host only reports `slowEtcdDisk` if its disk is slow. */
+/** On a host with busy processors, a disk must take so many milliseconds, and so many times as long as that of each other member. */
+const slowDespiteLoad = { milliseconds: 200, factor: 4 };
+
+/** Returns the etcd members whose disks are slow. Busy processors make every flush look slow, so then a disk must stand out. */
 export function slowDisksIn(answers: Answers): SlowDisk[] {
-  return [...answers.keys()].flatMap((host) => {
-    const { slowEtcdDisk: milliseconds } = factsOf(answers, host);
-    return milliseconds === undefined ? [] : [{ host, milliseconds }];
+  const members = [...answers.keys()]
+    .map((host) => ({ host, ...factsOf(answers, host) }))
+    .filter(({ etcd, slowEtcdDisk }) => etcd !== undefined || slowEtcdDisk !== undefined);
+  return members.flatMap(({ host, slowEtcdDisk: milliseconds, cpusFree }) => {
+    if (milliseconds === undefined) return [];
+    const others = members.filter((other) => other.host !== host);
+    const standsOut =
+      milliseconds >= slowDespiteLoad.milliseconds &&
+      others.length > 0 &&
+      others.every(({ slowEtcdDisk = 0 }) => slowEtcdDisk * slowDespiteLoad.factor <= milliseconds);
+    return cpusFree || standsOut ? [{ host, milliseconds }] : [];
   });
 }
 

@@ -86,6 +86,18 @@ export interface HostFacts {
   readonly podsReached?: Readonly<Record<string, boolean>>;
   /** With dual stack: the nodes that are `false` in `podsReached`, although they answer by IPv4. */
   readonly reachedOnlyByIpv4?: readonly string[];
+  /** By node: how many percent of this host's pings through the pod network were lost. A node that answers none is left out. */
+  readonly pingLoss?: Readonly<Record<string, number>>;
+  /** What keepalived's check says of this host's own link. Only there on a load balancer with peers. */
+  readonly link?: "good" | "recovering" | "lossy";
+  /** How often Kubernetes has not heard from a node, and how many seconds ago that was first and last. A node may have several entries. */
+  readonly silences?: readonly (Readonly<Record<"count" | "first" | "last", number>> & {
+    readonly node: string;
+  })[];
+  /** The servers that this host's guards have given up in the last hour, and how many seconds ago. */
+  readonly takeOuts?: readonly { readonly server: string; readonly age: number }[];
+  /** How many seconds ago each step of the last hour began and ended that may have restarted something on this host. */
+  readonly changes?: readonly Readonly<Record<"began" | "ended", number>>[];
   /** By node: how many seconds ago its kubelet started, the last four times at most, the newest first. */
   readonly kubeletStarts?: Readonly<Record<string, readonly number[]>>;
   /** How often systemd has restarted this host's kubelet since it was last started on purpose. Only there if the host was asked for it. */
@@ -119,8 +131,10 @@ export interface HostFacts {
     /** The errors that the member reports, such as alarms. */
     readonly errors: readonly string[];
   };
-  /** How many milliseconds the disk of this host's etcd member needs at least to flush a write. Only there if that is too long. */
+  /** How many milliseconds this host's etcd member now waits for a flush of its log. Only there if that is too long. */
   readonly slowEtcdDisk?: number;
+  /** Whether the host's processors have time to spare, so that load does not explain `slowEtcdDisk`. It comes with that field. */
+  readonly cpusFree?: boolean;
   /**
    * A bug of etcd 3.6 can leave a member with a wrong list of voters after its next start (docs/develop/design.md#lost-voters). These are
    * the addresses of the members that must join etcd again to correct this member's list. Only there if there are any.

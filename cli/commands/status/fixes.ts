@@ -14,6 +14,8 @@ export const fixes: Readonly<Record<ClusterProblem, string>> = {
   GoneHostRuns: "switch that machine off",
   HostStoodDown: repair,
   RedundancyLost: "bring the hosts back, or replace them",
+  LinkLossy:
+    "check its cable, its network card and its port on the switch; `ip -s link` there counts errors and dropped packets",
   LoadBalancerDown: repair,
   VirtualIpMissing: "run `kubeadm-ha repair HOST` for each load balancer",
   VirtualIpDuplicate: "allow IP protocol 112 (VRRP) between the load balancers",

@@ -5,6 +5,7 @@
 import { failureText } from "../../../config/common/failure";
 import { factsOf, isTooSlow, isUp, namesOf, type Cluster, type Part } from "./cluster";
 import type { Answers, Guard, TakenOutReason } from "./facts";
+import { hardwareFixFor } from "./hardwareCauses";
 import { groupsBy } from "./kubernetesProblems";
 import { hostMessage, type Message, type Observations } from "./observations";
 
@@ -68,11 +69,14 @@ export function takenOutNote({ answers, cluster }: Observations, part: Part): st
 }
 
 /** Returns the messages of ServerTakenOut. Other problems already name a server that is down, or whose host does not answer. */
-export function serversTakenOut({ answers, cluster }: Observations): readonly string[] {
-  return serversOutIn(answers, cluster)
+export function serversTakenOut(seen: Observations): readonly string[] {
+  return serversOutIn(seen.answers, seen.cluster)
     .filter(({ server }) => isUp(server) || isTooSlow(server))
     .map((out) =>
-      failureText(`the ${out.kind} on ${out.server.name} is taken out ${byWhom(out)}`, fixFor(out)),
+      failureText(
+        `the ${out.kind} on ${out.server.name} is taken out ${byWhom(out)}`,
+        hardwareFixFor(seen, out.server.name) ?? fixFor(out),
+      ),
     );
 }
 

@@ -6,12 +6,13 @@
 // One fault should give one message, so the checks narrow the nodes down in three stages: the nodes that are Ready (`readyNodes`), of
 // these the nodes whose kubelet answers (`workingNodes`), and of these the nodes whose pod network runs (`networkedNodes`).
 import { podNetworkOf } from "../../../components/network/podNetwork";
-import { Failure } from "../../../config/common/failure";
+import { Failure, failureText } from "../../../config/common/failure";
 import { duration } from "../../shared/terminal/duration";
 import { factsOf, isUp, namesOf, type Part } from "./cluster";
 import { isKubeadmAddonEnabled, type Leader } from "./expected";
 import type { PodFacts } from "./facts";
 import type { Message, Observations, ProblemRules } from "./observations";
+import { silencesOf } from "./pastEvents";
 
 const limitsInSeconds = {
   /** The default duration of a leader's lease. */
@@ -94,7 +95,21 @@ function nodeNetworkTexts(observations: Observations): readonly Message[] {
     hosts: nodes.map(({ name }) => name),
     text: `${fault} on ${namesOf(nodes)}`,
   });
-  const texts = [...groupsBy(missing, faultOf)].map(([fault, nodes]) => faultOn(fault, nodes));
+  // Kubernetes marks the pods of a silent node as not ready, and those that need the API may crash meanwhile.
+  const wasCutOff = ({ name, pod }: MissingDaemon): boolean =>
+    pod !== undefined && silencesOf(observations, name).length > 0;
+  const afterCut = (daemon: MissingDaemon): Message => ({
+    hosts: [daemon.name],
+    text: failureText(
+      `${faultOf(daemon)} on ${daemon.name}, which was cut off from the cluster in the last hour`,
+      `check that host's link; if the pod does not recover within five minutes, run \`kubectl -n ${daemon.pod?.name.replace("/", " delete pod ")}\``,
+    ),
+  });
+  const others = groupsBy(missing, (daemon) => (wasCutOff(daemon) ? undefined : faultOf(daemon)));
+  const texts = [
+    ...missing.filter(wasCutOff).map(afterCut),
+    ...[...others].map(([fault, nodes]) => faultOn(fault, nodes)),
+  ];
 
   const saysUnavailable = ({ name }: Part): boolean =>
     observations.readings.nodes?.find((node) => node.name === name)?.networkUnavailable === true;

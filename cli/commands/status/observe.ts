@@ -222,6 +222,8 @@ function combinedFacts(before: HostFacts, after: HostFacts): HostFacts {
     // second answer must clear the list of the first.
     takenOut: after.takenOut ?? [],
     stoppedGuards: after.stoppedGuards ?? [],
+    // The second look has watched the disk for longer.
+    slowEtcdDisk: after.slowEtcdDisk,
     // A reading only stays slow if the first look has not read it either.
     slow: slow.filter((key) => before.slow?.includes(key) === true || before[key] === undefined),
     // A kubelet (HTTP status 200) or a node's pods count as reached if either look has reached them.

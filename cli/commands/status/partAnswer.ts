@@ -31,6 +31,7 @@ const lineSchema = z
     authority: z.object({ noticeBegins: number, expires: number }),
     kubeletCertificate: z.object({ begins: number, expires: number }),
     kubeletCrashes: number,
+    changes: z.array(z.object({ began: number, ended: number })),
     waiting: z.object({ updates: z.array(word), restarts: z.array(word), reboot: z.boolean() }),
     dropInProblem: printable,
     firewallMissing: z.literal(true),

@@ -12,6 +12,7 @@ import { slowDiskLine } from "./diskProblems";
 import { expiringLines, plainIngressLines } from "./ingressCertificates";
 import { keyReplacementLines } from "./keyReplacement";
 import { stoodDownLines } from "./memberProblems";
+import { pastEventLine } from "./pastEvents";
 import { portLines } from "./ports";
 import type { SmokeTestResult } from "./probe";
 import type { Status } from "./status";
@@ -52,6 +53,8 @@ export function picture(status: Status, now: Date, paint: Paint): string {
   if (status.keyReplacement) addRow("keys", keyReplacementLines(status.keyReplacement));
   if (newerPatch !== null) addRow("upgrade", [`Kubernetes ${newerPatch} is available`]);
   addRow("slow disk", (status.slowDisks ?? []).map(slowDiskLine).map(yellow));
+  const pastEvents = (status.pastEvents ?? []).map((event) => pastEventLine(event, now));
+  addRow("last hour", pastEvents.map(yellow));
   const expiring = expiringLines(status.expiringCertificates ?? [], now.getTime());
   addRow("ingress", [...expiring, ...plainIngressLines(status.plainIngresses ?? [])].map(yellow));
   addRow("version", status.warnings?.map(({ problem }) => yellow(problem)) ?? []);

@@ -29,9 +29,11 @@ import { etcdAlarmProblems, etcdAlarmsOf } from "./etcdAlarms";
 import { stuckMembersIn } from "./existingMembers";
 import { fixes } from "./fixes";
 import { serversTakenOut, stoppedGuards, takenOutNote } from "./guardProblems";
+import { hardwareFixFor } from "./hardwareCauses";
 import { hostFactsOf } from "./hostFacts";
 import { kubernetesRules, restartingKubelets } from "./kubernetesProblems";
 import { maxEtcdQuotaShare } from "./limits";
+import { lossyLinkProblems } from "./lossyLinks";
 import { lostVotersOf, lostVoterText } from "./lostVoters";
 import { memberRules } from "./memberProblems";
 import { hostMessage, type Observations, type ProblemRule } from "./observations";
@@ -80,6 +82,7 @@ const rules: Readonly<Record<ClusterProblem, ProblemRule>> = {
       return [failureText(reason + (isMember ? quorumWarning(cluster) : ""), answer.fix, name)];
     }),
   ...memberRules,
+  LinkLossy: lossyLinkProblems,
   LoadBalancerDown: (seen) =>
     seen.cluster.loadBalancers
       .filter(isDown)
@@ -221,7 +224,12 @@ function serversDownDespiteEtcd(seen: Observations): readonly string[] {
     cluster.etcd.some((member) => isUp(member) && (isExternal || member.name === name));
   return cluster.apiServers
     .filter((server) => isDown(server) && etcdWorks(server))
-    .map((server) => `the API server on ${server.name} is not ready${takenOutNote(seen, server)}`);
+    .map((server) =>
+      failureText(
+        `the API server on ${server.name} is not ready${takenOutNote(seen, server)}`,
+        hardwareFixFor(seen, server.name),
+      ),
+    );
 }
 
 /** Reports the outage of an etcd that the user manages. `status` does not ask its members, and infers the outage from the API servers. */

@@ -18,6 +18,7 @@ export interface Readings extends Pick<
   | "localClaims"
   | "volumeMoves"
   | "kubeletStarts"
+  | "silences"
   | "unapprovedKubelets"
   | "unavailableApis"
   | "unsafeIngresses"
@@ -76,6 +77,7 @@ export function readingsOf(spec: Spec, answers: Answers, cluster: Cluster): Read
     pods: firstReading("pods"),
     waitingPods: firstReading("waitingPods"),
     kubeletStarts: firstReading("kubeletStarts"),
+    silences: firstReading("silences"),
     unapprovedKubelets: firstReading("unapprovedKubelets"),
     unavailableApis: firstReading("unavailableApis"),
     unsafeIngresses: firstReading("unsafeIngresses"),

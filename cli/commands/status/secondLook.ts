@@ -13,6 +13,7 @@ const doubtfulProblems: readonly ClusterProblem[] = [
   "ApiServerDown",
   "KubeletUnreachable",
   "PodsUnreachable",
+  "LinkLossy",
 ];
 
 /**

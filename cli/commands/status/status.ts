@@ -14,6 +14,7 @@ import { keyReplacementOf, type KeyReplacement } from "./keyReplacement";
 import type { LastRun } from "./lastRun";
 import { otherWorkersOf, singlePointsOf } from "./memberProblems";
 import type { Cause, Observations } from "./observations";
+import { pastEventsIn, type PastEvent } from "./pastEvents";
 import { portsOf, type PortStatus } from "./ports";
 import type { SmokeTestResult } from "./probe";
 import { problemsIn, type Problem } from "./problems";
@@ -63,6 +64,8 @@ export interface Status extends Cluster {
   readonly warnings?: readonly VersionWarning[];
   /** Only there while the disk of an etcd member is slow. A moment's load can cause that, so it is not listed in `problems`. */
   readonly slowDisks?: readonly SlowDisk[];
+  /** Only there if a host has come and gone in the last hour. */
+  readonly pastEvents?: readonly PastEvent[];
   /** Only there while the certificate of an Ingress is about to expire. An application's certificate is no problem of the cluster. */
   readonly expiringCertificates?: readonly ExpiringCertificate[];
   /** Only there while Ingresses with `tls` lack their redirect to HTTPS. As a problem, that would hold up the upgrade that adds it. */
@@ -140,6 +143,7 @@ export function statusOf(input: StatusInput): Status {
   const ports = portsOf(spec, answers);
   const warnings = versionWarnings(spec, now);
   const slowDisks = slowDisksIn(answers);
+  const pastEvents = pastEventsIn(observations);
   const expiringCertificates = expiringCertificatesIn(readings.ingressCertificates, now);
   const { plainIngresses = [] } = readings;
   const operation = heldLockOf(answers);
@@ -174,6 +178,7 @@ export function statusOf(input: StatusInput): Status {
     ...(behind.length > 0 && { behind }),
     ...(warnings.length > 0 && { warnings }),
     ...(slowDisks.length > 0 && { slowDisks }),
+    ...(pastEvents.length > 0 && { pastEvents }),
     ...(expiringCertificates.length > 0 && { expiringCertificates }),
     ...(plainIngresses.length > 0 && { plainIngresses }),
   };

@@ -1,6 +1,6 @@
 # Reads a host's clock, disks, certificates and more, for `kubeadm-ha status` and for the metrics. Each function read_* prints a line of JSON
 # (cli/commands/status/facts.ts), or nothing if this host has nothing to report.
-# Uses lib/dates.sh (epoch_seconds).
+# Uses host/traces.sh (link_verdict), lib/dates.sh (epoch_seconds).
 
 read_time() {
   printf '{"time":%s}\n' "$EPOCHSECONDS"
@@ -29,8 +29,10 @@ read_disks() {
 }
 
 # keepalived_in_fault: succeeds if the last state that keepalived has logged is FAULT. The journal is read because keepalived, when asked
-# for its state, would write a file and add to its log.
+# for its state, would write a file and add to its log. With a link that has lost packets, FAULT is how a standby leaves the virtual IP
+# to its holder, and does not count.
 keepalived_in_fault() {
+  [[ $(link_verdict) != @(lossy|recovering) ]] || return 1
   [[ $(timeout 1 journalctl -q -b -u keepalived -r -o cat 2>>"$LOG" | grep -im 1 'entering [a-z]* state') == *" FAULT "* ]]
 }
 

@@ -34,30 +34,32 @@ read_pod_paths() {
 # reach_pods LINES: tests all nodes at once, and prints the result as JSON. A line is `NODE ADDRESS [SECOND-ADDRESS]`: see `reaches` below.
 # With dual stack a node has a line for each IP family, and only counts as reached if both families answer.
 reach_pods() {
-  local node first second address='([0-9.]+|[0-9a-f]+:[0-9a-f:]+)'
-  # Each background job prints `NODE ADDRESS true|false`. awk joins these into {"podsReached": {NODE: true|false}} (its variable `all`).
-  # It adds the list `reachedOnlyByIpv4` (`half`) if some nodes only fail by IPv6.
+  local node first second loss address='([0-9.]+|[0-9a-f]+:[0-9a-f:]+)'
+  # Each background job prints `NODE ADDRESS true|false [LOSS]`. awk joins these into {"podsReached": {NODE: true|false}} (its variable `all`).
+  # It adds the list `reachedOnlyByIpv4` (`half`) if some nodes only fail by IPv6, and `pingLoss` (`losses`) for those that answer
+  # pings by IPv4.
   {
     while read -r node first second _; do
       # This skips the host itself, and lines without valid addresses.
       [[ $node != "$HOST_NAME" && $first =~ ^$address$ && $second =~ ^($address)?$ ]] || continue
-      if reaches "$first" "${second:-$first}"; then echo "$node $first true"; else echo "$node $first false"; fi &
+      if loss=$(reaches "$first" "${second:-$first}"); then echo "$node $first true $loss"; else echo "$node $first false"; fi &
     done <<<"$1"
     wait
   } | awk '
     { nodes[$1] }
     $3 == "false" { if ($2 ~ /:/) no_ipv6[$1]; else no_ipv4[$1] }
+    NF == 4 && $2 !~ /:/ { losses = losses (losses ? "," : "") "\"" $1 "\":" $4 }
     END {
       for (node in nodes) {
         all = all (all ? "," : "") "\"" node "\":" ((node in no_ipv4) || (node in no_ipv6) ? "false" : "true")
         if ((node in no_ipv6) && !(node in no_ipv4)) half = half (half ? "," : "") "\"" node "\""
       }
-      print "{\"podsReached\":{" all "}" (half ? ",\"reachedOnlyByIpv4\":[" half "]" : "") "}"
+      print "{\"podsReached\":{" all "}" (half ? ",\"reachedOnlyByIpv4\":[" half "]" : "") (losses ? ",\"pingLoss\":{" losses "}" : "") "}"
     }'
 }
 
-# reaches ADDRESS SECOND-ADDRESS: succeeds if the first address answers a ping. A firewall may drop pings, so the fallback is to connect to
-# the kubelet's port at the second address. A refused connection counts as an answer, too.
+# reaches ADDRESS SECOND-ADDRESS: succeeds if the first address answers any of 20 pings, and prints how many percent were lost. A firewall
+# may drop pings, so the fallback is to connect to the kubelet's port at the second address. A refused connection counts as an answer, too.
 reaches() {
   # READ_SECONDS is the time limit for one reading of `status`. The ping and the connection each get a third of it, rounded up.
   local seconds=$(((${READ_SECONDS:-2} + 2) / 3)) said family=-4
@@ -66,7 +68,11 @@ reaches() {
   local specific_route=$'\n''([1-9]|[0-9a-f]+:)'
   [[ $1 != *:* ]] || family=-6
   [[ $'\n'$(ip "$family" route show match "$1" 2>>"$LOG") =~ $specific_route ]] || return 1
-  if ping -n -q -c 1 -i 0.3 -w "$seconds" "$1" >>"$LOG" 2>&1; then return 0; fi
+  # With `-l`, all pings leave at once.
+  if said=$(ping -n -q -c 20 -l 20 -W "$seconds" "$1" 2>>"$LOG"); then
+    [[ ! $said =~ \ ([0-9]+)[0-9.]*%\ packet\ loss ]] || echo "${BASH_REMATCH[1]}"
+    return 0
+  fi
   # shellcheck disable=SC2016 # expanded by the inner shell
   said=$(timeout "$seconds" bash -c 'exec 3<>"/dev/tcp/$0/10250"' "$2" 2>&1) || [[ $said == *refused* ]]
 }

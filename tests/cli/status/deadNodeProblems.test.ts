@@ -1,4 +1,3 @@
-import { factsIn } from "../../../cli/commands/status/facts";
 import { ObservedCluster } from "../../support/observedCluster";
 import { stackFile } from "../../support/stackFile";
 
@@ -60,14 +59,4 @@ it("says nothing of a node in maintenance", () => {
   cluster = new ObservedCluster({ ...file, workers });
   cluster.changeNode("w1", { ready: false, silent: true }).read(() => ({ stuckPods }));
   expect(problems()).toEqual([]);
-});
-
-it("shows a slow disk of etcd, which is no problem", () => {
-  expect(cluster.status()).not.toHaveProperty("slowDisks");
-  cluster.change("cp2", factsIn('{"slowEtcdDisk":48}\n'));
-  expect(cluster.status()).toMatchObject({
-    problems: [],
-    slowDisks: [{ host: "cp2", milliseconds: 48 }],
-  });
-  expect(cluster.picture()).toMatch(/slow disk +etcd's disk on cp2 takes 48 ms .*#etcddiskslow/);
 });

@@ -113,6 +113,24 @@ it("the pods of the control plane, DNS and the network are read, without those t
   ]);
 });
 
+it("the times when Kubernetes did not hear from a node are read, also beside a broken event", () => {
+  const event = (name: string, more: object): object => ({
+    metadata: { creationTimestamp: ago(2) },
+    involvedObject: { kind: "Node", name },
+    ...more,
+  });
+  list(
+    "NodeNotReady",
+    event("w1", { count: 3, lastTimestamp: ago(1) }),
+    event("w2", { lastTimestamp: "never" }),
+    event("w3", { lastTimestamp: null, series: { count: 2, lastObservedTime: ago(0.5) } }),
+  );
+  expect(observed().silences).toEqual([
+    { node: "w1", count: 3, first: hours(2), last: hours(1) },
+    { node: "w3", count: 2, first: hours(2), last: hours(0.5) },
+  ]);
+});
+
 it("the pods that wait for a silent node are read, and only then", () => {
   const node = (name: string, status: string, ...keys: string[]): object => ({
     metadata: { name },
@@ -176,6 +194,7 @@ it("no pods are reported if one of their lists is missing", () => {
     "leases",
     "nodes",
     "podsReached",
+    "silences",
     "time",
     "unavailableApis",
     "unplacedPods",
@@ -381,6 +400,21 @@ describe("whether applications can run", () => {
     machine.write("/run/flannel/subnet.env", "");
     expect(observed().podsReached).toEqual({ w1: true, w2: false, w3: true, w4: false });
     expect(machine.calls("ping").join()).not.toMatch(/127\.244\.[04]\./);
+  });
+
+  it("the share of lost pings is read for the nodes that answer any", () => {
+    machine.write("/run/flannel/subnet.env", "");
+    machine.stub(
+      "ping",
+      `case \${*: -1} in
+        127.244.1.0) echo '20 packets transmitted, 20 received, 0% packet loss, time 0ms' ;;
+        127.244.2.0) echo '19 packets transmitted, 10 received, +1 errors, 47.3684% packet loss, time 0ms' ;;
+        *) echo '20 packets transmitted, 0 received, 100% packet loss, time 0ms'; exit 1 ;;
+      esac`,
+    );
+    const { podsReached, pingLoss } = observed();
+    expect(podsReached).toEqual({ w1: true, w2: true, w3: true, w4: false });
+    expect(pingLoss).toEqual({ w1: 0, w2: 47 });
   });
 
   it("with dual stack, a node must answer in both families", () => {

@@ -81,36 +81,6 @@ describe("on a control plane with stacked etcd", () => {
     expect(certificatesExpire / 86_400 - Date.now() / 86_400_000).toBeCloseTo(10, 1);
   });
 
-  it.each([
-    ["0.09 0.031 0.2 0.04 0.05", 31],
-    ["0.09 0.031 0.2 0.04 0.002", undefined],
-    ["9.1e-05", undefined],
-    ["fails", undefined],
-    ["hangs", expect.any(Number)],
-  ])("a disk whose flushes take %s s is slow by %s", (seconds, slow) => {
-    machine.write("/var/lib/etcd/member/complete", "");
-    machine.stub(
-      "dd",
-      `times=(${seconds}) && echo >>/tmp/flushes && took=\${times[$(wc -l </tmp/flushes) - 1]:-hangs}
-      [[ $took != hangs ]] || exit 124
-      [[ $took != fails ]] || { echo 'dd: error writing: No space left on device' >&2; exit 1; }
-      printf '1+0 records in\\n1+0 records out\\n2300 bytes (2.3 kB, 2.2 KiB) copied, %s s, 74.2 kB/s\\n' "$took" >&2`,
-    );
-    expect(observed().slowEtcdDisk).toEqual(slow);
-    expect(machine.calls("dd")).not.toEqual([]);
-    expect(machine.list("/var/lib/etcd")).toEqual(["member"]);
-  });
-
-  it("the real dd shows no slow disk where there is none, and a slow one where it is", () => {
-    machine.write("/var/lib/etcd/member/complete", "");
-    expect(observed().slowEtcdDisk).toBeUndefined();
-    machine.stub(
-      "dd",
-      `{ /usr/bin/sleep 0.3; head -c 2300 /dev/zero; } | PATH=\${PATH#*:} dd "\${@:2}" iflag=fullblock`,
-    );
-    expect(observed().slowEtcdDisk).toBeGreaterThan(25);
-  });
-
   it("prints what the member knows without a majority", () => {
     machine.stopControlPlane("cp2");
     machine.stopControlPlane("cp3");

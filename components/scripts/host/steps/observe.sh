@@ -10,16 +10,18 @@
 # BACKEND names the API servers' backend in HAProxy's statistics, and is empty without HAProxy. NODE_NAMES are the nodes whose kubelets are
 # asked. NETWORK_PODS selects the pods of the user's own pod network, with one query for read_system_pods on each line.
 # Uses addons/ingress.sh (read_ingress_certificates, read_unsafe_ingresses), backup/snapshots.sh (backup_records, newest_record).
+# Uses cluster/node-events.sh (read_silences).
 # Uses cluster/readings.sh (read_key_replacement, read_kubelet_starts, read_kubelets, read_leases, read_local_claims, read_nodes).
 # Uses cluster/readings.sh (read_system_pods, read_together, read_unapproved, read_unavailable_apis, read_volume_moves, read_waiting_pods).
 # Uses control-plane/certificate-dates.sh (stale_components), control-plane/running-pods.sh (second_manifests).
-# Uses etcd/etcdctl.sh (etcdctl_at, host_of), etcd/voters.sh (lost_voters), guard/guards.sh (stopped_guards, taken_out).
-# Uses host/drop-ins.sh (drop_in_problem), host/firewall.sh (firewall_is_missing).
+# Uses etcd/etcd-disk.sh (read_etcd_disk), etcd/etcdctl.sh (etcdctl_at, host_of), etcd/voters.sh (lost_voters).
+# Uses guard/guards.sh (stopped_guards, taken_out), host/drop-ins.sh (drop_in_problem), host/firewall.sh (firewall_is_missing).
 # Uses host/host-readings.sh (keepalived_in_fault, lacks_vrrp_socket, read_certificate_dates, read_disks, read_stood_down, read_time).
 # Uses host/host-readings.sh (read_volume_directories), host/local-volumes.sh (read_largest_volumes, read_volume_disk).
-# Uses host/maintenance.sh (is_step_running, json_list), host/service-updates.sh (outdated_services), lib/lib.sh (as_number, owner).
-# Uses lib/ports.sh (has_address, tcp_open), load-balancer/backends.sh (server_states), load-balancer/forwarded-ports.sh (read_ports).
-# Uses network/pod-paths.sh (read_pod_paths), node/node.sh (api_answers), os/debian-updates.sh (exempted_updates, reboot_needed).
+# Uses host/maintenance.sh (is_step_running, json_list), host/service-updates.sh (outdated_services).
+# Uses host/traces.sh (read_changes, read_link, read_take_outs), lib/lib.sh (owner), lib/ports.sh (has_address, tcp_open).
+# Uses load-balancer/backends.sh (server_states), load-balancer/forwarded-ports.sh (read_ports), network/pod-paths.sh (read_pod_paths).
+# Uses node/node.sh (api_answers), os/debian-updates.sh (exempted_updates, reboot_needed).
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${PARTS:?}" "${BACKEND?}" "${VIRTUAL_IP?}" "${NODE_NAMES?}" "${NETWORK_PODS?}"
 : "${READ_SECONDS:=}" "${INGRESS_RULES:=}" "${DEFAULT_CERTIFICATE:=}" "${ETCD_ENDPOINTS:=}" "${VOLUMES_DIRECTORY:=}"
 READ_SECONDS=${READ_SECONDS:-2}
@@ -51,8 +53,8 @@ main() {
     <(for_part forwarded-ports read_ports) \
     <(for_part etcd etcd_voters) \
     <(for_part existing-etcd existing_members) \
-    <(guard_readings) \
-    <(for_part etcd etcd_disk) \
+    <(guard_readings) <(read_take_outs) <(read_link) \
+    <(for_part etcd read_etcd_disk "$ADDRESS" "$READ_SECONDS") \
     <([[ -z $INGRESS_RULES ]] || for_part control-plane ingresses)
 }
 
@@ -61,7 +63,7 @@ own_readings() {
   read_time
   if firewall_is_missing; then printf '{"firewallMissing":true}\n'; fi
   read_stood_down
-  cat <(read_disks) <(read_certificate_dates) <(volume_disk)
+  cat <(read_disks) <(read_certificate_dates) <(read_changes) <(volume_disk)
 }
 
 # volume_disk: reports the disk and the directories of the local volumes. Only nodes have local-volumes.sh, which defines read_volume_disk.
@@ -88,6 +90,7 @@ cluster_lists() {
   read_system_pods "${lists[@]}"
   read_waiting_pods
   read_kubelet_starts
+  read_silences
   read_unapproved
   read_unavailable_apis
   read_volume_moves
@@ -240,25 +243,6 @@ member_status() {
     bytes: .dbSize,
     quotaBytes: .dbSizeQuota,
     errors: (.errors // [])}}'
-}
-
-# etcd_disk: flushes up to five small writes, like those of etcd's log, and reports a slow disk if each takes over 25 ms. etcd wants 10 ms,
-# but a busy disk has outliers. No further write begins once the step has run for READ_SECONDS. The test file is deleted once it is open.
-etcd_disk() {
-  local file=$ETCD_DATA/.kubeadm-ha-probe-$BASHPID descriptor said took_ms fastest_ms=$((READ_SECONDS * 1000)) _
-  [[ -d $ETCD_DATA/member ]] || return 0
-  { exec {descriptor}>"$file"; } 2>/dev/null || return 0
-  rm -f "$file"
-  for _ in 1 2 3 4 5; do
-    # An error other than a timeout (124) ends the test without a report.
-    said=$(timeout "$READ_SECONDS" dd if=/dev/zero "of=/dev/fd/$descriptor" bs=2300 count=1 conv=notrunc oflag=dsync 2>&1) || (($? == 124)) || return 0
-    # awk takes the seconds from dd's summary. A write that has timed out has no summary, and counts like the fastest write so far.
-    took_ms=$(awk -v ms="$fastest_ms" '/^2300 bytes/ { ms = $(NF - 3) * 1000 } END { printf "%d", ms }' <<<"$said" | as_number)
-    if ((took_ms <= 25)); then return 0; fi
-    if ((took_ms < fastest_ms)); then fastest_ms=$took_ms; fi
-    ((SECONDS < READ_SECONDS)) || break
-  done
-  printf '{"slowEtcdDisk":%d}\n' "$fastest_ms"
 }
 
 # etcd_voters: reports the members that this host's etcd would not count as voters after its next start (voters.sh).

@@ -1,0 +1,42 @@
+# Reads for `kubeadm-ha status` what this host has recorded of faults that come and go. Each function read_* prints a line of JSON
+# (cli/commands/status/facts.ts), or nothing. Times are ages in seconds. awk writes the JSON, because a load balancer has no jq.
+
+read_link() {
+  link_verdict | sed 's/.*/{"link":"&"}/'
+}
+
+# link_verdict: prints what keepalived's check has found out about this host's own link. The user nobody writes the file, and it is only
+# up to date while keepalived runs.
+link_verdict() {
+  local file=/run/kubeadm-ha-link/verdict
+  [[ -f $file ]] && systemctl is-active -q keepalived || return 0
+  timeout 1 head -c 16 "$file" 2>>"$LOG" | awk 'NR == 1 && $1 ~ /^(good|recovering|lossy)$/ { print $1 }' || true
+}
+
+# read_take_outs: reports the last 100 times in the last hour that a guard of this host has given a server up because of a fault.
+read_take_outs() {
+  last_hour --unit 'kubeadm-ha-guard-*' |
+    sed -nE 's/^([0-9]+)[^ ]* [^ ]+ ([a-z0-9.-]+) (is taken out: (unreachable|silent|unhealthy|no-etcd)$|does not answer: ).*/\1 \2/p' |
+    tail -n 100 | awk -v now="$EPOCHSECONDS" '
+      { all = all comma "{\"server\":\"" $2 "\",\"age\":" now - $1 "}"; comma = "," }
+      END { if (all) print "{\"takeOuts\":[" all "]}" }'
+}
+
+# read_changes: reports when steps that may restart something have run in the last hour, each from its first note to its last one. Only
+# the steps that take a lock have a log. Of these, the ones in the pattern restart nothing.
+read_changes() {
+  last_hour --identifier kubeadm-ha | awk -v now="$EPOCHSECONDS" -v logs="$(cd "$LOG_DIRECTORY" 2>/dev/null && echo '' ./*.log '')" '
+    { step = $3; age = now - int($1) }
+    !sub(/:$/, "", step) || step ~ /^(backup|keep-stack|rehearse-restore|plan-maintenance|probe)$/ || !index(logs, " ./" step ".log ") { next }
+    $4 == "begin" || !(step in run) { began[run[step] = ++runs] = age }
+    { ended[run[step]] = age }
+    END {
+      for (i = 1; i <= runs; i++) all = all (i > 1 ? "," : "") "{\"began\":" began[i] ",\"ended\":" ended[i] "}"
+      if (all) print "{\"changes\":[" all "]}"
+    }'
+}
+
+# last_hour OPTION...: prints the journal's lines of the last hour that these options select, as `TIME PROGRAM: TEXT`.
+last_hour() {
+  timeout 1 journalctl --quiet --no-pager --no-hostname --output short-unix --since -1h "$@" 2>>"$LOG" || true
+}
