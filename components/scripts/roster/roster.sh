@@ -53,7 +53,7 @@ newest_roster() {
     # An answer that was cut off lacks the last line.
     [[ $roster == *$'\n'"cluster $1" ]] || continue
     revision=$(roster_field revision "$roster") highest=$(roster_field revision "$newest")
-    if ((10#0${revision//[^0-9]/} > 10#0${highest//[^0-9]/})); then newest=$roster; fi
+    if ((${revision//[^0-9]/} + 0 > ${highest//[^0-9]/} + 0)); then newest=$roster; fi
   done
   rm -rf "$ROSTER_ANSWERS"
   printf '%s\n' "$newest"

@@ -34,7 +34,7 @@ it("runs three rounds in turn, before any host gets the stack's certificates", (
   }
   for (const host of hosts) {
     const firewall = named(first, `${host}-firewall`);
-    expect(firewall.dependencies).toContain(named(first, `${host}-prepare`).urn);
+    expect(firewall.dependencies).toContain(named(first, `${host}-watch-roster`).urn);
     expect(named(first, steps[0]!).dependencies).toContain(firewall.urn);
     expect(named(first, `${host}-certificates`).dependencies).toContain(
       named(first, "cp2-drop-etcd-ca").urn,

@@ -79,7 +79,9 @@ it("these steps run again, and the plan says so", async () => {
   expect(differing.map(([name]) => name).sort()).toEqual([
     "addons",
     "check-members",
-    ...["cp1", "cp2", "cp3", "lb1", "w1"].map((name) => `${name}-dismiss-hosts`),
+    ...["cp1", "cp2", "cp3", "lb1"].map((name) => `${name}-dismiss-hosts`),
+    "publish-roster",
+    "w1-dismiss-hosts",
     ...["certificates", "dismiss-hosts", "firewall", "join", "prepare", "update"].map(
       (step) => `w2-${step}`,
     ),
