@@ -1,19 +1,18 @@
 // Decides which guards a cluster needs. A guard is a small service of ours that checks the servers behind a load balancer or a client,
 // and cuts the connections to a server that has failed (docs/develop/design.md#the-guards).
 import type { ManagedLoadBalancerSpec, Spec } from "../schema/spec";
-import { hasFastFailover } from "./failover";
 import { portEntriesOf } from "./forwardedPorts";
 import { managedLoadBalancerOf } from "./topology";
 
 /**
- * Whether a guard watches the API servers. nginx always needs one, because it has no health checks. HAProxy only needs one with stacked
- * etcd and `failover: fast`: its checks then take longer than the kubelets can wait.
+ * Whether a guard watches the API servers. nginx always needs one, because it has no health checks. HAProxy needs one if it can
+ * choose among servers with stacked etcd, because its own checks then wait out an election.
  *
  * @param balancer a host's load balancer, which may be the former one; `undefined` if it has none.
  */
 export function hasApiGuard(spec: Spec, balancer: ManagedLoadBalancerSpec | undefined): boolean {
   const kind = balancer?.kind;
-  const checksTooSlowly = hasFastFailover(spec) && spec.etcd.topology === "stacked";
+  const checksTooSlowly = spec.etcd.topology === "stacked" && spec.controlPlanes.length > 1;
   return kind === "nginx" || (kind === "haproxy" && checksTooSlowly);
 }
 

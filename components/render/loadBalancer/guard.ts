@@ -1,7 +1,8 @@
 // A guard is a small program on a load balancer that checks servers, and cuts the connections to those that fail. This file builds the
 // guard for the API servers, and the guard for the nodes behind forwarded ports.
 import { forwardedPortsOf } from "../../../config/facts/forwardedPorts";
-import { apiServerPort } from "../../../config/facts/ports";
+import { apiServerPort, etcdPorts } from "../../../config/facts/ports";
+import { loadBalancerOnControlPlanes } from "../../../config/facts/topology";
 import type { ManagedLoadBalancerSpec, Spec } from "../../../config/schema/spec";
 import { guardProgram } from "../../programs/bundle";
 import { apiHealthCheck, haproxyCaFile } from "./haproxy";
@@ -23,8 +24,18 @@ export function apiGuard(spec: Spec, { kind }: ManagedLoadBalancerSpec): string 
     TIMEOUT: "1",
     // A server is taken out after this many failed checks in a row.
     FALL: "3",
+    ...(etcd.topology === "stacked" && loadBalancerOnControlPlanes(spec) && memberCheck),
   });
 }
+
+/**
+ * `/readyz` repeats its last result for up to three seconds while etcd hangs. A control plane node has the keys to ask the members
+ * themselves, as the guard of an external etcd does.
+ */
+const memberCheck = {
+  MEMBER_URL: `https://ADDRESS:${etcdPorts.clients}/health?exclude=NOSPACE&exclude=CORRUPT`,
+  MEMBER_PKI: "/etc/kubernetes/pki/etcd",
+};
 
 /** Builds the guard that closes the connections to a dead node behind the forwarded ports. It is empty if no node serves any port. */
 export function nodeGuard(spec: Spec, { kind }: ManagedLoadBalancerSpec): string {

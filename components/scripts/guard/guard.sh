@@ -6,9 +6,10 @@
 # line `NAME ADDRESS` for each server. A health check asks PORT for HEALTH_PATH, with curl's TLS_OPTIONS, and may take TIMEOUT seconds.
 # The guard of etcd has a second job: it takes out this host's API server (OWN_NAME, OWN_ADDRESS) if that has lost etcd. Only this guard
 # gets those two settings, the load balancer's address (ENDPOINT), and the API servers' CA (API_CA).
+# With MEMBER_URL, the guard of the API servers also asks the stacked etcd member beside each of them, with the keys in MEMBER_PKI.
 # Uses guard/close-connections.sh (close_connections).
 : "${GUARD:?}" "${CLIENT_USER:?}" "${SERVERS:?}" "${PORT:?}" "${HEALTH_PATH:?}" "${TLS_OPTIONS:?}" "${TIMEOUT:?}" "${FALL:?}"
-: "${HOLD_FILE:=}" "${OWN_NAME:=}" "${OWN_ADDRESS:=}" "${ENDPOINT:=}" "${API_CA:=}"
+: "${HOLD_FILE:=}" "${OWN_NAME:=}" "${OWN_ADDRESS:=}" "${ENDPOINT:=}" "${API_CA:=}" "${MEMBER_URL:=}" "${MEMBER_PKI:=}"
 
 TABLE="ip kubeadm-ha-guard-$GUARD"
 # These maps have, for each server's name: its address (ADDRESSES), its last answer (ANSWERS), an `x` for each failure in a row (FAILURES),
@@ -16,6 +17,8 @@ TABLE="ip kubeadm-ha-guard-$GUARD"
 declare -A ADDRESSES=() ANSWERS=() FAILURES=() OUT=()
 # RECOVERING marks the servers that are out, and have given one good answer.
 declare -A RECOVERING=()
+# IS_BUSY says whether a good answer of this round has taken more than half a second, as in an overload.
+IS_BUSY=no
 
 while read -r name address; do ADDRESSES[$name]=$address; done <<<"${SERVERS%$'\n'}"
 # NAMES lists only the guarded servers. This host's API server is added to ADDRESSES afterwards, so that the same rules can block it.
@@ -40,6 +43,7 @@ play_round() {
   local before=" ${!OUT[*]} " name
   ask_servers
   apply_hold
+  apply_members
   judge_servers
   [[ -z $OWN_NAME ]] || judge_own_api_server
   # If no server was out before and none is now, there are no rules to renew.
@@ -56,18 +60,23 @@ play_round() {
 # ask_servers: sets ANSWERS, with one call of curl. If the previous round found no healthy server, the guard of etcd also asks this host's
 # API server and the endpoint, for judge_own_api_server.
 ask_servers() {
-  local requests=() name status code connected
+  local requests=() name status code connected seconds
   # shellcheck disable=SC2086 # TLS_OPTIONS has several words
   for name in "${NAMES[@]}"; do add_request "$name" "https://${ADDRESSES[$name]}:$PORT$HEALTH_PATH" $TLS_OPTIONS; done
+  for name in ${MEMBER_URL:+"${NAMES[@]}"}; do
+    add_request "${name}_member" "${MEMBER_URL/ADDRESS/${ADDRESSES[$name]}}" --cacert "$MEMBER_PKI/ca.crt" \
+      --cert "$MEMBER_PKI/healthcheck-client.crt" --key "$MEMBER_PKI/healthcheck-client.key"
+  done
   if [[ -n $OWN_NAME && ${#ANSWERS[@]} != 0 ]] && ! any_healthy; then
     add_request "$OWN_NAME" "https://$OWN_ADDRESS:6443/readyz" --cacert "$API_CA"
     # The endpoint is asked three times, because the load balancer may pick this host's API server. _1 to _3 cannot be names of hosts.
     for name in _1 _2 _3; do add_request "$name" "https://$ENDPOINT/readyz" --cacert "$API_CA"; done
   fi
-  ANSWERS=()
+  ANSWERS=() IS_BUSY=no
   # `status` is curl's exit code: 7 if it cannot connect, and 28 for a timeout. `code` is the HTTP status, or 000 without an answer.
   # `connected` is 0 if the timeout came before a connection. `${requests[@]:1}` drops the first request's `--next`.
-  while read -r name status code connected; do
+  while read -r name status code connected seconds; do
+    [[ $code != 200 || $seconds == 0.[0-4]* ]] || IS_BUSY=yes
     case "$status $code $connected" in
       "0 200 "*) ANSWERS[$name]=healthy ;;
       "0 "*) ANSWERS[$name]=unhealthy ;;
@@ -82,7 +91,7 @@ ask_servers() {
 # add_request NAME URL OPTION...: adds curl's arguments for one request to the caller's `requests`.
 add_request() {
   requests+=(--next --http1.1 --noproxy '*' --max-time "$TIMEOUT" --output /dev/null "${@:3}")
-  requests+=(--write-out "$1 %{exitcode} %{http_code} %{num_connects}\n" "$2")
+  requests+=(--write-out "$1 %{exitcode} %{http_code} %{num_connects} %{time_total}\n" "$2")
 }
 
 # apply_hold: lets a kubeadm-ha command keep a server out for a while. The command writes the line `NAME DEADLINE` into HOLD_FILE. Until the
@@ -94,6 +103,16 @@ apply_hold() {
   # Both times lose their fractions, and all but digits, because arithmetic would run a command in the text. The 0 covers an empty deadline.
   uptime=${uptime%.*} deadline=0${deadline%.*}
   if [[ -n $name && -n ${ANSWERS[$name]:-} ]] && ((${uptime//[^0-9]/} < 10#${deadline//[^0-9]/})); then ANSWERS[$name]=held; fi
+}
+
+# apply_members: replaces a server's answer with `sick-member` if its member fails while another member is healthy.
+apply_members() {
+  local name members=''
+  for name in "${NAMES[@]}"; do members+=" ${ANSWERS[${name}_member]:-}"; done
+  [[ $members == *" healthy"* ]] || return 0
+  for name in "${NAMES[@]}"; do
+    [[ ${ANSWERS[$name]:-} == unreachable || ${ANSWERS[${name}_member]:-unknown} == @(healthy|unknown) ]] || ANSWERS[$name]=sick-member
+  done
 }
 
 any_healthy() {
@@ -120,7 +139,9 @@ judge_servers() {
       held) OUT[$name]=held ;;
       # A server returns with its second good answer, or at once if the client has no other.
       healthy) if [[ -n ${OUT[$name]:-} && -z ${RECOVERING[$name]:-} && $has_server == yes ]]; then RECOVERING[$name]=yes; else take_back "$name"; fi ;;
-      *) count_failure "$name" "${ANSWERS[$name]}" ;;
+      # No cached answer is behind this failure, so two of them are enough.
+      sick-member) count_failure "$name" "unhealthy" 2 ;;
+      *) count_failure "$name" "${ANSWERS[$name]}" "$FALL" ;;
     esac
   done
 }
@@ -131,18 +152,20 @@ judge_own_api_server() {
   # _1, _2 and _3 are the three requests to the endpoint (ask_servers).
   local others=" ${ANSWERS[_1]:-} ${ANSWERS[_2]:-} ${ANSWERS[_3]:-} "
   if ! any_healthy && [[ $others == *" healthy "* && ${ANSWERS[$OWN_NAME]:-} == @(unhealthy|silent|unreachable) ]]; then
-    count_failure "$OWN_NAME" no-etcd
+    count_failure "$OWN_NAME" no-etcd "$FALL"
   else
     take_back "$OWN_NAME"
   fi
 }
 
-# count_failure NAME REASON: counts a failure of this server, and takes it out at the FALL-th in a row.
+# count_failure NAME REASON LIMIT: counts a failure of this server, and takes it out at the LIMIT-th in a row. In an overload the limit is
+# six, because servers then fail a few checks by chance.
 count_failure() {
   unset 'RECOVERING[$1]'
   [[ -n ${OUT[$1]:-} ]] || FAILURES[$1]+=x
-  local failures=${FAILURES[$1]:-}
-  if [[ -n ${OUT[$1]:-} ]] || ((${#failures} >= FALL)); then OUT[$1]=$2; fi
+  local failures=${FAILURES[$1]:-} limit=${3//[^0-9]/}
+  [[ $IS_BUSY == no ]] || limit=6
+  if [[ -n ${OUT[$1]:-} ]] || ((${#failures} >= limit)); then OUT[$1]=$2; fi
 }
 
 # take_back NAME: lets the client use this server again, and forgets its failures.

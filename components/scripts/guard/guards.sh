@@ -1,7 +1,7 @@
 # Installs and removes this host's guards, and reads their state. A guard is a small service that keeps a client's connections away from
 # sick servers (guard.sh). There are three guards:
 # - `etcd` watches the members of an external etcd, for the API server on this host.
-# - `api` watches the API servers, for a load balancer whose own health checks are missing (nginx) or too slow (HAProxy, in some setups).
+# - `api` watches the API servers, for a load balancer whose own health checks are missing (nginx) or too slow (HAProxy, with stacked etcd).
 # - `nodes` watches the nodes behind a load balancer's forwarded ports (node-guard.sh).
 # LIBRARY is the directory of kubeadm-ha's programs, and UNITS that of systemd's units.
 # Uses lib/baseline.sh (add_service_to_baseline), lib/commands.sh (attempt, run_logged, unmask), lib/files.sh (write_file).

@@ -211,15 +211,15 @@ describe("the parameters", () => {
   });
 
   it.each<[string, object, Partial<Shape>, (string | undefined)[]]>([
-    ["HAProxy", {}, {}, [undefined, undefined]],
-    ["HAProxy with the setting", { failover: "fast" }, {}, ["haproxy", undefined]],
+    ["HAProxy", {}, {}, ["haproxy", undefined]],
+    ["HAProxy with one control plane node", {}, { controlPlanes: 1 }, [undefined, undefined]],
     [
-      "HAProxy with it and an external etcd",
+      "HAProxy with the setting and an external etcd",
       { failover: "fast" },
       { etcd: 3 },
       [undefined, undefined],
     ],
-    ["HAProxy with the ingress", { ingress: {} }, {}, [undefined, "haproxy"]],
+    ["HAProxy with the ingress", { ingress: {} }, {}, ["haproxy", "haproxy"]],
     ["nginx with the ingress", { ingress: {} }, { kind: "nginx" }, ["www-data", "www-data"]],
   ])("have the guards that %s needs, for its user", async (_, more, shape, users) => {
     const { GUARD_PROGRAM, NODE_GUARD_PROGRAM } = await parametersOf(

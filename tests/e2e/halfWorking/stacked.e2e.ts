@@ -21,7 +21,7 @@ const cluster = new HalfWorking({
   etcdHosts: machines,
   balancers: machines,
 });
-const servers = ["etcd's leader", "an etcd follower", "an API server"] as const;
+const parts = Object.keys(cluster.parts) as (keyof typeof cluster.parts)[];
 
 function writeStackFile(kind: string, verbosity = "0"): void {
   suite.writeStackFile((stack) => {
@@ -40,18 +40,14 @@ beforeAll(async () => {
 
 afterAll(removeUbuntuMachines);
 
-cluster.eachFault("HAProxy", servers);
+cluster.eachFault("HAProxy", parts);
 
 it("the load balancers change to nginx", async () => {
   writeStackFile("nginx");
   await upWhileWriting(suite, "HAProxy gives way to nginx");
 });
 
-cluster.eachFault("nginx", [
-  ...servers,
-  "the load balancer with the virtual IP",
-  "the standby load balancer",
-]);
+cluster.eachFault("nginx", parts);
 
 it("with nginx, a control plane node is powered off", async () => {
   const seconds = await cluster.trial("power off", cluster.parts["an API server"], async (host) => {

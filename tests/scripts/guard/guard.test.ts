@@ -10,14 +10,21 @@ const spec = specOf(stackFile({ etcd: 3, controlPlanes: 2, kind: "nginx" }));
 const ofEtcd = etcdGuard(spec, spec.etcd as any, spec.controlPlanes[0]);
 const ofNginx = apiGuard(spec, managedLoadBalancerOf(spec)!);
 
-/** What curl reports: its exit code, the HTTP status, and the number of connections. */
+const threeMachines = stackFile({ controlPlanes: 3 });
+Object.assign(threeMachines.loadBalancer, { hosts: [], onControlPlanes: true, port: 8443 });
+Object.assign(threeMachines.loadBalancer, { virtualIp: "192.168.1.9" });
+const stacked = specOf(threeMachines);
+const withMembers = apiGuard(stacked, managedLoadBalancerOf(stacked)!);
+
+/** What curl reports: its exit code, the HTTP status, the number of connections, and the seconds. */
 const answers = {
-  "+": "0 200 1",
-  "5": "0 503 1",
-  s: "28 000 1",
-  u: "28 000 0",
-  r: "7 000 0",
-  t: "60 000 1",
+  "+": "0 200 1 0.021000",
+  "~": "0 200 1 0.804000",
+  "5": "0 503 1 0.021000",
+  s: "28 000 1 1.001000",
+  u: "28 000 0 1.001000",
+  r: "7 000 0 0.000300",
+  t: "60 000 1 0.012000",
 };
 
 let machine: Sandbox;
@@ -37,10 +44,14 @@ afterEach(() => machine.remove());
 /**
  * Plays rounds, and returns what the rules keep out after each.
  *
- * @param rounds a character of `answers` for each server. For the guard of etcd, those of its own API server and of the endpoint may follow.
+ * @param rounds a character of `answers` for each server. For the guard of etcd, those of its own API server and of the endpoint may follow,
+ *   and for the guard of stacked API servers those of their members.
  */
 function outAfter(program: string, rounds: string): string[] {
-  const names = program === ofEtcd ? ["etcd1", "etcd2", "etcd3", "cp1", "_2"] : ["cp1", "cp2"];
+  const names =
+    program === ofEtcd
+      ? ["etcd1", "etcd2", "etcd3", "cp1", "_2"]
+      : ["cp1", "cp2", "cp3", "cp1_member", "cp2_member", "cp3_member"];
   const plays = rounds.split(" ").map((round) => {
     const lines = [...round].map((answer, i) => `${names[i]} ${answers[answer]}`);
     return `echo '${lines.join("\n")}' >/answers; play_round >>/log; echo $(grep -soP 'comment "\\K[^"]+' /rules | sort)`;
@@ -95,6 +106,32 @@ it("only the guard of etcd closes a port of its own host", () => {
   outAfter(ofNginx, "s+ s+ s+");
   expect(machine.read("/rules")).toContain("meta skuid 33 reject with tcp reset");
   expect(machine.read("/rules")).not.toContain("input");
+});
+
+it("in an overload, a server is only out at its sixth failure", () => {
+  expect(outAfter(ofNginx, "~s ~s ~s ~s ~s ~s")).toEqual(["", "", "", "", "", "cp2 silent"]);
+});
+
+describe("on control plane nodes with stacked etcd", () => {
+  it.each(["s", "5", "r"])(
+    "a member's second answer %s takes its ready API server out",
+    (answer) => {
+      const rounds = `+++++${answer} +++++${answer} ++++++ ++++++`;
+      expect(outAfter(withMembers, rounds)).toEqual(["", "cp3 unhealthy", "cp3 unhealthy", ""]);
+    },
+  );
+
+  it("a frozen leader is out in the round after the election, and no follower is", () => {
+    expect(outAfter(withMembers, "+++sss +s+~~s ++5++s")).toEqual(["", "", "cp3 unhealthy"]);
+  });
+
+  it.each([
+    ["no member has a leader", "+++555"],
+    ["the guard reaches no member", "+++uuu"],
+    ["the guard's keys do not fit", "++++tt"],
+  ])("nothing is out while %s", (_why, round) => {
+    expect(outAfter(withMembers, Array(4).fill(round).join(" "))).toEqual(["", "", "", ""]);
+  });
 });
 
 describe("the guard's own API server", () => {
