@@ -213,9 +213,17 @@ export function guardProgram(
 ): string {
   // The servers are sorted, because a changed text restarts the guard, and another order in the stack file must not do that.
   const SERVERS = hostLines(servers.toSorted((a, b) => a.name.localeCompare(b.name, "en")));
+  return `${executable([program, "close-connections"], { ...settings, SERVERS })}main\n`;
+}
+
+/** Returns the executable file with which keepalived checks a load balancer. */
+export function checkProgram(settings: Readonly<Record<string, string>>): string {
+  return `${executable(["check-load-balancer", "check-link"], settings)}main "$@"\n`;
+}
+
+function executable(names: readonly string[], settings: Readonly<Record<string, string>>): string {
   const header = "#!/bin/bash\n# Written by kubeadm-ha.\n";
-  const text = compact(scriptText(program) + scriptText("close-connections"));
-  return `${header}${assignments({ ...settings, SERVERS })}${text}main\n`;
+  return header + assignments(settings) + compact(joinedScripts(names));
 }
 
 /** Returns the program that sets or removes a host's claim, the file that keeps a teardown from erasing a host that the stack still has. */

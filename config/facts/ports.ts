@@ -4,6 +4,9 @@ export const apiServerPort = 6443;
 /** The port of nginx's health check on the loopback address of a load balancer host (components/render/loadBalancer/nginx.ts). */
 export const nginxHealthPort = 8405;
 
+/** The UDP port at which a load balancer that loses packets hears that another can take the virtual IP (check-link.sh). */
+export const takeoverOfferPort = 8405;
+
 /** The ports of an etcd member. Metrics are plain HTTP. */
 export const etcdPorts = { clients: 2379, peers: 2380, metrics: 2381 } as const;
 

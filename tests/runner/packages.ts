@@ -9,7 +9,7 @@ const packages = [
   // For scripts, certificates and keys.
   ...["shellcheck", "shfmt", "openssl", "openssh-client"],
   // These validate the configuration of load balancers.
-  ...["haproxy", "nginx", "libnginx-mod-stream", "keepalived"],
+  ...["haproxy", "nginx", "libnginx-mod-stream", "keepalived", "socat", "iputils-ping"],
   // promtool validates and tests alerts; a scenario runs Prometheus.
   "prometheus",
   // The sandbox for scripts (tests/support/sandbox.ts), and what scripts expect on a host.

@@ -24,7 +24,7 @@ beforeAll(() => {
       const settings = { routerId: 51, advertIntervalMs: 250, virtualIp, own, peers, position };
       const text = keepalivedConfig(settings)
         .replaceAll("@INTERFACE@", "eth0")
-        .replace(loadBalancerCheckFile, "/usr/bin/true");
+        .replaceAll(loadBalancerCheckFile, "/usr/bin/true");
       writeFileSync(join(folder, `${own.name}${suffix}.conf`), text);
     }
   };

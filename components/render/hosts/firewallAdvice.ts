@@ -3,6 +3,7 @@
 // Two firewalls appear here. The advice is about the user's firewall. `hasFirewall` says whether kubeadm-ha's own firewall is enabled.
 import { failureText } from "../../../config/common/failure";
 import { familiesOf } from "../../../config/facts/dualStack";
+import { takeoverOfferPort } from "../../../config/facts/ports";
 import {
   hostsOf,
   isKubernetesNode,
@@ -69,7 +70,9 @@ function needsOf(name: string, role: Role, spec: Spec): FirewallNeeds {
   // `inner` and `overlay` are the TCP and the UDP ports between the cluster's hosts, and `forwarded` the ports of applications.
   const { api, forwarded, inner, overlay, metrics } = rolePortsOf(role, spec);
   const tcp = (ports: readonly number[]): string[] => ports.map((port) => `${port}/tcp`);
-  const open = tcp([...api, ...forwarded]);
+  const hasVrrp = loadBalancerOfRole(role, spec)?.virtualIp !== undefined;
+  // Like VRRP, the offers to take the virtual IP over have a filter of ours, which knows the peers.
+  const open = [...tcp([...api, ...forwarded]), ...(hasVrrp ? [`${takeoverOfferPort}/udp`] : [])];
   const limited = [
     {
       ports: [...tcp(inner), ...overlay.map((port) => `${port}/udp`)],
@@ -80,7 +83,6 @@ function needsOf(name: string, role: Role, spec: Spec): FirewallNeeds {
   const podSubnets = isKubernetesNode(role)
     ? familiesOf(spec.network).map(({ podSubnet }) => podSubnet)
     : [];
-  const hasVrrp = loadBalancerOfRole(role, spec)?.virtualIp !== undefined;
   if (hasFirewall(spec)) {
     // kubeadm-ha's own firewall limits the ports, and also admits hosts that join later. So the user's firewall can open them all.
     const allPorts = new Set([...open, ...limited.flatMap(({ ports }) => ports)]);

@@ -41,8 +41,8 @@ const optionalPackages = {
   nginx: ["libnginx-mod-stream"],
   // The guard is a service whose rules reset the connections to an unhealthy API server.
   apiGuard: ["nftables"],
-  // Rules drop the VRRP packets of hosts that are not load balancers.
-  virtualIp: ["nftables"],
+  // Rules drop the VRRP packets of hosts that are not load balancers. ping measures whether the host's link loses packets.
+  virtualIp: ["nftables", "iputils-ping"],
   // With rules, a worker stops taking connections to the ports that the load balancers forward to it.
   forwardedPorts: ["nftables"],
   firewall: ["nftables"],

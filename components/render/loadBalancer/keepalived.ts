@@ -31,6 +31,7 @@ export function keepalivedConfig(settings: KeepalivedSettings): string {
   // If the virtual IP's host fails, the host with the highest priority takes over. The priorities are 250, 240, 230 and so on. With more
   // than 20 hosts the distance of 10 shrinks, so that all priorities stay above 50.
   const priority = 250 - position * Math.min(10, Math.floor(200 / (peers.length + 1)));
+  const hasPeers = peers.length > 0;
   return `${header}
 global_defs {
   router_id ${own.name}
@@ -52,7 +53,7 @@ vrrp_script balancer {
   fall 1
   rise 2
 }
-
+${hasPeers ? linkScript : ""}
 vrrp_instance kubernetes {
   # No host is preferred: the virtual IP stays where it is when a failed host comes back.
   state BACKUP
@@ -72,11 +73,22 @@ ${peerLines(own, peers)}
     ${virtualIp}/32 dev @INTERFACE@
   }
 ${formerVirtualIpBlock(settings)}  track_script {
-    balancer
+    balancer${hasPeers ? "\n    link" : ""}
   }
+  notify_backup "${loadBalancerCheckFile} socket" root
 }
 `;
 }
+
+/** The check of the link runs as nobody too, but with the capability that ping needs, which not every system gives to that user. */
+const linkScript = `
+vrrp_script link {
+  script "/usr/bin/setpriv --reuid nobody --regid nogroup --clear-groups --inh-caps +net_raw --ambient-caps +net_raw ${loadBalancerCheckFile} link"
+  user root
+  interval 1
+  timeout 30
+}
+`;
 
 /**
  * Builds the block for the former virtual IP, which the hosts keep while the cluster moves to a new one.

@@ -370,7 +370,7 @@ describe("the advice for a host's own firewall", () => {
   });
 
   it("lets VRRP in with a rule that ufw 0.36.1 takes, and that is never there twice", () => {
-    const [, edit, reload] = calls(
+    const [, offers, edit, reload] = calls(
       "ufw",
       "load-balancer",
       stackFile({ balancers: 2, virtualIp: true }),
@@ -378,6 +378,7 @@ describe("the advice for a host's own firewall", () => {
     const rule = "-A ufw-before-input -p 112 -j ACCEPT";
     expect(edit).toBe(`-i -e /^${rule}/d -e /^:ufw-not-local /a ${rule} /etc/ufw/before.rules`);
     expect(reload).toBe("reload");
+    expect(offers).toBe("allow 8405/udp");
   });
 
   it("gives firewalld a rule for each family", () => {

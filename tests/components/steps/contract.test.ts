@@ -153,6 +153,8 @@ it("every step has a script, and every script is installed on the hosts of some 
       "former-network",
       "guard",
       "node-guard",
+      "check-load-balancer",
+      "check-link",
       "close-connections",
       "peers",
       "preflight-firewall",

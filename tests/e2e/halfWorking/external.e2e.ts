@@ -203,6 +203,18 @@ it("no write fails when the standby with the higher priority loses its address, 
   );
 });
 
+it("no write fails while the standby with the higher priority has no routes", async () => {
+  await cluster.healthy();
+  expect(await standby.host()).toBe("lb1");
+  await withoutFailedWrites(async () => {
+    const end = await cluster.routeLoss("lb1");
+    await suite.outputOf("lb1", "sleep 25");
+    await end();
+    await suite.outputOf("lb1", "sleep 5");
+  });
+  expect(await cluster.holders()).toEqual(["lb2"]);
+});
+
 it("five minutes without quorum take no member out, and writes resume when it returns", async () => {
   await cluster.healthy();
   const writer = await cluster.startWriter();

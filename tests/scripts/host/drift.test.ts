@@ -173,6 +173,7 @@ it("a load balancer with a virtual IP shows its files, services and rules, and i
   machine = new Sandbox();
   drift = new DriftCheck(machine, "lb1", "load-balancer");
   for (const program of ["haproxy", "keepalived", "systemctl"]) machine.stub(program);
+  machine.write("/etc/passwd", `${machine.read("/etc/passwd") ?? ""}nobody:x:0:0::/:/bin/false\n`);
   machine.stub(
     "nft",
     "if [[ $1 == -f ]]; then touch /tmp/table; else [[ -e /tmp/table ]] && echo ' drop'; fi",

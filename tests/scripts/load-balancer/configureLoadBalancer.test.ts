@@ -50,6 +50,7 @@ beforeEach(() => {
   for (const program of ["haproxy", "nginx"]) machine.stub(program, check);
   machine.stub("keepalived", `{ ${check}; } && kill $$`);
   machine.stub("nft");
+  machine.write("/etc/passwd", `${machine.read("/etc/passwd") ?? ""}nobody:x:0:0::/:/bin/false\n`);
   machine.stub(
     "systemctl",
     `case $1 in

@@ -69,10 +69,10 @@ it.each([
   machine.write(
     "/wrapper/ip",
     `#!/bin/bash
-    [[ $* == *"show to 192.0.2.1" && ! -e /tmp/asked ]] || exec /usr/sbin/ip "$@"
+    [[ $* == *"from 192.0.2.1" && ! -e /tmp/asked ]] || exec /usr/sbin/ip "$@"
     touch /tmp/asked
     /usr/sbin/ip "$@"
-    until grep -qE '^\\S+ +0 +\\S+ +00000010 ' /proc/net/netlink; do sleep 0.05; done
+    until grep -qE '^\\S+ +0 +\\S+ +00000050 ' /proc/net/netlink; do sleep 0.05; done
     /usr/sbin/ip address delete ${lost}/32 dev lo`,
     0o755,
   );

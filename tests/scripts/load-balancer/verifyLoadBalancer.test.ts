@@ -202,6 +202,16 @@ describe.each([
     expect(check(good, "PATH=/usr/bin BASH_ENV=/slow-start /check")).toBe(0);
   });
 
+  it("waits for a worker that is not done within two seconds, but wants the CPU", () => {
+    const worker = `use IO::Socket::INET; alarm 20;
+      my $s = IO::Socket::INET->new(Listen => 5, LocalAddr => "127.0.0.1:8405", ReuseAddr => 1) or die;
+      open my $file, ">", "/run/${balancer.kind}.pid"; print $file getppid, "\\n"; close $file;
+      print "\\n"; close STDOUT;
+      my $c = $s->accept; my $end = time + 4; 1 while time < $end; syswrite $c, "${good}"; sleep 1`;
+    const start = `read -r < <(exec perl -e '${worker}' </dev/null 2>/dev/null)`;
+    expect(check(undefined, `${start}\n/check`)).toBe(0);
+  });
+
   it("does not try again after the load balancer was silent", () => {
     expect(check("")).toBe(1);
     expect(machine.calls("sleep")).toEqual([]);

@@ -18,6 +18,9 @@ CHECK=$LIBRARY/check-load-balancer
 TRUSTED_CA=$PKI/trusted-ca.pem
 KEEPALIVED=/etc/keepalived/keepalived.conf
 VRRP_RULES=/etc/keepalived/kubeadm-ha.nft
+# The link's check (check-link.sh) keeps its verdict in this directory, and hears the peers' offers at this UDP port.
+LINK_DIRECTORY=/run/kubeadm-ha-link
+OFFER_UDP_PORT=8405
 declare -A CONFIGS=([haproxy]=/etc/haproxy/haproxy.cfg [nginx]=/etc/nginx/nginx.conf)
 
 main() {
@@ -223,11 +226,13 @@ configure_virtual_ip() {
   activate "$KEEPALIVED"
   # The `until` loop waits for the host's address, which may appear after network-online.target. Before 2.3.3, a keepalived that
   # starts without that address (its unicast_src_ip) stays in the state FAULT.
-  write_drop_in keepalived "ExecStartPre=/usr/sbin/nft -f $VRRP_RULES" \
+  write_drop_in keepalived "ExecStartPre=/usr/sbin/nft -f $VRRP_RULES" "ExecStartPre=/usr/bin/install -d -o nobody $LINK_DIRECTORY" \
     "ExecStartPre=/bin/sh -c 'until ip -4 -oneline address show up to $ADDRESS | grep -q .; do sleep 0.5; done'" \
-    "ExecStopPost=-/usr/sbin/nft delete table ip kubeadm-ha-vrrp"
+    "ExecStopPost=-/usr/sbin/nft delete table ip kubeadm-ha-vrrp" "ExecStopPost=/bin/rm -rf $LINK_DIRECTORY"
   enable keepalived
   if systemctl is-active -q keepalived; then
+    # The keepalived of an older release has started without the directory.
+    run_logged install -d -o nobody "$LINK_DIRECTORY"
     load keepalived
   else
     rm -f "$RELOAD_NEEDED-keepalived"
@@ -245,6 +250,7 @@ configure_virtual_ip() {
 # restrict_vrrp: makes nftables drop VRRP packets that are not from a peer. keepalived ignores them, but a flood of them keeps it from
 # advertising. The rules have a separate table, which leaves the host's firewall alone. VRRP is IP protocol 112, and a packet with a TTL
 # below 255 has come through a router. The table is declared before it is deleted, because deleting a missing table fails.
+# The offers of check-link.sh can move the address too, so they get the same filter. Bash cannot set their TTL itself.
 restrict_vrrp() {
   local others
   others=$(vrrp_peers | paste -sd,)
@@ -255,6 +261,12 @@ table ip kubeadm-ha-vrrp {
     type filter hook input priority filter; policy accept;
     ip protocol 112 ip saddr != { ${others:-127.0.0.1} } drop
     ip protocol 112 ip ttl < 255 drop
+    udp dport $OFFER_UDP_PORT ip saddr != { ${others:-127.0.0.1} } drop
+    udp dport $OFFER_UDP_PORT ip ttl < 255 drop
+  }
+  chain output {
+    type filter hook output priority filter; policy accept;
+    udp dport $OFFER_UDP_PORT meta skuid nobody ip ttl set 255
   }
 }"
   run_logged nft -f "$VRRP_RULES"

@@ -186,6 +186,8 @@ export class HalfWorking {
       }
       const serving = "/usr/local/lib/kubeadm-ha/check-load-balancer && pgrep -x keepalived";
       expect(await this.hostsWith(balancers, serving)).toEqual(balancers);
+      const staysOut = "grep -qsv '^good' /run/kubeadm-ha-link/verdict";
+      expect(await this.hostsWith(balancers, staysOut)).toEqual([]);
       expect(await this.holders()).toHaveLength(1);
       expect(await this.takenOut()).toEqual([]);
     });
