@@ -11,7 +11,7 @@ import { failureText } from "../../config/common/failure";
  * The format of what this release stores in Pulumi's state and on hosts. Raise it when the release before would misread, drop or
  * overwrite something (docs/develop/architecture.md#stored-formats).
  */
-export const storedFormat = 17;
+export const storedFormat = 18;
 
 /**
  * The type of the resource whose output `format` is the state's format. Later releases must keep both names, or this release cannot refuse.

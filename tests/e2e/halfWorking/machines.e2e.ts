@@ -89,7 +89,7 @@ describe("a cluster with all its machines", () => {
     const seen = await withClients(three, () =>
       during(cluster.lossyLink(30), host, async () => {
         await sleep(60_000);
-        await problem("LinkLosesPackets", host);
+        await problem("LinkLossy", host);
       }),
     );
     const failed = failedAfter("a lossy holder", seen, 20);
