@@ -2,9 +2,10 @@
 # MARKER is the file that names the host's cluster, name and role. A teardown only erases a host whose marker matches. STATE is kubeadm-ha's
 # data directory on the host.
 # Uses host/adoptee.sh (advice_for_changed_host, has_changed_since_adopt, is_adoptee), host/adoption.sh (adopt_host).
-# Uses host/firewall.sh (remove_firewall), host/hosts-file.sh (write_hosts_entries), host/install-scripts.sh (install_scripts).
-# Uses host/service-updates.sh (reserve_service_updates), lib/baseline.sh (add_to_baseline, digest_of), lib/flush.sh (mark_done).
-# Uses lib/lib.sh (die, owner), lib/proxy.sh (use_proxy), lib/wait.sh (waited), os/debian-repositories.sh (trust_mirror).
+# Uses host/firewall.sh (remove_firewall), host/flushed-rules.sh (schedule_restore_of_rules), host/hosts-file.sh (write_hosts_entries).
+# Uses host/install-scripts.sh (install_scripts), host/service-updates.sh (reserve_service_updates).
+# Uses lib/baseline.sh (add_to_baseline, digest_of), lib/flush.sh (mark_done), lib/lib.sh (die, owner), lib/proxy.sh (use_proxy).
+# Uses lib/wait.sh (waited), os/debian-repositories.sh (trust_mirror).
 
 prepare_base() {
   # The functions called here read these parameters of the step; components/steps/host.ts describes them.

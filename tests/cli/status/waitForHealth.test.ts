@@ -215,7 +215,9 @@ describe("the workers", () => {
     fakeTerminal();
     const answers = [{ firewallMissing: true }, { disks: [] }];
     const recovering = slowHosts(() => answers.shift() ?? {});
-    const status = await waitForHealth(stack(1), recovering, Date.now() + 60_000, { waiting: true });
+    const status = await waitForHealth(stack(1), recovering, Date.now() + 60_000, {
+      waiting: true,
+    });
     expect([status.state, answers]).toEqual(["healthy", []]);
   }, 30_000);
 });

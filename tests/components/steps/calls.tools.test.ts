@@ -117,6 +117,7 @@ it.each([
       "write_hosts_entries",
       "reserve_service_updates",
       "remove_firewall",
+      "schedule_restore_of_rules",
       "use_proxy",
       "trust_mirror",
       "waited",

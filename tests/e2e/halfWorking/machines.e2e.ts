@@ -106,14 +106,17 @@ describe("a cluster with all its machines", () => {
     expect(await takeoversSince(began)).toEqual([]);
   });
 
-  it.each(["etcd's leader", "an etcd follower"] as const)("passes over %s, frozen", async (name) => {
-    const part = cluster.parts[name];
-    const host = await part.host();
-    const seen = await withClients(three, () =>
-      during(cluster.faultsOf(part).freezes, host, () => sleep(25_000)),
-    );
-    expect(failedAfter(`${name} freezes`, seen, 15).writes).toBe(0);
-  });
+  it.each(["etcd's leader", "an etcd follower"] as const)(
+    "passes over %s, frozen",
+    async (name) => {
+      const part = cluster.parts[name];
+      const host = await part.host();
+      const seen = await withClients(three, () =>
+        during(cluster.faultsOf(part).freezes, host, () => sleep(25_000)),
+      );
+      expect(failedAfter(`${name} freezes`, seen, 15).writes).toBe(0);
+    },
+  );
 
   it("keeps the virtual IP from a standby that has lost its routes", async () => {
     const host = await standby();
@@ -146,8 +149,10 @@ describe("a cluster with all its machines", () => {
     const others = machines.filter((host) => host !== first);
     for (const host of others) await cluster.interfaceRecreation(host);
     await sleep(15_000);
-    await during(cluster.shell("systemctl stop keepalived", "systemctl start keepalived"), first, () =>
-      eventually(15, async () => expect(others).toContain(await holder())),
+    await during(
+      cluster.shell("systemctl stop keepalived", "systemctl start keepalived"),
+      first,
+      () => eventually(15, async () => expect(others).toContain(await holder())),
     );
   });
 });
@@ -177,7 +182,9 @@ describe("the site's power returns", () => {
     await expectVisit(three, "hello");
     for (const host of machines) await expectServing(three, host);
     const delays = await Promise.all(machines.map(etcdDelayOn));
-    say(`${name}: etcd starts ${delays.map((one) => one.toFixed(1)).join(", ")} s after its kubelet`);
+    say(
+      `${name}: etcd starts ${delays.map((one) => one.toFixed(1)).join(", ")} s after its kubelet`,
+    );
     expect(Math.max(...delays)).toBeLessThan(30);
   });
 });
@@ -233,7 +240,9 @@ describe("two machines are lost, and the third is restored", () => {
         const returned = Date.now();
         for (const host of lost) await eventually(180, () => expectStoodDown(three, host));
         const seconds = (time: number) => Math.round((Date.now() - time) / 1000);
-        say(`they served for ${seconds(served)} s, ${seconds(returned)} s of them after cp1's boot`);
+        say(
+          `they served for ${seconds(served)} s, ${seconds(returned)} s of them after cp1's boot`,
+        );
       },
       namespace,
     );

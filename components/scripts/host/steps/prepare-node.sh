@@ -1,9 +1,9 @@
 # Makes a node ready for kubeadm: kernel settings, container runtime, packages and images. It runs on all nodes at once, before their joins
 # and updates. So it does not change a running kubelet, which is left to the step `update`.
 # Most parameters are read by the functions that the `# Uses` lines name. components/steps/host.ts describes the parameters.
-# Uses etcd/etcd-programs.sh (install_etcd_programs), host/adopted-node.sh (fit_adopted_node).
-# Uses host/containerd.sh (configure_containerd, refuse_lost_settings, write_registry_mirror), host/images.sh (pull_images).
-# Uses host/ipv6.sh (forward_ipv6), host/kernel.sh (load_modules, set_sysctls, turn_swap_off).
+# Uses etcd/etcd-programs.sh (install_etcd_programs), failover/dead-endpoint.sh (dead_endpoint_hooks).
+# Uses host/adopted-node.sh (fit_adopted_node), host/containerd.sh (configure_containerd, refuse_lost_settings, write_registry_mirror).
+# Uses host/images.sh (pull_images), host/ipv6.sh (forward_ipv6), host/kernel.sh (load_modules, set_sysctls, turn_swap_off).
 # Uses host/local-volumes.sh (close_volumes, mark_below_disk), host/networkd.sh (configure_networkd).
 # Uses host/node-needs.sh (provide_node_needs), host/node-network.sh (provide_resolv_conf), host/node-packages.sh (install_kubernetes).
 # Uses host/prepare-base.sh (prepare_base), host/shutdown-delay.sh (allow_shutdown_delay), lib/baseline.sh (add_to_baseline).
