@@ -67,7 +67,7 @@ it("three-machines has load balancers, control planes and workloads on the same 
     ).parameters;
     expect(PACKAGES.split(" ")).toEqual(expect.arrayContaining(["haproxy", "conntrack"]));
     expect(SERVICES).toBe("haproxy keepalived");
-    expect(product.edges(`${name}-firewall`)).toContain(`${name}-prepare`);
+    expect(product.waitsFor(`${name}-firewall`)).toContain(`${name}-prepare`);
     expect(product.edges(`${name}-configure`)).toContain(`${name}-firewall`);
   }
   expect(standardInput(product.command("reconcile-members")).parameters["CONTROL_PLANES"]).toBe(
