@@ -161,7 +161,7 @@ describe("the site's power returns", () => {
   /** The seconds from the kubelet's first start to etcd's. */
   async function etcdDelayOn(host: string): Promise<number> {
     const kubelet = "journalctl --boot -u kubelet -o short-unix | awk '{ print $1; exit }'";
-    const etcd = `date +%s.%N -d "$(crictl inspect "$(crictl ps -q --name '^etcd$')" | jq -r .status.startedAt)"`;
+    const etcd = 'date +%s -d "$(ps -o lstart= -p "$(pgrep -xo etcd)")"';
     const [first, second] = await Promise.all(
       [kubelet, etcd].map(async (command) => Number(await three.outputOf(host, command))),
     );

@@ -31,12 +31,9 @@ export async function startClientPod(suite: Suite): Promise<void> {
 }
 
 /** The file of the network namespace of that pod, on w1. */
-export function clientNetwork(suite: Suite): Promise<string> {
-  const sandbox = "crictl pods -q --name '^client$' --state ready";
-  return suite.outputOf(
-    "w1",
-    `crictl inspectp "$(${sandbox})" | grep -om 1 '/[a-z/]*/netns/[^"]*'`,
-  );
+export async function clientNetwork(suite: Suite): Promise<string> {
+  const environment = "grep -lszx HOSTNAME=client /proc/[0-9]*/environ | grep -m 1 .";
+  return (await suite.outputOf("w1", environment)).replace("environ", "ns/net");
 }
 
 /** Runs some work while each client begins ten requests a second, each on a new connection. @param namespace that of the writes. */
