@@ -99,8 +99,10 @@ describe("a cluster with all its machines", () => {
 
   it("keeps the virtual IP in place through an overload, a lossy standby and a lossy worker", async () => {
     const began = Date.now();
-    const busy = "for _ in 1 2 3 4; do timeout 120 bash -c 'while :; do :; done' & done; wait";
-    await Promise.all(hosts.map((host) => three.onHost(host, busy, { timeout: 180 })));
+    // The loops are services, because `podman exec` would run them outside of the host's share of the processors.
+    const busy = "systemd-run --quiet --collect timeout 120 bash -c 'while :; do :; done'";
+    for (const host of hosts) await three.outputOf(host, `for _ in 1 2 3 4; do ${busy}; done`);
+    await sleep(120_000);
     await during(cluster.lossyLink(30), await standby(), () => sleep(40_000));
     await during(cluster.lossyLink(30), "w1", () => sleep(40_000));
     expect(await takeoversSince(began)).toEqual([]);
