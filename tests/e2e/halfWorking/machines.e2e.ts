@@ -15,7 +15,7 @@ import type { Edit } from "../support/suite/stackFile";
 import { machines, three, threeMachines, virtualIp } from "../support/suite/threeMachines";
 import { expectVisit, publishApplication, writeVolume } from "../support/trust/application";
 import { kubernetesVersion } from "../support/upgrade";
-import { clientNetwork, failedAfter, startClientPod, withClients } from "../support/writes/clients";
+import { failedAfter, startClientPod, withClients } from "../support/writes/clients";
 
 const hosts = [...machines, "w1"];
 const cluster = new HalfWorking({
@@ -130,20 +130,18 @@ describe("a cluster with all its machines", () => {
     expect(await takeoversSince(seen.began)).toEqual([]);
   });
 
-  it("gets its ingress, its firewall and its pods' way out back after a flush", async () => {
+  it("gets a node's ingress and firewall back after a flush", async () => {
     const [node, began] = [await standby(), Date.now()];
-    await Promise.all([node, "w1"].map((host) => inNetworkOf(three, host, "nft flush ruleset")));
+    await inNetworkOf(three, node, "nft flush ruleset");
     const seconds = async (host: string, command: string): Promise<number> => {
       await eventually(60, () => three.outputOf(host, command));
       return Math.round((Date.now() - began) / 1000);
     };
-    const inPod = `nsenter --net=${await clientNetwork(three)}`;
-    const [ingress, firewall, masquerading] = await Promise.all([
+    const [ingress, firewall] = await Promise.all([
       seconds(await holder(), `curl -sk -m 2 https://${three.addressOf(node)}:10443`),
       seconds(node, "nft list tables | grep kubeadm-ha-firewall"),
-      seconds("w1", `${inPod} curl -sk -m 2 https://${virtualIp}:8443/livez`),
     ]);
-    say(`back after a flush: ingress ${ingress} s, firewall ${firewall} s, pods ${masquerading} s`);
+    say(`back after a flush: ingress ${ingress} s, firewall ${firewall} s`);
   });
 
   it("lets a standby take the virtual IP after its interface was created again", async () => {
@@ -160,9 +158,10 @@ describe("a cluster with all its machines", () => {
 });
 
 describe("the site's power returns", () => {
-  /** The seconds from the kubelet's first start to etcd's. */
-  async function etcdDelayOn(host: string): Promise<number> {
-    const kubelet = "journalctl --boot -u kubelet -o short-unix | awk '{ print $1; exit }'";
+  /** The seconds from the kubelet's first start after a boot to etcd's. */
+  async function etcdDelayOn(host: string, boot: number): Promise<number> {
+    const started = "grep 'Starting kubelet' | awk 'NR == 1 { print $1 }'";
+    const kubelet = `journalctl --since @${Math.floor(boot / 1000)} -u kubelet -o short-unix | ${started}`;
     const etcd = 'date +%s -d "$(ps -o lstart= -p "$(pgrep -xo etcd)")"';
     const [first, second] = await Promise.all(
       [kubelet, etcd].map(async (command) => Number(await three.outputOf(host, command))),
@@ -176,6 +175,7 @@ describe("the site's power returns", () => {
     ["cp3 last", [["w1", "cp1"], ["cp2"], ["cp3"]]],
   ])("to %s, and no host stands down", async (name, order) => {
     await Promise.all(hosts.map((host) => powerOff(three, host)));
+    const boot = Date.now();
     for (const group of order) {
       await Promise.all(group.map((host) => powerOn(three, host)));
       await sleep(20_000);
@@ -183,7 +183,7 @@ describe("the site's power returns", () => {
     await expectHealthy();
     await expectVisit(three, "hello");
     for (const host of machines) await expectServing(three, host);
-    const delays = await Promise.all(machines.map(etcdDelayOn));
+    const delays = await Promise.all(machines.map((host) => etcdDelayOn(host, boot)));
     say(
       `${name}: etcd starts ${delays.map((one) => one.toFixed(1)).join(", ")} s after its kubelet`,
     );

@@ -31,7 +31,7 @@ export async function startClientPod(suite: Suite): Promise<void> {
 }
 
 /** The file of the network namespace of that pod, on w1. */
-export async function clientNetwork(suite: Suite): Promise<string> {
+async function clientNetwork(suite: Suite): Promise<string> {
   const environment = "grep -lszx HOSTNAME=client /proc/[0-9]*/environ | grep -m 1 .";
   return (await suite.outputOf("w1", environment)).replace("environ", "ns/net");
 }
