@@ -34,6 +34,8 @@ export const rosterSteps = defineSteps({
       SERVERS: required(),
       /** The id of the last restore. */
       RESTORE: optional(),
+      /** Whether to leave a roster alone that already has this restore. */
+      ONCE_PER_RESTORE: optional<"yes">(),
     },
   },
   /** Stops the host's services and pods. */

@@ -30,8 +30,8 @@ beforeAll(async () => {
 });
 afterAll(() => api.stop());
 
-async function publish(MEMBERS: string, RESTORE = ""): Promise<void> {
-  const parameters = { CLUSTER_ID: "c1", MEMBERS, SERVERS: servers, RESTORE };
+async function publish(MEMBERS: string, RESTORE = "", ONCE_PER_RESTORE = ""): Promise<void> {
+  const parameters = { CLUSTER_ID: "c1", MEMBERS, SERVERS: servers, RESTORE, ONCE_PER_RESTORE };
   expect(await api.bash("main", "publish-roster", parameters)).toMatchObject({ code: 0 });
 }
 
@@ -53,6 +53,18 @@ it("a host without a credential learns of a restore, but only from a server of i
   await publish("cp1 192.0.2.11 m2", "0123456789abcdef");
   expect(await follow("client-ca.crt")).toBe("listed");
   expect(await follow()).toBe("restored");
+});
+
+it("stays as it is when a step is repeated, also that of an earlier restore", async () => {
+  const roster = () => api.kubectl("-n kube-system get configmap kubeadm-ha-roster -o yaml");
+  const members = "cp1 192.0.2.11 m2\ncp4 192.0.2.14 m4";
+  await publish(members, "0123456789abcdef");
+  const before = await roster();
+  await publish(members, "0123456789abcdef");
+  await publish("cp1 192.0.2.11 m2", "0123456789abcdef", "yes");
+  expect(await roster()).toBe(before);
+  await publish("cp1 192.0.2.11 m2", "fedcba9876543210", "yes");
+  expect(await roster()).toContain("restore fedcba9876543210");
 });
 
 it("shows no name, and stays out of the audit log", async () => {

@@ -37,7 +37,7 @@ export function restoreRoster(
   const leaving = removedHostsOf(state, config).map(({ name }) => name);
   return runStep(first.host.forCluster, "publish-roster", {
     resource: "restore-roster",
-    parameters: rosterParameters(cluster, leaving),
+    parameters: { ...rosterParameters(cluster, leaving), ONCE_PER_RESTORE: "yes" },
     parent: cluster.beforeJoins,
     dependsOn: [restored],
     options: onlyOnce(state, spec.restore),

@@ -1,13 +1,19 @@
 # Publishes the roster: the machines that belong to the cluster, apart from workers. MEMBERS has a line `NAME ADDRESS IDENTITY` for each.
 # SERVERS are the addresses of the API, and RESTORE is the id of the last restore.
 # Uses cluster/cluster.sh (apply_objects), lib/lib.sh (as_number), lib/records.sh (pick), node/node.sh (kube).
-# Uses roster/roster.sh (roster_digest).
-: "${HOST_NAME:?}" "${CLUSTER_ID:?}" "${MEMBERS:?}" "${SERVERS:?}" "${RESTORE:=}"
+# Uses roster/roster.sh (roster_digest, roster_field).
+: "${HOST_NAME:?}" "${CLUSTER_ID:?}" "${MEMBERS:?}" "${SERVERS:?}" "${RESTORE:=}" "${ONCE_PER_RESTORE:=}"
 
 main() {
-  local revision
-  # This is etcd's present revision. It is part of the text, so that a copy of an old roster never looks new.
-  revision=$(kube get --raw '/api/v1/namespaces/kube-system/configmaps?limit=1' | jq -r .metadata.resourceVersion | as_number)
+  local present revision
+  present=$(kube -n kube-system get configmap "$ROSTER_NAME" --ignore-not-found -o json | jq -r .data.roster)
+  # A repeated step would otherwise drop the hosts that have joined since the restore.
+  [[ -z $ONCE_PER_RESTORE || $(roster_field restore "$present") != "$RESTORE" ]] || return 0
+  revision=$(roster_field revision "$present" | as_number)
+  # A changed roster gets etcd's present revision. That is part of the text, so that a copy of an old roster never looks new.
+  if [[ $present != "$(roster_text "$revision")" ]]; then
+    revision=$(kube get --raw '/api/v1/namespaces/kube-system/configmaps?limit=1' | jq -r .metadata.resourceVersion | as_number)
+  fi
   apply_objects "$(roster_objects "$(roster_text "$revision")")"
 }
 
