@@ -1,5 +1,5 @@
 import { members } from "../support/cluster/etcd";
-import { powerOff, powerOn } from "../support/faults/machines";
+import { powerOff, powerOnLost } from "../support/faults/machines";
 import { expectServing, expectStoodDown } from "../support/faults/standDown";
 import { restoring } from "../support/restore/backup";
 import {
@@ -95,7 +95,7 @@ describe("an etcd member and the load balancer with the virtual IP, permanently 
   });
 
   it("stand down when they return", async () => {
-    await Promise.all(lost.map((name) => powerOn(external, name)));
+    await Promise.all(lost.map((name) => powerOnLost(external, name)));
     for (const name of lost) await expectStoodDown(external, name);
     expect(await holders()).toEqual(remainingBalancers);
     await Promise.all(lost.map((name) => powerOff(external, name)));
@@ -124,7 +124,7 @@ describe("an etcd member and the load balancer with the virtual IP, permanently 
       for (const host of etcdHostsIn(stack)) if (left.includes(host.name)) host["gone"] = true;
     });
     await external.pulumiUp();
-    await Promise.all(left.map((name) => powerOn(external, name)));
+    await Promise.all(left.map((name) => powerOnLost(external, name)));
     for (const name of left) {
       await expectStoodDown(external, name);
       expect(await external.outputOf(name, "ls /var/lib/etcd/member/snap")).toContain("db");

@@ -5,12 +5,12 @@ import { clusterStatus } from "../../../lab/pulumi";
 import { eventually } from "../support/eventually";
 import { runCommand } from "../support/faults/deadMachine";
 import { HalfWorking, type Injection } from "../support/faults/halfWorking";
-import { powerOff, powerOn } from "../support/faults/machines";
+import { powerOff, powerOn, powerOnLost } from "../support/faults/machines";
 import { statusOf } from "../support/faults/repair";
 import { expectServing, expectStoodDown } from "../support/faults/standDown";
 import { inNetworkOf } from "../support/hosts/hostSnapshot";
 import { say } from "../support/life/stages";
-import { restoring } from "../support/restore/backup";
+import { restoring, snapshotOn } from "../support/restore/backup";
 import type { Edit } from "../support/suite/stackFile";
 import { machines, three, threeMachines, virtualIp } from "../support/suite/threeMachines";
 import { expectVisit, publishApplication, writeVolume } from "../support/trust/application";
@@ -194,12 +194,13 @@ describe("the site's power returns", () => {
 describe("two machines are lost, and the third is restored", () => {
   const lost = ["cp2", "cp3"];
   const namespace = "both-clusters";
-  const restore = restoring({ reason: "two machines lost", from: "member", host: "cp1" });
 
   it("names a volume whose directory is gone before the restore, after it, and in `status`", async () => {
     await three.kubectl(`create namespace ${namespace}`);
     await three.outputOf("w1", "rm -r /var/lib/local-storage/*_data");
     await problem("VolumeDataMissing", "default/data");
+    const from = await snapshotOn(three, "cp1");
+    const restore = restoring({ reason: "two machines lost", from, host: "cp1" });
     await Promise.all(lost.map((host) => powerOff(three, host)));
     three.writeStackFile((stack) => {
       [readme, restore].forEach((edit) => edit(stack));
@@ -208,7 +209,7 @@ describe("two machines are lost, and the third is restored", () => {
     const plan = await runCommand(three, ["plan", "--live"]);
     const { output } = await three.pulumiUp();
     await three.kubectl("delete job/data persistentvolumeclaim/data");
-    expect(plan.stdout).toContain("default/data");
+    expect(plan).toMatchObject({ stdout: expect.stringContaining("default/data") });
     expect(output).toContain("default/data");
   });
 
@@ -216,7 +217,7 @@ describe("two machines are lost, and the third is restored", () => {
 
   it("loses no write when they return", async () => {
     const seen = await withClients(three, async () => {
-      await Promise.all(lost.map((host) => powerOn(three, host)));
+      await Promise.all(lost.map((host) => powerOnLost(three, host)));
       await sleep(45_000);
     });
     failedAfter("the lost machines return", seen, 0);
@@ -234,7 +235,7 @@ describe("two machines are lost, and the third is restored", () => {
       three,
       async () => {
         await powerOff(three, "cp1");
-        await Promise.all(lost.map((host) => powerOn(three, host)));
+        await Promise.all(lost.map((host) => powerOnLost(three, host)));
         await eventually(180, () => three.kubectl("get --raw /readyz", { on: "cp2" }));
         const served = Date.now();
         await sleep(20_000);

@@ -1,6 +1,6 @@
 import { ensureHostImages } from "../../../../lab/build/artefacts";
 import { switchOn, wipeHost } from "../../../../lab/hosts/fleet";
-import { existingHost, powerOff as cutPower, stopHost } from "../../../../lab/hosts/machine";
+import { existingHost, powerOff as cutPower, powerOn as givePower, stopHost } from "../../../../lab/hosts/machine";
 import { cut, heal } from "../../../../lab/hosts/network";
 import { lines } from "../../../../lab/output";
 import { hostNamed, readStack } from "../../../../lab/stack";
@@ -16,6 +16,11 @@ export async function powerOn({ lab }: Suite, name: string): Promise<void> {
   const stack = readStack(lab);
   const found = await existingHost(lab, name);
   await switchOn(stack, hostNamed(stack, name, lab), found, { egress: false });
+}
+
+/** Starts a host whose entry has `gone: true`, or was deleted, and does not wait for it. */
+export async function powerOnLost({ lab }: Suite, name: string): Promise<void> {
+  await givePower(await existingHost(lab, name));
 }
 
 /** Shuts down all hosts at the same time, then starts them at the same time. */
