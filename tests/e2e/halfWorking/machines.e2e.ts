@@ -194,11 +194,13 @@ describe("the site's power returns", () => {
 describe("two machines are lost, and the third is restored", () => {
   const lost = ["cp2", "cp3"];
   const namespace = "both-clusters";
+  const state = "/var/lib/kubeadm-ha";
 
   it("names a volume whose directory is gone before the restore, after it, and in `status`", async () => {
     await three.kubectl(`create namespace ${namespace}`);
     await three.outputOf("w1", "rm -r /var/lib/local-storage/*_data");
     await problem("VolumeDataMissing", "default/data");
+    for (const host of lost) await three.outputOf(host, `cp ${state}/roster /root && sync`);
     const from = await snapshotOn(three, "cp1");
     const restore = restoring({ reason: "two machines lost", from, host: "cp1" });
     await Promise.all(lost.map((host) => powerOff(three, host)));
@@ -229,7 +231,9 @@ describe("two machines are lost, and the third is restored", () => {
   });
 
   it("prevails when they have booted before it", async () => {
-    for (const host of lost) await three.outputOf(host, "rm /var/lib/kubeadm-ha/stood-down");
+    const asTheyWereLost = `cp /root/roster ${state} && rm ${state}/stood-down &&
+      mv /var/lib/kubeadm-ha/stopped-manifests/*.yaml /etc/kubernetes/manifests && sync`;
+    for (const host of lost) await three.outputOf(host, asTheyWereLost);
     await Promise.all(lost.map((host) => powerOff(three, host)));
     const seen = await withClients(
       three,
