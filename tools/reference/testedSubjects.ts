@@ -114,8 +114,8 @@ export const subjects: readonly Subject[] = [
     subject: "[The guards](../../docs/configure/load-balancers.md#the-guards)",
     groups: ["halfWorking"],
     tested:
-      "each part of the API's path freezes, loses its peers or its address, or ends by a signal, in both topologies, with HAProxy and nginx, and beside the firewall and ufw",
-    untested: "a network that loses only some packets; a disk that hangs",
+      "each part of the API's path freezes, loses its peers or its address, or ends by a signal, in both topologies, with HAProxy and nginx, and beside the firewall and ufw; a lossy link, an overload, a flush of the packet filter, and lost machines that return",
+    untested: "a flush of the packet filter under Cilium; a disk that hangs",
   },
   {
     subject: "[The fast failover](../../docs/configure/failover.md)",
