@@ -3,6 +3,7 @@
 // A "turn" is the time in which a run takes a node out of service, for example to drain the node or to restart its kubelet.
 import type { Plan } from "../../../components/plan/plan";
 import type { Rollout, WrittenPlan } from "../../../components/plan/rollout";
+import { ignoreFailure } from "../../../config/common/failure";
 import type { Spec } from "../../../config/schema/spec";
 import type { Gaps } from "../../shared/gaps/gaps";
 import { gapLines, gapsOf } from "../../shared/gaps/ofPlan";
@@ -23,7 +24,7 @@ import { askAboutRollback, blockersOf, rollbackLines, type RollbackFinding } fro
 /** The fields that `--live` adds to a plan in JSON. */
 export interface LiveAnswers {
   /** What the run's turns would do to applications and volumes. */
-  readonly live?: TurnPreview;
+  readonly live?: TurnPreview | undefined;
   /** What stands in the way of the previous minor version of Kubernetes. Only there if the run rolls back while the API works. */
   readonly rollback?: readonly RollbackFinding[] | undefined;
   /** The objects that are newer than the snapshot, and its claims without a directory. Only there if the run restores a snapshot. */
@@ -55,12 +56,18 @@ export async function answersFor(
       spec: stack.settings.spec,
       hosts: new StackHosts(stack),
     })));
-  const askCluster = async (): Promise<LiveAnswers> => ({
-    rollback: run.rollback && (await askAboutRollback((await connect()).hosts, run.rollback)),
-    restore: run.restore && (await askAboutRestore(await connect(), run.restore)),
-    ingresses: run.ingresses && (await askAboutIngresses((await connect()).hosts, run.ingresses)),
-    live: await askAboutTurns(run.rollout, connect),
-  });
+  const askCluster = async (): Promise<LiveAnswers> => {
+    const restore = run.restore && (await askAboutRestore(await connect(), run.restore));
+    // A cluster that needs a restore may have no API to ask. The answer about the restore then says what was not checked.
+    const mayLackApi = restore !== undefined && "unchecked" in restore;
+    const askTurns = (): Promise<TurnPreview> => askAboutTurns(run.rollout, connect);
+    return {
+      rollback: run.rollback && (await askAboutRollback((await connect()).hosts, run.rollback)),
+      restore,
+      ingresses: run.ingresses && (await askAboutIngresses((await connect()).hosts, run.ingresses)),
+      live: await (mayLackApi ? askTurns().catch(ignoreFailure) : askTurns()),
+    };
+  };
   const answers = await withProgress("asking the cluster", askCluster());
   return { ...answers, downloads: await withProgress("asking the hosts", gapsOf(run, options)) };
 }
