@@ -13,6 +13,7 @@ const archive = "etcd-v3.7.3-linux-amd64.tar.gz";
 
 beforeEach(() => {
   machine = new Sandbox();
+  machine.stub("systemctl");
   machine.stub("uname", "if [[ ${1:-} == -m ]]; then echo x86_64; else echo etcd1; fi");
   machine.stub("dpkg-query", "[[ $* == *Abbrev* ]] || echo installed 1.0");
   machine.stub("useradd", 'echo "etcd:x:0:0::/var/lib/etcd:/usr/sbin/nologin" >>/etc/passwd');
@@ -85,10 +86,11 @@ describe("an etcd host", () => {
     expect(etcdctl()).toBe("/opt/etcd/v3.7.3/etcdctl\n");
   });
 
-  it("starts no service, and does not change a running etcd", () => {
-    machine.stub("systemctl");
+  it("starts only the timer for flushed rules, and does not change a running etcd", () => {
     prepare();
-    expect(machine.calls("systemctl")).toEqual([]);
+    expect(machine.calls("systemctl")).toEqual([
+      "systemctl enable --now kubeadm-ha-restore-rules.timer",
+    ]);
     expect(machine.has("/etc/etcd")).toBe(false);
     expect(machine.has("/usr/local/bin/etcd")).toBe(false);
   });

@@ -57,6 +57,7 @@ runs() { [[ -n $address && -e /etcd/up/$address ]]; }
 case "$*" in
   'start --no-block etcd') runs || start ;;
   'restart --no-block etcd') start ;;
+  'enable --now kubeadm-ha-restore-rules.timer') ;;
   'stop etcd') [[ -z $address ]] || rm -f "/etcd/up/$address" ;;
   'is-active -q etcd')
     ! countdown /etcd/loading || exit 3
