@@ -184,6 +184,7 @@ describe("a load balancer", () => {
       .calls()
       .filter((call) => /systemctl|apt-get .* install/.test(call) && !/--simulate/.test(call));
     expect(calls.map((call) => call.replace(/apt-get.* --allow-downgrades/, "install"))).toEqual([
+      "systemctl enable --now kubeadm-ha-restore-rules.timer",
       "systemctl mask --runtime haproxy",
       "install haproxy socat",
       "systemctl unmask --runtime haproxy",
