@@ -1,6 +1,11 @@
 import { ensureHostImages } from "../../../../lab/build/artefacts";
 import { switchOn, wipeHost } from "../../../../lab/hosts/fleet";
-import { existingHost, powerOff as cutPower, powerOn as givePower, stopHost } from "../../../../lab/hosts/machine";
+import {
+  existingHost,
+  powerOff as cutPower,
+  powerOn as givePower,
+  stopHost,
+} from "../../../../lab/hosts/machine";
 import { cut, heal } from "../../../../lab/hosts/network";
 import { lines } from "../../../../lab/output";
 import { hostNamed, readStack } from "../../../../lab/stack";
