@@ -5,6 +5,12 @@ import { portEntriesOf } from "./forwardedPorts";
 import { managedLoadBalancerOf } from "./topology";
 
 /**
+ * An etcd member passes this check if it has a leader and can serve a linearizable read. Alarms are excluded, because all members share
+ * them. `/livez` would pass without a leader, `/readyz` would fail for the alarm CORRUPT, and early releases of etcd 3.5 have neither.
+ */
+export const memberHealthPath = "/health?exclude=NOSPACE&exclude=CORRUPT";
+
+/**
  * Whether a guard watches the API servers. nginx always needs one, because it has no health checks. HAProxy needs one if it can
  * choose among servers with stacked etcd, because its own checks then wait out an election.
  *

@@ -1,3 +1,4 @@
+import { memberHealthPath } from "../../../config/facts/guards";
 import { etcdPorts } from "../../../config/facts/ports";
 import { endpointText, externalEtcdFiles } from "../../../config/facts/topology";
 import type { ExternalEtcdSpec, HostAddress, Spec } from "../../../config/schema/spec";
@@ -14,9 +15,7 @@ export function etcdGuard(spec: Spec, etcd: ExternalEtcdSpec, node: HostAddress)
     // The guard resets the connections of this user's processes. The API server runs as root.
     CLIENT_USER: "root",
     PORT: String(etcdPorts.clients),
-    // A member passes this check if it has a leader and can serve a linearizable read. Alarms are excluded, because all members share them.
-    // `/livez` would pass without a leader, `/readyz` would fail for the alarm CORRUPT, and early releases of etcd 3.5 have neither.
-    HEALTH_PATH: "/health?exclude=NOSPACE&exclude=CORRUPT",
+    HEALTH_PATH: memberHealthPath,
     TLS_OPTIONS: `--cacert ${caFile} --cert ${certFile} --key ${keyFile}`,
     // A check may take as many seconds as etcd's election timeout, which the user raises for slow machines or networks.
     TIMEOUT: String(Math.ceil(etcd.electionTimeoutMs / 1000)),

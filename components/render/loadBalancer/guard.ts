@@ -1,6 +1,7 @@
 // A guard is a small program on a load balancer that checks servers, and cuts the connections to those that fail. This file builds the
 // guard for the API servers, and the guard for the nodes behind forwarded ports.
 import { forwardedPortsOf } from "../../../config/facts/forwardedPorts";
+import { memberHealthPath } from "../../../config/facts/guards";
 import { apiServerPort, etcdPorts } from "../../../config/facts/ports";
 import { loadBalancerOnControlPlanes } from "../../../config/facts/topology";
 import type { ManagedLoadBalancerSpec, Spec } from "../../../config/schema/spec";
@@ -33,7 +34,7 @@ export function apiGuard(spec: Spec, { kind }: ManagedLoadBalancerSpec): string 
  * themselves, as the guard of an external etcd does.
  */
 const memberCheck = {
-  MEMBER_URL: `https://ADDRESS:${etcdPorts.clients}/health?exclude=NOSPACE&exclude=CORRUPT`,
+  MEMBER_URL: `https://ADDRESS:${etcdPorts.clients}${memberHealthPath}`,
   MEMBER_PKI: "/etc/kubernetes/pki/etcd",
 };
 
