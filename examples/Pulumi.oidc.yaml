@@ -15,10 +15,14 @@ config:
       authentication.yaml: |
         apiVersion: apiserver.config.k8s.io/v1
         kind: AuthenticationConfiguration
-        # As in the hardened profile: without a login, only the load balancers' checks are answered. Before Kubernetes 1.32, leave this out.
+        # As in the hardened profile: without a login, only the health checks and the roster are answered. Before Kubernetes 1.32, leave this out.
         anonymous:
           enabled: true
-          conditions: [{ path: /healthz }, { path: /livez }, { path: /readyz }]
+          conditions:
+            - { path: /healthz }
+            - { path: /livez }
+            - { path: /readyz }
+            - { path: /api/v1/namespaces/kube-system/configmaps/kubeadm-ha-roster }
         jwt:
           - issuer:
               # If the provider has a private CA, add it in PEM as `certificateAuthority`.
