@@ -6,7 +6,7 @@ import { eventually } from "../support/eventually";
 import { runCommand } from "../support/faults/deadMachine";
 import { HalfWorking, type Injection } from "../support/faults/halfWorking";
 import { powerOff, powerOn, powerOnLost } from "../support/faults/machines";
-import { statusOf } from "../support/faults/repair";
+import { repair, statusOf } from "../support/faults/repair";
 import { expectServing, expectStoodDown } from "../support/faults/standDown";
 import { inNetworkOf } from "../support/hosts/hostSnapshot";
 import { say } from "../support/life/stages";
@@ -131,17 +131,49 @@ describe("a cluster with all its machines", () => {
   });
 
   it("gets a node's ingress and firewall back after a flush", async () => {
-    const [node, began] = [await standby(), Date.now()];
-    await inNetworkOf(three, node, "nft flush ruleset");
-    const seconds = async (host: string, command: string): Promise<number> => {
-      await eventually(60, () => three.outputOf(host, command));
-      return Math.round((Date.now() - began) / 1000);
-    };
-    const [ingress, firewall] = await Promise.all([
-      seconds(await holder(), `curl -sk -m 2 https://${three.addressOf(node)}:10443`),
-      seconds(node, "nft list tables | grep kubeadm-ha-firewall"),
-    ]);
-    say(`back after a flush: ingress ${ingress} s, firewall ${firewall} s`);
+    const [node, balancer] = [await standby(), await holder()];
+    const seen = await withClients(three, async () => {
+      await inNetworkOf(three, node, "nft flush ruleset");
+      const began = Date.now();
+      const seconds = async (host: string, command: string): Promise<number> => {
+        await eventually(60, () => three.outputOf(host, command));
+        return Math.round((Date.now() - began) / 1000);
+      };
+      const [ingress, firewall] = await Promise.all([
+        seconds(balancer, `curl -sk -m 2 https://${three.addressOf(node)}:10443`),
+        seconds(node, "nft list tables | grep kubeadm-ha-firewall"),
+      ]);
+      say(`back after a flush: ingress ${ingress} s, firewall ${firewall} s`);
+      await sleep(began + 75_000 - Date.now());
+    });
+    expect(failedAfter("a flush", seen, 60)).toEqual({ writes: 0, requests: 0 });
+  });
+
+  describe("when the rules cannot come back by themselves", () => {
+    beforeEach(async () => {
+      await three.outputOf("w1", "sed -i s/portMappings/hidden/g /var/lib/cni/results/*");
+    });
+
+    it("names the ingress that does not answer, with a command that brings it back", async () => {
+      await three.outputOf("w1", "iptables -t nat -F CNI-HOSTPORT-DNAT");
+      const [, command = ""] = /`kubectl (.*?)`/.exec(await problem("IngressNodeDown", "w1")) ?? [];
+      await three.kubectl(command);
+      await expectHealthy();
+    });
+
+    it("repairs the node's firewall and its ingress", async () => {
+      await three.outputOf("w1", "systemctl stop kubeadm-ha-restore-rules.timer");
+      await inNetworkOf(three, "w1", "nft flush ruleset");
+      await problem("FirewallDown", "w1");
+      const { code, output } = await repair(three, ["w1", "--yes"]);
+      say(output);
+      expect({ code, output }).toMatchObject({
+        code: 0,
+        output: expect.stringContaining("IngressNodeDown"),
+      });
+      await three.outputOf("w1", "systemctl is-active kubeadm-ha-restore-rules.timer");
+      await expectHealthy();
+    });
   });
 
   it("lets a standby take the virtual IP after its interface was created again", async () => {
@@ -149,11 +181,17 @@ describe("a cluster with all its machines", () => {
     const others = machines.filter((host) => host !== first);
     for (const host of others) await cluster.interfaceRecreation(host);
     await sleep(15_000);
-    await during(
-      cluster.shell("systemctl stop keepalived", "systemctl start keepalived"),
-      first,
-      () => eventually(15, async () => expect(others).toContain(await holder())),
+    const seen = await withClients(three, () =>
+      during(
+        cluster.shell("systemctl stop keepalived", "systemctl start keepalived"),
+        first,
+        async () => {
+          await eventually(15, async () => expect(others).toContain(await holder()));
+          await sleep(20_000);
+        },
+      ),
     );
+    expect(failedAfter("the holder stops beside new interfaces", seen, 15).writes).toBe(0);
   });
 });
 
@@ -169,12 +207,9 @@ describe("the site's power returns", () => {
     return second - first;
   }
 
-  it.each([
-    ["all at once", [hosts]],
-    ["cp3 first", [["cp3"], ["w1", "cp2"], ["cp1"]]],
-    ["cp3 last", [["w1", "cp1"], ["cp2"], ["cp3"]]],
-  ])("to %s, and no host stands down", async (name, order) => {
-    await Promise.all(hosts.map((host) => powerOff(three, host)));
+  /** Cuts the power of all these hosts, and gives it back to one group after the other. */
+  async function cutPower(name: string, order: readonly (readonly string[])[]): Promise<void> {
+    await Promise.all(order.flat().map((host) => powerOff(three, host)));
     const boot = Date.now();
     for (const group of order) {
       await Promise.all(group.map((host) => powerOn(three, host)));
@@ -188,7 +223,18 @@ describe("the site's power returns", () => {
       `${name}: etcd starts ${delays.map((one) => one.toFixed(1)).join(", ")} s after its kubelet`,
     );
     expect(Math.max(...delays)).toBeLessThan(30);
+  }
+
+  it("to the three machines at once, and the worker's client loses no write", async () => {
+    const seen = await withClients(three, () => cutPower("at once", [machines]));
+    failedAfter("the power of the three machines", seen, 0);
+    expect(seen.lost).toEqual([]);
   });
+
+  it.each([
+    ["cp3 first", [["cp3"], ["w1", "cp2"], ["cp1"]]],
+    ["cp3 last", [["w1", "cp1"], ["cp2"], ["cp3"]]],
+  ])("to %s, and no host stands down", cutPower);
 });
 
 describe("two machines are lost, and the third is restored", () => {
@@ -210,9 +256,16 @@ describe("two machines are lost, and the third is restored", () => {
     });
     const plan = await runCommand(three, ["plan", "--live"]);
     const { output } = await three.pulumiUp();
-    await three.kubectl("delete job/data persistentvolumeclaim/data");
     expect(plan).toMatchObject({ stdout: expect.stringContaining("default/data") });
     expect(output).toContain("default/data");
+  });
+
+  it("gives the application an empty volume after the printed fix", async () => {
+    expect(await problem("VolumeDataMissing", "default/data")).toContain("delete the claim");
+    await three.kubectl("delete job/data persistentvolumeclaim/data");
+    await writeVolume(three, "data", "w1");
+    const { problems } = await statusOf(three);
+    expect(problems.map(({ name }) => name)).not.toContain("VolumeDataMissing");
   });
 
   it("is not healthy with one etcd member", () => problem("RedundancyLost", "cp2"));
