@@ -11,6 +11,9 @@ import {
   quorumOf,
   nodesOf,
 } from "../facts/topology";
+import { usersArgumentsOf } from "../presets/arguments";
+import { anonymousRoster } from "../presets/demands";
+import { rosterPath } from "../presets/files";
 import type { HostSpec, Spec } from "../schema/spec";
 
 /** From this number of nodes on, etcd needs machines of its own: docs/start/topologies.md, "How many machines, and how large". */
@@ -24,6 +27,7 @@ export function adviceOf(spec: Spec): readonly string[] {
     ...kubeadmLeftoverAdvice(spec),
     ...etcdAdvice(spec),
     ...poolAdvice(spec),
+    ...rosterAdvice(spec),
   ];
 }
 
@@ -125,5 +129,16 @@ function etcdAdvice(spec: Spec): readonly string[] {
   if (reason === undefined) return [];
   return [
     `etcd ${version} is not safe: ${reason}.\n  fix: set kubernetes.cluster.etcd.local.imageTag to a later patch release`,
+  ];
+}
+
+/** Warns of a file that keeps the hosts from reading the roster. It is not refused, because an adopted cluster may run with it. */
+function rosterAdvice(spec: Spec): readonly string[] {
+  const paths = usersArgumentsOf(spec, "apiServer")
+    .filter(([name]) => name === "authentication-config")
+    .map(([, path]) => path);
+  if (paths.length === 0 || anonymousRoster.isMetBy(paths, spec.kubernetes.files)) return [];
+  return [
+    `Your authentication-config hides the cluster's roster, so a lost machine that returns would serve its old data.\n  fix: add \`{ path: ${rosterPath} }\` to the file's anonymous.conditions`,
   ];
 }

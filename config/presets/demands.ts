@@ -109,6 +109,15 @@ export const anonymousHealthOnly = fileDemand(
   },
 );
 
+/** An AuthenticationConfiguration that lets hosts read the roster. Without conditions, anonymous requests reach all paths. */
+export const anonymousRoster = fileDemand(
+  `allows anonymous requests for ${rosterPath}`,
+  (content) => {
+    const conditions = listAt(content, "anonymous.conditions");
+    return conditions.length === 0 || conditions.some((one) => valueAt(one, "path") === rosterPath);
+  },
+);
+
 /** An AuthorizationConfiguration, which takes the place of `authorization-mode`, with the authorizers Node and RBAC. */
 export const nodeAndRbac = fileDemand(
   "has the authorizers Node and RBAC, and not AlwaysAllow",

@@ -77,3 +77,33 @@ it("warns of a release of stacked etcd that loses data", () => {
   expect(withTag("3.6.2-0")).toEqual([expect.stringMatching(/^etcd 3\.6\.2 is not safe: after a/)]);
   expect([...withTag("3.6.11-0"), ...withTag("latest")]).toEqual([]);
 });
+
+describe("an authentication-config", () => {
+  const roster = "/api/v1/namespaces/kube-system/configmaps/kubeadm-ha-roster";
+  const adviceWith = (anonymous: string) =>
+    advice(
+      {},
+      {
+        kubernetes: {
+          version: "1.36.8",
+          cluster: {
+            apiServer: { extraArgs: { "authentication-config": "/etc/kubernetes/files/a.yaml" } },
+          },
+          files: {
+            "a.yaml": `apiVersion: apiserver.config.k8s.io/v1\nkind: AuthenticationConfiguration\nanonymous: ${anonymous}`,
+          },
+        },
+      },
+    );
+
+  it("is named if it hides the roster", () => {
+    expect(adviceWith("{ enabled: true, conditions: [{ path: /readyz }] }")).toEqual([
+      expect.stringContaining(`fix: add \`{ path: ${roster} }\``),
+    ]);
+  });
+
+  it.each([
+    "{ enabled: true }",
+    `{ enabled: true, conditions: [{ path: /readyz }, { path: ${roster} }] }`,
+  ])("passes with %s", (anonymous) => expect(adviceWith(anonymous)).toEqual([]));
+});
