@@ -34,7 +34,7 @@ const configIn = (text: string) => (load(text) as { config: SpecInput }).config;
 function settingsFor(version: string): SpecInput {
   let text = provider.trustedIn(tasks.trustProvider().settings);
   if (minorOf(version) < 34) text = text.replace(/apiserver\.config\.k8s\.io\/v1/, "$&beta1");
-  if (minorOf(version) < 32) text = text.replace(/^ *anonymous:\n.*\n.*\n/m, "");
+  if (minorOf(version) < 32) text = text.replace(/^( *)anonymous:\n(\1 .*\n)+/m, "");
   const { kubernetes, ...others } = configIn(text);
   return { ...others, profile: "hardened", kubernetes: { ...kubernetes, version } };
 }
