@@ -150,28 +150,30 @@ describe("a cluster with all its machines", () => {
   });
 
   describe("when the rules cannot come back by themselves", () => {
+    let node: string;
     beforeEach(async () => {
-      await three.outputOf("w1", "sed -i s/portMappings/hidden/g /var/lib/cni/results/*");
+      node = await standby();
+      await three.outputOf(node, "sed -i s/portMappings/hidden/g /var/lib/cni/results/*");
     });
 
     it("names the ingress that does not answer, with a command that brings it back", async () => {
-      await three.outputOf("w1", "iptables -t nat -F CNI-HOSTPORT-DNAT");
-      const [, command = ""] = /`kubectl (.*?)`/.exec(await problem("IngressNodeDown", "w1")) ?? [];
+      await three.outputOf(node, "iptables -t nat -F CNI-HOSTPORT-DNAT");
+      const [, command = ""] = /`kubectl (.*?)`/.exec(await problem("IngressNodeDown", node)) ?? [];
       await three.kubectl(command);
       await expectHealthy();
     });
 
     it("repairs the node's firewall and its ingress", async () => {
-      await three.outputOf("w1", "systemctl stop kubeadm-ha-restore-rules.timer");
-      await inNetworkOf(three, "w1", "nft flush ruleset");
-      await problem("FirewallDown", "w1");
-      const { code, output } = await repair(three, ["w1", "--yes"]);
+      await three.outputOf(node, "systemctl stop kubeadm-ha-restore-rules.timer");
+      await inNetworkOf(three, node, "nft flush ruleset");
+      await problem("FirewallDown", node);
+      const { code, output } = await repair(three, [node, "--yes"]);
       say(output);
       expect({ code, output }).toMatchObject({
         code: 0,
         output: expect.stringContaining("IngressNodeDown"),
       });
-      await three.outputOf("w1", "systemctl is-active kubeadm-ha-restore-rules.timer");
+      await three.outputOf(node, "systemctl is-active kubeadm-ha-restore-rules.timer");
       await expectHealthy();
     });
   });
