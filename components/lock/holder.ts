@@ -21,6 +21,18 @@ export function newHolder(operation: string, env: NodeJS.ProcessEnv = process.en
   );
 }
 
+/** Whether a holder was a process of this machine that no longer exists. Its lock stays until it expires. */
+export function hasEndedHere(holder: string): boolean {
+  const [, machine, pid] = /@(\S+) \(process (\d+), \w+\)$/.exec(holder) ?? [];
+  if (machine !== withSafeCharacters(hostname())) return false;
+  try {
+    return !process.kill(Number(pid), 0);
+  } catch (error) {
+    // EPERM stands for another user's process.
+    return (error as NodeJS.ErrnoException).code === "ESRCH";
+  }
+}
+
 /** Returns the user's name. `userInfo` throws for a user id without a name, as a container may have. */
 function userName(): string {
   try {

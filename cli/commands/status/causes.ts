@@ -33,9 +33,9 @@ const diagnosisTimeout = 30_000;
 
 /**
  * The codes for which `kubeadm-ha repair` is suggested in addition to a manual fix. A bad disk, a wrong clock or a second manifest of a
- * static pod may have left damage. Without quorum, `repair` tells the user which data to restore.
+ * static pod may have left damage.
  */
-const needsRepairAfterFix = /^(disk-|clock|second-manifest|no-quorum)/;
+const needsRepairAfterFix = /^(disk-|clock|second-manifest)/;
 
 /**
  * Asks each host with a part that is down for its root cause. Hosts on which others depend, such as load balancers, come first.

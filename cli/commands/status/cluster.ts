@@ -38,9 +38,14 @@ export const isDown = ({ state }: Part): boolean => state === "down";
 /** Whether a part has not answered in time, so that it may work or not. */
 export const isTooSlow = ({ unread }: Part): boolean => unread === true;
 
+/** Whether a part works, or is only too slow to say so. */
+export const mayWork = (part: Part): boolean => isUp(part) || isTooSlow(part);
+
 /** An etcd member. */
 export interface EtcdPart extends Part {
   readonly leader: boolean;
+  /** Set if the member runs, but knows no leader. It is `down` then, because it serves nobody. */
+  readonly leaderless?: true;
   readonly version?: string | undefined;
   /** The size of the member's database. At its quota, etcd refuses writes. */
   readonly bytes?: number | undefined;
@@ -94,6 +99,11 @@ export function isFailedHost(answer: HostFacts | Failure | undefined): answer is
 /** Whether the API is known not to answer. */
 export function isApiDown({ apiAnswers, apiUnread }: Cluster): boolean {
   return !apiAnswers && apiUnread === undefined;
+}
+
+/** Whether etcd has lost quorum: the API does not answer, no member is up, and too few members are merely slow to form a quorum. */
+export function lacksQuorum({ apiAnswers, etcd }: Cluster): boolean {
+  return !apiAnswers && !etcd.some(isUp) && etcd.filter(mayWork).length < quorumOf(etcd.length);
 }
 
 /** Combines the stack file with what the hosts have answered. */
@@ -183,6 +193,7 @@ function etcdPartOf(
   return {
     ...partOf(answers, host, { works: knowsLeader(answers, host), isOnlySlow }),
     leader: member?.role === "leader",
+    ...(member?.role === "leaderless" && { leaderless: true }),
     version: member?.version,
     bytes: member?.bytes,
     quotaBytes: member?.quotaBytes ?? undefined,

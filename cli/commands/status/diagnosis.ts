@@ -28,13 +28,13 @@ export type RepairableCode =
   /** The Node is not Ready, because the pod network has not set it up. */
   | "pod-network";
 
-const replacingHosts = "kubeadm-ha/docs/repair/replacing-hosts.md";
-
 /** The causes that `kubeadm-ha repair` cannot fix, each with what the user must do. The advice is shown after the finding's own text. */
 export const manualFixes = {
-  unreachable: `start the host, or correct its network; if you cannot, follow ${replacingHosts}`,
+  unreachable:
+    "start the host, or correct its network; if it is lost, run `kubeadm-ha replace HOST`",
   "not-examined": "look at the host with `kubeadm-ha logs` and `kubeadm-ha ssh`",
-  "other-machine": `check which machine has this address; if the host was reinstalled, follow ${replacingHosts}`,
+  "other-machine":
+    "check which machine has this address; if the host was reinstalled, run `kubeadm-ha replace HOST`",
   maintenance: "run `kubeadm-ha maintenance` again",
   // A step, a drill or a reboot is under way on the host.
   busy: "wait until that has ended",

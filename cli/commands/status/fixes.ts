@@ -10,10 +10,10 @@ export const fixes: Readonly<Record<ClusterProblem, string>> = {
   ApiUnavailable:
     "solve the other problems; if there are none, check the endpoint's DNS record and its load balancer",
   HostUnreachable:
-    "start the host, or correct its network; if it is lost, replace it (kubeadm-ha/docs/repair/replacing-hosts.md)",
+    "start the host, or correct its network; if it is lost, run `kubeadm-ha replace HOST`",
   GoneHostRuns: "switch that machine off",
   HostStoodDown: repair,
-  RedundancyLost: "bring the hosts back, or replace them",
+  RedundancyLost: "bring the hosts back, or run `kubeadm-ha replace HOST` for each",
   LinkLossy:
     "check its cable, its network card and its port on the switch; `ip -s link` there counts errors and dropped packets",
   LoadBalancerDown: repair,
@@ -25,7 +25,7 @@ export const fixes: Readonly<Record<ClusterProblem, string>> = {
   IngressNodeDown: repair,
   ApiServerDown: repair,
   EtcdNoMajority:
-    "bring the members back; `kubeadm-ha repair HOST` starts a member of the stack, or says how to restore etcd",
+    "bring the members back; if too many of the stack's are lost, run `kubeadm-ha restore`",
   EtcdMemberDown:
     "correct the member's way to the others, for the ports 2379 and 2380, or else repair its host",
   EtcdVoterLost: "run `kubeadm-ha repair HOST` for the host of the lost voter",

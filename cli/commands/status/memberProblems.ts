@@ -48,11 +48,7 @@ export const memberRules = {
         ? []
         : [failureText(`the cluster runs without ${namesOf(lacking)} (\`${mark}: true\`)`, fix)];
     return [
-      ...textsFor(
-        gone,
-        "gone",
-        "add a new machine for each, run `pulumi up`, and then delete the entries with `gone: true`",
-      ),
+      ...textsFor(gone, "gone", "run `kubeadm-ha replace HOST` for each"),
       ...textsFor(
         away,
         "maintenance",

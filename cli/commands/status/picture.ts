@@ -24,7 +24,7 @@ export type Paint = (color: "green" | "yellow" | "red" | "dim", text: string) =>
 const colors = { healthy: "green", degraded: "yellow", unavailable: "red" } as const;
 
 /**
- * Formats a status as text: a title, the cluster's layers, rows of further information, and then the problems and their causes.
+ * Formats a status as text: a title, the cluster's layers, rows of further information, the problems, their causes, and the next step.
  * A row without text is left out.
  */
 export function picture(status: Status, now: Date, paint: Paint): string {
@@ -62,6 +62,7 @@ export function picture(status: Status, now: Date, paint: Paint): string {
   if (probe !== null) addRow("probe", smokeTestLines(probe, paint));
   if (unchecked.length > 0) addRow("not checked", [yellow(unchecked.join(", "))]);
   lines.push(...problemSection(status, paint), ...causeSection(status, paint));
+  if (status.next) lines.push("", status.next.advice, `  ${status.next.command}`);
   return `${lines.join("\n")}\n`;
 }
 
@@ -86,13 +87,14 @@ function layersOf({ loadBalancers, apiServers, etcd, nodes }: Status, paint: Pai
     wordForDown: string,
     describeWorkingParts: (up: readonly P[]) => string,
   ): string[] => {
-    const lineForState = (state: PartState, word: string, color: "red" | "dim"): string => {
-      const inState = parts.filter((part) => part.state === state);
+    const lineForState = (state: ShownState, word: string, color: "red" | "dim"): string => {
+      const inState = parts.filter((part) => shownStateOf(part) === state);
       return inState.length === 0 ? "" : paint(color, `${namesOf(inState)}: ${word}`);
     };
     const up = parts.filter(({ state }) => state === "up");
     return row(label, [
       up.length === 0 ? "" : describeWorkingParts(up),
+      lineForState("leaderless", "running without a leader", "red"),
       lineForState("down", wordForDown, "red"),
       lineForState("unknown", "unknown", "red"),
       lineForState("maintenance", "in maintenance", "dim"),
@@ -123,6 +125,12 @@ function layersOf({ loadBalancers, apiServers, etcd, nodes }: Status, paint: Pai
       (up) => `${up.length} of ${workers.length} Ready${versionSuffix(up)}`,
     ),
   ];
+}
+
+type ShownState = PartState | "leaderless";
+
+function shownStateOf(part: Part): ShownState {
+  return "leaderless" in part ? "leaderless" : part.state;
 }
 
 /** Lists the updates, restarts and reboots that wait for `kubeadm-ha maintenance`. Hosts with the same tasks share a line. */
@@ -173,7 +181,7 @@ function problemSection({ problems, causes }: Status, paint: Paint): string[] {
   return lines.length === 0 ? [] : ["", ...lines];
 }
 
-/** Lists the cause on each host with the host's error, and then the commands to run. */
+/** Lists the cause on each host with the host's error. */
 function causeSection({ causes = [] }: Status, paint: Paint): string[] {
   if (causes.length === 0) return [];
   const lines = ["", "Causes:"];
@@ -182,11 +190,7 @@ function causeSection({ causes = [] }: Status, paint: Paint): string[] {
     lines.push(`  ${paint("red", text)}`, ...error);
     if (cause.fix !== null) lines.push(`    fix: ${cause.fix}`);
   }
-  const commands = causes.flatMap(({ command }) => (command === null ? [] : [`  ${command}`]));
-  if (commands.length === 0) return lines;
-  // A cause may have a `fix`, which the user makes by hand, and a `command`. If a cause has both, the fix comes first.
-  const hasFixes = causes.some(({ fix, command }) => fix !== null && command !== null);
-  return [...lines, "", hasFixes ? "After that fix, run:" : "To repair it, run:", ...commands];
+  return lines;
 }
 
 /** Returns the part under a name such as `lb1 (virtual IP)` if the note applies, and otherwise under its plain name. */

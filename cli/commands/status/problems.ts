@@ -18,6 +18,8 @@ import {
   isSlowHost,
   isTooSlow,
   isUp,
+  lacksQuorum,
+  mayWork,
   namesOf,
   type Cluster,
   type Part,
@@ -63,7 +65,6 @@ const noVoteReasons: Readonly<Record<string, string>> = {
 };
 
 const hasAnswered = (part: Part): boolean => isUp(part) || isDown(part);
-const mayWork = (part: Part): boolean => isUp(part) || isTooSlow(part);
 
 const rules: Readonly<Record<ClusterProblem, ProblemRule>> = {
   ApiUnavailable({ spec, cluster }) {
@@ -292,11 +293,6 @@ function serversLackingExistingEtcd({ spec, answers, cluster }: Observations): r
   return cluster.apiServers.filter(
     (server) => isDown(server) && factsOf(answers, server.name).readyApartFromEtcd,
   );
-}
-
-/** Whether etcd has lost quorum: the API does not answer, no member is up, and too few members are merely slow to form a quorum. */
-function lacksQuorum({ apiAnswers, etcd }: Cluster): boolean {
-  return !apiAnswers && !etcd.some(isUp) && etcd.filter(mayWork).length < quorumOf(etcd.length);
 }
 
 /** Returns a warning for the end of a message if etcd's quorum has no member to spare. */

@@ -1,5 +1,5 @@
 // Computes a cluster's status from what the hosts have answered. No host is contacted here: waitForHealth.ts collects the answers.
-import { withSafeCharacters, type HeldLock } from "../../../components/lock/holder";
+import { hasEndedHere, withSafeCharacters, type HeldLock } from "../../../components/lock/holder";
 import { versionWarnings, type VersionWarning } from "../../../config/checks/versionWarnings";
 import { endpointText } from "../../../config/facts/topology";
 import type { NamedSpec } from "../../../config/schema/spec";
@@ -13,6 +13,7 @@ import { expiringCertificatesIn, type ExpiringCertificate } from "./ingressCerti
 import { keyReplacementOf, type KeyReplacement } from "./keyReplacement";
 import type { LastRun } from "./lastRun";
 import { otherWorkersOf, singlePointsOf } from "./memberProblems";
+import type { NextStep } from "./nextStep";
 import type { Cause, Observations } from "./observations";
 import { pastEventsIn, type PastEvent } from "./pastEvents";
 import { portsOf, type PortStatus } from "./ports";
@@ -32,6 +33,8 @@ export interface Status extends Cluster {
   readonly problems: readonly Problem[];
   /** Why parts are down, as their hosts say. Only there if a host has named a cause. */
   readonly causes?: readonly Cause[];
+  /** Only there if a command helps, and the causes were asked for. */
+  readonly next?: NextStep;
   /** Only there if the load balancers forward ports to the nodes. */
   readonly ports?: readonly PortStatus[];
   /** The time of etcd's newest backup, in ISO 8601. This field and the next two are `null` if there is no such value, or it is unknown. */
@@ -191,7 +194,7 @@ function heldLockOf(answers: Answers): HeldLock | undefined {
     // A lease is valid for `seconds` after its renewal, which was `age` seconds ago. The age is negative if the holder's clock is ahead.
     const isValid = Math.abs(age ?? Infinity) < (seconds ?? 0);
     // The list has all leases of kube-system, but the hosts report a `holder` only for the lease that is the cluster's lock.
-    return holder && isValid;
+    return holder && isValid && !hasEndedHere(holder);
   });
   const { holder, since } = lock ?? {};
   return holder && since ? { holder: withSafeCharacters(holder), since } : undefined;

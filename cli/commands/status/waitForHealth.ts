@@ -15,6 +15,7 @@ import { goneHostsOf } from "./goneHosts";
 import { restartingKubelets } from "./kubernetesProblems";
 import { lastRunOf } from "./lastRun";
 import { customNetworkDaemonsOf, type NetworkDaemon } from "./networkDaemons";
+import { nextStepOf } from "./nextStep";
 import { newerPatchOf, observe, observeAgain, observePart } from "./observe";
 import { probe } from "./probe";
 import { readingsOf } from "./readings";
@@ -91,7 +92,10 @@ export async function waitForHealth(
     // A cause can add a problem, such as ControllerDown, and then the loop goes on.
     if (checks.causes && isDone()) {
       const causes = await causesIn(observationsOf(input), hosts, checks.causes);
-      status = statusOf({ ...input, causes });
+      input = { ...input, causes };
+      status = statusOf(input);
+      const next = nextStepOf(status, observationsOf(input), checks.causes);
+      if (next && status.problems.length > 0) status = { ...status, next };
     }
     if (isDone()) return status;
     const problems = [...new Set(status.problems.map(({ name }) => name))].join(", ");

@@ -1,7 +1,9 @@
+import { nextStepOf } from "../../../cli/commands/status/nextStep";
 import { picture } from "../../../cli/commands/status/picture";
-import type { Status } from "../../../cli/commands/status/status";
+import { observationsOf, statusOf, type Status } from "../../../cli/commands/status/status";
 import { waitForHealth } from "../../../cli/commands/status/waitForHealth";
 import type { StackHosts } from "../../../cli/shared/hosts/stackHosts";
+import { stackStepFailure } from "../../../cli/shared/hosts/stepFailure";
 import { Failure } from "../../../config/common/failure";
 import type { SpecInput } from "../../../config/schema/spec";
 import type { StackSettings } from "../../../config/settings/stackSettings";
@@ -133,7 +135,7 @@ describe("the hosts that are asked", () => {
   });
 });
 
-it("shows the deepest cause of each host, and ends with the commands", async () => {
+it("shows the deepest cause of each host, and ends with the first command", async () => {
   cluster.notReady("cp2", "w1", "w2");
   answers = {
     cp2: "etcd\tdamaged\tthe data are damaged\tpanic: page 168\netcd\tno-quorum\tno quorum\t\n",
@@ -153,9 +155,8 @@ it("shows the deepest cause of each host, and ends with the commands", async () 
   w2: cannot connect by SSH: timed out
     fix: start
 
-After that fix, run:
+To repair cp2, run this, and then \`status\` again:
   kubeadm-ha repair cp2 --stack live
-  kubeadm-ha repair w1 --stack live
 `);
   expect(status.causes?.[0]).toEqual({
     host: "cp2",
@@ -320,7 +321,7 @@ it("reports a scheduler without a pod in the API only if its host says that it i
   expect(status.problems).toMatchObject([
     { name: "ControllerDown", text: "kube-scheduler does not run on cp2" },
   ]);
-  expect(textOf(status)).toMatch(/To repair it, run:\n {2}kubeadm-ha repair cp2\n$/);
+  expect(textOf(status)).toMatch(/To repair cp2, run:\n {2}kubeadm-ha repair cp2\n$/);
 });
 
 it("a Ready node whose network pod cannot start is asked, and names its damaged snapshotter", async () => {
@@ -329,6 +330,109 @@ it("a Ready node whose network pod cannot start is asked, and names its damaged 
   const status = await look();
   expect(status.problems).toMatchObject([{ name: "NodeNetworkDown", hosts: ["w1"] }]);
   expect(textOf(status)).toContain(
-    "Causes:\n  w1: containerd's data are damaged\n    invalid database\n\nTo repair it, run:\n  kubeadm-ha repair w1\n",
+    "Causes:\n  w1: containerd's data are damaged\n    invalid database\n\nTo repair w1, run:\n  kubeadm-ha repair w1\n",
   );
+});
+
+describe("the next step", () => {
+  const noQuorum = "etcd\tno-quorum\tno quorum\t\n";
+  const next = async (failures: Record<string, Failure> = {}) => (await look({}, failures)).next;
+  const sshFailure = (stderr: string) =>
+    stackStepFailure("cp2", "observe", { code: 255, stdout: "", stderr } as any);
+  const takenOut = (server: string, ...ages: number[]) =>
+    cluster.change("cp1", { takeOuts: ages.map((age) => ({ server, age })) });
+  function loseQuorum(): void {
+    cluster.withoutApi();
+    for (const name of ["cp1", "cp2", "cp3"]) {
+      cluster.change(name, { apiServerReady: false }).changeEtcd(name, { role: "leaderless" });
+      answers[name] = noQuorum;
+    }
+  }
+
+  it("is missing in a healthy cluster", async () => {
+    expect(await look()).not.toHaveProperty("next");
+  });
+
+  it("is to start the lost members, or else a restore, and never a repair", async () => {
+    loseQuorum();
+    const text = textOf(await look({ stack: "live" }, { cp2: away, cp3: away }));
+    expect(text).toMatch(/\nStart cp2 or cp3 if you can.*\n {2}kubeadm-ha restore --stack live\n$/);
+    expect(text).not.toContain("kubeadm-ha repair");
+  });
+
+  it.each([
+    ["stopped", "kubeadm-ha repair cp2"],
+    ["damaged", "kubeadm-ha restore"],
+  ])("without quorum, and with a member that is %s, is %s", async (code, command) => {
+    loseQuorum();
+    cluster.change("cp2", { etcd: undefined });
+    answers["cp2"] = `etcd\t${code}\tetcd does not run\t\n${noQuorum}`;
+    expect(await next({ cp3: away })).toMatchObject({ command });
+  });
+
+  it("is no restore while enough members run", async () => {
+    loseQuorum();
+    expect((await next({ cp3: away }))?.advice).toContain("check the routes and firewalls");
+  });
+
+  it("is a restore if no control plane node answers beside an external etcd", async () => {
+    use({ etcd: 3 });
+    const silent = Object.fromEntries(file.controlPlanes.map(({ name }) => [name, away]));
+    expect(await next(silent)).toMatchObject({ command: "kubeadm-ha restore" });
+  });
+
+  it("is no restore if the hosts only refuse our key", async () => {
+    const refused = sshFailure("Permission denied (publickey).");
+    expect(await next({ cp1: refused, cp2: refused, cp3: refused })).toBeUndefined();
+  });
+
+  it.each([away, sshFailure("Host key verification failed.")])(
+    "is to replace a lost member before a lost worker (%#)",
+    async (failure) => {
+      cluster.notReady("w1");
+      answers = { w1: away };
+      expect(await next()).toMatchObject({ command: "kubeadm-ha replace w1" });
+      expect(await next({ cp2: failure })).toEqual({
+        advice: expect.stringMatching(/^Start cp2.*--with LOGIN/),
+        command: "kubeadm-ha replace cp2",
+      });
+    },
+  );
+
+  it("is a repair before a replacement", async () => {
+    cluster.notReady("w1");
+    answers = { w1: "disk\tdisk-full\t/var is full\t\n" };
+    expect(await next({ cp2: away })).toEqual({
+      advice: "After the fix for w1, run:",
+      command: "kubeadm-ha repair w1",
+    });
+  });
+
+  it("is to mend a member that comes and goes, whether it is there or not", async () => {
+    const mend = /^cp3 comes and goes.* do not restore.*\nThen start cp2/;
+    takenOut("cp3", 300);
+    expect((await next({ cp2: away }))?.advice).toMatch(/^Start cp2/);
+    takenOut("cp3", 60, 300);
+    expect((await next({ cp2: away }))?.advice).toMatch(mend);
+    loseQuorum();
+    expect(textOf(await look({}, { cp2: away, cp3: away }))).toContain("\nThen start cp2");
+  });
+
+  it("is to mend a lossy link that etcd needs", async () => {
+    cluster.change("cp3", { link: "lossy" });
+    expect((await next({ cp2: away }))?.advice).toMatch(/^cp3 comes and goes/);
+  });
+
+  it("is to replace a host with `gone: true`", () => {
+    const input = {
+      spec: { ...specOf(file), name: "prod" },
+      answers: new Map(["lb1", "cp1", "cp2", "cp3"].map((name) => [name, cluster.factsOf(name)])),
+      goneHosts: [{ name: "cp4", role: "control-plane", state: "off", hasVirtualIp: false }],
+      newerPatch: undefined,
+      now: new Date(),
+    } as const;
+    expect(nextStepOf(statusOf(input), observationsOf(input), {})?.command).toBe(
+      "kubeadm-ha replace cp4",
+    );
+  });
 });

@@ -70,7 +70,7 @@ describe("redundancy", () => {
       "degraded",
       [
         "RedundancyLost: the cluster runs without cp1, cp2 (`gone: true`)\n" +
-          "  fix: add a new machine for each, run `pulumi up`, and then delete the entries with `gone: true`",
+          "  fix: run `kubeadm-ha replace HOST` for each",
       ],
     ]);
   });

@@ -1,17 +1,18 @@
 import { picture } from "../../../cli/commands/status/picture";
 import { statusOf } from "../../../cli/commands/status/status";
+import { newHolder } from "../../../components/lock/holder";
 import { ObservedCluster } from "../../support/observedCluster";
 import { specOf } from "../../support/spec";
 import { withPools } from "../../support/stackFile";
 
 const held = { holder: "kubeadm-ha drill by ada@laptop", since: "2026-03-01T10:00:00.000000Z" };
 
-function look(age: number) {
+function look(age: number, holder = held.holder) {
   const file = { ...withPools(undefined, [{}]), backup: { enabled: false } };
   const cluster = new ObservedCluster(file);
   const factsOf = (name: string) => {
     const { leases, ...facts } = cluster.factsOf(name);
-    const lock = { name: "kubeadm-ha", age, seconds: 45, ...held };
+    const lock = { name: "kubeadm-ha", age, seconds: 45, ...held, holder };
     const certificatesExpire = Date.now() / 1000 + 365 * 86_400;
     return { ...facts, certificatesExpire, ...(leases && { leases: [...leases, lock] }) };
   };
@@ -32,4 +33,13 @@ it("shows who has the cluster's lock, which is no problem", () => {
 
 it("does not show a Lease that has expired", () => {
   expect(look(45).status).not.toHaveProperty("operation");
+});
+
+it("does not show the lock of a process that has died on this machine", () => {
+  const living = newHolder("pulumi up", {});
+  // Linux gives no process such an id.
+  const dead = living.replace(`process ${process.pid}`, "process 99999999");
+  expect(look(9, living).status).toHaveProperty("operation");
+  expect(look(9, dead).status).not.toHaveProperty("operation");
+  expect(look(9, dead.replace("@", "@another-")).status).toHaveProperty("operation");
 });

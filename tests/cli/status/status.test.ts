@@ -61,7 +61,8 @@ prod is unavailable  https://192.168.1.11:6443
   load balancers  lb1: up
   control planes  cp1, cp2: not ready
                   cp3: unknown
-  etcd            cp1, cp2: down
+  etcd            cp1: running without a leader
+                  cp2: down
                   cp3: unknown
   workers         w1, w2: unknown
   no spare        the API fails without lb1
@@ -72,10 +73,10 @@ prod is unavailable  https://192.168.1.11:6443
     fix: solve the other problems; if there are none, check the endpoint's DNS record and its load balancer
     docs/runbooks.md#apiunavailable
   HostUnreachable  cp3: cannot connect by SSH: no answer within 2 s
-    fix: start the host, or correct its network; if it is lost, replace it (kubeadm-ha/docs/repair/replacing-hosts.md)
+    fix: start the host, or correct its network; if it is lost, run \`kubeadm-ha replace HOST\`
     docs/runbooks.md#hostunreachable
   EtcdNoMajority  etcd has no leader: 1 of 3 members run
-    fix: bring the members back; \`kubeadm-ha repair HOST\` starts a member of the stack, or says how to restore etcd
+    fix: bring the members back; if too many of the stack's are lost, run \`kubeadm-ha restore\`
     docs/runbooks.md#etcdnomajority
 `);
   });
