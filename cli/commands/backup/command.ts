@@ -14,12 +14,13 @@ import type { HostSpec } from "../../../config/schema/spec";
 import { refuseExistingEtcd } from "../../shared/hosts/existingEtcd";
 import { onFirstWorkingHost } from "../../shared/hosts/firstHost";
 import { StackHosts } from "../../shared/hosts/stackHosts";
+import { apiNameByStoredName } from "../../shared/hosts/storedNames";
 import { keepOutOfGit } from "../../shared/project/gitignore";
 import { readStack, type Stack, type StackOptions } from "../../shared/project/stack";
 import { stackCommand } from "../../shared/terminal/commandLine";
 import { note, print, warn } from "../../shared/terminal/print";
 import { withProgress } from "../../shared/terminal/progress";
-import { backupsIn, backupsJson, backupTable } from "./backupList";
+import { backupsIn, backupsJson, backupTable, type Backup } from "./backupList";
 
 const actions = ["create", "list", "rehearse"] as const;
 
@@ -31,7 +32,7 @@ export function createCommand(): Command {
 
   create    creates a snapshot now, keeps a copy of Pulumi's state and of the stack file, and lists all backups
   list      only lists the backups that there are
-  rehearse  restores the newest backup into a temporary etcd on an etcd member, and counts the objects in it`,
+  rehearse  restores a snapshot into a temporary etcd on an etcd member, and counts the objects in it`,
     examples: [
       ["backup --stack prod", "create a backup before an upgrade"],
       ["backup list", "find the name of a snapshot for restore.from"],
@@ -39,6 +40,7 @@ export function createCommand(): Command {
     ],
   })
     .addArgument(new Argument("[action]", "what to do").choices(actions).default("create"))
+    .argument("[snapshot]", "with rehearse: a name that list shows (default: the newest)")
     .option("--json", "with list: print the backups as JSON")
     .action(run);
 }
@@ -57,6 +59,7 @@ async function runStep<S extends Step>(
 
 async function run(
   action: (typeof actions)[number],
+  snapshot: string | undefined,
   options: StackOptions & { readonly json?: true },
 ): Promise<void> {
   const { json = false } = options;
@@ -65,6 +68,8 @@ async function run(
       "--json only prints the list of backups",
       "run `kubeadm-ha backup list --json`",
     );
+  if (snapshot !== undefined && action !== "rehearse")
+    throw new Failure("only rehearse takes a snapshot");
   const stack = await readStack(options);
   refuseExistingEtcd(
     stack.settings.spec,
@@ -73,7 +78,7 @@ async function run(
   );
   const members = etcdMembersOf(stack.settings.spec).filter(({ maintenance }) => !maintenance);
   const hosts = new StackHosts(stack);
-  if (action === "rehearse") return print(await rehearse(hosts, members));
+  if (action === "rehearse") return rehearse(hosts, members, snapshot);
   if (action === "create") await create(stack, hosts, members);
   print(await withProgress("listing the backups", list(hosts, members, json)));
 }
@@ -140,21 +145,46 @@ async function list(
   return backups.length === 0 ? "no backups were found" : backupTable(backups, now).trimEnd();
 }
 
-/** Rehearses on the member that has the newest snapshot, so all must answer. That host takes the repository's snapshot if it is newer. */
-async function rehearse(hosts: StackHosts, members: readonly HostSpec[]): Promise<string> {
-  const lists = await withProgress(
-    "listing the backups",
-    Promise.all(members.map(({ name }) => hosts.run(name, "list-backups", {}))),
-  );
-  const holder = newestSnapshotIn(lists.join("\n").replace(/^repository .*/gm, ""))?.place;
-  const candidates = members.filter(({ name }) => holder === undefined || name === holder);
-  const { host, printed } = await onFirstWorkingHost(candidates, ({ name }) =>
-    withProgress(
-      `${name}: restoring the newest backup into a temporary etcd`,
-      runStep(hosts, name, "rehearse-restore", { FROM: "latest" }),
-    ),
+/**
+ * Rehearses on a member that has the snapshot. To find the newest one, all members must answer, and its holder takes the repository's
+ * snapshot if that is newer.
+ */
+async function rehearse(
+  hosts: StackHosts,
+  members: readonly HostSpec[],
+  FROM = "latest",
+): Promise<void> {
+  const isLatest = FROM === "latest";
+  const listOn = ({ name }: HostSpec): Promise<string> =>
+    hosts.run(name, "list-backups", {}).catch((error: unknown) => {
+      if (isLatest) throw error;
+      note(asFailure(error).message);
+      return asFailure(error).printed;
+    });
+  const lists = await withProgress("listing the backups", Promise.all(members.map(listOn)));
+  const backups = backupsIn(lists, new Date());
+  const places = isLatest
+    ? [newestSnapshotIn(lists.join("\n").replace(/^repository .*/gm, ""))?.place]
+    : backups.find(({ name }) => name === FROM && name.endsWith(".db"))?.places;
+  if (places === undefined)
+    throw new Failure(`no host lists the snapshot ${FROM}`, "see `kubeadm-ha backup list`");
+  const holders = members.filter(({ name }) => places.includes(name));
+  const { host, printed } = await onFirstWorkingHost(
+    holders.length > 0 ? holders : members,
+    ({ name }) =>
+      withProgress(
+        `${name}: restoring the snapshot into a temporary etcd`,
+        runStep(hosts, name, "rehearse-restore", { FROM }),
+      ),
   );
   // The step prints a line with the snapshot's revision, and then the counts of its objects.
   const [revision = "", ...counts] = printed.trimEnd().split("\n");
-  return `the newest backup can be restored (tried on ${host.name}, ${revision}); objects in it:\n${counts.join("\n")}`;
+  const wasTried = ({ name, places }: Backup): boolean =>
+    name.endsWith(`-r${revision.split(" ")[1]}.db`) &&
+    (places.includes(host.name) || places.includes("repository"));
+  print(
+    `the ${isLatest ? "newest " : ""}backup can be restored (tried on ${host.name}, ${revision})`,
+    `objects in ${isLatest ? (backups.find(wasTried)?.name ?? "it") : FROM}:`,
+    ...counts.map((line) => line.replace(/\S+$/, (name) => apiNameByStoredName.get(name) ?? name)),
+  );
 }

@@ -80,10 +80,13 @@ export function issueParameters(
 export function adviceFor({ user, groups }: Person, expires: Date): string {
   const [group] = groups;
   const subject = group === undefined ? `--user=${shellWord(user)}` : `--group=${shellWord(group)}`;
-  const binding = `${(group ?? user).toLowerCase().replace(/[^a-z0-9]+/g, "-")}-view`;
+  const name = `${(group ?? user).toLowerCase().replace(/[^a-z0-9]+/g, "-")}-view`;
+  const binding = `${name.replace(/^-+/, "")} --clusterrole=view ${subject}`;
   return `The certificate of ${user} is valid until ${expires.toISOString().replace(/\.\d+/, "")}, and cannot be revoked.
-Its rights come from the bindings of ${group === undefined ? "this user" : "this user and its groups"}; delete these to end its access. To let it read:
-  kubectl create clusterrolebinding ${binding.replace(/^-+/, "")} --clusterrole=view ${subject}
+Its rights come from the bindings of ${group === undefined ? "this user" : "this user and its groups"}; delete these to end its access. To let it read one namespace:
+  kubectl create rolebinding ${binding} --namespace=default
+Or, to let it read the whole cluster:
+  kubectl create clusterrolebinding ${binding}
 `;
 }
 

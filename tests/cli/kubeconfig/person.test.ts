@@ -35,5 +35,8 @@ it("says that it cannot be revoked, and which binding gives it rights", () => {
   const advice = (groups: string[]) => adviceFor({ user: "Al O'Neil", groups, seconds: 60 }, end);
   expect(advice([])).toContain("valid until 2027-01-02T03:04:05Z, and cannot be revoked");
   expect(advice([])).toContain(`al-o-neil-view --clusterrole=view --user='Al O'\\''Neil'\n`);
-  expect(advice(["ops"])).toContain("clusterrolebinding ops-view --clusterrole=view --group=ops\n");
+  expect(advice(["ops"]).match(/kubectl .*/g)).toEqual([
+    "kubectl create rolebinding ops-view --clusterrole=view --group=ops --namespace=default",
+    "kubectl create clusterrolebinding ops-view --clusterrole=view --group=ops",
+  ]);
 });
