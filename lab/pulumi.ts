@@ -170,7 +170,7 @@ export async function maintenance(
   args: readonly string[],
   options: Pick<RunOptions, "onLine" | "signal">,
 ): Promise<Result> {
-  const command = await productCommand(lab, "maintenance", args);
+  const command = await productCommand(lab, "maintenance", [...args, "--yes"]);
   return attempt(command.program, command.args, { ...command.options, ...options, timeout: 3600 });
 }
 

@@ -47,14 +47,14 @@ async function run(line: string, typed?: string) {
 const prod = "prod, https://192.168.1.11:6443";
 
 describe.each([
-  ["maintenance", prod, "restarts or reboots w1, w2, cp1, cp2, cp3", begun],
-  ["maintenance --reboot always w2", prod, "This drains, updates and reboots w2, one", begun],
-  ["restart-pods", prod, "This restarts the pods", begun],
-  ["etcd defragment", prod, "Each etcd member stops answering", begun],
-  ["drill api-server", prod, "This drill kills an API server. Go on?", begun],
-  ["release", prod, "Release this cluster?", refused],
-  ["convert admin@cp1", "the cluster of admin@cp1", "Finish cp1?", refused],
-])("%s", (line, cluster, question, withoutTerminal) => {
+  ["maintenance", prod, "restarts or reboots w1, w2, cp1, cp2, cp3"],
+  ["maintenance --reboot always w2", prod, "This drains, updates and reboots w2, one"],
+  ["restart-pods", prod, "This restarts the pods"],
+  ["etcd defragment", prod, "Each etcd member stops answering"],
+  ["drill api-server", prod, "This drill kills an API server. Go on?"],
+  ["release", prod, "Release this cluster?"],
+  ["convert admin@cp1", "the cluster of admin@cp1", "Finish cp1?"],
+])("%s", (line, cluster, question) => {
   it("names the cluster and asks in a terminal", async () => {
     const { asked, end } = await run(line, "n\n");
     expect(asked.split("\n")).toEqual([`cluster: ${cluster}`, expect.stringContaining(question)]);
@@ -66,8 +66,8 @@ describe.each([
     expect(await run(`${line} --yes`, typed)).toEqual({ asked: "", end: begun });
   });
 
-  it("does not ask without a terminal", async () => {
-    expect(await run(line)).toEqual({ asked: "", end: withoutTerminal });
+  it("changes nothing without a terminal", async () => {
+    expect(await run(line)).toEqual({ asked: "", end: refused });
   });
 });
 

@@ -54,11 +54,15 @@ export function createCommand(): Command {
       "--dry-run",
       "show the plan and all obstacles, also those that adopt would meet afterwards, and change nothing",
     )
-    .addOption(yesOption("do not ask, and accept host keys that known_hosts does not have"))
+    .addOption(
+      yesOption(
+        "do not ask, and accept host keys that known_hosts does not have; needed without a terminal",
+      ),
+    )
     .action(async (host: string, options: ConvertOptions) => {
       const cluster = `the cluster of ${host}`;
       const ask = (question: string): Promise<void> =>
-        confirm({ cluster, question, yes: options.yes, withoutTerminal: "refuse" });
+        confirm({ cluster, question, yes: options.yes });
       // `openCluster` logs in to the control plane node. `convert` prints with `say`, and asks before it changes anything.
       await convert(await openCluster(host, options), options, { say, confirm: ask });
     });

@@ -32,7 +32,7 @@ ${list.join("\n")}
 
 The fault \`node\` also shows what applications notice. It evicts the pods of that node, and lasts about a minute and a half with \`failover: fast\`, and otherwise seven minutes. The other faults last at most ${shortFaultSeconds} s.
 
-In a terminal it names the cluster and asks first. A fault ends by itself, also if this command is interrupted.`,
+It names the cluster and asks first. A fault ends by itself, also if this command is interrupted.`,
     examples: [
       ["drill --stack prod api-server", "kill an API server"],
       ["drill --yes virtual-ip", "move the virtual IP, without a question"],
@@ -67,7 +67,7 @@ async function run(fault: Fault, node: string | undefined, options: Options): Pr
     ? `takes ${node} away for ${seconds} s, and its pods are evicted`
     : faults[fault];
   const question = `This drill ${what}. Go on?`;
-  await confirm({ cluster: spec, question, yes: options.yes, withoutTerminal: "go on" });
+  await confirm({ cluster: spec, question, yes: options.yes });
   const credentials = apiCredentialsOf(await stack.kubeconfig());
   await hosts.lock("kubeadm-ha drill");
   const clients: Client[] = [];

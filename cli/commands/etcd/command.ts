@@ -27,7 +27,7 @@ export function createCommand(): Command {
   members     shows each member's health, role, size and alarms
   defragment  gives unused space back: one member at a time, the leader last, and only while all are healthy
 
-A member does not answer while it is defragmented, so in a terminal, defragment names the cluster and asks first. The API servers of an external etcd avoid that member meanwhile. During the alarm NOSPACE, defragment compacts the history first, and disarms the alarm if a tenth of each quota is free.`,
+A member does not answer while it is defragmented, so defragment names the cluster and asks first. The API servers of an external etcd avoid that member meanwhile. During the alarm NOSPACE, defragment compacts the history first, and disarms the alarm if a tenth of each quota is free.`,
     examples: [
       ["etcd members", "see who leads, and how full etcd is"],
       ["etcd defragment", "shrink the databases after many objects were deleted"],
@@ -35,7 +35,7 @@ A member does not answer while it is defragmented, so in a terminal, defragment 
   })
     .addArgument(new Argument("[action]", "what to do").choices(actions).default("members"))
     .option("--json", "print the members as JSON")
-    .addOption(yesOption("with defragment: do not ask in a terminal"))
+    .addOption(yesOption())
     .action(run);
 }
 
@@ -51,7 +51,7 @@ async function run(
   refuseExistingEtcd(spec, "neither checks nor changes its members", "use etcdctl");
   if (action === "defragment") {
     const question = "Each etcd member stops answering while it is defragmented. Go on?";
-    await confirm({ cluster: spec, question, yes: options.yes, withoutTerminal: "go on" });
+    await confirm({ cluster: spec, question, yes: options.yes });
   }
   const memberHosts = etcdMembersOf(spec);
   // `hosts` runs scripts by SSH. Its second argument is the message that the user gets after Ctrl-C.

@@ -36,7 +36,7 @@ export function createCommand(): Command {
     summary: "update and reboot the hosts, one at a time",
     description: `Goes through the hosts, one at a time: drains the node, installs the updates of the cluster's services that the system has held back, reboots the host or restarts the services that need it, and waits until it is healthy and its applications are as Ready as before. It stops before a drain that would leave an application with several replicas without a Ready one. In the end, the smoke test checks that the cluster works. Hosts with \`maintenance: true\` are left out.
 
-In a terminal it names the cluster and asks first. If a host does not become healthy again, it stops. Run the same command again to continue: hosts that are done are not rebooted again. When all are done, the next --reboot always reboots all of them.`,
+It names the cluster and asks first. If a host does not become healthy again, it stops. Run the same command again to continue: hosts that are done are not rebooted again. When all are done, the next --reboot always reboots all of them.`,
     examples: [
       ["maintenance --stack prod", "apply what `status` shows as waiting"],
       ["maintenance --stack prod --packages", "install all updates, and reboot where they need it"],
@@ -69,7 +69,7 @@ async function run(names: string[], options: Options): Promise<void> {
   const { spec } = stack.settings;
   if (options.dryRun !== true) {
     const question = questionOf(spec, names, options);
-    await confirm({ cluster: spec, question, yes: options.yes, withoutTerminal: "go on" });
+    await confirm({ cluster: spec, question, yes: options.yes });
   }
   // `StackHosts` runs steps on the hosts over SSH. Its second argument is the message that the user gets after Ctrl-C.
   const hosts = new StackHosts(

@@ -52,7 +52,7 @@ async function run(name: string, options: Options): Promise<void> {
         ? "No StatefulSet and no volume waits for it"
         : `This frees ${formatList(pods)}`;
     const question = `${freed}. If ${name} still runs, its pods would run twice. Have you made sure that it is switched off?`;
-    return confirm({ cluster: spec, question, yes: options.yes, withoutTerminal: "refuse" });
+    return confirm({ cluster: spec, question, yes: options.yes });
   });
   print(`${name} is out of service, and Kubernetes replaces its pods within a minute`);
   print(`when the machine runs again: ${commandFor(options, "out-of-service", "--end", name)}`);

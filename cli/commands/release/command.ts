@@ -23,7 +23,7 @@ It first says what goes, what stays and what becomes your job, and asks. If it i
       ["release --yes", "in a script"],
     ],
   })
-    .addOption(yesOption("do not ask; needed without a terminal"))
+    .addOption(yesOption())
     .action(run);
 }
 
@@ -45,7 +45,7 @@ async function run(options: StackOptions & YesOption): Promise<void> {
   if (options.yes !== true) {
     // The user is not asked about a release that would be refused anyway.
     await checkHostsAndState();
-    await confirm({ cluster: spec, question: "Release this cluster?", withoutTerminal: "refuse" });
+    await confirm({ cluster: spec, question: "Release this cluster?" });
   }
   await hosts.lock("kubeadm-ha release");
   // The checks always run under the lock. If they have run above, things may have changed while the user was thinking.

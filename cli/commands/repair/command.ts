@@ -44,7 +44,7 @@ export function createCommand(): Command {
       new Option("--put-aside <part>", "treat this part's data as damaged").choices(partsWithData),
     )
     .option("--json", "print the result as JSON")
-    .addOption(yesOption("do not ask"))
+    .addOption(yesOption())
     .action(run);
 }
 
@@ -70,14 +70,7 @@ async function run(name: string, options: Options): Promise<void> {
       status: () => waitForHealth(stack, hosts, 0, { waiting: true }),
       // With --json, standard output is kept for the report, so progress goes to standard error.
       say: options.json ? note : print,
-      confirm: () =>
-        confirm({
-          // The options are passed on for --yes, which skips the question.
-          ...options,
-          cluster: spec,
-          question: `Repair ${name}?`,
-          withoutTerminal: "refuse",
-        }),
+      confirm: () => confirm({ cluster: spec, question: `Repair ${name}?`, yes: options.yes }),
     });
   } catch (error) {
     const { problem, fix = null } = asFailure(error);

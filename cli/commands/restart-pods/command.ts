@@ -36,7 +36,7 @@ export function createCommand(): Command {
   const command = stackCommand("restart-pods", {
     summary: "do a rolling restart of the pods that may use an old CA or key",
     description:
-      "During the rotation of a CA or a key, restarts the pods that have a token for the Kubernetes API and have not restarted since the last phase. It evicts them on one node at a time, and an application with two or more replicas keeps a Ready one. It leaves out pods that nothing would start again, and those of Jobs.\n\nIn a terminal it names the cluster and asks first. If it stops, run the same command again to continue. See kubeadm-ha/docs/operate/replacing-keys.md.",
+      "During the rotation of a CA or a key, restarts the pods that have a token for the Kubernetes API and have not restarted since the last phase. It evicts them on one node at a time, and an application with two or more replicas keeps a Ready one. It leaves out pods that nothing would start again, and those of Jobs.\n\nIt names the cluster and asks first. If it stops, run the same command again to continue. See kubeadm-ha/docs/operate/replacing-keys.md.",
     examples: [
       ["restart-pods --stack prod --dry-run", "see which applications would restart or pause"],
       ["restart-pods --stack prod", "restart them, after the phase trust"],
@@ -54,7 +54,7 @@ async function run(options: Options): Promise<void> {
   if (options.dryRun !== true) {
     const question =
       "This restarts the pods that may depend on an old key, one node at a time. Go on?";
-    await confirm({ cluster: spec, question, yes: options.yes, withoutTerminal: "go on" });
+    await confirm({ cluster: spec, question, yes: options.yes });
   }
   const adviceAfterCtrlC =
     "stopped; a node may be cordoned. The next `kubeadm-ha restart-pods` goes on there\n";

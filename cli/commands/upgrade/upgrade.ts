@@ -114,7 +114,7 @@ export async function upgrade(wanted: string, options: UpgradeOptions): Promise<
   if (!options.json) print(plans.map(firstRunText).join(""));
   if (options.dryRun) return;
   const question = "Only the last minor version can be rolled back. Go on?";
-  await confirm({ cluster: spec, question, yes: options.yes, withoutTerminal: "refuse" });
+  await confirm({ cluster: spec, question, yes: options.yes });
 
   // The cluster's lock is held across all runs, so that nobody gets in between. `lock.confirm` checks that it has not been lost.
   const lock = await hosts.lock("kubeadm-ha upgrade");

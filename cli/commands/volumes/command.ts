@@ -40,7 +40,7 @@ export function createCommand(): Command {
   }).option("--json", "print it as JSON");
   const move = movingCommand("move", {
     summary: "move a claim's data to another node",
-    description: `Stops the pods of a claim, copies its data through this machine, and binds the same claim to the new place. The other local volumes of these pods move too. The pods are down for the whole copy.\n\nIn a terminal it names the cluster and asks first. If it stops, run the same command again to continue. See ${manualPage}.`,
+    description: `Stops the pods of a claim, copies its data through this machine, and binds the same claim to the new place. The other local volumes of these pods move too. The pods are down for the whole copy.\n\nIt names the cluster and asks first. If it stops, run the same command again to continue. See ${manualPage}.`,
     examples: [
       ["volumes move shop/data-db-0 --to w2 --dry-run", "see the size, and what would pause"],
       ["volumes move shop/data-db-0 --to w2", "move it, or finish its move"],
@@ -163,7 +163,7 @@ async function moveClaims(
   print(...moves.flatMap(plannedLines));
   if (options.dryRun || refused.length === moves.length) return;
   const question = "This stops the pods of each volume until its data are copied. Go on?";
-  await confirm({ cluster: site.spec, question, yes: options.yes, withoutTerminal: "go on" });
+  await confirm({ cluster: site.spec, question, yes: options.yes });
   // The moves were planned without the cluster's lock, so `carryOutAll` plans each again before it begins.
   await session.lock();
   await carryOutAll(site, moves);
@@ -187,9 +187,7 @@ async function runCancel(claim: string, options: Options): Promise<void> {
   const question = plan.losesWrites
     ? `${move.to} no longer has the data. What the pods have written there is lost, and they go on with the data from before the move. Go on?`
     : `This calls the move off, and ${outcome}. Go on?`;
-  // If nobody can answer, as in a pipeline, data are only given up with --yes.
-  const withoutTerminal = plan.losesWrites ? "refuse" : "go on";
-  await confirm({ cluster: site.spec, question, yes: options.yes, withoutTerminal });
+  await confirm({ cluster: site.spec, question, yes: options.yes });
   await callOff(site, plan);
   print(`${formatList(claimsOf(move.volumes))}: the move is called off, and ${outcome}`);
 }

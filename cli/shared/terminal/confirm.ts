@@ -24,29 +24,25 @@ export interface Confirmation extends YesOption {
   /** The cluster to name above the question: the stack's settings, or a ready-made text if the cluster has no stack. */
   readonly cluster: NamedSpec | string;
   readonly question: string;
-  /** What the command does if nobody can answer, as in a pipeline. */
-  readonly withoutTerminal: "go on" | "refuse";
 }
 
 /** The option that answers the question of {@link confirm}. */
-export function yesOption(help = "do not ask in a terminal"): Option {
+export function yesOption(help = "do not ask; needed without a terminal"): Option {
   return new Option("-y, --yes", help);
 }
 
 /**
  * Names the cluster and asks, unless the user has given `--yes`.
  *
- * @throws Failure unless the answer is yes, and also if there is no terminal and `withoutTerminal` is "refuse".
+ * @throws Failure unless the answer is yes, and also if there is no terminal.
  */
 export async function confirm(
-  { cluster, question, yes, withoutTerminal }: Confirmation,
+  { cluster, question, yes }: Confirmation,
   { input, output }: Terminal = { input: process.stdin, output: process.stderr },
 ): Promise<void> {
   if (yes === true) return;
-  if (input.isTTY !== true) {
-    if (withoutTerminal === "go on") return;
+  if (input.isTTY !== true)
     throw new Failure("there is no terminal to ask on; nothing was changed", "add --yes");
-  }
   const name =
     typeof cluster === "string" ? cluster : `${cluster.name}, https://${endpointText(cluster)}`;
   output.write(`cluster: ${name}\n${question} [y/N] `);

@@ -1,10 +1,9 @@
 // The command-line options of commands that take nodes out of service one after the other, such as `kubeadm-ha maintenance`.
-import { Option, type Command } from "commander";
+import type { Command } from "commander";
 
 import type { TurnRules } from "../../../components/render/turns/rules";
 import { Failure } from "../../../config/common/failure";
 import { namespacedName } from "../../../config/schema/rollout";
-import { note } from "../terminal/print";
 
 /** The options that let a command go on even if it interrupts applications. */
 export interface TurnOptions {
@@ -32,16 +31,14 @@ export interface DryRunOptions {
   readonly json?: true;
 }
 
-/** Adds `--dry-run`, with `help` as its description, and `--json`. `--json` implies a dry run, and a user who gives it alone is told so. */
+/** Adds `--dry-run`, with `help` as its description, and `--json`. `--json`, which is refused without it. */
 export function withDryRunOptions(command: Command, help: string): Command {
   return command
     .option("--dry-run", help)
-    .addOption(
-      new Option("--json", "only do a dry run, and print it as JSON").implies({ dryRun: true }),
-    )
+    .option("--json", "with --dry-run: print it as JSON")
     .hook("preAction", () => {
-      if (command.getOptionValueSource("dryRun") === "implied")
-        note("With --json, this is only a dry run: nothing is changed.");
+      const { json, dryRun } = command.opts<DryRunOptions>();
+      if (json && !dryRun) throw new Failure("--json only prints a dry run", "add --dry-run");
     });
 }
 

@@ -99,7 +99,7 @@ async function move(to: string): Promise<Omit<Timing, "tar">> {
     if (step === "copying") watch.end = watchMemory(1000);
     if (step === "flushing") watch.memory = watch.end();
   };
-  const words = ["volumes", "move", "default/data", "--to", to];
+  const words = ["volumes", "move", "default/data", "--to", to, "--yes"];
   const { code, tail } = await runCommand(bench, words, { onLine });
   if (code !== 0) throw new Failure(`the move has failed:\n${tail}`);
   const between = (first: string, last: string): number =>

@@ -29,7 +29,6 @@ jest.mock("../../../cli/shared/hosts/stackHosts", () => ({
 let fleet: FakeHosts;
 let file: any;
 let printed: string;
-let said: () => string;
 beforeEach(() => {
   [fleet, file, printed] = [new FakeHosts(), stackFile(), ""];
   jest.clearAllMocks();
@@ -37,7 +36,7 @@ beforeEach(() => {
   jest
     .mocked(readStack)
     .mockImplementation(async () => ({ settings: { spec: specOf(file) } }) as any);
-  said = fakeTerminal();
+  fakeTerminal();
   jest.spyOn(process.stdout, "write").mockImplementation((text) => !!(printed += text));
 });
 afterEach(() => jest.restoreAllMocks());
@@ -46,7 +45,10 @@ afterEach(() => jest.restoreAllMocks());
 async function run(command: typeof plan, line = "") {
   printed = "";
   try {
-    await command().parseAsync(line.match(/\S+/g) ?? [], { from: "user" });
+    await command().parseAsync(
+      [...(line.match(/\S+/g) ?? []), ...(command === plan ? [] : ["--yes"])],
+      { from: "user" },
+    );
     return process.exitCode ?? 0;
   } finally {
     process.exitCode = 0;
@@ -104,13 +106,9 @@ describe.each([
     expect(steps().map(({ RULES }) => JSON.parse(RULES))).toEqual([rules, rules]);
   });
 
-  it("says that --json is only a dry run, unless the user has asked for a dry run", async () => {
-    await run(command, "--json --dry-run");
-    expect(said()).toBe("");
-    await run(command, "--json --yes");
-    expect(said()).toBe("With --json, this is only a dry run: nothing is changed.\n");
-    expect(JSON.parse(printed).version).toBe(1);
-    expect(changes()).toEqual([]);
+  it("refuses --json without --dry-run", async () => {
+    await expect(run(command, "--json")).rejects.toThrow("add --dry-run");
+    expect(fleet.calls).toEqual([]);
   });
 
   it("follows an emergency of the stack file", async () => {
@@ -131,8 +129,8 @@ describe.each([
   it.each([
     ["--dry-run", "pauses", 0],
     ["--dry-run", "blocks", 1],
-    ["--json", "pauses", 0],
-    ["--json", "blocks", 1],
+    ["--dry-run --json", "pauses", 0],
+    ["--dry-run --json", "blocks", 1],
   ] as const)(
     "%s changes nothing, and if an application %s ends with %d",
     async (option, effect, status) => {
@@ -166,7 +164,7 @@ describe("a dry run of a maintenance", () => {
 
   it("has JSON, and asks no host to reboot later", async () => {
     fleet.held.set("w1", { restarts: ["containerd"] });
-    await run(maintenance, "--json --reboot always w1");
+    await run(maintenance, "--dry-run --json --reboot always w1");
     expect(JSON.parse(printed)).toEqual({
       version: 1,
       hosts: [{ name: "w1", reboot: true, updates: 0, restarts: [], apiAway: null }],
@@ -234,7 +232,7 @@ describe("restart-pods", () => {
 
   it("previews all nodes but those in maintenance", async () => {
     file.workers[0].maintenance = true;
-    await run(restartPods, "--json");
+    await run(restartPods, "--dry-run --json");
     const { version, turns } = JSON.parse(printed);
     expect([version, ...turns.map(({ nodes, kind }: any) => `${nodes} ${kind}`)]).toEqual([
       ...[1, "w2 pods", "cp1 pods", "cp2 pods", "cp3 pods"],

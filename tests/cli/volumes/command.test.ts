@@ -53,8 +53,10 @@ describe("a move", () => {
 
   it("changes nothing in a dry run, or without the user's yes", async () => {
     expect([await world.command(`${move} --dry-run`), world.calls]).toEqual([0, []]);
+    expect([await world.command(move, false), world.calls]).toEqual([1, []]);
+    expect(world.printed).toContain("add --yes");
     fakeTerminal("n\n");
-    expect([await world.command(move), world.calls]).toEqual([1, []]);
+    expect([await world.command(move, false), world.calls]).toEqual([1, []]);
   });
 
   it("keeps the volume's other fields, and takes today's directory", async () => {
@@ -239,7 +241,7 @@ describe("nothing is changed", () => {
 
 describe("emptying a node", () => {
   const targets = async (): Promise<string[]> =>
-    (await json("empty w1")).moves.map(({ claims, to }: any) => `${claims.join()} ${to}`);
+    (await json("empty w1 --dry-run")).moves.map(({ claims, to }: any) => `${claims.join()} ${to}`);
 
   it("moves the volumes together that pods tie to each other", async () => {
     world.addPod("one", ["b", "c"]).addPod("two", ["d", "c"]).addPod("far", ["e"], "w3");
@@ -277,11 +279,11 @@ describe("emptying a node", () => {
 });
 
 describe("--json", () => {
-  it("of a move is a dry run", async () => {
+  it("of a dry run has the moves", async () => {
     const applications = [judge({ why: "it has a single replica" })];
     world.addVolume("b", "w1", { hostPath: { path } });
     const refusal = { problem: expect.stringContaining("hostPath"), fix: expect.any(String) };
-    expect(await json("empty w1")).toEqual({
+    expect(await json("empty w1 --dry-run")).toEqual({
       version: 1,
       moves: [
         { claims: ["shop/a"], from: "w1", to: "w2", bytes: gib, files: 10, applications },

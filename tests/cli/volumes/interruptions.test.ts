@@ -222,7 +222,7 @@ describe.each([[["a"]], [["a", "b"]]])("a move of %j", (claims) => {
       // The source is only deleted when the move has succeeded.
       if (world.directories.length < claims.length) continue;
       if (world.kept().length < claims.length) {
-        expect([await world.command(cancel), world.printed]).toEqual([
+        expect([await world.command(cancel, false), world.printed]).toEqual([
           1,
           expect.stringContaining("add --yes"),
         ]);

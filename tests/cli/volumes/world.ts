@@ -148,12 +148,14 @@ export class World {
   }
 
   /** Runs `kubeadm-ha volumes`. @returns the exit status. */
-  async command(line: string): Promise<number | "killed"> {
+  async command(line: string, yes = !line.startsWith("list")): Promise<number | "killed"> {
     // eslint-disable-next-line @typescript-eslint/no-this-alias -- The mocks above are made before any world.
     current = this;
     [this.printed, this.calls] = ["", []];
     try {
-      await createCommand().parseAsync(line.split(" "), { from: "user" });
+      await createCommand().parseAsync([...line.split(" "), ...(yes ? ["--yes"] : [])], {
+        from: "user",
+      });
       return Number(process.exitCode ?? 0);
     } catch (error) {
       if (error instanceof Killed) return "killed";

@@ -40,7 +40,7 @@ const workloads = (): Promise<string> =>
 
 async function maintenance(...args: string[]): Promise<{ code: number; printed: string }> {
   const { code, stdout, stderr } = await whileHostsReboot(cluster, () =>
-    adoption.kubeadmHa("maintenance", "--reboot", "always", ...args),
+    adoption.kubeadmHa("maintenance", "--yes", "--reboot", "always", ...args),
   );
   console.log(`${stdout}${stderr}`);
   return { code, printed: `${stdout}${stderr}` };

@@ -73,7 +73,7 @@ async function kubeadmHa(status: number, line: string, onLine = print) {
 
 /** A maintenance that reboots these hosts. Also a wrong one must find its hosts again. @returns its lines. */
 async function reboot(status: number, words: string, onLine = print): Promise<string> {
-  const line = `maintenance --reboot always ${words}`;
+  const line = `maintenance --yes --reboot always ${words}`;
   return (await whileHostsReboot(small, () => kubeadmHa(status, line, onLine))).text;
 }
 
@@ -431,7 +431,9 @@ describe("a maintenance", () => {
     await pods.whenReady("store", 2);
     const begin = Date.now();
 
-    const { turns } = (await kubeadmHa(0, "maintenance --reboot always w1 w2 --json")).json();
+    const { turns } = (
+      await kubeadmHa(0, "maintenance --reboot always w1 w2 --dry-run --json")
+    ).json();
     const store = expect.objectContaining({ application: "default/store", effect: "returns" });
     expect(turns).toEqual(
       workers.map((name) => ({

@@ -180,7 +180,7 @@ stages.add("the API answers while port 443 has more connections than its limit",
 stages.add("no request fails while all machines reboot", async () => {
   await onAll("touch /run/reboot-required");
   await undisturbed("the maintenance", async () =>
-    say(await whileHostsReboot(three, () => reader.run("npx kubeadm-ha maintenance"))),
+    say(await whileHostsReboot(three, () => reader.run("npx kubeadm-ha maintenance --yes"))),
   );
   await onAll("test ! -e /run/reboot-required");
 });

@@ -119,7 +119,7 @@ describe("PostgreSQL loses no acknowledged commit", () => {
   it("in a maintenance that reboots every machine", async () => {
     const before = await bootsOf(three, machines);
     await measured("a maintenance with reboots", () =>
-      whileHostsReboot(three, () => kubeadmHa("maintenance", "--reboot", "always")),
+      whileHostsReboot(three, () => kubeadmHa("maintenance", "--reboot", "always", "--yes")),
     );
     const after = await bootsOf(three, machines);
     expect(machines.filter((_, i) => after[i] !== before[i])).toEqual(machines);
@@ -143,7 +143,7 @@ describe("PostgreSQL loses no acknowledged commit", () => {
     const begun = (read(stackFile).config["kubeadm-ha:keys"] as any)?.replace.phase ?? "trust";
     if (begun === "trust") {
       await inPhase("trust");
-      await measured("restart-pods", () => kubeadmHa("restart-pods"));
+      await measured("restart-pods", () => kubeadmHa("restart-pods", "--yes"));
       expect((await keyReplacement(three)).pods).toEqual([]);
     }
     if (begun !== "drop") await inPhase("switch");

@@ -147,7 +147,7 @@ describe("with a cluster", () => {
     await eventually(20, async () =>
       expect((await kubectlWith("alice", "auth can-i list pods")).stdout).toBe("yes\n"),
     );
-    await pair.kubectl("delete clusterrolebinding shop-view");
+    await pair.kubectl("delete rolebinding shop-view");
   });
 
   it("images lists exactly the images that the nodes hold", async () => {
@@ -167,7 +167,7 @@ describe("with a cluster", () => {
     expect(JSON.parse(await printed("etcd members --json")).members).toMatchObject([
       { name: "cp1", state: "healthy", role: "leader", quotaBytes: 2 * 1024 ** 3, alarms: [] },
     ]);
-    expect(await printed("etcd defragment")).toMatch(/^cp1: \d+ MiB before, \d+ MiB now\n$/);
+    expect(await printed("etcd defragment --yes")).toMatch(/^cp1: \d+ MiB before, \d+ MiB now\n$/);
   });
 
   it("support's archive has no secret, not even one that was logged", async () => {

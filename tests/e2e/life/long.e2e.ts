@@ -385,7 +385,7 @@ async function enter(phase: string): Promise<void> {
 /** The phase `trust`, with the restart of the pods that the manual asks for. */
 async function trust(): Promise<void> {
   await enter("trust");
-  await kubeadmHa("restart-pods");
+  await kubeadmHa("restart-pods", "--yes");
 }
 
 stage("a replacement of keys is called off", async () => {
@@ -413,7 +413,7 @@ stage("a replacement of keys is completed", async () => {
   await change("the phase trust", trust);
   await change("the phase switch", async () => {
     await enter("switch");
-    await kubeadmHa("restart-pods");
+    await kubeadmHa("restart-pods", "--yes");
   });
   await change("the phase drop", () => enter("drop"));
   await expectAnswer(await firstKubeconfig(), 401);
@@ -490,7 +490,7 @@ stage("a maintenance updates containerd, and reboots a control plane", async () 
     return bootsOf(cluster, ["cp3"]);
   });
   await change("the maintenance", async () => {
-    const printed = await whileHostsReboot(cluster, () => kubeadmHa("maintenance"));
+    const printed = await whileHostsReboot(cluster, () => kubeadmHa("maintenance", "--yes"));
     say(printed);
     expect(printed).toMatch(/^the probe has passed$/m);
   });

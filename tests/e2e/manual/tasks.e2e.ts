@@ -126,7 +126,7 @@ describe("etcd.md", () => {
     const column = (name: string): unknown[] => rows.map((row) => row[columns.indexOf(name)]);
     expect(column("STATE")).toEqual(["healthy", "healthy", "healthy"]);
     expect(column("ROLE").sort()).toEqual(["follower", "follower", "leader"]);
-    const printed = await reader.run(defragment);
+    const printed = await reader.run(`${defragment} --yes`);
     for (const name of controlPlanes)
       expect(printed).toMatch(new RegExp(`^${name}: \\d+ MiB before, \\d+ MiB now$`, "m"));
   });
@@ -166,7 +166,7 @@ it("damaged-nodes.md finds no drift", async () => {
 it("maintenance.md goes through the hosts, and leaves nothing waiting", async () => {
   const { before, maintain, lastLine, after } = tasks.maintain();
   await reader.healthy(before);
-  const printed = await reader.run(maintain);
+  const printed = await reader.run(`${maintain} --yes`);
   for (const name of ["lb", ...allNodes])
     expect(printed).toMatch(new RegExp(`^${name}: (nothing to do|back in service)`, "m"));
   expect(printed.trimEnd().split("\n").at(-1)).toBe(lastLine);

@@ -25,7 +25,8 @@ import { ledgerManifest, whileAppending } from "../support/volumes/ledger";
 let database: Database;
 const claim = "shop/data-postgres-0";
 const other = (node: string): string => (node === "w1" ? "w2" : "w1");
-const volumes = (...words: string[]): Promise<Result> => runCommand(small, ["volumes", ...words]);
+const volumes = (...words: string[]): Promise<Result> =>
+  runCommand(small, ["volumes", ...words, ...(words[0] === "list" ? [] : ["--yes"])]);
 const problems = async (): Promise<string> => (await clusterStatus(small.lab)).stdout;
 
 async function succeed(...words: string[]): Promise<string> {
@@ -50,7 +51,7 @@ function underClients(what: string, work: () => Promise<unknown>): Promise<unkno
 }
 
 async function killMoveAfter(action: string, moved: string, to: string): Promise<void> {
-  const words = ["move", moved, "--to", to];
+  const words = ["move", moved, "--to", to, "--yes"];
   const { program, args, options } = await productCommand(small.lab, "volumes", words);
   const killer = path.join(__dirname, "../support/volumes/killAfter.cjs");
   const env = { ...options.env, KILL_AFTER: action };
@@ -166,7 +167,7 @@ it("a target that becomes unreachable in the middle calls the move off", async (
     const onLine = (line: string): void => {
       if (line.includes("stopping the pods")) cut = Promise.all([isolate(small, to), ssh("stop")]);
     };
-    const moving = runCommand(small, ["volumes", "move", claim, "--to", to], { onLine });
+    const moving = runCommand(small, ["volumes", "move", claim, "--to", to, "--yes"], { onLine });
     const { code, stderr } = await moving.finally(async () => {
       await cut;
       await Promise.all([reconnect(small, to), ssh("start")]);
@@ -208,7 +209,7 @@ describe("a disk of its own", () => {
       const onLine = (line: string): void => {
         if (line.includes("stopping the pods")) filled = fill(390);
       };
-      const words = ["volumes", "move", claim, "--to", node];
+      const words = ["volumes", "move", claim, "--to", node, "--yes"];
       const { code, stderr } = await runCommand(small, words, { onLine });
       await filled;
       say(stderr);
@@ -278,7 +279,7 @@ it("a node with volumes is emptied and removed", async () => {
     expect(await small.failingUp()).toContain("`kubeadm-ha volumes empty w2`");
     writeStackFile(() => undefined);
     await small.pulumiUp();
-    const { moves } = JSON.parse(await succeed("empty", "w2", "--json"));
+    const { moves } = JSON.parse(await succeed("empty", "w2", "--dry-run", "--json"));
     expect(moves).toMatchObject([
       { claims: [claim, "shop/dump-postgres-0"], to: "w1" },
       { claims: ["shop/ledger"], to: "w1" },

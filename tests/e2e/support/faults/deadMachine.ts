@@ -33,7 +33,7 @@ export async function passDrill(
 ): Promise<string> {
   await clusterStatus(suite.lab, ["--wait", "10m"]);
   const { code, stdout, stderr } = await eventually(120, async () => {
-    const result = await runCommand(suite, ["drill", ...words], more);
+    const result = await runCommand(suite, ["drill", ...words, "--yes"], more);
     if (result.stderr.includes("is under way")) throw new Error(result.stderr);
     return result;
   });

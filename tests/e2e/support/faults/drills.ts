@@ -16,13 +16,13 @@ async function healthy({ lab }: Suite): Promise<string> {
 
 /** Runs `kubeadm-ha drill`, and accepts any exit status. */
 async function drill({ lab }: Suite, fault: string): Promise<Result> {
-  const { program, args, options } = await productCommand(lab, "drill", [fault]);
+  const { program, args, options } = await productCommand(lab, "drill", [fault, "--yes"]);
   return attempt(program, args, { ...options, timeout: 600 });
 }
 
 /** Starts a drill, and kills it with `kill -9` when the fault has begun. @throws if it ends before. */
 async function killedDrill({ lab }: Suite, fault: string): Promise<void> {
-  const { program, args, options } = await productCommand(lab, "drill", [fault]);
+  const { program, args, options } = await productCommand(lab, "drill", [fault, "--yes"]);
   const child = spawn(program, args, {
     cwd: options.cwd,
     env: { ...process.env, ...options.env },

@@ -70,7 +70,7 @@ export function testTwoCallers(suite: Suite, shape: Edit): void {
   );
 
   it("after kill -9 of a maintenance, the same command continues", async () => {
-    const args = ["--reboot", "always", "cp2"];
+    const args = ["--reboot", "always", "cp2", "--yes"];
     const { program, args: all, options } = await productCommand(suite.lab, "maintenance", args);
     const lines = await whileWriting("a killed maintenance", async () => {
       const env = { ...process.env, ...options.env };
