@@ -45,7 +45,7 @@ global_defs {
 }
 
 vrrp_script balancer {
-  script "${loadBalancerCheckFile}"
+  script "${loadBalancerCheckFile}${hasPeers ? " balancer" : ""}"
   interval 1
   # The script times the load balancer's answer itself. A script that is only slow, on an overloaded host, must not move the virtual IP.
   timeout 30

@@ -10,11 +10,26 @@ main() {
   case ${1:-} in
     # The caller sets a shorter time limit.
     once) service_answers 60 ;;
-    link) check_link "$VIRTUAL_IP" "$PEERS" "$PINGED" ;;
+    link) one_at_a_time link check_link "$VIRTUAL_IP" "$PEERS" "$PINGED" ;;
+    balancer) one_at_a_time balancer check_service_and_network ;;
     # Before 2.3.3, keepalived has no socket for VRRP (protocol 0x70) after its interface was created again, and only a reload opens one.
     socket) grep -q ':0070 ' /proc/net/raw || systemctl reload --no-block keepalived ;;
     *) if [[ -z $PEERS ]]; then check_service; else check_service_and_network; fi ;;
   esac
+}
+
+# one_at_a_time NAME COMMAND...: runs the command, or returns its last exit code while it still runs. keepalived 2.2.7 logs that it skips a
+# check which has not ended, but starts it all the same. On an overloaded host, dozens would pile up, and keep it overloaded.
+one_at_a_time() {
+  local code=0
+  # Without the file, the command runs all the same.
+  if exec 5<>"${LINK_VERDICT%/*}/$1" && ! flock -n 5; then
+    read -r -u 5 code
+  else
+    "${@:2}" || code=1
+    echo "$code" >&5
+  fi
+  [[ $code != 1 ]]
 }
 
 # check_service: makes up to three attempts within half a second, so that a quick restart does not fail the check.

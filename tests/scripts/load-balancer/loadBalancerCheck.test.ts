@@ -57,6 +57,22 @@ it("passes on a standby without any API server, which has nothing to give up", (
   expect(check([peer], ["192.0.2.1"])).toBe(0);
 });
 
+it.each([
+  ["failure", [peer], 1],
+  ["success", [peer, "192.0.2.12:6443"], 0],
+])("repeats its last %s while another check still runs", (_, listening, code) => {
+  // Without its address, a check that ran would fail. Without its virtual IP, it would pass.
+  const lost = code === 0 ? "192.0.2.1" : "192.0.2.9";
+  const file = "/run/kubeadm-ha-link/balancer";
+  const commands = `mkdir -p /run/kubeadm-ha-link; /check balancer; flock ${file} true
+    ip address delete ${lost}/32 dev lo; flock ${file} /check balancer`;
+  expect(check(listening, undefined, commands)).toBe(code);
+});
+
+it("runs although it cannot keep its result", () => {
+  expect(check([peer], undefined, "/check balancer")).toBe(1);
+});
+
 it("fails on a host that has lost its own address", () => {
   expect(check([peer, "192.0.2.12:6443"], [])).toBe(1);
 });
