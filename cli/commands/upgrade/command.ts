@@ -33,7 +33,7 @@ export function createCommand(): Command {
     )
     .option("--dry-run", "only show the route")
     .option("--json", "with --dry-run: print the route as JSON")
-    .addOption(yesOption("do not ask; needed without a terminal"))
+    .addOption(yesOption())
     .action(run);
 }
 

@@ -1,10 +1,6 @@
 // The main flow of `kubeadm-ha upgrade`. It works out the route (a release for each minor version up to the target), checks that the hosts
 // can download everything, asks the user, and runs `pulumi up` once for each release. It stores nothing: after an interruption, the stack's
 // state says where to go on.
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
-import path from "node:path";
-
 import { minor, valid } from "semver";
 
 import type { Plan } from "../../../components/plan/plan";
@@ -20,8 +16,10 @@ import type { Gaps } from "../../shared/gaps/gaps";
 import { gapsOf, passwordsFor } from "../../shared/gaps/ofPlan";
 import { StackHosts } from "../../shared/hosts/stackHosts";
 import { readConfiguration } from "../../shared/project/configuration";
+import { EditableStackFile } from "../../shared/project/editableStack";
+import { pulumiUp } from "../../shared/project/pulumiUp";
 import { readStack, type StackOptions } from "../../shared/project/stack";
-import { appliedIn, type ClusterState } from "../../shared/project/state";
+import { appliedIn, hasLastRunEnded, type ClusterState } from "../../shared/project/state";
 import { confirm } from "../../shared/terminal/confirm";
 import { write as print } from "../../shared/terminal/print";
 import { withProgress } from "../../shared/terminal/progress";
@@ -36,9 +34,8 @@ import {
   versionsOnRoute,
   type Position,
 } from "./route";
-import { pulumiUp, upgradeThroughVersions } from "./runs";
+import { upgradeThroughVersions, versionChange } from "./runs";
 import { UpgradeSurvey } from "./survey";
-import { VersionInFile } from "./versionInFile";
 
 /** The options of `kubeadm-ha upgrade`. */
 export interface UpgradeOptions extends StackOptions {
@@ -67,8 +64,7 @@ export async function upgrade(wanted: string, options: UpgradeOptions): Promise<
       "raise kubernetes.version in the program by one minor version, run `pulumi up`, and repeat that",
     );
   }
-  // `versionInFile` rewrites `kubernetes.version` in the stack file before each run.
-  const versionInFile = new VersionInFile(stackFile.fileName, stackFile.text?.project ?? "");
+  const file = new EditableStackFile(stackFile.fileName, stackFile.text?.project ?? "");
   // `cluster` has the cluster's resources in Pulumi's state, and `state` tells from them which parameters each step has last applied.
   const cluster = await stack.state();
   const state = appliedIn(cluster);
@@ -92,11 +88,10 @@ export async function upgrade(wanted: string, options: UpgradeOptions): Promise<
   try {
     // The upgrade can begin if no download is missing, and no client uses an API that the route removes.
     if (canBeginUpgrade(routeReport)) {
-      const firstStackText = versionInFile.textWith(versions[0] ?? target);
-      const preview = await withProgress(
-        "running the preview",
-        previewFirstRun(firstStackText, stackFile, options),
+      const previewing = file.withDraft([versionChange(versions[0] ?? target)], (configFile) =>
+        previewFirstRun({ stack: options.stack, configFile }),
       );
+      const preview = await withProgress("running the preview", previewing);
       plans = preview.plans;
       report = { ...routeReport, downloads: preview.downloads };
     }
@@ -121,7 +116,7 @@ export async function upgrade(wanted: string, options: UpgradeOptions): Promise<
   const { configFile } = options;
   const flags = [...stackFlags, ...(configFile === undefined ? [] : ["--config-file", configFile])];
   const up = (): Promise<boolean> => lock.confirm().then(() => pulumiUp(flags, lock.holder));
-  await upgradeThroughVersions({ versions, file: versionInFile, print, up });
+  await upgradeThroughVersions({ versions, file, print, up });
   print(`\n${doneText}`);
 }
 
@@ -200,36 +195,20 @@ function emptyReportAt(from: string): UpgradeReport {
   return { version: 1, from, runs: [], missing, removedApis: [], warnings: [] };
 }
 
-/** A run that changes hosts stores the same record in the resources `run-begun` and `run-ended`. They differ if it has not ended. */
-function hasLastRunEnded({ component, resources }: ClusterState): boolean {
-  const recordOf = (point: string): unknown =>
-    resources.find(({ name }) => name === `${component}-run-${point}`)?.outputs["record"];
-  return recordOf("begun") === recordOf("ended");
-}
-
 /**
- * Previews the first run on a copy of the stack file with this text. The plans also show the user's other edits.
+ * Previews the first run on a copy of the stack file. The plans also show the user's other edits.
  *
  * @returns a plan for each cluster of the program, and as `downloads` what the hosts cannot download for that run.
  */
 async function previewFirstRun(
-  text: string,
-  file: StackFile,
-  { stack }: StackOptions,
+  draft: StackOptions,
 ): Promise<{ plans: Plan[]; downloads: Gaps | undefined }> {
-  const directory = mkdtempSync(path.join(tmpdir(), "kubeadm-ha-"));
-  const configFile = path.join(directory, path.basename(file.fileName));
-  try {
-    writeFileSync(configFile, text);
-    const plans = await plansOf({ stack, configFile });
-    let downloads: Gaps | undefined;
-    // `gapsOf` asks each host what it cannot download for a run. The first plan that is not refused and gives an answer counts.
-    for (const { run, refusals } of plans)
-      if (run && refusals.length === 0) downloads ??= await gapsOf(run, { stack, configFile });
-    return { plans, downloads };
-  } finally {
-    rmSync(directory, { recursive: true, force: true });
-  }
+  const plans = await plansOf(draft);
+  let downloads: Gaps | undefined;
+  // `gapsOf` asks each host what it cannot download for a run. The first plan that is not refused and gives an answer counts.
+  for (const { run, refusals } of plans)
+    if (run && refusals.length === 0) downloads ??= await gapsOf(run, draft);
+  return { plans, downloads };
 }
 
 function firstRunText(plan: Plan): string {

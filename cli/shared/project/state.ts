@@ -81,6 +81,13 @@ export function appliedIn({ component, resources }: ClusterState): StackState {
   return stackState(component, new Map(remembered.map(({ name, outputs }) => [name, outputs])));
 }
 
+/** A run that changes hosts stores the same record in the resources `run-begun` and `run-ended`. They differ if it has not ended. */
+export function hasLastRunEnded({ component, resources }: ClusterState): boolean {
+  const recordOf = (point: string): unknown =>
+    resources.find(({ name }) => name === `${component}-run-${point}`)?.outputs["record"];
+  return recordOf("begun") === recordOf("ended");
+}
+
 /** Pulumi exports a secret as `{ [signatureKey]: secretSignature, plaintext: "JSON of the value" }`. Both constants are Pulumi's. */
 const signatureKey = "4dabf18193072939515e22adb298388d";
 const secretSignature = "1b47061264138c4ac30d75fd1eb44270";

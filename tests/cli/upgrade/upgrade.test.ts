@@ -5,9 +5,9 @@ import path from "node:path";
 import { load } from "js-yaml";
 
 import { plansOf } from "../../../cli/commands/plan/command";
-import { pulumiUp } from "../../../cli/commands/upgrade/runs";
 import { createProgram } from "../../../cli/program";
 import { runPulumi } from "../../../cli/shared/project/pulumi";
+import { pulumiUp } from "../../../cli/shared/project/pulumiUp";
 import { assignments } from "../../../components/text/assignments";
 import { supportedMinors, unknownMinor } from "../../../config/constants/versions";
 import { agent, stackFile } from "../../support/stackFile";
@@ -19,10 +19,7 @@ const asked = new Set<string>();
 
 jest.mock("../../../cli/shared/project/pulumi");
 jest.mock("../../../cli/commands/plan/command");
-jest.mock("../../../cli/commands/upgrade/runs", () => ({
-  ...jest.requireActual("../../../cli/commands/upgrade/runs"),
-  pulumiUp: jest.fn(),
-}));
+jest.mock("../../../cli/shared/project/pulumiUp");
 jest.mock("../../../cli/shared/hosts/stackHosts", () => ({
   ...jest.requireActual("../../../cli/shared/hosts/stackHosts"),
   StackHosts: class {
@@ -169,7 +166,7 @@ it("chooses the release of a minor version, also in a file that has a v", async 
 it("stops if somebody edits the file during a run", async () => {
   const edited = textWith("1.32.13", "", { workers: [] });
   jest.mocked(pulumiUp).mockImplementationOnce(async () => (writeFileSync(file, edited), true));
-  await expect(upgrade("1.34.3 -y")).rejects.toThrow("has changed since the route was shown");
+  await expect(upgrade("1.34.3 -y")).rejects.toThrow("has changed since the plan was shown");
   expect([ran, readFileSync(file, "utf8")]).toEqual([[], edited]);
 });
 
@@ -325,9 +322,9 @@ Clients use APIs that the route removes:
     expect(await refusal("1.34.3 -y")).toContain("it is wrong");
   });
 
-  it("if the version is not written plainly", async () => {
-    writeFileSync(file, textWith("1.31.2").replace('"1.31.2"', '"1.31\\x2e2"'));
-    expect(await refusal("1.34.3 -y")).toContain("does not have kubernetes.version as a plain");
+  it("if the version has an anchor that another value uses", async () => {
+    writeFileSync(file, `${textWith("1.31.2").replace('"1.31.2"', "&v 1.31.2")}other: *v\n`);
+    expect(await refusal("1.34.3 -y")).toContain("cannot change them:\n  kubernetes.version: 1.32");
   });
 
   it.each([
