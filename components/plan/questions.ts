@@ -20,6 +20,8 @@ export interface Question<S extends Step> {
 /** For `latest`, the `otherHosts` are asked too, because any of them may have the newest snapshot. */
 export type RestoreQuestion = Question<"preview-restore"> & {
   readonly otherHosts?: readonly string[];
+  /** The setting `restore.evenIfHealthy`. */
+  readonly evenIfHealthy?: boolean;
 };
 
 /** The questions of one run. A question is left out if the run has no rollback, no restore, or nothing to ask about Ingresses. */
@@ -85,17 +87,17 @@ function aboutRollback({
   return { host: firstControlPlaneOf(spec).name, values: { ...values, ONLY_LIST: "yes" } };
 }
 
-/** Asks the etcd member that gets the restored data for a preview. A restore from a member's own data has no snapshot to compare with. */
+/** Asks the etcd member that gets the restored data for a preview. */
 function aboutRestore({ wanted, replacesEtcdData }: Situation): LiveQuestions["restore"] {
   const { spec } = wanted;
   const host = restoredMember(spec);
-  if (!spec.restore || !replacesEtcdData || spec.restore.from === "member" || !host)
-    return undefined;
+  if (!spec.restore || !replacesEtcdData || !host) return undefined;
   const ROLE = spec.etcd.topology === "external" ? "etcd" : "control-plane";
   // A preview does not know the address of a machine that has yet to be created.
   const knownMembers = etcdMembersOf(spec).filter(({ address }) => !wanted.isUnknown(address));
   const values = { ROLE, MEMBERS: hostLines(knownMembers), FROM: spec.restore.from } as const;
-  if (values.FROM !== "latest") return { host, values };
+  const question = { host, values, ...(spec.restore.evenIfHealthy && { evenIfHealthy: true }) };
+  if (values.FROM !== "latest") return question;
   const others = knownMembers.filter(({ name, maintenance }) => name !== host && !maintenance);
-  return { host, otherHosts: others.map(({ name }) => name), values };
+  return { ...question, otherHosts: others.map(({ name }) => name) };
 }

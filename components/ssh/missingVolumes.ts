@@ -40,16 +40,20 @@ const placeSchema = z.object({
 /** An SSH server, such as a jump host's, refuses more than ten logins at once. */
 const nodesAtOnce = 8;
 
-/** Asks each node of the stack file for the directories of its volumes. A node that does not answer is only named. */
+/** Asks each node of the stack file for the directories of its volumes. A node that does not answer is only named, and lost nodes have none. */
 export async function missingAmong(
   spec: Spec,
   volumes: readonly BoundVolume[],
   look: Look,
+  lostNodes: readonly string[] = [],
 ): Promise<MissingVolumes> {
   const provisioned = volumes.filter(({ path }) => directoryPattern.test(path));
   const volumesByNode = Map.groupBy(provisioned, ({ node }) => node);
-  const nodes = nodesOf(spec).filter(({ name }) => volumesByNode.has(name));
-  const answers: MissingVolumes[] = [];
+  const nodes = nodesOf(spec).filter(
+    ({ name }) => volumesByNode.has(name) && !lostNodes.includes(name),
+  );
+  const lost = provisioned.filter(({ node }) => lostNodes.includes(node));
+  const answers: MissingVolumes[] = [{ missing: lost.map(claimOf), unchecked: [] }];
   while (nodes.length > 0) {
     const asked = nodes.splice(0, nodesAtOnce).map(async ({ name, maintenance }) => {
       if (maintenance) return uncheckedVolumes(`the volumes on ${name}, which is in maintenance`);
@@ -77,10 +81,12 @@ async function missingOn(
     return uncheckedVolumes(`the volumes on ${node}, which does not answer`);
   if (places.some(({ disk }) => disk.isMissing))
     return uncheckedVolumes(`the volumes on ${node}, whose disk for them is not mounted`);
-  const missing = paths
-    .filter((_, i) => places[i]?.copies.includes("live") !== true)
-    .map((path) => ({ claim: path.replace(directoryPattern, "$1/$2"), node }));
-  return { missing, unchecked: [] };
+  const missing = volumes.filter((_, i) => places[i]?.copies.includes("live") !== true);
+  return { missing: missing.map(claimOf), unchecked: [] };
+}
+
+function claimOf({ node, path }: BoundVolume): MissingVolumes["missing"][number] {
+  return { claim: path.replace(directoryPattern, "$1/$2"), node };
 }
 
 /** The result of a check that could not be made. */

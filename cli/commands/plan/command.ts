@@ -55,7 +55,10 @@ export function createCommand(): Command {
     .action(run);
 }
 
-async function run(options: Options): Promise<void> {
+/** Runs the preview, and with `live` asks the running cluster. @throws Failure */
+export async function shownPlans(
+  options: StackOptions & Pick<Options, "live">,
+): Promise<ShownPlan[]> {
   const plans: ShownPlan[] = [];
   // Each plan comes with a field `run`, which is not printed. It describes the planned run, so that `--live` can ask the cluster about it.
   // The field is missing for a cluster that the Pulumi program no longer creates.
@@ -63,6 +66,11 @@ async function run(options: Options): Promise<void> {
     const asksCluster = options.live === true && run !== undefined && !isRefused(plan);
     plans.push({ ...plan, ...(asksCluster && (await answersFor(run, options))) });
   }
+  return plans;
+}
+
+/** Writes the plans with the cluster's answers and the warnings. */
+export function plansText(plans: readonly ShownPlan[]): string {
   // `sectionsOf` formats the answers of `--live`, each as a heading and its lines. Without `--live`, it returns nothing.
   const asText = (plan: ShownPlan): string =>
     [
@@ -73,18 +81,24 @@ async function run(options: Options): Promise<void> {
       ]),
       ...plan.warnings.map((warning) => `warning: ${objectionText(warning)}`),
     ].join("\n");
+  return plans.map(asText).join("\n\n");
+}
+
+/** Whether the plan is refused, or `--live` has found an obstacle at which `pulumi up` would stop, such as an image that a mirror lacks. */
+export function isStopped(plan: ShownPlan): boolean {
+  return isRefused(plan) || stopsTheRun(plan);
+}
+
+async function run(options: Options): Promise<void> {
+  const plans = await shownPlans(options);
   const asMarkdown = (plan: ShownPlan): string =>
     [
       planMarkdown(plan),
       ...sectionsOf(plan).flatMap(([heading, lines]) => [`${heading}:`, markdownList(lines)]),
     ].join("\n\n");
-  const text = options.json
-    ? JSON.stringify({ version: 1, plans }, undefined, 2)
-    : plans.map(options.markdown ? asMarkdown : asText).join("\n\n");
-  print(text);
-  // `stopsTheRun` is true if `--live` has found an obstacle at which `pulumi up` would stop, such as an image that the mirror lacks.
-  const stops = plans.some((plan) => isRefused(plan) || stopsTheRun(plan));
-  process.exitCode = exitCodes[stops ? "refused" : "accepted"];
+  if (options.json) print(JSON.stringify({ version: 1, plans }, undefined, 2));
+  else print(options.markdown ? plans.map(asMarkdown).join("\n\n") : plansText(plans));
+  process.exitCode = exitCodes[plans.some(isStopped) ? "refused" : "accepted"];
 }
 
 function isRefused({ refusals }: Plan): boolean {

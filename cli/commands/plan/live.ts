@@ -57,7 +57,8 @@ export async function answersFor(
       hosts: new StackHosts(stack),
     })));
   const askCluster = async (): Promise<LiveAnswers> => {
-    const restore = run.restore && (await askAboutRestore(await connect(), run.restore));
+    const restore =
+      run.restore && (await askAboutRestore(await connect(), run.restore, run.rollout.lost));
     // A cluster that needs a restore may have no API to ask. The answer about the restore then says what was not checked.
     const mayLackApi = restore !== undefined && "unchecked" in restore;
     const askTurns = (): Promise<TurnPreview> => askAboutTurns(run.rollout, connect);
@@ -76,9 +77,11 @@ export async function answersFor(
 export function stopsTheRun({
   live,
   rollback = [],
+  restore,
   ingresses = [],
   downloads,
 }: LiveAnswers): boolean {
+  if (restore?.needsEvenIfHealthy) return true;
   const refused = ingresses.filter(({ effect }) => effect === "blocks");
   const obstacles = [...blockersOf(rollback), ...refused, ...(downloads?.missing ?? [])];
   return obstacles.length > 0 || (live !== undefined && isBlocked(live));

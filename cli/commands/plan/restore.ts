@@ -5,11 +5,12 @@ import type { RestoreQuestion } from "../../../components/plan/questions";
 import { missingVolumeWarnings, type MissingVolumes } from "../../../components/ssh/missingVolumes";
 import { printableLine } from "../../../components/text/printable";
 import { newestSnapshotIn } from "../../../components/text/snapshots";
-import { asFailure, Failure } from "../../../config/common/failure";
+import { asFailure, Failure, failureText } from "../../../config/common/failure";
 import { volumesDirectoryOf } from "../../../config/facts/topology";
 import type { Spec } from "../../../config/schema/spec";
 import { uncheckedLabel } from "../../shared/gaps/finding";
 import type { StackHosts } from "../../shared/hosts/stackHosts";
+import { apiNameByStoredName } from "../../shared/hosts/storedNames";
 import { missingInSnapshot } from "./snapshotVolumes";
 
 /** The objects that are newer than a snapshot. */
@@ -31,13 +32,33 @@ export interface NewerObjects {
 type Comparison = NewerObjects | { readonly unchecked: string };
 
 /** `directories` is only there with `localStorage`, and if a host has the snapshot. That check needs no working cluster. */
-export type RestorePreview = Comparison & { readonly directories?: MissingVolumes };
+export type RestorePreview = Comparison & {
+  readonly directories?: MissingVolumes;
+  /** Only there if etcd works, and the section lacks `evenIfHealthy`. The run would then refuse the restore. */
+  readonly needsEvenIfHealthy?: true;
+};
 
-/** Runs the step `preview-restore`, which lists etcd's keys that are newer than the snapshot. The host with the newest snapshot counts. */
+/**
+ * Runs the step `preview-restore`, which lists etcd's keys that are newer than the snapshot. The host with the newest snapshot counts.
+ *
+ * @param lostNodes the nodes that the run gives up or sets up anew.
+ */
 export async function askAboutRestore(
   { spec, hosts }: { readonly spec: Spec; readonly hosts: Pick<StackHosts, "run"> },
-  { host, otherHosts = [], values }: RestoreQuestion,
+  { host, otherHosts = [], values, evenIfHealthy }: RestoreQuestion,
+  lostNodes: readonly string[] = [],
 ): Promise<RestorePreview> {
+  const directoriesIn = async (
+    holder: string,
+    from: string,
+  ): Promise<Pick<RestorePreview, "directories">> =>
+    volumesDirectoryOf(spec) === undefined
+      ? {}
+      : { directories: await missingInSnapshot(spec, hosts, holder, from, lostNodes) };
+  if (values.FROM === "member") {
+    const unchecked = `whether the member on ${host} has received the last writes`;
+    return { unchecked, ...(await directoriesIn(host, "member")) };
+  }
   const answers = await Promise.all(
     [host, ...otherHosts].map(async (name) => {
       const answer = await hosts.run(name, "preview-restore", values).catch(asFailure);
@@ -52,10 +73,9 @@ export async function askAboutRestore(
   const holder = holders.find(({ objects }) => objects.snapshot === newest?.name) ?? holders[0];
   const problem = answers.find(({ failure }) => failure)?.failure?.problem.split("\n")[0];
   if (holder === undefined) return { unchecked: problem ?? "there is no snapshot of etcd" };
-  const comparison = problem === undefined ? holder.objects : { unchecked: problem };
-  if (volumesDirectoryOf(spec) === undefined) return comparison;
-  const directories = await missingInSnapshot(spec, hosts, holder.name, holder.objects.snapshot);
-  return { ...comparison, directories };
+  const directories = await directoriesIn(holder.name, holder.objects.snapshot);
+  if (problem !== undefined) return { unchecked: problem, ...directories };
+  return { ...holder.objects, ...directories, ...(!evenIfHealthy && { needsEvenIfHealthy: true }) };
 }
 
 /** Parses the step's output: a line `snapshot NAME`, and lines such as `created /registry/secrets/shop/db` or `changed ...`. */
@@ -80,15 +100,6 @@ export function newerObjectsIn(printed: string): NewerObjects {
   };
 }
 
-/** Maps a resource's name in etcd's keys to its name in the API, where the two differ. */
-const apiNameByStoredName = new Map([
-  ["minions", "nodes"],
-  ["controllers", "replicationcontrollers"],
-  ["ingress", "ingresses"],
-  ["services/specs", "services"],
-  ["services/endpoints", "endpoints"],
-]);
-
 /**
  * Splits an etcd key into the resource and the object's name.
  *
@@ -106,6 +117,13 @@ function objectAt(path: string): { resource: string; name: string } {
 /** Formats the preview as lines of text. The names come from the cluster, so `printableLine` makes them safe for a terminal. */
 export function restoreLines(preview: RestorePreview): string[] {
   const warnings = preview.directories ? missingVolumeWarnings(preview.directories) : [];
+  if (preview.needsEvenIfHealthy)
+    warnings.push(
+      failureText(
+        "etcd works, so the run would refuse this restore",
+        "set restore.evenIfHealthy: true",
+      ),
+    );
   const lines = [...comparisonLines(preview), ...warnings.flatMap((text) => text.split("\n"))];
   return lines.map((line) => printableLine(line));
 }

@@ -22,6 +22,7 @@ export async function missingInSnapshot(
   hosts: Pick<StackHosts, "run">,
   host: string,
   FROM: string,
+  lostNodes: readonly string[] = [],
 ): Promise<MissingVolumes> {
   const unread = (why: string): MissingVolumes =>
     uncheckedVolumes(`the snapshot's volumes: ${why.split("\n")[0]}`);
@@ -34,8 +35,11 @@ export async function missingInSnapshot(
   const stored = data.kvs.map(({ value }) => Buffer.from(value, "base64"));
   if (stored.some((bytes) => bytes.toString("latin1", 0, 4) !== "k8s\0"))
     return unread("the API server encrypts them");
-  return missingAmong(spec, stored.flatMap(boundVolumeIn), (node, values, timeLimit) =>
-    hosts.run(node, "volume-directories", values, timeLimit),
+  return missingAmong(
+    spec,
+    stored.flatMap(boundVolumeIn),
+    (node, values, timeLimit) => hosts.run(node, "volume-directories", values, timeLimit),
+    lostNodes,
   );
 }
 

@@ -1,6 +1,7 @@
 # Restores a backup into a second etcd beside the running one, counts the objects in it, and deletes it again. `kubeadm-ha backup` runs it.
 # Prints the snapshot's revision, and a line for each kind of object: count name. With ONLY_VOLUMES, it prints etcd's PersistentVolumes
-# as JSON instead, for `kubeadm-ha plan --live`.
+# as JSON instead, for `kubeadm-ha plan --live`. FROM is as restore.from.
+# Uses backup/etcd-data.sh (copy_open_database).
 # Uses backup/restore.sh (get_snapshot, require_etcdutl, require_space, unpack_snapshot), etcd/etcdctl.sh (etcdctl_at), lib/lib.sh (die).
 # Uses lib/wait.sh (wait_until).
 : "${HOST_NAME:?}" "${FROM:?}" "${ONLY_VOLUMES:=}"
@@ -19,7 +20,12 @@ main() {
   trap clean_up EXIT
   rm -rf "$FOLDER"
   install -d -m 0700 "$FOLDER"
-  get_snapshot "$FROM" "$FOLDER/snapshot.db"
+  if [[ $FROM == member ]]; then
+    copy_open_database "$MEMBER_DATABASE" 127.0.0.1 || die "the member's database cannot be copied" "make room in $STATE"
+    mv "$DATABASE_COPY" "$FOLDER/snapshot.db"
+  else
+    get_snapshot "$FROM" "$FOLDER/snapshot.db"
+  fi
   require_space "$FOLDER" "$(stat -c %s "$FOLDER/snapshot.db")"
   unpack_snapshot "$FOLDER/snapshot.db" "$FOLDER/data" rehearsal "$PEER"
   "$LIBRARY/etcd" --name rehearsal --data-dir "$FOLDER/data" \
