@@ -35,7 +35,7 @@ const floorsOf = {
   cli: ["shared", "commands"],
   "cli/shared": ["terminal", "project", "secrets", "hosts", "downloads", "setup"],
   // Only the commands on which other commands build are listed.
-  "cli/commands": ["status", "drift", "init", "adopt", "plan", "upgrade"],
+  "cli/commands": ["status", "drift", "init", "adopt", "plan", "upgrade", "backup", "replace"],
 };
 
 const tests = ["tests/**", "lab/tests/**"];

@@ -11,10 +11,7 @@ const hints: readonly (readonly [tried: readonly string[], fix: string])[] = [
     ["destroy", "down", "delete", "reset", "uninstall"],
     "`pulumi destroy` deletes the whole cluster with its data; first read kubeadm-ha/docs/operate/releasing.md#delete-a-cluster",
   ],
-  [
-    ["restore", "recover", "backup restore", "etcd restore"],
-    "set `restore` in the stack file and run `pulumi up`, as kubeadm-ha/docs/repair/disaster-recovery.md describes; `kubeadm-ha backup list` shows the snapshots",
-  ],
+  [["recover", "backup restore", "etcd restore"], "run `kubeadm-ha restore`"],
   [
     ["snapshot", "etcd snapshot", "etcd backup"],
     "run `kubeadm-ha backup` to create a snapshot of etcd",

@@ -17,6 +17,8 @@ const commandGroups: Readonly<Record<string, readonly string[]>> = {
     "ssh",
     "drift",
     "repair",
+    "replace",
+    "restore",
     "out-of-service",
     "support",
   ],

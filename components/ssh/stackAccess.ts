@@ -20,7 +20,7 @@ export class StackAccess {
   private readonly directory = mkdtempSync(path.join(tmpdir(), "kubeadm-ha-"));
   private readonly knownHosts = path.join(this.directory, "known_hosts");
   /** The file with the private key; `undefined` with an SSH agent. */
-  private readonly key: string | undefined;
+  readonly key: string | undefined;
 
   /** @param privateKey the text of the SSH key. Default: the contents of `ssh.privateKeyFile`. */
   constructor(

@@ -12,8 +12,8 @@ it("the help has every command in a group", () => {
 it.each([
   ["up --yes", "pulumi up"],
   ["destroy", "pulumi destroy"],
-  ["help restore", "disaster-recovery.md"],
-  ["backup restore latest", "disaster-recovery.md"],
+  ["help recover", "kubeadm-ha restore"],
+  ["backup restore latest", "kubeadm-ha restore"],
   ["node add", "nodes.md"],
   ["delete node w1", "nodes.md"],
 ])("`%s` leads to %s", (line, way) => {

@@ -47,6 +47,8 @@ const taskPages: Readonly<Record<string, string>> = {
   status: "operate/operations.md",
   drift: "repair/damaged-nodes.md",
   repair: "repair/damaged-nodes.md",
+  replace: "repair/replacing-hosts.md",
+  restore: "repair/disaster-recovery.md",
   "out-of-service": "repair/replacing-hosts.md",
   support: "repair/troubleshooting.md",
   backup: "operate/backups.md",

@@ -1,17 +1,8 @@
 // The types of the JSON that `kubeadm-ha repair --json` prints.
+import type { EtcdCopy } from "../../shared/hosts/etcdCopies";
 import type { Difference } from "../drift/hostAnswer";
 import type { Finding } from "../status/diagnosis";
 import type { Problem } from "../status/problems";
-
-/** The state of a copy of etcd's data on a host: a member's database, or a snapshot. */
-export interface EtcdCopy {
-  readonly host: string;
-  /** The value of `restore.from` that selects this copy; `null` if the host has not answered. */
-  readonly from: string | null;
-  readonly state: "intact" | "damaged" | "empty" | "unchecked" | "unanswered";
-  /** etcd's revision, or "0" if it is unknown. It is a string, because it may be too large for a JSON number. */
-  readonly revision: string;
-}
 
 /** The section `restore` that the repair suggests for the stack file, to restore etcd from one of the copies. */
 export interface RestoreSection {

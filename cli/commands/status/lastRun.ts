@@ -7,6 +7,8 @@ export interface LastRun {
   readonly command: "up" | "destroy";
   readonly failed: boolean;
   readonly ended: Date;
+  /** What was given to Pulumi with `--message`. */
+  readonly message?: string | undefined;
 }
 
 /** An entry of `pulumi stack history --json`. A run that is under way has no `endTime`. */
@@ -14,6 +16,7 @@ interface HistoryEntry {
   readonly kind: string;
   readonly result?: string;
   readonly endTime?: string;
+  readonly message?: string;
 }
 
 /** Returns the last run that has ended; `undefined` if there is none, and `unknown` if Pulumi cannot read its history. */
@@ -34,5 +37,10 @@ export async function lastRunOf(
   );
   if (last?.endTime === undefined) return undefined;
   const command = last.kind === "update" ? "up" : "destroy";
-  return { command, failed: last.result === "failed", ended: new Date(last.endTime) };
+  return {
+    command,
+    failed: last.result === "failed",
+    ended: new Date(last.endTime),
+    message: last.message,
+  };
 }

@@ -69,6 +69,11 @@ export class StackHosts {
     }
   }
 
+  /** The file with the stack's private key, which exists until this process ends; `undefined` with an SSH agent. */
+  get keyFile(): string | undefined {
+    return this.access.key;
+  }
+
   /**
    * Takes the cluster's lock until this process ends. If the lock is lost, steps that disturb a host are refused.
    *

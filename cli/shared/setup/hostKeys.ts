@@ -144,7 +144,7 @@ function linesAbout(name: string, file: string): Promise<string> {
 }
 
 /** Returns a key's fingerprint as `ssh-keygen -l` prints it. */
-function fingerprint(key: string): string {
+export function fingerprint(key: string): string {
   const digest = createHash("sha256").update(Buffer.from(key.split(" ")[1] ?? "", "base64"));
   return `SHA256:${digest.digest("base64").replace(/=+$/, "")}`;
 }

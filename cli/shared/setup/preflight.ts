@@ -27,12 +27,14 @@ export interface PreflightFindings {
  * Runs the preflight checks of the first `pulumi up` on all hosts. The checks change nothing.
  *
  * @param route the key and the jump host for the logins.
+ * @param names the hosts to check. Default: all.
  * @throws Failure if a host cannot be reached.
  */
 export async function preflight(
   settings: StackSettings,
   route: SshRoute,
   connections: Connections,
+  names?: readonly string[],
 ): Promise<PreflightFindings> {
   const { adopt } = settings.spec;
   // `suspectedConflictLines` is empty in the first round of checks. The second round, below, names conflicts that the host must confirm.
@@ -68,7 +70,10 @@ export async function preflight(
       code === 0 ? undefined : stderr.trim() || `${name}: preflight ended with ${code}`;
     return { name, address, role, printed: stdout, problem };
   };
-  const firstResults = await forAllHosts(hostEntriesOf(settings.spec), ({ host, role }) =>
+  const entries = hostEntriesOf(settings.spec).filter(
+    ({ host }) => names?.includes(host.name) ?? true,
+  );
+  const firstResults = await forAllHosts(entries, ({ host, role }) =>
     checkHost({ ...host, role }, ""),
   );
   // Some conflicts, such as two hosts with one hostname, only show when the hosts' answers are compared. A host that may have a conflict

@@ -123,16 +123,27 @@ async function logIn(
         ? keys[0]
         : await acceptedKey(first.login, bastion, keys, connections);
     const access = { keyFile, bastion };
-    const surveyed = await forAllHosts(hosts, async (host) => {
-      const result = await connections.run(access, host.login, factsScript(virtualIp));
-      if (isRefusal(result)) throw loginRefusal(host.login, [keyFile], result);
-      // With the exit code 255, ssh itself has failed, and not the script.
-      if (result.code === 255) throw cannotConnect(access, host.login, result.stderr);
-      return { ...host, facts: factsOf(host.login, result, virtualIp) };
-    });
+    const surveyed = await forAllHosts(hosts, async (host) => ({
+      ...host,
+      facts: await factsAt(host.login, access, connections, virtualIp),
+    }));
     return { hosts: surveyed, access };
   };
   return withProgress("logging in", readFacts());
+}
+
+/** Logs in to a host, and reads its facts. @throws Failure if the login fails. */
+export async function factsAt(
+  login: SshLogin,
+  access: SshRoute,
+  connections: Connections,
+  virtualIp?: string,
+): Promise<SurveyFacts> {
+  const result = await connections.run(access, login, factsScript(virtualIp));
+  if (isRefusal(result)) throw loginRefusal(login, [access.keyFile], result);
+  // With the exit code 255, ssh itself has failed, and not the script.
+  if (result.code === 255) throw cannotConnect(access, login, result.stderr);
+  return factsOf(login, result, virtualIp);
 }
 
 /** Completes a target with the user's settings, and then with ssh's configuration. */

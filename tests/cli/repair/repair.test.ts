@@ -5,7 +5,6 @@ import { waitForHealth } from "../../../cli/commands/status/waitForHealth";
 import { StackHosts, type RecordedCall } from "../../../cli/shared/hosts/stackHosts";
 import { readStack } from "../../../cli/shared/project/stack";
 import { readAssignments } from "../../../components/text/assignments";
-import { validate } from "../../../config/checks/validate";
 import { asFailure, Failure } from "../../../config/common/failure";
 import { separateLostHosts } from "../../../config/facts/lostHosts";
 import { ObservedCluster } from "../../support/observedCluster";
@@ -521,7 +520,7 @@ describe("without quorum", () => {
     expect(changes()).toEqual([]);
   });
 
-  it("the message names silent hosts, and has the section for the stack file", async () => {
+  it("the message names silent hosts, and the command that restores", async () => {
     const { error } = await repairWith(damaged, silent, "member intact 48210");
     expect(error).toContain(`etcd has no quorum, so no member's data are put aside
     cp1: the member's data are damaged
@@ -529,24 +528,8 @@ describe("without quorum", () => {
     cp3: the member's data are intact, with revision 48210
   fix: etcd recovers by itself when 2 of cp2, cp3 run`);
     expect(error).toContain("the data of cp2 are unknown, and may be newer");
-    expect(error).toMatch(/restore:\n +from: member\n +host: cp3\n +reason: quorum lost, .* UTC$/);
+    expect(error).toContain("cp3 has the newest intact data; run `kubeadm-ha restore`");
   });
-
-  it.each([
-    { count: 1, isValid: true },
-    { count: 2, isValid: false },
-  ])(
-    "with $count silent hosts, a maintenance is only advised if it is valid",
-    async ({ count, isValid }) => {
-      const { error } = await repairWith("member intact 7", silent, count > 1 ? silent : damaged);
-      const advised = edited(stacked, ({ controlPlanes }) => {
-        for (const host of controlPlanes.slice(1, 1 + count)) host.maintenance = true;
-      });
-      expect(validate(advised).ok).toBe(isValid);
-      expect(error.includes("`maintenance: true`")).toBe(isValid);
-      expect(error).toContain("`gone: true` if it is lost");
-    },
-  );
 
   it.each<[string, (file: any) => unknown]>([
     ["in maintenance", ({ controlPlanes }) => (controlPlanes[1].maintenance = true)],

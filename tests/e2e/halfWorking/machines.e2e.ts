@@ -5,13 +5,14 @@ import { clusterStatus } from "../../../lab/pulumi";
 import { eventually } from "../support/eventually";
 import { runCommand } from "../support/faults/deadMachine";
 import { HalfWorking, type Injection } from "../support/faults/halfWorking";
-import { powerOff, powerOn, powerOnLost } from "../support/faults/machines";
+import { powerOff, powerOn, powerOnLost, wipe } from "../support/faults/machines";
+import { expectAdvice, hostKeyOf, recover } from "../support/faults/recovery";
 import { repair, statusOf } from "../support/faults/repair";
 import { expectServing, expectStoodDown } from "../support/faults/standDown";
 import { inNetworkOf } from "../support/hosts/hostSnapshot";
 import { say } from "../support/life/stages";
 import { restoring, snapshotOn } from "../support/restore/backup";
-import type { Edit } from "../support/suite/stackFile";
+import { read, save, type Edit } from "../support/suite/stackFile";
 import { machines, three, threeMachines, virtualIp } from "../support/suite/threeMachines";
 import { expectVisit, publishApplication, writeVolume } from "../support/trust/application";
 import { kubernetesVersion } from "../support/upgrade";
@@ -317,5 +318,90 @@ describe("two machines are lost, and the third is restored", () => {
     await three.pulumiUp();
     await expectHealthy();
     for (const host of machines) await expectServing(three, host);
+  });
+});
+
+describe("one command after `status`", () => {
+  const edited = (edit: Edit): void => {
+    const stack = read(three.lab.stackFile);
+    edit(stack);
+    save(three.lab.stackFile, stack);
+  };
+  /** Runs some work with a stack file in which the lab finds a machine. */
+  async function withLabFile(edit: Edit, work: () => Promise<unknown>): Promise<void> {
+    const stack = read(three.lab.stackFile);
+    edited(edit);
+    await work().finally(() => save(three.lab.stackFile, stack));
+  }
+  const withoutGone: Edit = ({ config }) => {
+    for (const entry of config["kubeadm-ha:controlPlanes"]) delete entry["gone"];
+  };
+  const keep = (name: string) => three.kubectl(`create configmap ${name}`);
+  const expectKept = (name: string) => three.kubectl(`get configmap ${name}`);
+
+  beforeEach(expectHealthy);
+
+  it("brings a deleted namespace back, although it is killed twice, and only once", async () => {
+    await three.kubectl("create namespace shop");
+    await snapshotOn(three, "cp2");
+    await three.kubectl("delete namespace shop");
+    await three.kubectl("create namespace newer");
+    const words = ["restore", "latest", "--yes"];
+    const shown = await recover(three, words, /fetch-snapshot creating/);
+    expect(shown).toContain("the restore loses these namespaces: newer");
+    await recover(three, words, /cluster-restore creating/);
+    await recover(three, words);
+    await three.kubectl("get namespace shop");
+    await keep("restored");
+    expect(await recover(three, words)).toContain("This restore has ended");
+    await expectKept("restored");
+    expect(read(three.lab.stackFile).config).not.toHaveProperty("restore");
+    await three.pulumiPreview(["--expect-no-changes"]);
+  });
+
+  it("replaces a worker by its reinstalled self, although it is killed twice", async () => {
+    await wipe(three, "w1");
+    await expectAdvice(three, "replace w1");
+    const words = ["replace", "w1", "--yes"];
+    const shown = await recover(three, words, /w1-prepare updating/);
+    expect(shown).toContain("the claim default/data loses its data");
+    await recover(three, words, /w1-join updating/);
+    await recover(three, words);
+    expect(await recover(three, words)).toContain("w1 has been replaced; nothing was changed");
+    await three.kubectl("delete job/data persistentvolumeclaim/data");
+    await expectVisit(three, "hello");
+  });
+
+  it("goes on with one machine of three, and takes the others back erased", async () => {
+    await writeVolume(three, "third", "cp3");
+    await keep("before-the-loss");
+    await Promise.all(["cp2", "cp3"].map((host) => powerOff(three, host)));
+    await expectAdvice(three, "restore");
+    const shown = await recover(three, ["restore", "member", "--gone", "cp2,cp3", "--yes"]);
+    expect(shown).toContain("default/third on cp3");
+    await expectKept("before-the-loss");
+    await three.kubectl("delete job/third persistentvolumeclaim/third");
+    for (const host of ["cp2", "cp3"]) {
+      await withLabFile(withoutGone, () => wipe(three, host));
+      await expectAdvice(three, `replace ${host}`);
+      await recover(three, ["replace", host, "--host-key", await hostKeyOf(three, host), "--yes"]);
+    }
+    await expectHealthy();
+  });
+
+  it("replaces a control plane node by a spare machine", async () => {
+    const spare = three.hostEntry("spare", 14);
+    await withLabFile(
+      ({ config }) => void config["kubeadm-ha:workers"].push(spare),
+      () => three.addHosts(),
+    );
+    await keep("before-the-spare");
+    await powerOff(three, "cp2");
+    await expectAdvice(three, "replace cp2");
+    const machine = ["--with", `127.0.0.1:${spare.ssh.port}`];
+    const key = ["--host-key", await hostKeyOf(three, "spare")];
+    await recover(three, ["replace", "cp2", ...machine, ...key, "--yes"]);
+    await expectKept("before-the-spare");
+    await expectHealthy();
   });
 });

@@ -56,7 +56,8 @@ export function readIdentities(
   });
 }
 
-function markerIn(text: string | undefined): Marker | undefined {
+/** Reads the section `marker` of the step `read-identity`. */
+export function markerIn(text: string | undefined): Marker | undefined {
   if (text === undefined) return undefined;
   const field = (key: string): string =>
     new RegExp(`^${key}=([\\w.-]+)$`, "m").exec(text)?.[1] ?? "";

@@ -1,0 +1,149 @@
+// The course of `kubeadm-ha replace`. It stores nothing: after an interruption, the stack file and the state say where to go on.
+import { isAnotherMachine } from "../../../components/plan/members";
+import { withoutWarnings } from "../../../components/programs/warnings";
+import { Failure, ignoreFailure } from "../../../config/common/failure";
+import { etcdMembersOf, hostEntriesOf, type HostEntry } from "../../../config/facts/topology";
+import { onFirstWorkingHost } from "../../shared/hosts/firstHost";
+import type { Change } from "../../shared/project/editedText";
+import { readStack } from "../../shared/project/stack";
+import { commandFor } from "../../shared/terminal/commandFor";
+import { print, say } from "../../shared/terminal/print";
+import { withProgress } from "../../shared/terminal/progress";
+import { editAndRun } from "./editAndRun";
+import {
+  entryChange,
+  entryNamed,
+  hasQuorum,
+  presencesOf,
+  siteOf,
+  type Presence,
+  type RecoveryOptions,
+  type Site,
+} from "./site";
+import { loginOfSuccessor, successorChanges } from "./successor";
+
+/** The options of `kubeadm-ha replace`. */
+export interface ReplaceOptions extends RecoveryOptions {
+  readonly with?: string;
+  readonly hostKey?: string;
+  readonly remove?: true;
+}
+
+/** Gives a lost host a new machine, or removes it. @throws Failure */
+export async function replace(name: string, options: ReplaceOptions): Promise<void> {
+  const site = await siteOf(options);
+  const { spec, lostHosts } = site.stack.settings;
+  const entries = [...hostEntriesOf(spec), ...lostHosts];
+  const message = `kubeadm-ha replace ${name}${options.remove ? " --remove" : ""}`;
+  const hasEnded = site.lastRun?.message === message && !site.hasUnfinishedRun;
+  if (hasEnded && entries.every(({ host }) => host.name !== name))
+    return print(`${name} has left the cluster; nothing was changed.`);
+  const entry = entryNamed(entries, name);
+  if (spec.restore !== undefined)
+    throw new Failure(
+      "the stack file has the section `restore`",
+      `first end that restore with \`${commandFor(options, "restore")}\``,
+    );
+
+  const isNeeded = ({ role, host }: HostEntry): boolean =>
+    (role === "control-plane" || role === "etcd") && !host.gone && !host.maintenance;
+  const presences = await presencesOf(
+    site,
+    entries.filter((one) => one === entry || isNeeded(one)),
+  );
+  const successor = { entry, login: options.with, hostKey: options.hostKey };
+  let changes: readonly Change[] = [];
+  if (presences.get(name) === "installed") {
+    // An interrupted replacement has already given the new machine the cluster's marker.
+    const mayBeSuccessor =
+      !options.remove && !entry.host.gone && (await loginOfSuccessor(site, successor)).isInEntry;
+    if (mayBeSuccessor && hasEnded) return print(`${name} has been replaced; nothing was changed.`);
+    if (!mayBeSuccessor || !hasBegun(site, entry)) throw stillRuns(site, entry);
+  } else {
+    await requireWorkingCluster(site, presences);
+    if (options.remove) changes = entry.host.gone ? [] : [entryChange(entry, ["gone"], true)];
+    else if (options.with === undefined && presences.get(name) === "silent") throw noMachine(name);
+    else changes = await successorChanges(site, successor, "--host-key ");
+  }
+
+  const hasRun = await editAndRun(site, {
+    message,
+    changes,
+    newHosts: changes.length > 0 && !options.remove ? [name] : [],
+    question: `The data on the old machine of ${name} are given up. Go on?`,
+    prepare: changes.length > 0 ? () => takeSnapshot(site, presences) : undefined,
+  });
+  if (!hasRun) return;
+  print(
+    "",
+    options.remove ? await deleteEntry(site, entry) : `${name} has been replaced.`,
+    "Erase its old machine before that starts in this network again, and commit the stack file.",
+    `\`${commandFor(options, "status")}\` shows what is left to do, as for a lost volume.`,
+  );
+}
+
+/** Whether the entry has a machine that no finished run has set up. */
+function hasBegun({ state, stack, hasUnfinishedRun }: Site, entry: HostEntry): boolean {
+  const known = state.hosts.find(({ name }) => name === entry.host.name);
+  return (
+    hasUnfinishedRun || known?.isMember !== true || isAnotherMachine(known, entry, stack.settings)
+  );
+}
+
+function stillRuns({ options }: Site, { host: { name, gone } }: HostEntry): Failure {
+  const toKeep = gone
+    ? "remove `gone` from its entry, and run `pulumi up`"
+    : `run \`${commandFor(options, "repair", name)}\` if it is damaged`;
+  return new Failure(
+    `${name} answers, and has this cluster's marker; nothing was changed`,
+    `switch that machine off or reinstall it, and run this command again; to keep it, ${toKeep}`,
+  );
+}
+
+function noMachine(name: string): Failure {
+  return new Failure(
+    `no machine answers at the address of ${name}; nothing was changed`,
+    "start the reinstalled machine, name another one with --with [USER@]ADDRESS, or go on without one with --remove",
+  );
+}
+
+/** A new machine needs a control plane node to join, and an etcd that accepts writes. */
+async function requireWorkingCluster(
+  site: Site,
+  presences: ReadonlyMap<string, Presence>,
+): Promise<void> {
+  const { spec } = site.stack.settings;
+  if (spec.etcd.topology === "existing") return;
+  const fix = `start the hosts that are only switched off, or else run \`${commandFor(site.options, "restore")}\``;
+  if (spec.controlPlanes.every(({ name }) => presences.get(name) !== "installed"))
+    throw new Failure("no control plane node answers; nothing was changed", fix);
+  if (!(await hasQuorum(site, presences)))
+    throw new Failure("etcd has no quorum; nothing was changed", fix);
+}
+
+async function takeSnapshot(
+  { stack, hosts }: Site,
+  presences: ReadonlyMap<string, Presence>,
+): Promise<void> {
+  const { spec } = stack.settings;
+  if (spec.etcd.topology === "existing") return;
+  const members = etcdMembersOf(spec).filter(({ name }) => presences.get(name) === "installed");
+  const { host, printed } = await onFirstWorkingHost(members, ({ name, address }) =>
+    withProgress(`${name}: creating a snapshot`, hosts.run(name, "backup", { ADDRESS: address })),
+  );
+  say(`created the snapshot ${withoutWarnings(printed).trim()} on ${host.name}`);
+}
+
+/** Deletes the entry of a host that has left, unless the file needs it: etcd may only have an even number of members beside `gone`. */
+async function deleteEntry({ file, options }: Site, entry: HostEntry): Promise<string> {
+  const { name } = entry.host;
+  const deletion = [entryChange(entry, [], undefined)];
+  try {
+    await file?.withDraft(deletion, (configFile) => readStack({ ...options, configFile }));
+  } catch (error) {
+    ignoreFailure(error);
+    return `${name} has left the cluster. Its entry stays, with \`gone: true\`, until \`${commandFor(options, "replace", name)}\` gives it a machine.`;
+  }
+  file?.apply(deletion);
+  return `${name} has left the cluster, and the stack file.`;
+}
