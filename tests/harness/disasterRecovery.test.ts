@@ -11,6 +11,8 @@ const pages = ["operate/backups.md", "repair/disaster-recovery.md"];
 const tested: readonly (readonly [command: RegExp, scenario: string])[] = [
   [/^npx kubeadm-ha backup (list )?--stack prod$/, "stacked/lostControlPlanes"],
   [/^npx kubeadm-ha backup rehearse --stack prod$/, "guards/secondRestore"],
+  [/^npx kubeadm-ha restore \S+\.db --stack prod$/, "manual/tasks"],
+  [/^npx kubeadm-ha restore --stack prod$/, "halfWorking/machines"],
   [/^pulumi up$/, "faults/restore"],
   [/^npx kubeadm-ha adopt --stack prod$/, "adoption/lostState"],
   [/^pulumi stack init prod$/, "manual/tasks"],

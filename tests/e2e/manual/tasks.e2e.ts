@@ -191,28 +191,10 @@ describe("backups.md and disaster-recovery.md", () => {
   it("goes back to the snapshot", async () => {
     await forgetWritten(stacked);
     await write(stacked, "later");
-    const { list, listed, settings, up } = tasks.goBack();
-    const [columns = [], ...rows] = rowsOf(await reader.run(list));
-    expect(columns).toEqual(rowsOf(listed)[0]);
-    const host = rows.find(([name]) => name === backup.snapshot)?.[columns.indexOf("WHERE")];
-    expect(controlPlanes).toContain(host);
-    reader.addSettings(
-      settings
-        .replace(/from: .*/, `from: ${backup.snapshot}`)
-        .replace(/host: .*/, `host: ${host}`)
-        // An earlier run of this scenario may have used the page's reason.
-        .replace(/reason: .*/, `$& after ${backup.snapshot}`),
-    );
-    await reader.run(up);
+    const { list, restore } = tasks.goBack();
+    expect(await reader.run(list)).toContain(backup.snapshot);
+    await reader.run(`${restore.replace(/\S+\.db/, backup.snapshot)} --yes`);
     expect(await written(stacked)).toEqual(["deleted-by-mistake"]);
-  });
-
-  it("finishes the restore", async () => {
-    const { status, formerData } = tasks.finishRestore();
-    const members = /^ {2}etcd +(.*?):/m.exec(await reader.healthy(status))?.[1];
-    expect(members?.match(/cp\d/g)?.sort()).toEqual(controlPlanes);
-    reader.removeSetting("restore");
-    for (const name of controlPlanes) await stacked.outputOf(name, `rm -r ${formerData}`);
   });
 
   // The same run takes the setting back, so the cluster is as this scenario has found it.

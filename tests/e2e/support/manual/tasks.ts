@@ -112,8 +112,7 @@ export const tasks = {
     texts: { restorable: /can be restored/ },
   }),
   goBack: task("repair/disaster-recovery.md", "Go back to a snapshot", {
-    commands: { list: /kubeadm-ha backup/, up },
-    texts: { listed: /^NAME /, settings },
+    commands: { list: /kubeadm-ha backup/, restore: /kubeadm-ha restore/ },
   }),
   rollBack: task("operate/rollback.md", "Roll back a minor version", {
     commands: { plan: /kubeadm-ha plan/, up, status },
@@ -122,9 +121,6 @@ export const tasks = {
   rollBackWithoutApi: task("operate/rollback.md", "When the control plane is broken", {
     commands: { list: /kubeadm-ha backup/, plan: /kubeadm-ha plan/, up, status },
     texts: { settings },
-  }),
-  finishRestore: task("repair/disaster-recovery.md", "Finish the restore", {
-    texts: { status, formerData: /^\/var\/lib\/kubeadm-ha\/[\w-]+$/ },
   }),
   importState: task("repair/disaster-recovery.md", "Pulumi's state is lost", {
     commands: { create: /^pulumi stack init /, import: /^pulumi stack import /, up },
