@@ -43,7 +43,7 @@ export async function editAndRun(site: Site, recovery: Recovery): Promise<boolea
   if (options.dryRun) return false;
   await confirm({ cluster: site.stack.settings.spec, question, yes: options.yes });
 
-  const lock = await hosts.lock(message);
+  const lock = await hosts.lock(message.split(" ", 2).join(" "));
   await recovery.prepare?.();
   const flags = ["--config-file", file.file, "--message", message];
   const stackFlags = options.stack === undefined ? [] : ["--stack", options.stack];

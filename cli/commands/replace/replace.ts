@@ -70,14 +70,17 @@ export async function replace(name: string, options: ReplaceOptions): Promise<vo
     message,
     changes,
     newHosts: changes.length > 0 && !options.remove ? [name] : [],
-    question: `The data on the old machine of ${name} are given up. Go on?`,
+    question:
+      changes.length > 0
+        ? `The data on the old machine of ${name} are given up. Go on?`
+        : "This continues the last run. Go on?",
     prepare: changes.length > 0 ? () => takeSnapshot(site, presences) : undefined,
   });
   if (!hasRun) return;
   print(
     "",
-    options.remove ? await deleteEntry(site, entry) : `${name} has been replaced.`,
-    "Erase its old machine before that starts in this network again, and commit the stack file.",
+    options.remove ? await deleteEntry(site, entry) : `${name} works as a member of the cluster.`,
+    "Erase the old machine before it starts in this network again, and commit the stack file.",
     `\`${commandFor(options, "status")}\` shows what is left to do, as for a lost volume.`,
   );
 }

@@ -49,7 +49,11 @@ export async function chooseSource(
   }
   if (works) {
     const replacing = `For a lost machine alone, \`${commandFor(site.options, "replace", "HOST")}\` is enough.`;
-    say(`etcd works, and a restore undoes all changes since its snapshot. ${replacing}`);
+    const lacksMachines = presences.values().some((presence) => presence !== "installed");
+    say(
+      "etcd works, and a restore undoes all changes since its snapshot.",
+      ...(lacksMachines ? [replacing] : []),
+    );
     if (named.from === undefined)
       say("The newest snapshots:", backupTable(backups.slice(0, 8), new Date()).trimEnd());
     return { ...snapshot(named.from ?? "latest"), evenIfHealthy: true };
