@@ -8,7 +8,7 @@ import { validate } from "../../config/checks/validate";
 import { weakenedControls } from "../../config/presets/weakenedControls";
 import type { SpecInput } from "../../config/schema/spec";
 import { furnishHome, withDownloadsAtHome } from "../support/examplesHome";
-import { plan, standardInput, type Plan } from "../support/product";
+import { plan, standardInput, valueOf, type Plan } from "../support/product";
 import { committedStackFiles, inputOf } from "../support/stackFiles";
 
 const files = committedStackFiles("examples");
@@ -36,7 +36,7 @@ it.each(files)("%s is valid, and a preview shows the joins of its nodes", async 
   const { commands, outputs } = await plan(input, { preview: true });
   const names = [...input.controlPlanes, ...(input.workers ?? [])].map(({ name }) => name);
   expect(
-    outputs.inventory.hosts.flatMap(({ name, role }) =>
+    (await valueOf(outputs.inventory)).hosts.flatMap(({ name, role }) =>
       role === "control-plane" || role === "worker" ? [name] : [],
     ),
   ).toEqual(names);

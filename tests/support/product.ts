@@ -4,9 +4,9 @@ import { join } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
 import { transformSync } from "@swc/core";
 
-import type { StackFileCluster } from "../../components/stackFileCluster";
 import type { SpecInput } from "../../config/schema/spec";
 import { fullName, shortName } from "../../lab/resourceNames";
+import type { StackOutputs } from "../../library/stackOutputs";
 import { issuedKubeconfigs } from "./issuedKubeconfigs";
 import { projectName, setConfig, stackName } from "./pulumiConfig";
 import { registrations, type Outcome, type Registration } from "./registrations";
@@ -15,12 +15,6 @@ const root = join(__dirname, "..", "..");
 
 // Loading Pulumi's packages takes longer than Jest's default time limit on a busy machine.
 jest.setTimeout(60_000);
-
-/** What `pulumi stack output` shows. */
-export type StackOutputs = Pick<
-  StackFileCluster,
-  "endpoint" | "kubeconfig" | "nodes" | "etcdEndpoints" | "health" | "inventory" | "monitoring"
->;
 
 /** What the product registers for a stack file. Names are without the prefix that all have in common. */
 export interface Plan {
