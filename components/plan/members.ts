@@ -69,14 +69,17 @@ export function isAnotherMachine(
 ): boolean {
   const differs = (was: string | undefined, is: string | undefined): boolean =>
     was !== undefined && is !== undefined && was !== is;
-  // A host key is written as "ssh-ed25519 AAAA…", and only the key itself is compared.
-  const keyOf = (line: string | undefined): string | undefined => line?.split(" ")[1];
   const { machine } = before;
   return (
     before.role !== role ||
     machine?.generation !== host.generation ||
     differs(machine.address, host.address) ||
     differs(machine.machineId, host.machineId) ||
-    differs(keyOf(machine.hostKey), keyOf(wanted.logins.get(host.name)?.hostKey))
+    differs(bareHostKey(machine.hostKey), bareHostKey(wanted.logins.get(host.name)?.hostKey))
   );
+}
+
+/** Returns the key itself of a line such as "ssh-ed25519 AAAA… comment". */
+export function bareHostKey(line: string | undefined): string | undefined {
+  return line?.split(" ")[1];
 }

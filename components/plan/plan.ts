@@ -66,6 +66,8 @@ export interface Plan {
   readonly needsApproval: readonly ApprovalReason[];
   /** The pools of workers whose kubelets stay older than the control plane after this run. The field is missing if there are none. */
   readonly behind?: readonly HeldPool[];
+  /** The data that the run loses, as far as the state knows. The field is missing if it knows of none. */
+  readonly losses?: readonly string[];
   /** Each warning or refusal has a problem and its fix. */
   readonly warnings: readonly Objection[];
   /** If there is any refusal, no step runs. */

@@ -28,6 +28,7 @@ import { staticPodActions } from "./actions/staticPods";
 import { downloadersOf, type Downloaders } from "./downloads";
 import { endpointActions, endpointRefusals, endpointWarnings } from "./endpoint";
 import { ingressMoveOf, ingressRefusals, type IngressMove } from "./ingressMove";
+import { lossesOf } from "./losses";
 import { action, withActions, type Action, type Plan } from "./plan";
 import { liveQuestions, type LiveQuestions } from "./questions";
 import { encryptionWarnings, fixedSettingRefusals, parentRefusals } from "./refusals/fixedSettings";
@@ -48,6 +49,7 @@ import {
   expiringAuthorities,
   finishedSections,
   lostRunRecords,
+  overwrittenEntries,
   removedInMaintenance,
   untestedNetwork,
 } from "./warnings";
@@ -71,6 +73,7 @@ const warningSources = [
   encryptionWarnings,
   endpointWarnings,
   removedInMaintenance,
+  overwrittenEntries,
   finishedSections,
   lostRunRecords,
   emergencyWarnings,
@@ -105,10 +108,12 @@ export function planOf(
   const { actions, disturbing, appliesAddons } = actionsOf(situation, unfinished);
   // These pools keep their kubelets at an older version than the control plane's. The plan lists them as `behind`.
   const heldPools = heldPoolsOf(wanted.spec);
+  const losses = lossesOf(situation);
   const plan = {
     cluster: wanted.spec.name,
     ...withActions(actions.map((planned) => withUnsureRestarts(planned, unfinished))),
     ...(heldPools.length > 0 && { behind: heldPools }),
+    ...(losses.length > 0 && { losses }),
     warnings: warningSources.flatMap((warn) => warn(situation)),
     refusals: refusalsOf(situation),
   };

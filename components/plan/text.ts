@@ -29,10 +29,53 @@ function linesOf({ actions, behind = [] }: Plan): string[] {
   ];
 }
 
-/** Says what the run will do. With `isNamed`, the heading names the cluster, for a stack that has several. */
-export function planText(plan: Plan, isNamed = false): string {
+const lossHeading = "It loses (`kubeadm-ha plan --live` asks the cluster for details)";
+
+/** Indents lines below their heading. Without lines, there is no heading either. */
+function section(heading: string, lines: readonly string[] = []): string[] {
+  return lines.length === 0 ? [] : [heading, ...lines.map((line) => `  ${line}`)];
+}
+
+/**
+ * Says what the run will do, and what it loses.
+ *
+ * @param isNamed whether the heading names the cluster, for a stack that has several.
+ * @param summary the lines of {@link summaryIfLong}.
+ */
+export function planText(plan: Plan, isNamed = false, summary: readonly string[] = []): string {
   const heading = isNamed ? `In the cluster ${plan.cluster}, this run will` : "This run will";
-  return [heading, ...linesOf(plan).map((line) => `  ${line}`)].join("\n");
+  const losses = section(lossHeading, plan.losses);
+  return [...section(heading, linesOf(plan)), ...summary, ...losses].join("\n");
+}
+
+/** Sums up a plan whose beginning may have left a terminal of 100 by 30 when Pulumi asks, because Pulumi's own lines follow it. */
+export function summaryIfLong(plan: Plan): string[] {
+  const rows = planText(plan).match(/.{1,96}/g) ?? [];
+  if (rows.length <= 8) return [];
+  const { actions, warnings } = plan;
+  const restarts = actions.flatMap(({ restarts, mayRestart }) => [...restarts, ...mayRestart]);
+  const counts = [
+    `changes: ${actions.length}`,
+    `hosts with restarts: ${new Set(restarts.map(({ host }) => host)).size}`,
+    `warnings: ${warnings.length}`,
+  ];
+  const mostSerious = actions
+    .filter(({ kind }, index) => index === 0 || kind === "erase" || kind === "forget")
+    .map(({ text }) => text);
+  return section(`In short (${counts.join(", ")}), it will above all`, mostSerious);
+}
+
+/** Says what has happened when all steps of a run have passed, and what the user does next. */
+export function closingText({ cluster, actions }: Plan, isFirstRun: boolean): string {
+  const has = (wanted: Action["kind"]): boolean => actions.some(({ kind }) => kind === wanted);
+  const [outcome, nextStep] = has("restore")
+    ? ["is restored", "remove the section `restore` from the stack file, and run `pulumi up`"]
+    : has("adopt")
+      ? ["is taken over", "remove the section `adopt` from the stack file"]
+      : isFirstRun
+        ? ["is ready", "`kubeadm-ha kubeconfig --merge` gives kubectl access to it"]
+        : ["has the changes of this run", "`kubeadm-ha status` checks its health"];
+  return `The cluster ${cluster} ${outcome}.\n  next: ${nextStep}`;
 }
 
 /** Says why the run does not begin. */
@@ -82,7 +125,8 @@ export function planMarkdown(plan: Plan): string {
     );
     return items.length === 0 ? [] : [heading, items.join("\n")];
   };
-  const actions = ["This run will:", markdownList(linesOf(plan))];
+  const losses = plan.losses ? [`${lossHeading}:`, markdownList(plan.losses)] : [];
+  const actions = ["This run will:", markdownList(linesOf(plan)), ...losses];
   return [
     `### The plan for the cluster ${plan.cluster}`,
     ...(plan.refusals.length > 0

@@ -9,6 +9,7 @@ import { authorityNames, pkiPathOf } from "../../config/sources/ownKeys";
 import { certificateIn } from "../state/certificateLifetime";
 import { certificateSuffix, generatedNames, keysInUse } from "../state/keyState";
 import type { Situation } from "./situation";
+import { formatList } from "./words";
 
 /** Warns of the sections `restore`, `adopt` and `keys.replace` when they have done their work. */
 export function finishedSections({ state, wanted, isRestoring }: Situation): Objection[] {
@@ -48,6 +49,21 @@ export function removedInMaintenance({ state, erasedHosts }: Situation): Objecti
       problem: `${name} was in maintenance, and the run will fail at its end if it cannot reach ${name} to erase it`,
       fix: `if ${name} stays down, put its entry back with \`gone: true\` in place of \`maintenance: true\``,
     }));
+}
+
+/** Warns if a host leaves while another of its role comes. That may be an overwritten entry of a dead host, which the run cannot erase. */
+export function overwrittenEntries({ erasedHosts, addedHosts }: Situation): Objection[] {
+  const names = erasedHosts
+    .filter(({ role, isMember }) => isMember && addedHosts.some((added) => added.role === role))
+    .map(({ name }) => name);
+  if (names.length === 0) return [];
+  const host = names.length === 1 ? names[0] : "HOST";
+  return [
+    {
+      problem: `the run must reach ${formatList(names)}, and fails if a host that it erases is dead`,
+      fix: `if ${host} is dead, undo this edit, and run \`kubeadm-ha replace ${host} --with LOGIN\``,
+    },
+  ];
 }
 
 /** Warns if the state has lost its record of the last run. Without that record, no run knows which steps have failed halfway. */

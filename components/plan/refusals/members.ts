@@ -2,6 +2,7 @@
 import type { Objection } from "../../../config/common/failure";
 import { hasEtcd, hostEntriesOf, quorumOf } from "../../../config/facts/topology";
 import type { StackHost } from "../../state/state";
+import { bareHostKey } from "../members";
 import type { Situation } from "../situation";
 import { formatList } from "../words";
 
@@ -13,7 +14,34 @@ export function memberRefusals(situation: Situation): Objection[] {
   if (situation.isRestoring) return missingWorkers(situation);
   const outageRefusals = [...noControlPlaneStays(situation), ...etcdLosesQuorum(situation)];
   // With stacked etcd, both checks can find the same mistake, so only the first refusal is reported.
-  return [...outageRefusals.slice(0, 1), ...missingWorkers(situation)];
+  return [...outageRefusals.slice(0, 1), ...missingWorkers(situation), ...staleHostKeys(situation)];
+}
+
+/**
+ * Refuses an entry that was edited for a new machine, and still has the `ssh.hostKey` of the old one. A key from known_hosts is looked up
+ * by the new address, and a key that several members have belongs to their image, so neither is a sign of that mistake.
+ */
+function staleHostKeys({ state, wanted, replacedHosts, addedHosts }: Situation): Objection[] {
+  return [...replacedHosts, ...addedHosts].flatMap(({ host }) => {
+    const key = bareHostKey(host.ssh?.hostKey);
+    const [owner, ...clones] = state.hosts.filter(
+      ({ machine }) => key !== undefined && bareHostKey(machine?.hostKey) === key,
+    );
+    if (owner?.machine === undefined || clones.length > 0) return [];
+    const { address, generation, machineId } = owner.machine;
+    const isEntryOfOwner =
+      owner.name === host.name ||
+      !hostEntriesOf(wanted.spec).some((entry) => entry.host.name === owner.name);
+    const hasMoved = address !== host.address && !wanted.isUnknown(host.address);
+    const isAnnounced = generation !== host.generation || machineId !== host.machineId;
+    if (!isEntryOfOwner || !hasMoved || isAnnounced) return [];
+    return [
+      {
+        problem: `${host.name} has the address ${host.address}, but the SSH host key of ${owner.name} at ${address}`,
+        fix: `for a new machine, undo this edit, and run \`kubeadm-ha replace ${owner.name} --with LOGIN\`; if the machine does have this key, increase \`generation\` in its entry`,
+      },
+    ];
+  });
 }
 
 /**

@@ -19,7 +19,7 @@ import type { KeyChange } from "../../plan/keys/keyChange";
 import { planFileVariable, type Plan } from "../../plan/plan";
 import { planOf } from "../../plan/planOf";
 import type { Rollout, WrittenPlan } from "../../plan/rollout";
-import { planText, refusalText } from "../../plan/text";
+import { closingText, planText, refusalText, summaryIfLong } from "../../plan/text";
 import { askedOf, unfinishedOf, type Unfinished } from "../../plan/unfinished";
 import { wantedOf } from "../../plan/wanted";
 import { hasUsersCa } from "../../state/keyState";
@@ -29,12 +29,13 @@ import { registryFilesOf } from "../hosts/registries";
 
 /**
  * What the rest of a run needs from its plan. `begun` and `ended` are the run's records for the state (runRecords.ts). `rollout`
- * lists the nodes' turns. `hasWork` says whether the plan has any action.
+ * lists the nodes' turns. `hasWork` says whether the plan has any action. `closing` is the last message of a run with work.
  */
 export type AnnouncedPlan = Unfinished["next"] & {
   readonly rollout: Rollout;
   readonly ingressMove: IngressMove | undefined;
   readonly hasWork: boolean;
+  readonly closing: string;
 };
 
 /**
@@ -95,14 +96,27 @@ export async function announcePlan(
   };
   if (planFile) appendFileSync(planFile, `${JSON.stringify(written)}\n`);
   if (plan.refusals.length > 0) throw new pulumi.RunError(refusalText(plan));
-  // `isMocked` is true in tests with Pulumi's mocks. `config.args` is set if a program passes the settings as arguments. Such a program
-  // may have several clusters, so the last argument makes the plan name its cluster.
-  if (!isMocked()) await pulumi.log.info(planText(plan, config.args !== undefined));
   for (const warning of plan.warnings) void pulumi.log.warn(objectionText(warning));
+  // `isMocked` is true in tests with Pulumi's mocks. `config.args` is set if a program passes the settings as arguments. Such a program
+  // may have several clusters, so the plan names its cluster.
+  if (!isMocked()) await showPlan(plan, config.args !== undefined);
   // Steps that must be repeated after a failed run are postponed if their host does not answer. This run's records keep them unfinished.
   const postponed = await partsToPostpone(config, unfinished);
   const { next } = unfinishedOf(runs, asked, postponed);
-  return { ...next, rollout, ingressMove, hasWork: plan.actions.length > 0 };
+  const closing = closingText(plan, state.applied("verify") === undefined);
+  return { ...next, rollout, ingressMove, hasWork: plan.actions.length > 0, closing };
+}
+
+/**
+ * A preview ends with the plan, right above Pulumi's question. A real run shows it as status lines, which Pulumi does not repeat at the
+ * end. Pulumi only prints the first line of such a message, so each line is a message.
+ */
+async function showPlan(plan: Plan, isNamed: boolean): Promise<void> {
+  if (pulumi.runtime.isDryRun())
+    return pulumi.log.info(planText(plan, isNamed, summaryIfLong(plan)));
+  const isEphemeral = true;
+  for (const line of planText(plan, isNamed).split("\n"))
+    await pulumi.log.info(line, undefined, undefined, isEphemeral);
 }
 
 /** Awaits an Output. The result is `undefined` if a preview does not know the value. */

@@ -5,8 +5,10 @@ import { z } from "zod";
 
 import type { Dependencies } from "../../engine/command";
 import { ledgerOf } from "../../engine/hooks";
+import { isMocked } from "../../engine/isMocked";
 import { throwPlainly } from "../../engine/plainError";
 import { outputOf } from "../../engine/printed";
+import { holderVariable } from "../../lock/holder";
 import type { ClientAccess, Health } from "../../state/outputs";
 import { ClusterPki } from "../pki/clusterPki";
 import type { Run } from "./beginRun";
@@ -47,7 +49,11 @@ export function endRun(
   });
   // After a complete run, the lock is released when Pulumi has registered the record of the end.
   void hasEnded.then((isComplete) => {
-    if (isComplete) lock?.endsWith(end);
+    if (!isComplete) return;
+    lock?.endsWith(end);
+    // A command that drives the run has the lock, and names the next step itself.
+    const isByHand = !process.env[holderVariable] && !pulumi.runtime.isDryRun() && !isMocked();
+    if (isByHand && plan.hasWork) void pulumi.log.info(plan.closing);
   });
   return {
     // The kubeconfig waits for the smoke test, because whatever uses the kubeconfig needs a cluster that works.

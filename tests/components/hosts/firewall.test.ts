@@ -8,12 +8,14 @@ import { beginRun, edited } from "../../support/plans";
 import { plan, standardInput } from "../../support/product";
 import { up } from "../../support/runs";
 import { specOf } from "../../support/spec";
-import { agent, dualStack, hosts, stackFile } from "../../support/stackFile";
+import { agent, dualStack, hostKey, hosts, stackFile } from "../../support/stackFile";
 
 jest.mock("../../../components/engine/firstContact", () => ({
   ...jest.requireActual("../../../components/engine/firstContact"),
   untilItAnswers: () => Promise.resolve(),
 }));
+
+const newMachine = { address: "192.168.1.150", ssh: { hostKey: hostKey("new") } };
 
 const mockDown = new Set<string>();
 jest.mock("../../../components/engine/silentHosts", () => ({
@@ -88,7 +90,7 @@ describe("a cluster with the firewall", () => {
   });
 
   it("does the same for a host that has another address", async () => {
-    const moved = edited(guarded, (file) => (file.workers[0].address = "192.168.1.150"));
+    const moved = edited(guarded, (file) => Object.assign(file.workers[0], newMachine));
     expect((await up(created.state, moved)).edges("w1-prepare")).toContain("w2-firewall");
   });
 
@@ -273,7 +275,7 @@ describe("before a running cluster gets the firewall", () => {
     [
       "a replaced host",
       "node w2 192.168.1.102",
-      (file) => (file.workers[1].address = "192.168.1.150"),
+      (file) => Object.assign(file.workers[1], newMachine),
     ],
     ["a kubelet's own text", "node w2 %24%28reboot%29", () => undefined],
   ])("%s does not stop the run", async (_, node, edit) => {

@@ -1,5 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 
+import { holderVariable } from "../../../components/lock/holder";
 import type { Plan } from "../../../components/plan/plan";
 import { planMarkdown, planText } from "../../../components/plan/text";
 import { testGoldens } from "../../support/golden";
@@ -100,9 +101,83 @@ it.each([
   expect(plans[name]?.needsApproval).toEqual(reasons);
 });
 
-it("a run prints its plan", async () => {
-  await register(edited(file, edits["remove-worker"]!), { state });
+it("a preview ends with its plan", async () => {
+  await register(edited(file, edits["remove-worker"]!), { state, preview: true });
   expect(pulumi.log.info).toHaveBeenLastCalledWith(planText(plans["remove-worker"]!));
+});
+
+describe("the last message of a run", () => {
+  afterEach(() => delete process.env[holderVariable]);
+
+  it.each([
+    ["remove-worker", /has the changes of this run.\n {2}next: `kubeadm-ha status`/],
+    ["restore-with-other-edits", /is restored.\n {2}next: remove the section `restore`/],
+  ])("names the next step after %s", async (name, text) => {
+    await register(edited(file, edits[name]!), { state });
+    expect(pulumi.log.info).toHaveBeenLastCalledWith(expect.stringMatching(text));
+  });
+
+  it("is left to the command that drives the run", async () => {
+    process.env[holderVariable] = "kubeadm-ha restore";
+    await register(edited(file, edits["remove-worker"]!), { state });
+    expect(jest.mocked(pulumi.log.info).mock.lastCall?.[0]).toMatch(/^ {2}restart none/);
+  });
+});
+
+describe("the losses", () => {
+  const withVolumes = { ...file, localStorage: {} };
+  const volumesOn = "the data of all local volumes on";
+  let before: State;
+  beforeAll(async () => void (before = await stateAfter(withVolumes)));
+
+  it.each([
+    ["add-worker", undefined],
+    ["reinstall-control-plane", [`${volumesOn} cp2, unless the disk stays`]],
+    ["lost-nodes", [`${volumesOn} cp3 and w2`]],
+    ["new-name-at-old-address", [`${volumesOn} cp3`]],
+  ])("of %s with local volumes are %j", async (name, losses) => {
+    const { plan } = await beginRun(before, edited(withVolumes, edits[name]!));
+    expect(plan.losses).toEqual(losses);
+  });
+
+  it("of a restore from one member are the writes that it lacks", async () => {
+    const fromMember = { from: "member", host: "cp3", reason: "no quorum" };
+    expect((await beginRun(state, { ...file, restore: fromMember })).plan.losses).toEqual([
+      "the writes that have not reached the etcd member on cp3",
+    ]);
+  });
+});
+
+describe("an entry that is edited for a new machine", () => {
+  const address = "192.168.1.50";
+  const planWith = async (changes: object, before = state): Promise<Plan> => {
+    const next = edited(file, (one) => Object.assign(one.controlPlanes[1], changes));
+    return (await beginRun(before, next)).plan;
+  };
+  const replace = { fix: expect.stringContaining("`kubeadm-ha replace cp2 --with LOGIN`") };
+
+  it.each([{ address }, { address, name: "cp4" }])(
+    "is refused with the old host key: %j",
+    async (changes) => expect((await planWith(changes)).refusals).toMatchObject([replace]),
+  );
+
+  it.each([
+    { address, generation: 2 },
+    { address, machineId: "new" },
+    { address, ssh: { hostKey: hostKey("new") } },
+  ])("is accepted as %j", async (changes) => {
+    expect(await planWith(changes)).toMatchObject({ refusals: [], warnings: [] });
+  });
+
+  it("is accepted with a key that several members have", async () => {
+    const clones = edited(file, (one) => (one.workers[0].ssh = one.controlPlanes[1].ssh));
+    expect((await planWith({ address }, await stateAfter(clones))).refusals).toEqual([]);
+  });
+
+  it("gets a warning with a new name and a new key, because the old host may be dead", async () => {
+    const plan = await planWith({ address, name: "cp4", ssh: { hostKey: hostKey("new") } });
+    expect(plan).toMatchObject({ refusals: [], warnings: [replace] });
+  });
 });
 
 it.each([
