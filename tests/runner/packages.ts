@@ -14,6 +14,8 @@ const packages = [
   "prometheus",
   // The sandbox for scripts (tests/support/sandbox.ts), and what scripts expect on a host.
   ...["util-linux", "iproute2", "perl-base", "procps", "jq", "iptables", "nftables"],
+  // The terminal whose screen the layer `engine` reads.
+  "tmux",
   // Creates the IP sets that a teardown must remove.
   "ipset",
   // Copy a bundle's images, and stand in for their origins and mirrors.

@@ -7,6 +7,7 @@ import { keptState } from "./keptState";
 import { olderReleases } from "./olderReleases";
 import { partialRuns } from "./partialRuns";
 import { editedPrograms } from "./programs";
+import { screens } from "./screens";
 
 /** Declares the cases of docs/develop/architecture.md#pulumis-flags for one SDK. Each SDK has a test file, so that Jest runs them side by side. */
 export function casesWith(sdk: Sdk): void {
@@ -21,6 +22,7 @@ export function casesWith(sdk: Sdk): void {
     olderReleases,
     keptState,
     automation,
+    screens,
   ];
   for (const declare of groups) declare(site);
 }

@@ -3,10 +3,11 @@ import { readAssignments } from "../../../components/text/assignments";
 import { issuedKubeconfigs } from "../../support/issuedKubeconfigs";
 import { startSshServer, type Answer, type Ssh2, type SshServer } from "./sshServer";
 
-const names = ["lb", "cp1", "w1", "w2", "w3"] as const;
-
 /** The hosts that a stack file may have. */
-export type HostName = (typeof names)[number];
+export type HostName = "lb" | "cp1" | `w${number}`;
+
+const workers = Array.from({ length: 29 }, (_, i): HostName => `w${i + 1}`);
+const names: readonly HostName[] = ["lb", "cp1", ...workers];
 
 /** What the steps so far have done. */
 export interface World {
