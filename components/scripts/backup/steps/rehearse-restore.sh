@@ -1,9 +1,8 @@
 # Restores a backup into a second etcd beside the running one, counts the objects in it, and deletes it again. `kubeadm-ha backup` runs it.
 # Prints the snapshot's revision, and a line for each kind of object: count name. With ONLY_VOLUMES, it prints etcd's PersistentVolumes
 # as JSON instead, for `kubeadm-ha plan --live`. FROM is as restore.from.
-# Uses backup/etcd-data.sh (copy_open_database).
-# Uses backup/restore.sh (get_snapshot, require_etcdutl, require_space, unpack_snapshot), etcd/etcdctl.sh (etcdctl_at), lib/lib.sh (die).
-# Uses lib/wait.sh (wait_until).
+# Uses backup/etcd-data.sh (copy_open_database), backup/restore.sh (get_snapshot, require_etcdutl, require_space, unpack_snapshot).
+# Uses etcd/etcdctl.sh (etcdctl_at), lib/lib.sh (die), lib/wait.sh (wait_until).
 : "${HOST_NAME:?}" "${FROM:?}" "${ONLY_VOLUMES:=}"
 
 # The step leaves the host's configuration alone, so it takes a lock of its own instead of the host's.
