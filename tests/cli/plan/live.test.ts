@@ -58,6 +58,14 @@ it("an etcd that does not answer is no obstacle to a restore", async () => {
   expect(stopsTheRun({ restore })).toBe(false);
 });
 
+it("stops at a restore of a working etcd without `evenIfHealthy`, as the run would", async () => {
+  const hosts = { run: () => Promise.resolve("snapshot a.db\n") };
+  const values = { ROLE: "etcd", MEMBERS: "", FROM: "a.db" } as const;
+  const restore = await askAboutRestore({ spec, hosts }, { host: "etcd1", values });
+  expect(stopsTheRun({ restore })).toBe(true);
+  expect(sectionsOf({ restore })[0]![1]).toContain("  fix: set restore.evenIfHealthy: true");
+});
+
 describe("the claims of the snapshot", () => {
   const file: any = stackFile({ workers: 4 }, { localStorage: { enabled: true } });
   file.workers[3].maintenance = true;
@@ -85,10 +93,22 @@ describe("the claims of the snapshot", () => {
     };
     const values = { ROLE: "control-plane", MEMBERS: "", FROM: "a.db" } as const;
     const site = { spec: specOf(file), hosts: { run } };
-    const restore = await askAboutRestore(site, { host: "cp1", values });
+    const restore = await askAboutRestore(site, { host: "cp1", values, evenIfHealthy: true });
     expect(stopsTheRun({ restore })).toBe(false);
     return sectionsOf({ restore })[0]![1];
   }
+
+  it("are read from a member's data, and those of lost nodes are named unasked", async () => {
+    const run = async (_: string, step: string, { FROM }: any): Promise<string> => {
+      expect([step, FROM]).toEqual(["rehearse-restore", "member"]);
+      return listed(stored("w1"));
+    };
+    const values = { ROLE: "control-plane", MEMBERS: "", FROM: "member" } as const;
+    const site = { spec: specOf(file), hosts: { run } };
+    expect(await askAboutRestore(site, { host: "cp1", values }, ["w1"])).toMatchObject({
+      directories: { missing: [{ claim: "shop/data-w1", node: "w1" }], unchecked: [] },
+    });
+  });
 
   it("are named if their directories are gone, even without quorum", async () => {
     expect(
