@@ -24,9 +24,13 @@ export function newHolder(operation: string, env: NodeJS.ProcessEnv = process.en
 /** Whether a holder was a process of this machine that no longer exists. Its lock stays until it expires. */
 export function hasEndedHere(holder: string): boolean {
   const [, machine, pid] = /@(\S+) \(process (\d+), \w+\)$/.exec(holder) ?? [];
-  if (machine !== withSafeCharacters(hostname())) return false;
+  return machine === withSafeCharacters(hostname()) && hasProcessEnded(Number(pid));
+}
+
+/** Whether this machine has no process with that id. */
+export function hasProcessEnded(id: number): boolean {
   try {
-    return !process.kill(Number(pid), 0);
+    return !process.kill(id, 0);
   } catch (error) {
     // EPERM stands for another user's process.
     return (error as NodeJS.ErrnoException).code === "ESRCH";

@@ -2,7 +2,7 @@
 import { spawn } from "node:child_process";
 import { hostname } from "node:os";
 
-import { holderVariable } from "../../../components/lock/holder";
+import { hasProcessEnded, holderVariable } from "../../../components/lock/holder";
 import { note } from "../terminal/print";
 import { endingSignals } from "../terminal/signals";
 import { runPulumi } from "./pulumi";
@@ -32,16 +32,9 @@ export async function pulumiUp(
 export function isLockedByDeadRuns(stderr: string): boolean {
   const locks = [...stderr.matchAll(/created by .*@(\S+) \(pid (\d+)\)/g)];
   return (
-    locks.length > 0 && locks.every(([, host, id]) => host === hostname() && hasEnded(Number(id)))
+    locks.length > 0 &&
+    locks.every(([, host, id]) => host === hostname() && hasProcessEnded(Number(id)))
   );
-}
-
-function hasEnded(processId: number): boolean {
-  try {
-    return !process.kill(processId, 0);
-  } catch (error) {
-    return (error as NodeJS.ErrnoException).code === "ESRCH";
-  }
 }
 
 /** After a signal, this waits for Pulumi, which finishes its running steps and saves the state. */

@@ -31,7 +31,7 @@ export interface DryRunOptions {
   readonly json?: true;
 }
 
-/** Adds `--dry-run`, with `help` as its description, and `--json`. `--json`, which is refused without it. */
+/** Adds `--dry-run`, with `help` as its description, and `--json`, which is refused without it. */
 export function withDryRunOptions(command: Command, help: string): Command {
   return command
     .option("--dry-run", help)
