@@ -6,13 +6,7 @@ import { commandFor, type StackChoice } from "../../shared/terminal/commandFor";
 import { lacksQuorum } from "./cluster";
 import { cutOffFromEtcd } from "./diagnosis";
 import type { Cause, Observations } from "./observations";
-import type { Status } from "./status";
-
-/** What the user should do now. `advice` says what comes before the command, and whether the command is needed then. */
-export interface NextStep {
-  readonly advice: string;
-  readonly command: string;
-}
+import type { NextStep, Status } from "./status";
 
 const either = (names: readonly string[]): string =>
   new Intl.ListFormat("en", { type: "disjunction" }).format(names);

@@ -13,7 +13,6 @@ import { expiringCertificatesIn, type ExpiringCertificate } from "./ingressCerti
 import { keyReplacementOf, type KeyReplacement } from "./keyReplacement";
 import type { LastRun } from "./lastRun";
 import { otherWorkersOf, singlePointsOf } from "./memberProblems";
-import type { NextStep } from "./nextStep";
 import type { Cause, Observations } from "./observations";
 import { pastEventsIn, type PastEvent } from "./pastEvents";
 import { portsOf, type PortStatus } from "./ports";
@@ -73,6 +72,12 @@ export interface Status extends Cluster {
   readonly expiringCertificates?: readonly ExpiringCertificate[];
   /** Only there while Ingresses with `tls` lack their redirect to HTTPS. As a problem, that would hold up the upgrade that adds it. */
   readonly plainIngresses?: readonly string[];
+}
+
+/** What the user should do now. `advice` says what comes before the command, and whether the command is needed then. */
+export interface NextStep {
+  readonly advice: string;
+  readonly command: string;
 }
 
 /** Formats problems for an error message, one on each line. */
