@@ -12,8 +12,8 @@ import { pulumiUp } from "../../../cli/shared/project/pulumiUp";
 import { fingerprint } from "../../../cli/shared/setup/hostKeys";
 import { preflight } from "../../../cli/shared/setup/preflight";
 import { restoreId } from "../../../components/state/restoreProgress";
-import { assignments } from "../../../components/text/assignments";
 import { Failure } from "../../../config/common/failure";
+import { exportedSteps } from "../../support/exportedSteps";
 import { agent, hostKey, stackFile, type Shape } from "../../support/stackFile";
 import { fakeTerminal } from "../../support/terminal";
 
@@ -122,13 +122,7 @@ beforeEach(() => {
         ),
       );
     }
-    const parent = "urn::cluster";
-    const steps = Object.entries(applied).map(([name, parameters]) => ({
-      ...{ urn: `${parent}-${name}`, parent, type: "command:remote:Command" },
-      outputs: { create: "run", stdin: assignments(parameters) },
-    }));
-    const root = { urn: parent, type: "kubeadm-ha:index:HighlyAvailableCluster" };
-    return JSON.stringify({ deployment: { resources: [root, ...steps] } });
+    return exportedSteps(applied);
   });
   jest.mocked(pulumiUp).mockImplementation(async (_stack, _holder, flags) => {
     events.push("up");

@@ -8,8 +8,8 @@ import { plansOf } from "../../../cli/commands/plan/command";
 import { createProgram } from "../../../cli/program";
 import { runPulumi } from "../../../cli/shared/project/pulumi";
 import { pulumiUp } from "../../../cli/shared/project/pulumiUp";
-import { assignments } from "../../../components/text/assignments";
 import { supportedMinors, unknownMinor } from "../../../config/constants/versions";
+import { exportedSteps } from "../../support/exportedSteps";
 import { agent, stackFile } from "../../support/stackFile";
 import { fakeTerminal } from "../../support/terminal";
 
@@ -90,13 +90,7 @@ beforeEach(() => {
       { value: JSON.stringify(value), secret: key === "registryPasswords" },
     ]);
     if (first === "config") return JSON.stringify(Object.fromEntries(values));
-    const parent = "urn::cluster";
-    const steps = Object.entries(applied).map(([name, parameters]) => ({
-      ...{ urn: `${parent}-${name}`, parent, type: "command:remote:Command" },
-      outputs: { create: "run", stdin: assignments(parameters) },
-    }));
-    const root = { urn: parent, type: "kubeadm-ha:index:HighlyAvailableCluster" };
-    return JSON.stringify({ deployment: { resources: [root, ...steps] } });
+    return exportedSteps(applied);
   });
   jest
     .mocked(plansOf)
