@@ -1,6 +1,7 @@
 import { nodes } from "../support/cluster/nodes";
 import { wipe } from "../support/faults/machines";
-import { createSnapshot, restoring } from "../support/restore/backup";
+import { expectAdvice, recover } from "../support/faults/recovery";
+import { createSnapshot } from "../support/restore/backup";
 import { objectStore, type ObjectStore } from "../support/restore/objectStore";
 import {
   deploy,
@@ -39,12 +40,8 @@ describe("an external etcd", () => {
     await createSnapshot(external);
     await write(external, "lost");
     await Promise.all([...etcdHosts, ...controlPlanes].map((name) => wipe(external, name)));
-    await store.writeStackFile((stack) => {
-      monitored(stack);
-      restoring({ reason: "everything but the worker lost" })(stack);
-    });
-    const { seconds } = await external.pulumiUp();
-    console.log(`external etcd and control planes on new machines: ${seconds.toFixed(1)} s`);
+    await expectAdvice(external, "restore");
+    await recover(external, ["restore", "latest", "--yes"]);
     expect(await written(external)).toEqual(["kept"]);
     expect([...(await nodes(external)).keys()].sort()).toEqual([...nodeNames].sort());
     await expectAvailable(external, "old");

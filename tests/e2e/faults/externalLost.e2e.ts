@@ -1,7 +1,7 @@
 import { members } from "../support/cluster/etcd";
-import { powerOff, powerOnLost } from "../support/faults/machines";
+import { powerOff, powerOnLost, wipe } from "../support/faults/machines";
+import { expectAdvice, recover, spareMachine, withoutLostWrites } from "../support/faults/recovery";
 import { expectServing, expectStoodDown } from "../support/faults/standDown";
-import { restoring } from "../support/restore/backup";
 import {
   balancers,
   controlPlanes,
@@ -14,41 +14,23 @@ import {
   holders,
   nodeNames,
 } from "../support/suite/external";
-import type { Edit, HostEntry } from "../support/suite/stackFile";
-import { upWhileWriting } from "../support/writes/upWhileWriting";
 
 /** The first member runs the steps for the whole etcd cluster. */
 const [lostMember = "", ...remainingMembers] = etcdHosts;
-/** The remaining members and the new one. */
-const membersAfter = [...remainingMembers, "etcd4"];
+/** In this order, the checks begin on a machine that has its entry's name. */
+const membersAfter = [...remainingMembers, lostMember];
 
-/** The lost hosts. */
-let lost: readonly string[] = [];
-const isLeft = ({ name }: HostEntry): boolean => !lost.includes(name);
+/** Expects three healthy members, and API servers that use exactly them. */
+async function expectMembers(): Promise<void> {
+  const there = await members(external, "spare");
+  expect(there).toMatchObject(etcdHosts.map((name) => ({ name, started: true, learner: false })));
+  await expectEtcdServers(external, etcdHosts);
+}
 
-/** Marks both as gone, and adds a member. */
-const bothLost: Edit = (stack) => {
-  const { hosts = [] } = stack.config["kubeadm-ha:loadBalancer"];
-  for (const host of [...hosts, ...etcdHostsIn(stack)]) {
-    if (!isLeft(host)) host["gone"] = true;
-  }
-  etcdHostsIn(stack).push(external.hostEntry("etcd4", 34));
-};
-
-/** Later their entries are deleted. */
-const entriesDeleted: Edit = (stack) => {
-  bothLost(stack);
-  const { "kubeadm-ha:etcd": etcd, "kubeadm-ha:loadBalancer": balancer } = stack.config;
-  etcd.hosts = etcdHostsIn(stack).filter(isLeft);
-  balancer.hosts = (balancer.hosts ?? []).filter(isLeft);
-};
-
-/** Expects exactly these members, all healthy, and API servers that use exactly them. */
-async function expectMembers(names: readonly string[]): Promise<void> {
-  const there = await members(external, names.at(-1) ?? "");
-  expect(there.map(({ name }) => name)).toEqual(names);
-  for (const member of there) expect(member).toMatchObject({ started: true, learner: false });
-  await expectEtcdServers(external, names);
+/** Runs a command that is killed at each of these steps, and then once more. */
+async function killedAt(steps: readonly RegExp[], words: readonly string[]): Promise<void> {
+  for (const step of steps) await recover(external, words, step);
+  await recover(external, words);
 }
 
 beforeAll(async () => {
@@ -58,28 +40,47 @@ beforeAll(async () => {
 
 afterAll(() => external.removeHosts());
 
+it("the load balancer with the virtual IP is replaced by its reinstalled self, although `replace` is killed twice", async () => {
+  const name = await holder();
+  await withoutLostWrites(external, async () => {
+    await wipe(external, name);
+    await expectAdvice(external, `replace ${name}`);
+    const steps = ["preflight", "configure"].map((step) => new RegExp(`${name}-${step} updating`));
+    await killedAt(steps, ["replace", name, "--yes"]);
+  });
+  await healthy();
+});
+
 describe("an etcd member and the load balancer with the virtual IP, permanently lost", () => {
+  let lostBalancer: string;
   let remainingBalancers: readonly string[];
+  let addresses: readonly string[];
 
-  it("are removed in one run, in which a new member joins while a client writes", async () => {
+  it("a spare machine replaces the member first, although `replace` is killed twice", async () => {
     const before = await members(external, lostMember);
-    lost = [lostMember, await holder()];
-    remainingBalancers = balancers.filter((name) => !lost.includes(name));
-    const addresses = lost.map((name) => external.addressOf(name));
-    await Promise.all(lost.map((name) => powerOff(external, name)));
-    external.writeStackFile(bothLost);
-    await external.addHosts();
-    await upWhileWriting(external, `${lost.join(" and ")} lost, etcd4 added`);
+    const { login, hostKey } = await spareMachine(external, "spare", 34);
+    lostBalancer = await holder();
+    remainingBalancers = balancers.filter((name) => name !== lostBalancer);
+    addresses = [lostMember, lostBalancer].map((name) => external.addressOf(name));
+    await withoutLostWrites(external, async () => {
+      await Promise.all([lostMember, lostBalancer].map((name) => powerOff(external, name)));
+      await expectAdvice(external, `replace ${lostMember}`);
+      await killedAt(
+        [new RegExp(`${lostMember}-join updating`), /cp1-update updating/],
+        ["replace", lostMember, "--with", login, "--host-key", hostKey, "--yes"],
+      );
+    });
+    await expectMembers();
+    const after = await members(external, "spare");
+    for (const member of before.slice(1)) expect(after).toContainEqual(member);
+  });
 
+  it("the load balancer leaves, and nothing has their addresses any more", async () => {
+    await withoutLostWrites(external, () =>
+      recover(external, ["replace", lostBalancer, "--remove", "--yes"]),
+    );
     expect(await external.stackOutput("health")).toMatchObject({ nodes: 3, etcdMembers: 3 });
-    await expectMembers(membersAfter);
-    // The remaining members have not changed.
-    const after = await members(external, "etcd4");
-    for (const member of before.filter(({ name }) => name !== lostMember)) {
-      expect(after).toContainEqual(member);
-    }
     expect(await holders(remainingBalancers)).toEqual(remainingBalancers);
-    // Neither keepalived nor kubeadm's configuration contains their addresses any more.
     const peers = await Promise.all(
       remainingBalancers.map((name) =>
         external.outputOf(name, "cat /etc/keepalived/keepalived.conf"),
@@ -91,51 +92,42 @@ describe("an etcd member and the load balancer with the virtual IP, permanently 
       expect(record).not.toContain(`https://${address}:`);
     }
     await healthy({ balancers: remainingBalancers, etcdHosts: membersAfter });
-    expect((await external.pulumiUp(["--expect-no-changes"])).changed).toEqual([]);
   });
 
   it("stand down when they return", async () => {
+    const lost = [lostMember, lostBalancer];
     await Promise.all(lost.map((name) => powerOnLost(external, name)));
     for (const name of lost) await expectStoodDown(external, name);
     expect(await holders()).toEqual(remainingBalancers);
     await Promise.all(lost.map((name) => powerOff(external, name)));
   });
 
-  it("leave the state when their entries are deleted, without contacting any host", async () => {
-    const others = [...remainingBalancers, ...membersAfter, ...nodeNames];
+  it("the next run takes the load balancer out of the state, without contacting any host", async () => {
+    const others = [...remainingBalancers, ...remainingMembers, "spare", ...nodeNames];
     const logins = await external.sshLoginsOf(others);
-    external.writeStackFile(entriesDeleted);
     const run = await external.pulumiUp();
-    expect([...run.changed].sort()).toEqual(
-      lost.flatMap((name) => [`deleted ${name}-claim`, `deleted ${name}-teardown`]).sort(),
+    expect(run.changed.toSorted()).toEqual(
+      ["claim", "teardown"].map((step) => `deleted ${lostBalancer}-${step}`),
     );
     expect(await external.sshLoginsOf(others)).toEqual(logins);
   });
 
   it("two more members stand down if they return after a restore, and a run takes them back", async () => {
-    const left = membersAfter.slice(0, -1);
-    const restored: Edit = (stack) => {
-      entriesDeleted(stack);
-      restoring({ from: "member", host: "etcd4", reason: "two members lost" })(stack);
-    };
-    await Promise.all(left.map((name) => powerOff(external, name)));
-    external.writeStackFile((stack) => {
-      restored(stack);
-      for (const host of etcdHostsIn(stack)) if (left.includes(host.name)) host["gone"] = true;
-    });
-    await external.pulumiUp();
-    await Promise.all(left.map((name) => powerOnLost(external, name)));
-    for (const name of left) {
+    await Promise.all(remainingMembers.map((name) => powerOff(external, name)));
+    await expectAdvice(external, "restore");
+    await recover(external, ["restore", "member", "--gone", remainingMembers.join(), "--yes"]);
+    await Promise.all(remainingMembers.map((name) => powerOnLost(external, name)));
+    for (const name of remainingMembers) {
       await expectStoodDown(external, name);
       expect(await external.outputOf(name, "ls /var/lib/etcd/member/snap")).toContain("db");
     }
-    for (const name of ["etcd4", ...remainingBalancers, ...controlPlanes])
+    for (const name of ["spare", ...remainingBalancers, ...controlPlanes])
       await expectServing(external, name);
 
-    external.writeStackFile(entriesDeleted);
+    external.editStackFile((stack) => etcdHostsIn(stack).forEach((host) => delete host["gone"]));
     await external.pulumiUp();
-    for (const name of left) await expectServing(external, name);
-    await expectMembers(membersAfter);
+    for (const name of remainingMembers) await expectServing(external, name);
+    await expectMembers();
     await healthy({ balancers: remainingBalancers, etcdHosts: membersAfter });
   });
 });

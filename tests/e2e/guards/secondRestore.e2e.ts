@@ -1,3 +1,4 @@
+import { recover } from "../support/faults/recovery";
 import { createSnapshot, restoring, runBackup } from "../support/restore/backup";
 import { deploy, forgetWritten, write, written } from "../support/restore/workload";
 import { suite } from "../support/suite/suites";
@@ -31,18 +32,22 @@ it("backups are scheduled, and a restore can be rehearsed beside the running etc
   expect(await pair.outputOf("cp1", "pgrep -fc '[n]ame rehearsal' || true")).toBe("0");
 });
 
-it.each([
-  ["a restore", "newer", ["between"]],
-  ["a second restore, of an older snapshot,", "older", []],
-] as const)("after %s the revision is higher, and a Deployment rolls out", async (_, age, kept) => {
+/** Restores a snapshot in some way. */
+async function expectRestored(kept: readonly string[], restore: () => Promise<unknown>) {
   const before = await revision();
-  const from = snapshots[age];
-  pair.writeStackFile(restoring({ from, reason: `back to ${from}`, evenIfHealthy: true }));
-  await pair.pulumiUp();
+  await restore();
   expect(await revision()).toBeGreaterThan(before);
   expect(await written(pair)).toEqual(kept);
   // The name is only free if this restore has undone the Deployment of the last one.
   await deploy(pair, "after-restore");
+}
+
+it("after `restore` the revision is higher, and a Deployment rolls out", () =>
+  expectRestored(["between"], () => recover(pair, ["restore", snapshots.newer, "--yes"])));
+
+it("the same holds after a second restore, of an older snapshot, by the stack file", () => {
+  pair.writeStackFile(restoring({ from: snapshots.older, reason: "older", evenIfHealthy: true }));
+  return expectRestored([], () => pair.pulumiUp());
 });
 
 it("a restore happens once, even if its steps run again", async () => {

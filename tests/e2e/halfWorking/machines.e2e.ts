@@ -5,14 +5,28 @@ import { clusterStatus } from "../../../lab/pulumi";
 import { eventually } from "../support/eventually";
 import { runCommand } from "../support/faults/deadMachine";
 import { HalfWorking, type Injection } from "../support/faults/halfWorking";
-import { powerOff, powerOn, powerOnLost, wipe } from "../support/faults/machines";
-import { expectAdvice, hostKeyOf, recover } from "../support/faults/recovery";
+import {
+  isolate,
+  powerOff,
+  powerOn,
+  powerOnLost,
+  reconnect,
+  wipe,
+} from "../support/faults/machines";
+import {
+  expectAdvice,
+  hostKeyOf,
+  recover,
+  spareMachine,
+  withLabFile,
+  withoutLostWrites,
+} from "../support/faults/recovery";
 import { repair, statusOf } from "../support/faults/repair";
 import { expectServing, expectStoodDown } from "../support/faults/standDown";
 import { inNetworkOf } from "../support/hosts/hostSnapshot";
 import { say } from "../support/life/stages";
 import { restoring, snapshotOn } from "../support/restore/backup";
-import { read, save, type Edit } from "../support/suite/stackFile";
+import { read, type Edit } from "../support/suite/stackFile";
 import { machines, three, threeMachines, virtualIp } from "../support/suite/threeMachines";
 import { expectVisit, publishApplication, writeVolume } from "../support/trust/application";
 import { kubernetesVersion } from "../support/upgrade";
@@ -322,17 +336,6 @@ describe("two machines are lost, and the third is restored", () => {
 });
 
 describe("one command after `status`", () => {
-  const edited = (edit: Edit): void => {
-    const stack = read(three.lab.stackFile);
-    edit(stack);
-    save(three.lab.stackFile, stack);
-  };
-  /** Runs some work with a stack file in which the lab finds a machine. */
-  async function withLabFile(edit: Edit, work: () => Promise<unknown>): Promise<void> {
-    const stack = read(three.lab.stackFile);
-    edited(edit);
-    await work().finally(() => save(three.lab.stackFile, stack));
-  }
   const withoutGone: Edit = ({ config }) => {
     for (const entry of config["kubeadm-ha:controlPlanes"]) delete entry["gone"];
   };
@@ -374,34 +377,44 @@ describe("one command after `status`", () => {
 
   it("goes on with one machine of three, and takes the others back erased", async () => {
     await writeVolume(three, "third", "cp3");
-    await keep("before-the-loss");
-    await Promise.all(["cp2", "cp3"].map((host) => powerOff(three, host)));
-    await expectAdvice(three, "restore");
-    const shown = await recover(three, ["restore", "member", "--gone", "cp2,cp3", "--yes"]);
-    expect(shown).toContain("default/third on cp3");
-    await expectKept("before-the-loss");
-    await three.kubectl("delete job/third persistentvolumeclaim/third");
-    for (const host of ["cp2", "cp3"]) {
-      await withLabFile(withoutGone, () => wipe(three, host));
-      await expectAdvice(three, `replace ${host}`);
-      await recover(three, ["replace", host, "--host-key", await hostKeyOf(three, host), "--yes"]);
-    }
+    await withoutLostWrites(three, async () => {
+      await Promise.all(["cp2", "cp3"].map((host) => powerOff(three, host)));
+      await expectAdvice(three, "restore");
+      const shown = await recover(three, ["restore", "member", "--gone", "cp2,cp3", "--yes"]);
+      expect(shown).toContain("default/third on cp3");
+      await three.kubectl("delete job/third persistentvolumeclaim/third");
+      for (const host of ["cp2", "cp3"]) {
+        await withLabFile(three, withoutGone, () => wipe(three, host));
+        await expectAdvice(three, `replace ${host}`);
+        const hostKey = await hostKeyOf(three, host);
+        await recover(three, ["replace", host, "--host-key", hostKey, "--yes"]);
+      }
+    });
     await expectHealthy();
   });
 
-  it("replaces a control plane node by a spare machine", async () => {
-    const spare = three.hostEntry("spare", 14);
-    await withLabFile(
-      ({ config }) => void config["kubeadm-ha:workers"].push(spare),
-      () => three.addHosts(),
-    );
-    await keep("before-the-spare");
-    await powerOff(three, "cp2");
-    await expectAdvice(three, "replace cp2");
-    const machine = ["--with", `127.0.0.1:${spare.ssh.port}`];
-    const key = ["--host-key", await hostKeyOf(three, "spare")];
-    await recover(three, ["replace", "cp2", ...machine, ...key, "--yes"]);
-    await expectKept("before-the-spare");
+  it("replaces a dead control plane node by a spare machine, after the one that comes and goes is mended", async () => {
+    const { login, hostKey } = await spareMachine(three, "spare", 14);
+    await withoutLostWrites(three, async () => {
+      await powerOff(three, "cp2");
+      await expectAdvice(three, "replace cp2");
+      const cutOff = async (seconds: number): Promise<void> => {
+        await isolate(three, "cp3");
+        await sleep(seconds * 1000);
+      };
+      for (const seconds of [15, 15]) {
+        await cutOff(seconds).finally(() => reconnect(three, "cp3"));
+        await sleep(20_000);
+      }
+      const whileThere = await clusterStatus(three.lab, []);
+      await cutOff(10);
+      const whileAway = await clusterStatus(three.lab, []).finally(() => reconnect(three, "cp3"));
+      for (const { stdout } of [whileThere, whileAway])
+        expect(stdout).toContain("Mend the link or the machine of cp3 first");
+      await expectAdvice(three, "replace cp2");
+      await recover(three, ["replace", "cp2", "--with", login, "--host-key", hostKey, "--yes"]);
+    });
     await expectHealthy();
+    await expectVisit(three, "hello");
   });
 });

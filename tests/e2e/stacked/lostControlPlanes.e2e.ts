@@ -9,6 +9,7 @@ import { dropState } from "../../../lab/state";
 import { nodes } from "../support/cluster/nodes";
 import { eventually } from "../support/eventually";
 import { wipe } from "../support/faults/machines";
+import { expectAdvice, recover } from "../support/faults/recovery";
 import { createSnapshot, restoring, runBackup, snapshotOn } from "../support/restore/backup";
 import { objectStore, storeFolder, type ObjectStore } from "../support/restore/objectStore";
 import {
@@ -144,11 +145,10 @@ describe("a cluster whose control planes are all lost", () => {
     const before = await nodes(stacked);
     await Promise.all(controlPlanes.map((name) => wipe(stacked, name)));
 
-    await store.writeStackFile(restoring({ reason: "all control planes lost" }));
+    await expectAdvice(stacked, "restore");
     const watch = watchHost(stacked, "cp1");
-    const { seconds } = await stacked.pulumiUp();
+    await recover(stacked, ["restore", "latest", "--yes"]);
     await expectNoSecretIn(watch);
-    console.log(`all control planes replaced: restored in ${seconds.toFixed(1)} s`);
     expect(await written(stacked)).toEqual(["before"]);
     expect(await stacked.stackOutput("health")).toMatchObject({ nodes: 4, etcdMembers: 3 });
     const after = await nodes(stacked);

@@ -1,6 +1,7 @@
 import { damageDatabase, proposedRestore } from "../../support/restoreSource";
 import { nodes } from "../support/cluster/nodes";
 import { powerOff } from "../support/faults/machines";
+import { expectAdvice, recover, spareMachine } from "../support/faults/recovery";
 import { refusedUp } from "../support/messages/refusal";
 import { failureOf } from "../support/messages/stepFailure";
 import { restoring } from "../support/restore/backup";
@@ -42,7 +43,7 @@ describe("a cluster with two of three etcd members damaged", () => {
     await write(stacked, "applied");
     await Promise.all(["cp1", "cp2"].map(damageMember));
     const before = await traces();
-    stacked.writeStackFile(restoring({ reason: "damaged", from: "member", host: "cp1" }));
+    stacked.editStackFile(restoring({ reason: "damaged", from: "member", host: "cp1" }));
     refusal = await refusedUp(stacked, "a damaged member");
     expect(failureOf(refusal, "cp1")).toMatchObject({
       step: "fetch-snapshot",
@@ -52,12 +53,10 @@ describe("a cluster with two of three etcd members damaged", () => {
     expect(await traces()).toEqual(before);
   });
 
-  it("is restored by the printed section, with the last write that the intact member has applied", async () => {
-    const section = proposedRestore(refusal);
-    expect(section).toMatchObject({ from: "member", host: "cp3" });
-    stacked.writeStackFile(restoring(section));
-    const { seconds } = await stacked.pulumiUp();
-    console.log(`two of three etcd members damaged: restored in ${seconds.toFixed(1)} s`);
+  it("is restored from the intact member, with the last write that it has applied", async () => {
+    expect(proposedRestore(refusal)).toMatchObject({ from: "member", host: "cp3" });
+    await expectAdvice(stacked, "restore");
+    await recover(stacked, ["restore", "member", "--yes"]);
     expect(await written(stacked)).toContain("applied");
     expect(await stacked.stackOutput("health")).toMatchObject({ nodes: 4, etcdMembers: 3 });
     await stackedCluster(stacked).healthy();
@@ -67,19 +66,17 @@ describe("a cluster with two of three etcd members damaged", () => {
 describe("a cluster that has lost two of three etcd members", () => {
   it("is restored from the data of the last one, which are newer than any snapshot", async () => {
     await write(stacked, "last");
+    const words = ["restore", "member", "--yes"];
+    for (const [i, name] of ["cp1", "cp2"].entries()) {
+      const { login, hostKey } = await spareMachine(stacked, `spare${i}`, 14 + i);
+      words.push("--with", `${name}=${login}`, "--host-key", `${name}=${hostKey}`);
+    }
     await Promise.all(["cp1", "cp2"].map((name) => powerOff(stacked, name)));
-    stacked.writeStackFile((stack) => {
-      const entries = stack.config["kubeadm-ha:controlPlanes"];
-      for (const entry of entries.slice(0, 2)) entry["gone"] = true;
-      entries.push(stacked.hostEntry("cp4", 14), stacked.hostEntry("cp5", 15));
-      restoring({ reason: "cp1 and cp2 lost", from: "member", host: "cp3" })(stack);
-    });
-    await stacked.addHosts();
-    const { seconds } = await stacked.pulumiUp();
-    console.log(`two of three control planes lost: restored in ${seconds.toFixed(1)} s`);
+    await recover(stacked, words);
     expect(await written(stacked, "cp3")).toContain("last");
     const found = await nodes(stacked, "cp3");
-    expect([...found.keys()].sort()).toEqual(["cp3", "cp4", "cp5", "w1"]);
+    expect([...found.keys()].sort()).toEqual([...controlPlanes, "w1"]);
+    expect(await stacked.stackOutput("health")).toMatchObject({ nodes: 4, etcdMembers: 3 });
     await deploy(stacked, "newest", "cp3");
   });
 });

@@ -5,7 +5,9 @@ import { once } from "node:events";
 import { clusterStatus, productCommand } from "../../../../lab/pulumi";
 import { eventually } from "../eventually";
 import { say } from "../life/stages";
+import { read, save, type Edit } from "../suite/stackFile";
 import type { Suite } from "../suite/suite";
+import { startWriter } from "../writes/writer";
 import { killPulumi } from "./interruption";
 
 /**
@@ -48,4 +50,40 @@ export function expectAdvice({ lab }: Suite, command: string): Promise<void> {
 /** The host key that a machine's console shows. */
 export function hostKeyOf(suite: Suite, host: string): Promise<string> {
   return suite.outputOf(host, "cat /etc/ssh/ssh_host_ed25519_key.pub");
+}
+
+/** Runs some work with an edited stack file, in which the lab finds a machine. */
+export async function withLabFile(
+  suite: Suite,
+  edit: Edit,
+  work: () => Promise<unknown>,
+): Promise<void> {
+  const kept = read(suite.lab.stackFile);
+  suite.editStackFile(edit);
+  await work().finally(() => save(suite.lab.stackFile, kept));
+}
+
+/** Creates a machine that the stack file does not have. @param last the last part of its address. */
+export async function spareMachine(
+  suite: Suite,
+  name: string,
+  last: number,
+): Promise<{ login: string; hostKey: string }> {
+  const entry = suite.hostEntry(name, last);
+  await withLabFile(
+    suite,
+    ({ config }) => void config["kubeadm-ha:workers"].push(entry),
+    () => suite.addHosts(),
+  );
+  return { login: `127.0.0.1:${entry.ssh.port}`, hostKey: await hostKeyOf(suite, name) };
+}
+
+/** Runs some work while a client on w1 writes, and expects that each acknowledged write is still there. */
+export async function withoutLostWrites(suite: Suite, work: () => Promise<unknown>): Promise<void> {
+  const writer = await startWriter(suite, { on: "w1", interval: 500 });
+  await work();
+  await writer.steady(Date.now());
+  const { lost, acknowledged, attempted, gap } = await writer.stop();
+  say(`${acknowledged} of ${attempted} writes acknowledged; the longest gap: ${gap.toFixed(1)} s`);
+  expect(lost).toEqual([]);
 }

@@ -70,6 +70,13 @@ export class Suite {
     this.ensureMachines();
   }
 
+  /** Edits the stack file as it is, with what a command has written into it. */
+  editStackFile(edit: Edit): void {
+    const stack = read(this.lab.stackFile);
+    edit(stack);
+    save(this.lab.stackFile, stack);
+  }
+
   /** Configures the machines of hosts that are created from now on. They run Debian 12 unless a system is named. */
   writeMachines(machines: Machines = {}): void {
     mkdirSync(this.lab.directory, { recursive: true });
@@ -177,11 +184,7 @@ export class Suite {
    */
   async pulumiPreview(flags: readonly string[] = [], edit?: Edit): Promise<PulumiRun> {
     const kept = read(this.lab.stackFile);
-    if (edit !== undefined) {
-      const changed = read(this.lab.stackFile);
-      edit(changed);
-      save(this.lab.stackFile, changed);
-    }
+    if (edit !== undefined) this.editStackFile(edit);
     try {
       return await succeed(this.lab, ["preview", ...flags]);
     } finally {
