@@ -34,8 +34,8 @@ const floorsOf = {
   ],
   cli: ["shared", "commands"],
   "cli/shared": ["terminal", "project", "secrets", "hosts", "downloads", "setup"],
-  // Only the commands on which other commands build are listed.
-  "cli/commands": ["status", "drift", "init", "adopt", "plan", "upgrade", "backup", "replace"],
+  // Only the folders on which commands build are listed.
+  "cli/commands": ["status", "drift", "init", "adopt", "plan", "upgrade", "backup", "recovery"],
 };
 
 const tests = ["tests/**", "lab/tests/**"];

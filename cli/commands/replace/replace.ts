@@ -9,7 +9,7 @@ import { readStack } from "../../shared/project/stack";
 import { commandFor } from "../../shared/terminal/commandFor";
 import { print, say } from "../../shared/terminal/print";
 import { withProgress } from "../../shared/terminal/progress";
-import { editAndRun } from "./editAndRun";
+import { editAndRun } from "../recovery/editAndRun";
 import {
   entryChange,
   entryNamed,
@@ -19,8 +19,8 @@ import {
   type Presence,
   type RecoveryOptions,
   type Site,
-} from "./site";
-import { loginOfSuccessor, successorChanges } from "./successor";
+} from "../recovery/site";
+import { loginOfSuccessor, successorChanges } from "../recovery/successor";
 
 /** The options of `kubeadm-ha replace`. */
 export interface ReplaceOptions extends RecoveryOptions {

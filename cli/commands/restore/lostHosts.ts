@@ -3,8 +3,8 @@ import { formatList } from "../../../components/plan/words";
 import { Failure } from "../../../config/common/failure";
 import { hostEntriesOf, type HostEntry } from "../../../config/facts/topology";
 import type { Change } from "../../shared/project/editedText";
-import { entryChange, entryNamed, type Presence, type Site } from "../replace/site";
-import { loginOfSuccessor, successorChanges } from "../replace/successor";
+import { entryChange, entryNamed, type Presence, type Site } from "../recovery/site";
+import { loginOfSuccessor, successorChanges } from "../recovery/successor";
 
 /** What the user has said about hosts. The maps are by a host's name. */
 export interface HostOptions {

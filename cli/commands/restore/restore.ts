@@ -12,8 +12,8 @@ import { refuseExistingEtcd } from "../../shared/hosts/existingEtcd";
 import type { Change } from "../../shared/project/editedText";
 import { commandFor } from "../../shared/terminal/commandFor";
 import { print, say } from "../../shared/terminal/print";
-import { editAndRun } from "../replace/editAndRun";
-import { hasQuorum, presencesOf, siteOf, type RecoveryOptions, type Site } from "../replace/site";
+import { editAndRun } from "../recovery/editAndRun";
+import { hasQuorum, presencesOf, siteOf, type RecoveryOptions, type Site } from "../recovery/site";
 import { entriesToAsk, fatesOf, type Fates, type HostOptions } from "./lostHosts";
 import { chooseSource } from "./source";
 

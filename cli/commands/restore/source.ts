@@ -9,7 +9,7 @@ import { commandFor } from "../../shared/terminal/commandFor";
 import { say, warn } from "../../shared/terminal/print";
 import { withProgress } from "../../shared/terminal/progress";
 import { backupsIn, backupTable } from "../backup/backupList";
-import { hasQuorum, type Presence, type Site } from "../replace/site";
+import { hasQuorum, type Presence, type Site } from "../recovery/site";
 
 /** The section `restore` without its reason. */
 export interface Source {
