@@ -4,9 +4,7 @@ import path from "node:path";
 
 import { Argument, type Command } from "commander";
 
-import { warningsIn, withoutWarnings } from "../../../components/programs/warnings";
 import { stateCopyWarning } from "../../../components/state/exportedState";
-import type { Step, Values } from "../../../components/steps/steps";
 import { newestSnapshotIn } from "../../../components/text/snapshots";
 import { asFailure, Failure } from "../../../config/common/failure";
 import { etcdMembersOf } from "../../../config/facts/topology";
@@ -21,6 +19,7 @@ import { stackCommand } from "../../shared/terminal/commandLine";
 import { note, print, warn } from "../../shared/terminal/print";
 import { withProgress } from "../../shared/terminal/progress";
 import { backupsIn, backupsJson, backupTable, type Backup } from "./backupList";
+import { createSnapshot, listBackups, runStep } from "./backupSteps";
 
 const actions = ["create", "list", "rehearse"] as const;
 
@@ -43,18 +42,6 @@ export function createCommand(): Command {
     .argument("[snapshot]", "with rehearse: a name that list shows (default: the newest)")
     .option("--json", "with list: print the backups as JSON")
     .action(run);
-}
-
-/** Runs a step on a host, and shows the warnings that its script has printed. @returns the rest of the script's output. */
-async function runStep<S extends Step>(
-  hosts: StackHosts,
-  host: string,
-  step: S,
-  parameters: Values<S>,
-): Promise<string> {
-  const printed = await hosts.run(host, step, parameters);
-  warningsIn(printed).forEach(warn);
-  return withoutWarnings(printed);
 }
 
 async function run(
@@ -83,19 +70,13 @@ async function run(
   print(await withProgress("listing the backups", list(hosts, members, json)));
 }
 
-/** Creates a snapshot on the first member where that succeeds, and then keeps a copy of Pulumi's state and of the stack file. */
+/** Creates a snapshot, and then keeps a copy of Pulumi's state and of the stack file. */
 async function create(
   stack: Stack,
   hosts: StackHosts,
   members: readonly HostSpec[],
 ): Promise<void> {
-  const { host, printed } = await onFirstWorkingHost(members, ({ name, address }) =>
-    withProgress(
-      `${name}: creating a snapshot`,
-      runStep(hosts, name, "backup", { ADDRESS: address }),
-    ),
-  );
-  print(`created the snapshot ${printed.trim()} on ${host.name}`);
+  const host = await createSnapshot(hosts, members);
   const state = await withProgress("exporting Pulumi's state", stack.exportState());
   const warning = stateCopyWarning(state);
   if (warning !== undefined) warn(warning);
@@ -119,24 +100,17 @@ async function create(
   print(`saved Pulumi's state and the stack file in ${directory}: copy them to another machine`);
 }
 
-/** Returns the backups that the members know of, as a table or as JSON. A member that fails is reported, and does not stop the others. */
+/** Returns the backups that the members know of, as a table or as JSON. */
 async function list(
   hosts: StackHosts,
   members: readonly HostSpec[],
   json: boolean,
 ): Promise<string> {
   const failed: string[] = [];
-  const printed = await Promise.all(
-    members.map(({ name }) =>
-      runStep(hosts, name, "list-backups", {}).catch((error: unknown) => {
-        const failure = asFailure(error);
-        failed.push(name);
-        note(failure.message);
-        // `printed` is the step's output up to its failure. If only the repository has failed, it still lists the host's own snapshots.
-        return withoutWarnings(failure.printed);
-      }),
-    ),
-  );
+  const printed = await listBackups(hosts, members, ({ message }, host) => {
+    failed.push(host);
+    note(message);
+  });
   const now = new Date();
   const backups = backupsIn(printed, now);
   if (backups.length === 0 && failed.length === members.length)

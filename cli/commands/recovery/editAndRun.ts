@@ -14,7 +14,9 @@ import { wayToNewMachines } from "./successor";
 
 /** A recovery that is ready to be shown. */
 export interface Recovery {
-  /** The command, such as `kubeadm-ha replace cp2`. It goes into Pulumi's history, where a repeated command finds that it has ended. */
+  /** The name under which the cluster's lock is held, such as `kubeadm-ha replace`. */
+  readonly command: string;
+  /** The entry in Pulumi's history, such as `kubeadm-ha replace cp2`, by which a repeated command finds that it has ended. */
   readonly message: string;
   readonly changes: readonly Change[];
   /** The hosts that get new machines. */
@@ -43,7 +45,7 @@ export async function editAndRun(site: Site, recovery: Recovery): Promise<boolea
   if (options.dryRun) return false;
   await confirm({ cluster: site.stack.settings.spec, question, yes: options.yes });
 
-  const lock = await hosts.lock(message.split(" ", 2).join(" "));
+  const lock = await hosts.lock(recovery.command);
   await recovery.prepare?.();
   const flags = ["--config-file", file.file, "--message", message];
   const stackFlags = options.stack === undefined ? [] : ["--stack", options.stack];

@@ -102,11 +102,3 @@ export function entryChange(
   const list = path.replace(/\[\d+\]$/, "").split(".");
   return { path: [...list, host.name, ...keys], value };
 }
-
-/** Finds a host's entry, which may have `gone: true`. @throws Failure if there is none. */
-export function entryNamed(entries: readonly HostEntry[], name: string): HostEntry {
-  const entry = entries.find(({ host }) => host.name === name);
-  if (entry !== undefined) return entry;
-  const names = entries.map(({ host }) => host.name);
-  throw new Failure(`the cluster has no host ${name}`, `choose one of ${names.join(", ")}`);
-}

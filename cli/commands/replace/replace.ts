@@ -1,18 +1,16 @@
 // The course of `kubeadm-ha replace`. It stores nothing: after an interruption, the stack file and the state say where to go on.
 import { isAnotherMachine } from "../../../components/plan/members";
-import { withoutWarnings } from "../../../components/programs/warnings";
 import { Failure, ignoreFailure } from "../../../config/common/failure";
 import { etcdMembersOf, hostEntriesOf, type HostEntry } from "../../../config/facts/topology";
-import { onFirstWorkingHost } from "../../shared/hosts/firstHost";
+import { namedHost } from "../../shared/hosts/namedHost";
 import type { Change } from "../../shared/project/editedText";
 import { readStack } from "../../shared/project/stack";
 import { commandFor } from "../../shared/terminal/commandFor";
-import { print, say } from "../../shared/terminal/print";
-import { withProgress } from "../../shared/terminal/progress";
+import { print } from "../../shared/terminal/print";
+import { createSnapshot } from "../backup/backupSteps";
 import { editAndRun } from "../recovery/editAndRun";
 import {
   entryChange,
-  entryNamed,
   hasQuorum,
   presencesOf,
   siteOf,
@@ -29,16 +27,18 @@ export interface ReplaceOptions extends RecoveryOptions {
   readonly remove?: true;
 }
 
+const command = "kubeadm-ha replace";
+
 /** Gives a lost host a new machine, or removes it. @throws Failure */
 export async function replace(name: string, options: ReplaceOptions): Promise<void> {
   const site = await siteOf(options);
   const { spec, lostHosts } = site.stack.settings;
   const entries = [...hostEntriesOf(spec), ...lostHosts];
-  const message = `kubeadm-ha replace ${name}${options.remove ? " --remove" : ""}`;
+  const message = `${command} ${name}${options.remove ? " --remove" : ""}`;
   const hasEnded = site.lastRun?.message === message && !site.hasUnfinishedRun;
   if (hasEnded && entries.every(({ host }) => host.name !== name))
     return print(`${name} has left the cluster; nothing was changed.`);
-  const entry = entryNamed(entries, name);
+  const entry = namedHost(site.stack.settings, name, { mayBeGone: true });
   if (spec.restore !== undefined)
     throw new Failure(
       "the stack file has the section `restore`",
@@ -49,7 +49,7 @@ export async function replace(name: string, options: ReplaceOptions): Promise<vo
     (role === "control-plane" || role === "etcd") && !host.gone && !host.maintenance;
   const presences = await presencesOf(
     site,
-    entries.filter((one) => one === entry || isNeeded(one)),
+    entries.filter((one) => one.host.name === name || isNeeded(one)),
   );
   const successor = { entry, login: options.with, hostKey: options.hostKey };
   let changes: readonly Change[] = [];
@@ -67,6 +67,7 @@ export async function replace(name: string, options: ReplaceOptions): Promise<vo
   }
 
   const hasRun = await editAndRun(site, {
+    command,
     message,
     changes,
     newHosts: changes.length > 0 && !options.remove ? [name] : [],
@@ -131,10 +132,8 @@ async function takeSnapshot(
   const { spec } = stack.settings;
   if (spec.etcd.topology === "existing") return;
   const members = etcdMembersOf(spec).filter(({ name }) => presences.get(name) === "installed");
-  const { host, printed } = await onFirstWorkingHost(members, ({ name, address }) =>
-    withProgress(`${name}: creating a snapshot`, hosts.run(name, "backup", { ADDRESS: address })),
-  );
-  say(`created the snapshot ${withoutWarnings(printed).trim()} on ${host.name}`);
+  await createSnapshot(hosts, members);
+  print("");
 }
 
 /** Deletes the entry of a host that has left, unless the file needs it: etcd may only have an even number of members beside `gone`. */

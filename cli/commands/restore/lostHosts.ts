@@ -2,8 +2,9 @@
 import { formatList } from "../../../components/plan/words";
 import { Failure } from "../../../config/common/failure";
 import { hostEntriesOf, type HostEntry } from "../../../config/facts/topology";
+import { namedHost } from "../../shared/hosts/namedHost";
 import type { Change } from "../../shared/project/editedText";
-import { entryChange, entryNamed, type Presence, type Site } from "../recovery/site";
+import { entryChange, type Presence, type Site } from "../recovery/site";
 import { loginOfSuccessor, successorChanges } from "../recovery/successor";
 
 /** What the user has said about hosts. The maps are by a host's name. */
@@ -28,9 +29,9 @@ export function entriesToAsk({ stack: { settings } }: Site, options: HostOptions
   const names = [options.gone, options.with?.keys(), options.hostKey?.keys()].flatMap((some) => [
     ...(some ?? []),
   ]);
-  const named = names.map((name) => entryNamed(entries, name));
+  for (const name of names) namedHost(settings, name, { mayBeGone: true });
   return entries.filter(
-    (entry) => named.includes(entry) || !(entry.host.gone || entry.host.maintenance),
+    ({ host }) => names.includes(host.name) || !(host.gone || host.maintenance),
   );
 }
 

@@ -43,16 +43,18 @@ export async function restore(from: string | undefined, options: RestoreOptions)
   const hasEnded = section
     ? hasRestoreEnded(site.state, section)
     : spec.restore === undefined && lastMessage.startsWith(command) && isAsked(lastMessage);
-  if (hasEnded && !options.again && (await hasQuorum(site, presences)))
-    return finish(site, section ? `${command} ${section.reason}` : lastMessage);
-
   const hasBegun =
     section !== undefined &&
     !hasEnded &&
     lastSnapshotParameters(site.state).RESTORE === restoreId(section);
   const begun = hasBegun && (options.host ?? section.host) === section.host ? section : undefined;
+  const isEtcdWorking = begun === undefined && (await hasQuorum(site, presences));
+  if (hasEnded && !options.again && isEtcdWorking)
+    return finish(site, section ? `${command} ${section.reason}` : lastMessage);
+
   if (begun) say(`The restore from ${begun.from} has begun, and goes on.`);
-  const source = begun ?? (await chooseSource(site, presences, { from, host: options.host }));
+  const source =
+    begun ?? (await chooseSource(site, presences, isEtcdWorking, { from, host: options.host }));
   if (options.yes && !options.dryRun && from === undefined && !begun)
     throw new Failure(
       "--yes restores no source that you have not named; nothing was changed",
@@ -69,6 +71,7 @@ export async function restore(from: string | undefined, options: RestoreOptions)
       ? ` Keep ${formatList(fates.givenUp)} switched off until it has ended.`
       : "";
   const hasRun = await editAndRun(site, {
+    command,
     message: `${command} ${reason}`,
     changes: [...fates.changes, ...(begun ? [] : newSection)],
     newHosts: fates.replaced,
@@ -85,7 +88,7 @@ async function finish(site: Site, message: string): Promise<void> {
   say(`This restore has ended: ${message}`, "To restore once more, add --again.");
   if (changes.length > 0 || hasSteps || site.hasUnfinishedRun) {
     const question = "One more run takes its steps out of the state. Go on?";
-    if (!(await editAndRun(site, { message, changes, newHosts: [], question }))) return;
+    if (!(await editAndRun(site, { command, message, changes, newHosts: [], question }))) return;
   }
   print(...closingLines(site, { givenUp: [], inMaintenance: [] }));
 }

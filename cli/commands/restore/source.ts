@@ -1,7 +1,6 @@
 // Chooses the data that `kubeadm-ha restore` brings back, and says why.
-import { withoutWarnings } from "../../../components/programs/warnings";
 import { newestSnapshotIn } from "../../../components/text/snapshots";
-import { asFailure, Failure } from "../../../config/common/failure";
+import { Failure } from "../../../config/common/failure";
 import { etcdMembersOf, quorumOf } from "../../../config/facts/topology";
 import { copiesOn, copyLine, newestCopyOf, type EtcdCopy } from "../../shared/hosts/etcdCopies";
 import { inPool } from "../../shared/hosts/pool";
@@ -9,7 +8,8 @@ import { commandFor } from "../../shared/terminal/commandFor";
 import { say, warn } from "../../shared/terminal/print";
 import { withProgress } from "../../shared/terminal/progress";
 import { backupsIn, backupTable } from "../backup/backupList";
-import { hasQuorum, type Presence, type Site } from "../recovery/site";
+import { listBackups } from "../backup/backupSteps";
+import type { Presence, Site } from "../recovery/site";
 
 /** The section `restore` without its reason. */
 export interface Source {
@@ -22,17 +22,15 @@ export interface Source {
 export async function chooseSource(
   site: Site,
   presences: ReadonlyMap<string, Presence>,
+  hasQuorum: boolean,
   named: Partial<Source>,
 ): Promise<Source> {
   const { spec } = site.stack.settings;
   const isInstalled = ({ name }: { name: string }): boolean => presences.get(name) === "installed";
   const members = etcdMembersOf(spec).filter(isInstalled);
-  const [works, listed] = await Promise.all([
-    hasQuorum(site, presences),
-    listBackups(site, members),
-  ]);
-  const backups = backupsIn([listed], new Date()).filter(({ name }) => name.endsWith(".db"));
-  const newestSnapshot = newestSnapshotIn(listed);
+  const lists = await listBackups(site.hosts, members, ({ message }) => warn(message));
+  const backups = backupsIn(lists, new Date()).filter(({ name }) => name.endsWith(".db"));
+  const newestSnapshot = newestSnapshotIn(lists.join("\n"));
   const snapshot = (wanted: string): Source => {
     const from = wanted === "latest" ? (newestSnapshot?.name ?? wanted) : wanted;
     const places = backups.find(({ name }) => name === from)?.places ?? [];
@@ -43,11 +41,11 @@ export async function chooseSource(
     };
   };
 
-  if (works && !spec.controlPlanes.some(isInstalled)) {
+  if (hasQuorum && !spec.controlPlanes.some(isInstalled)) {
     say("All control plane nodes are lost. etcd works, and has all data.");
     return { ...snapshot(named.from ?? "member"), evenIfHealthy: true };
   }
-  if (works) {
+  if (hasQuorum) {
     const replacing = `For a lost machine alone, \`${commandFor(site.options, "replace", "HOST")}\` is enough.`;
     const lacksMachines = presences.values().some((presence) => presence !== "installed");
     say(
@@ -86,16 +84,6 @@ export async function chooseSource(
     warn(problem);
   }
   return snapshot(named.from);
-}
-
-/** Returns the lines of the step `list-backups`. A host that cannot read the repository still lists its own snapshots. */
-async function listBackups({ hosts }: Site, members: readonly { name: string }[]): Promise<string> {
-  const lists = await inPool(members, async ({ name }) => {
-    const printed = await hosts.run(name, "list-backups", {}).catch(asFailure);
-    if (printed instanceof Failure) warn(printed.message);
-    return withoutWarnings(printed instanceof Failure ? printed.printed : printed);
-  });
-  return lists.join("\n");
 }
 
 /** Says so if etcd could get its quorum back without a restore. */

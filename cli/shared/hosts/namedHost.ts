@@ -6,8 +6,9 @@ import type { StackSettings } from "../../../config/settings/stackSettings";
 export function namedHost(
   { spec, lostHosts }: Pick<StackSettings, "spec" | "lostHosts">,
   name: string,
+  { mayBeGone = false }: { readonly mayBeGone?: boolean } = {},
 ): HostEntry {
-  const entries = hostEntriesOf(spec);
+  const entries = [...hostEntriesOf(spec), ...(mayBeGone ? lostHosts : [])];
   const entry = entries.find(({ host }) => host.name === name);
   if (entry !== undefined) return entry;
   const isLost = lostHosts.some(({ host }) => host.name === name);

@@ -22,6 +22,8 @@ let machines: Record<string, "silent" | "reinstalled">;
 let hasQuorum: boolean;
 /** The revision of each member's data. */
 let revisions: Record<string, number>;
+/** The hosts that were asked whether etcd has quorum. */
+let quorumQuestions: string[];
 let events: string[];
 let applied: Record<string, Record<string, string>>;
 let history: object[];
@@ -38,11 +40,12 @@ function mockAnswer(host: string, step: string): string {
       code: machines[host] === "silent" ? "unreachable" : "login-failed",
     });
   if (step === "read-identity") return `\u001emarker\ncluster=c1\nname=${host}\n`;
+  if (step === "list-etcd-members") quorumQuestions.push(host);
   if (step === "list-etcd-members") return hasQuorum ? "status 192.168.1.21 healthy - -\n" : "";
   if (step === "list-backups") return snapshots[host] ? `${host} ${snapshots[host]} 4096\n` : "";
   if (step === "inspect-etcd-data") return `${host} member intact ${revisions[host] ?? 50}\n`;
   events.push(`${step} on ${host}`);
-  return "a.db\n";
+  return "warning the disk is nearly full\tmake room\na.db\n";
 }
 
 jest.mock("../../../cli/shared/project/pulumi");
@@ -102,6 +105,7 @@ beforeEach(() => {
     "",
     [],
   ];
+  quorumQuestions = [];
   writeFileSync("Pulumi.yaml", "name: infra\n");
   withCluster();
   jest.spyOn(process.stdout, "write").mockImplementation((more) => Boolean((printed += more)));
@@ -174,6 +178,14 @@ describe("replace", () => {
     );
   });
 
+  it("shows the snapshot's warnings", async () => {
+    machines = { w1: "reinstalled" };
+    const stderr = fakeTerminal();
+    await run(`replace w1 ${named}`);
+    expect(stderr()).toContain("warning: the disk is nearly full");
+    expect(printed).toContain("created the snapshot a.db on cp1\n\n");
+  });
+
   it("continues a failed run when the new machine has the marker, and then has nothing to do", async () => {
     machines = { w1: "reinstalled" };
     jest.mocked(pulumiUp).mockResolvedValueOnce(false);
@@ -216,7 +228,7 @@ describe("replace", () => {
     [{}, "w1 --yes", "w1 answers, and has this cluster's marker"],
     [{}, `w1 --with 192.168.1.24 ${named}`, "w1 answers, and has this cluster's marker"],
     [{}, "w1 --remove --yes", "w1 answers, and has this cluster's marker"],
-    [{}, "w9 --yes", "the cluster has no host w9"],
+    [{}, "w9 --yes", "prod has no host w9"],
     [{ w1: "silent" }, "w1 --yes", "no machine answers at the address of w1"],
     [{ w1: "silent" }, "w1 --remove", "add --yes"],
     [{ w1: "reinstalled" }, "w1 --yes", `add --host-key ${fingerprint(newKey)}`],
@@ -277,6 +289,15 @@ describe("restore", () => {
     expect(printed).toContain("give it a machine: kubeadm-ha replace cp2 --stack prod");
   });
 
+  it("restores again if etcd has lost its quorum since, and asks for that once", async () => {
+    await run("restore latest --yes");
+    loseTwo();
+    quorumQuestions = [];
+    await run("restore --dry-run");
+    expect(printed).toContain("etcd has no quorum.");
+    expect(quorumQuestions).toEqual(["cp3"]);
+  });
+
   it("proposes a snapshot that is newer than the last member", async () => {
     loseTwo();
     revisions = { cp3: 45 };
@@ -322,7 +343,7 @@ describe("restore", () => {
     ["--yes", "add member"],
     ["member --yes", "add --gone cp1,cp2"],
     ["member --gone cp1,cp2,cp3 --yes", "cp3 answers, and has this cluster's marker"],
-    ["member --gone cp9 --yes", "the cluster has no host cp9"],
+    ["member --gone cp9 --yes", "prod has no host cp9"],
     ["latest --gone cp1,cp2 --yes", "the member on cp3 has newer data than any snapshot"],
     ["member --gone cp1,cp2", "add --yes"],
   ])("without two members, refuses `%s`", async (line, message) => {
