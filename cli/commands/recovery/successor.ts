@@ -93,12 +93,24 @@ export async function successorChanges(
     [["ssh", "host"], ssh?.host, unless(address, login.host)],
     [["ssh", "port"], ssh?.port, unless(spec.ssh.port, login.port)],
     [["ssh", "user"], ssh?.user, unless(spec.ssh.user, login.user)],
-    // A machine from the old one's image has its host key and its machine-id, so only this tells a run that it is new.
-    [["generation"], generation, generation + 1],
     [["gone"], gone || undefined, undefined],
     [["maintenance"], maintenance || undefined, undefined],
   ];
-  return values.flatMap(([keys, was, is]) => (was === is ? [] : entryChange(entry, keys, is)));
+  const changes = values.flatMap(([keys, was, is]) =>
+    was === is ? [] : entryChange(entry, keys, is),
+  );
+  // A machine from the old one's image has its host key and its machine-id, so only `generation` tells a run that it is new.
+  if (changes.length === 0 && hasUnusedGeneration(site, entry)) return [];
+  return [...changes, entryChange(entry, ["generation"], generation + 1)];
+}
+
+/**
+ * Whether no step has succeeded with the entry's generation, so that all will run. After one has, the machine may have been reinstalled again.
+ * The preflight precedes a host's other steps, and a host that was gone has only its teardown.
+ */
+function hasUnusedGeneration({ state }: Site, { host: { name, generation } }: HostEntry): boolean {
+  const first = state.registered(`${name}-preflight`) ?? state.registered(`${name}-teardown`);
+  return Number(first?.GENERATION ?? generation) < generation;
 }
 
 /** Fetches the machine's host key. Unless the stack knows it, the user must name it, or confirm it in a terminal. */

@@ -66,16 +66,17 @@ export async function replace(name: string, options: ReplaceOptions): Promise<vo
     else changes = await successorChanges(site, successor, "--host-key ");
   }
 
+  const getsMachine = !options.remove && presences.get(name) !== "installed";
+  const givesUpData = getsMachine || changes.length > 0;
   const hasRun = await editAndRun(site, {
     command,
     message,
     changes,
-    newHosts: changes.length > 0 && !options.remove ? [name] : [],
-    question:
-      changes.length > 0
-        ? `The data on the old machine of ${name} are given up. Go on?`
-        : "This continues the last run. Go on?",
-    prepare: changes.length > 0 ? () => takeSnapshot(site, presences) : undefined,
+    newHosts: getsMachine ? [name] : [],
+    question: givesUpData
+      ? `The data on the old machine of ${name} are given up. Go on?`
+      : "This continues the last run. Go on?",
+    prepare: givesUpData ? () => takeSnapshot(site, presences) : undefined,
   });
   if (!hasRun) return;
   print(

@@ -87,9 +87,10 @@ function withCluster(shape: Partial<Shape> = {}): void {
   for (const { name, address } of [...settings.controlPlanes, ...settings.workers]) {
     applied[`${name}-teardown`] = {
       HOST_NAME: name,
+      GENERATION: "1",
       ROLE: name.startsWith("w") ? "worker" : "control-plane",
     };
-    applied[`${name}-preflight`] = { CLUSTER_ID: "c1" };
+    applied[`${name}-preflight`] = { CLUSTER_ID: "c1", GENERATION: "1" };
     applied[`${name}-join`] = { ADDRESS: address, GENERATION: "1" };
   }
 }
@@ -196,6 +197,27 @@ describe("replace", () => {
     expect(runs.map(({ workers }) => workers[0].generation)).toEqual([2]);
     expect(printed).toMatch(/w1 has been replaced; nothing was changed.\n$/);
   });
+
+  it.each<[string, () => unknown, string, number]>([
+    ["no step has run", () => {}, "", 2],
+    ["no step has run on a host that was gone", () => delete applied["w1-preflight"], "", 2],
+    ["the preflight has run", () => (applied["w1-preflight"]["GENERATION"] = "2"), "", 3],
+    ["another machine is named", () => {}, " --with 192.168.1.24", 3],
+  ])(
+    "repeated before the marker, raises the generation only if needed: %s",
+    async (_, meanwhile, more, generation) => {
+      machines = { w1: "reinstalled" };
+      jest.mocked(pulumiUp).mockResolvedValueOnce(false);
+      await expect(run(`replace w1 ${named}`)).rejects.toThrow("run this command again");
+      meanwhile();
+      [events, printed] = [[], ""];
+      jest.mocked(preflight).mockClear();
+      await run(`replace w1 ${named}${more}`);
+      expect(runs.map(({ workers }) => workers[0].generation)).toEqual([generation]);
+      expect(events).toEqual(["backup on cp1", "up"]);
+      expect(preflight).toHaveBeenCalledTimes(1);
+    },
+  );
 
   it("asks about an unknown key in a terminal", async () => {
     machines = { w1: "reinstalled" };
@@ -317,6 +339,16 @@ describe("restore", () => {
         { gone: true },
       ],
     });
+  });
+
+  it("keeps the generation of a spare on which no step has run", async () => {
+    loseTwo();
+    const line = `restore member --with cp1=192.168.1.24 --host-key cp1=${fingerprint(newKey)} --gone cp2 --yes`;
+    jest.mocked(pulumiUp).mockResolvedValueOnce(false);
+    await expect(run(line)).rejects.toThrow("run this command again");
+    machines["cp1"] = "reinstalled";
+    await run(line);
+    expect(runs[0].controlPlanes[0]).toMatchObject({ generation: 2, address: "192.168.1.24" });
   });
 
   it("keeps an external etcd's data when the control plane is lost", async () => {
