@@ -34,8 +34,7 @@ export async function editAndRun(site: Site, recovery: Recovery): Promise<boolea
   const { message, changes, question, afterwards } = recovery;
   if (file === undefined) {
     say(
-      "Your program passes the cluster's settings as arguments, which this command cannot change. Set these, and run `pulumi up`:",
-      changeLines(changes),
+      ...argumentLines(changes),
       ...(afterwards ? ["When that run has succeeded:", changeLines(afterwards)] : []),
     );
     return false;
@@ -58,6 +57,15 @@ export async function editAndRun(site: Site, recovery: Recovery): Promise<boolea
     );
   }
   return true;
+}
+
+/** The values are JSON, because a program needs the quotes that YAML leaves out. */
+function argumentLines(changes: readonly Change[]): string[] {
+  if (changes.length === 0) return ["Your program's arguments need no change. Run `pulumi up`."];
+  return [
+    "Your program passes the cluster's settings as arguments, which this command cannot change. Set these, and run `pulumi up`:",
+    changeLines(changes, JSON.stringify),
+  ];
 }
 
 /** Checks the new machines as `init` does, and prints the plan with what the cluster says about it. */

@@ -70,8 +70,11 @@ export class EditableStackFile {
 }
 
 /** Says what changes, on an indented line each. */
-export function changeLines(changes: readonly Change[]): string {
+export function changeLines(
+  changes: readonly Change[],
+  textOf: (value: unknown) => string = yamlOf,
+): string {
   const lineOf = ({ path: keys, value }: Change): string =>
-    value === undefined ? `  remove ${keys.join(".")}` : `  ${keys.join(".")}: ${yamlOf(value)}`;
+    value === undefined ? `  remove ${keys.join(".")}` : `  ${keys.join(".")}: ${textOf(value)}`;
   return changes.map(lineOf).join("\n");
 }

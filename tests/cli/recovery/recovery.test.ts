@@ -9,10 +9,14 @@ import { shownPlans } from "../../../cli/commands/plan/command";
 import { createProgram } from "../../../cli/program";
 import { runPulumi } from "../../../cli/shared/project/pulumi";
 import { pulumiUp } from "../../../cli/shared/project/pulumiUp";
+import { readStack } from "../../../cli/shared/project/stack";
 import { fingerprint } from "../../../cli/shared/setup/hostKeys";
 import { preflight } from "../../../cli/shared/setup/preflight";
 import { restoreId } from "../../../components/state/restoreProgress";
+import { validate } from "../../../config/checks/validate";
 import { Failure } from "../../../config/common/failure";
+import { recordOf, settingsType } from "../../../config/settings/settingsRecord";
+import type { HighlyAvailableClusterArgs, RestoreArgs, WorkerArgs } from "../../../library/args";
 import { exportedSteps } from "../../support/exportedSteps";
 import { agent, hostKey, stackFile, type Shape } from "../../support/stackFile";
 import { fakeTerminal } from "../../support/terminal";
@@ -26,6 +30,8 @@ let revisions: Record<string, number>;
 let quorumQuestions: string[];
 let events: string[];
 let applied: Record<string, Record<string, string>>;
+/** The state's record of the settings, if a program passes them as arguments. */
+let record: object | undefined;
 let history: object[];
 let printed: string;
 /** The settings of each run. */
@@ -106,7 +112,7 @@ beforeEach(() => {
     "",
     [],
   ];
-  quorumQuestions = [];
+  [quorumQuestions, record] = [[], undefined];
   writeFileSync("Pulumi.yaml", "name: infra\n");
   withCluster();
   jest.spyOn(process.stdout, "write").mockImplementation((more) => Boolean((printed += more)));
@@ -127,7 +133,17 @@ beforeEach(() => {
         ),
       );
     }
-    return exportedSteps(applied);
+    const exported = JSON.parse(exportedSteps(applied));
+    const [{ urn: parent }] = exported.deployment.resources;
+    const outputs = { settings: JSON.stringify(record) };
+    if (record)
+      exported.deployment.resources.push({
+        urn: `${parent}-settings`,
+        parent,
+        type: settingsType,
+        outputs,
+      });
+    return JSON.stringify(exported);
   });
   jest.mocked(pulumiUp).mockImplementation(async (_stack, _holder, flags) => {
     events.push("up");
@@ -386,5 +402,69 @@ describe("restore", () => {
   it("needs a machine for one member", async () => {
     [machines, hasQuorum] = [{ cp1: "silent", cp2: "silent", cp3: "silent" }, false];
     expect(await refusal("restore")).toContain("--with cp1=[USER@]ADDRESS");
+  });
+});
+
+describe("for a cluster in a user's program", () => {
+  async function moveIntoProgram(): Promise<void> {
+    record = recordOf({ ...(await readStack({ stack: "prod" })).settings, args: config() });
+    writeFileSync(file, "config: {}\n");
+  }
+
+  /** Runs a command, which must change nothing, and sets the arguments that it has printed for the first run. */
+  async function argumentsAfter(line: string): Promise<HighlyAvailableClusterArgs> {
+    const args = config();
+    await moveIntoProgram();
+    expect(await refusal(line)).toBe("it has succeeded");
+    const [, lines] = printed.split("Set these, and run `pulumi up`:\n");
+    for (const [, setting, json] of lines.matchAll(/^ {2}(\S+): (.+)$/gm)) {
+      const keys = setting.split(".");
+      const below = (tree: any, key: string): any =>
+        Array.isArray(tree) ? tree.find(({ name }) => name === key) : tree[key];
+      keys.slice(0, -1).reduce(below, args)[keys.at(-1)!] = JSON.parse(json);
+    }
+    expect(validate({ name: "prod", ...args })).toMatchObject({ ok: true });
+    return args;
+  }
+
+  it("replace prints the new machine's arguments", async () => {
+    machines = { w1: "silent" };
+    const { workers } = await argumentsAfter(
+      `replace w1 --with root@192.168.1.24:2222 --host-key ${fingerprint(newKey)} --yes`,
+    );
+    expect(workers?.[0]).toEqual({
+      name: "w1",
+      address: "192.168.1.24",
+      ssh: { hostKey: newKey, port: 2222, user: "root" },
+      generation: 2,
+    } satisfies WorkerArgs);
+  });
+
+  it("replace --remove prints `gone`", async () => {
+    machines = { w1: "silent" };
+    const { workers } = await argumentsAfter("replace w1 --remove --yes");
+    expect(workers?.[0].gone).toBe(true);
+  });
+
+  it("replace only names the run if the arguments are set already", async () => {
+    applied["w1-join"]["GENERATION"] = "0";
+    await moveIntoProgram();
+    expect(await refusal("replace w1 --yes")).toBe("it has succeeded");
+    expect(printed).toBe("Your program's arguments need no change. Run `pulumi up`.\n\n");
+  });
+
+  it("restore prints the arguments of both runs", async () => {
+    [machines, hasQuorum] = [{ cp1: "silent", cp2: "silent", w1: "silent" }, false];
+    const { restore, controlPlanes, workers } = await argumentsAfter(
+      "restore member --gone cp1,cp2 --yes",
+    );
+    expect(restore).toEqual({
+      from: "member",
+      host: "cp3",
+      reason: expect.any(String),
+    } satisfies RestoreArgs);
+    expect(controlPlanes.map(({ gone }) => gone)).toEqual([true, true, undefined]);
+    expect(workers?.[0].maintenance).toBe(true);
+    expect(printed).toMatch(/When that run has succeeded:\n {2}remove restore\n\n$/);
   });
 });
