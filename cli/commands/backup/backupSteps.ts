@@ -6,7 +6,7 @@ import type { HostSpec } from "../../../config/schema/spec";
 import { onFirstWorkingHost } from "../../shared/hosts/firstHost";
 import { inPool } from "../../shared/hosts/pool";
 import type { StackHosts } from "../../shared/hosts/stackHosts";
-import { print, warn } from "../../shared/terminal/print";
+import { warn } from "../../shared/terminal/print";
 import { withProgress } from "../../shared/terminal/progress";
 
 /** Runs a step on a host, and shows the warnings that its script has printed. @returns the rest of the script's output. */
@@ -21,19 +21,18 @@ export async function runStep<S extends Step>(
   return withoutWarnings(printed);
 }
 
-/** Creates a snapshot on the first member where that succeeds, and says so. @returns that member. */
+/** Creates a snapshot on the first member where that succeeds. @returns that member, and a line for the user. */
 export async function createSnapshot(
   hosts: StackHosts,
   members: readonly HostSpec[],
-): Promise<HostSpec> {
+): Promise<{ readonly host: HostSpec; readonly report: string }> {
   const { host, printed } = await onFirstWorkingHost(members, ({ name, address }) =>
     withProgress(
       `${name}: creating a snapshot`,
       runStep(hosts, name, "backup", { ADDRESS: address }),
     ),
   );
-  print(`created the snapshot ${printed.trim()} on ${host.name}`);
-  return host;
+  return { host, report: `created the snapshot ${printed.trim()} on ${host.name}` };
 }
 
 /** Returns each member's lines of the step `list-backups`. A member that fails is reported, and does not stop the others. */

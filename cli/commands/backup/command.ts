@@ -6,7 +6,7 @@ import { Argument, type Command } from "commander";
 
 import { stateCopyWarning } from "../../../components/state/exportedState";
 import { newestSnapshotIn } from "../../../components/text/snapshots";
-import { asFailure, Failure } from "../../../config/common/failure";
+import { Failure } from "../../../config/common/failure";
 import { etcdMembersOf } from "../../../config/facts/topology";
 import type { HostSpec } from "../../../config/schema/spec";
 import { refuseExistingEtcd } from "../../shared/hosts/existingEtcd";
@@ -76,7 +76,8 @@ async function create(
   hosts: StackHosts,
   members: readonly HostSpec[],
 ): Promise<void> {
-  const host = await createSnapshot(hosts, members);
+  const { host, report } = await createSnapshot(hosts, members);
+  print(report);
   const state = await withProgress("exporting Pulumi's state", stack.exportState());
   const warning = stateCopyWarning(state);
   if (warning !== undefined) warn(warning);
@@ -129,13 +130,11 @@ async function rehearse(
   FROM = "latest",
 ): Promise<void> {
   const isLatest = FROM === "latest";
-  const listOn = ({ name }: HostSpec): Promise<string> =>
-    hosts.run(name, "list-backups", {}).catch((error: unknown) => {
-      if (isLatest) throw error;
-      note(asFailure(error).message);
-      return asFailure(error).printed;
-    });
-  const lists = await withProgress("listing the backups", Promise.all(members.map(listOn)));
+  const listing = listBackups(hosts, members, (failure) => {
+    if (isLatest) throw failure;
+    note(failure.message);
+  });
+  const lists = await withProgress("listing the backups", listing);
   const backups = backupsIn(lists, new Date());
   const places = isLatest
     ? [newestSnapshotIn(lists.join("\n").replace(/^repository .*/gm, ""))?.place]

@@ -1,5 +1,6 @@
 // The common end of `kubeadm-ha replace` and `kubeadm-ha restore`: show what the edited stack file would do, ask, edit it, and run Pulumi.
 import { Failure } from "../../../config/common/failure";
+import type { HostSpec } from "../../../config/schema/spec";
 import { changeLines } from "../../shared/project/editableStack";
 import type { Change } from "../../shared/project/editedText";
 import { pulumiUp } from "../../shared/project/pulumiUp";
@@ -8,6 +9,7 @@ import { preflight } from "../../shared/setup/preflight";
 import { confirm } from "../../shared/terminal/confirm";
 import { say } from "../../shared/terminal/print";
 import { withProgress } from "../../shared/terminal/progress";
+import { createSnapshot } from "../backup/backupSteps";
 import { isStopped, plansText, shownPlans } from "../plan/command";
 import type { Site } from "./site";
 import { wayToNewMachines } from "./successor";
@@ -22,8 +24,8 @@ export interface Recovery {
   /** The hosts that get new machines. */
   readonly newHosts: readonly string[];
   readonly question: string;
-  /** Runs after the answer, before anything is changed. */
-  readonly prepare?: (() => Promise<void>) | undefined;
+  /** One of these members takes a snapshot before anything is changed. */
+  readonly snapshotOn?: readonly HostSpec[];
   /** The changes of a second run, which follows when the first has succeeded. */
   readonly afterwards?: readonly Change[] | undefined;
 }
@@ -31,10 +33,12 @@ export interface Recovery {
 /** @returns whether it was carried out, and not only shown. @throws Failure if it is refused, or a run fails. */
 export async function editAndRun(site: Site, recovery: Recovery): Promise<boolean> {
   const { file, options, hosts } = site;
-  const { message, changes, question, afterwards } = recovery;
+  const { message, changes, question, afterwards, snapshotOn = [] } = recovery;
   if (file === undefined) {
     say(
-      ...argumentLines(changes),
+      changes.length === 0
+        ? "Your program's arguments need no change. Run `pulumi up`."
+        : `Your program passes the cluster's settings as arguments, which this command cannot change. Set these, and run \`pulumi up\`:\n${changeLines(changes, JSON.stringify)}`,
       ...(afterwards ? ["When that run has succeeded:", changeLines(afterwards)] : []),
     );
     return false;
@@ -45,7 +49,7 @@ export async function editAndRun(site: Site, recovery: Recovery): Promise<boolea
   await confirm({ cluster: site.stack.settings.spec, question, yes: options.yes });
 
   const lock = await hosts.lock(recovery.command);
-  await recovery.prepare?.();
+  if (snapshotOn.length > 0) say((await createSnapshot(hosts, snapshotOn)).report);
   const flags = ["--config-file", file.file, "--message", message];
   const stackFlags = options.stack === undefined ? [] : ["--stack", options.stack];
   for (const edit of afterwards ? [changes, afterwards] : [changes]) {
@@ -57,15 +61,6 @@ export async function editAndRun(site: Site, recovery: Recovery): Promise<boolea
     );
   }
   return true;
-}
-
-/** The values are JSON, because a program needs the quotes that YAML leaves out. */
-function argumentLines(changes: readonly Change[]): string[] {
-  if (changes.length === 0) return ["Your program's arguments need no change. Run `pulumi up`."];
-  return [
-    "Your program passes the cluster's settings as arguments, which this command cannot change. Set these, and run `pulumi up`:",
-    changeLines(changes, JSON.stringify),
-  ];
 }
 
 /** Checks the new machines as `init` does, and prints the plan with what the cluster says about it. */

@@ -38,7 +38,10 @@ export interface Site {
 }
 
 /** What answers at a host's address: the installation with this cluster's marker, nothing, or a machine without that marker. */
-export type Presence = "installed" | "silent" | "other";
+type Presence = "installed" | "silent" | "other";
+
+/** By the host's name. */
+export type Presences = ReadonlyMap<string, Presence>;
 
 /** Reads the stack, and contacts no host. @throws Failure */
 export async function siteOf(options: RecoveryOptions): Promise<Site> {
@@ -60,11 +63,11 @@ export async function siteOf(options: RecoveryOptions): Promise<Site> {
   };
 }
 
-/** Asks at the addresses of these hosts. @returns each host's presence, by its name. */
+/** Asks at the addresses of these hosts. */
 export async function presencesOf(
   { hosts, state }: Site,
   entries: readonly HostEntry[],
-): Promise<ReadonlyMap<string, Presence>> {
+): Promise<Presences> {
   const presenceOf = async ({ name, address }: HostEntry["host"]): Promise<Presence> => {
     const printed = await hosts
       .run(name, "read-identity", { ADDRESS: address, FILES: "" }, AbortSignal.timeout(60_000))
@@ -84,10 +87,7 @@ export async function presencesOf(
 }
 
 /** Whether etcd has quorum, as far as the members' hosts that are installed can tell. */
-export function hasQuorum(
-  { stack, hosts }: Site,
-  presences: ReadonlyMap<string, Presence>,
-): Promise<boolean> {
+export function hasQuorum({ stack, hosts }: Site, presences: Presences): Promise<boolean> {
   const members = etcdMembersOf(stack.settings.spec);
   const asked = members.filter(({ name }) => presences.get(name) === "installed");
   return withProgress("asking etcd", seesQuorum(hosts, asked, hostLines(members)));

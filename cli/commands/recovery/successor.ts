@@ -5,7 +5,7 @@ import { managedLoadBalancerOf, type HostEntry } from "../../../config/facts/top
 import { loginOf, type SshLogin } from "../../../config/sources/logins";
 import type { Change } from "../../shared/project/editedText";
 import { Connections, type SshRoute } from "../../shared/setup/connections";
-import { fingerprint } from "../../shared/setup/hostKeys";
+import { fingerprint, requireEd25519 } from "../../shared/setup/hostKeys";
 import { resolveTarget } from "../../shared/setup/sshConfig";
 import { factsAt } from "../../shared/setup/survey";
 import { parseTarget, targetText } from "../../shared/setup/target";
@@ -104,10 +104,7 @@ export async function successorChanges(
   return [...changes, entryChange(entry, ["generation"], generation + 1)];
 }
 
-/**
- * Whether no step has succeeded with the entry's generation, so that all will run. After one has, the machine may have been reinstalled again.
- * The preflight precedes a host's other steps, and a host that was gone has only its teardown.
- */
+/** Whether no step has succeeded with the entry's generation. Each step waits for the preflight; a host that was gone has only a teardown. */
 function hasUnusedGeneration({ state }: Site, { host: { name, generation } }: HostEntry): boolean {
   const first = state.registered(`${name}-preflight`) ?? state.registered(`${name}-teardown`);
   return Number(first?.GENERATION ?? generation) < generation;
@@ -122,12 +119,7 @@ async function trustedKey(
 ): Promise<string> {
   const [route, ssh] = wayToNewMachines(site);
   const machine = targetText(login);
-  const key = await ssh.scan(route, login, "ssh-ed25519");
-  if (key === undefined)
-    throw new Failure(
-      `${machine} has no ed25519 host key`,
-      "run `ssh-keygen -A` there, and restart its SSH server",
-    );
+  const key = requireEd25519(login, await ssh.scan(route, login, "ssh-ed25519"));
   const print = fingerprint(key);
   const compare =
     "compare it with `ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub` on that machine's console";

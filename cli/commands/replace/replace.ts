@@ -7,14 +7,13 @@ import type { Change } from "../../shared/project/editedText";
 import { readStack } from "../../shared/project/stack";
 import { commandFor } from "../../shared/terminal/commandFor";
 import { print } from "../../shared/terminal/print";
-import { createSnapshot } from "../backup/backupSteps";
 import { editAndRun } from "../recovery/editAndRun";
 import {
   entryChange,
   hasQuorum,
   presencesOf,
   siteOf,
-  type Presence,
+  type Presences,
   type RecoveryOptions,
   type Site,
 } from "../recovery/site";
@@ -27,14 +26,12 @@ export interface ReplaceOptions extends RecoveryOptions {
   readonly remove?: true;
 }
 
-const command = "kubeadm-ha replace";
-
 /** Gives a lost host a new machine, or removes it. @throws Failure */
 export async function replace(name: string, options: ReplaceOptions): Promise<void> {
   const site = await siteOf(options);
   const { spec, lostHosts } = site.stack.settings;
   const entries = [...hostEntriesOf(spec), ...lostHosts];
-  const message = `${command} ${name}${options.remove ? " --remove" : ""}`;
+  const message = `kubeadm-ha replace ${name}${options.remove ? " --remove" : ""}`;
   const hasEnded = site.lastRun?.message === message && !site.hasUnfinishedRun;
   if (hasEnded && entries.every(({ host }) => host.name !== name))
     return print(`${name} has left the cluster; nothing was changed.`);
@@ -66,17 +63,18 @@ export async function replace(name: string, options: ReplaceOptions): Promise<vo
     else changes = await successorChanges(site, successor, "--host-key ");
   }
 
+  const members = etcdMembersOf(spec).filter((one) => presences.get(one.name) === "installed");
   const getsMachine = !options.remove && presences.get(name) !== "installed";
   const givesUpData = getsMachine || changes.length > 0;
   const hasRun = await editAndRun(site, {
-    command,
+    command: "kubeadm-ha replace",
     message,
     changes,
     newHosts: getsMachine ? [name] : [],
     question: givesUpData
       ? `The data on the old machine of ${name} are given up. Go on?`
       : "This continues the last run. Go on?",
-    prepare: givesUpData ? () => takeSnapshot(site, presences) : undefined,
+    snapshotOn: givesUpData ? members : [],
   });
   if (!hasRun) return;
   print(
@@ -113,10 +111,7 @@ function noMachine(name: string): Failure {
 }
 
 /** A new machine needs a control plane node to join, and an etcd that accepts writes. */
-async function requireWorkingCluster(
-  site: Site,
-  presences: ReadonlyMap<string, Presence>,
-): Promise<void> {
+async function requireWorkingCluster(site: Site, presences: Presences): Promise<void> {
   const { spec } = site.stack.settings;
   if (spec.etcd.topology === "existing") return;
   const fix = `start the hosts that are only switched off, or else run \`${commandFor(site.options, "restore")}\``;
@@ -124,17 +119,6 @@ async function requireWorkingCluster(
     throw new Failure("no control plane node answers; nothing was changed", fix);
   if (!(await hasQuorum(site, presences)))
     throw new Failure("etcd has no quorum; nothing was changed", fix);
-}
-
-async function takeSnapshot(
-  { stack, hosts }: Site,
-  presences: ReadonlyMap<string, Presence>,
-): Promise<void> {
-  const { spec } = stack.settings;
-  if (spec.etcd.topology === "existing") return;
-  const members = etcdMembersOf(spec).filter(({ name }) => presences.get(name) === "installed");
-  await createSnapshot(hosts, members);
-  print("");
 }
 
 /** Deletes the entry of a host that has left, unless the file needs it: etcd may only have an even number of members beside `gone`. */

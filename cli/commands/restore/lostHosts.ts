@@ -4,7 +4,7 @@ import { Failure } from "../../../config/common/failure";
 import { hostEntriesOf, type HostEntry } from "../../../config/facts/topology";
 import { namedHost } from "../../shared/hosts/namedHost";
 import type { Change } from "../../shared/project/editedText";
-import { entryChange, type Presence, type Site } from "../recovery/site";
+import { entryChange, type Presences, type Site } from "../recovery/site";
 import { loginOfSuccessor, successorChanges } from "../recovery/successor";
 
 /** What the user has said about hosts. The maps are by a host's name. */
@@ -26,19 +26,17 @@ export interface Fates {
 /** Returns the entries that a restore must look at. @throws Failure if the user has named a host that the cluster does not have. */
 export function entriesToAsk({ stack: { settings } }: Site, options: HostOptions): HostEntry[] {
   const entries = [...hostEntriesOf(settings.spec), ...settings.lostHosts];
-  const names = [options.gone, options.with?.keys(), options.hostKey?.keys()].flatMap((some) => [
-    ...(some ?? []),
-  ]);
+  const { gone = [], with: logins, hostKey: keys } = options;
+  const names = [...gone, ...(logins?.keys() ?? []), ...(keys?.keys() ?? [])];
   for (const name of names) namedHost(settings, name, { mayBeGone: true });
-  return entries.filter(
-    ({ host }) => names.includes(host.name) || !(host.gone || host.maintenance),
-  );
+  const isInService = ({ host }: HostEntry): boolean => !host.gone && !host.maintenance;
+  return entries.filter((entry) => isInService(entry) || names.includes(entry.host.name));
 }
 
 /** @throws Failure if a host that runs is to go, or if `--yes` would give up a host that the user has not named. */
 export async function fatesOf(
   site: Site,
-  presences: ReadonlyMap<string, Presence>,
+  presences: Presences,
   options: HostOptions,
 ): Promise<Fates> {
   const fates: Fates = { changes: [], givenUp: [], replaced: [], inMaintenance: [] };

@@ -63,9 +63,8 @@ export async function restore(from: string | undefined, options: RestoreOptions)
   const fates = await fatesOf(site, presences, options);
   const reason =
     begun?.reason ?? `${new Date().toISOString().replace(/\.\d+/, "")} ${from ?? source.from}`;
-  const newSection = [...withoutSection, { path: ["restore"], value: { ...source, reason } }].slice(
-    spec.restore ? 0 : 1,
-  );
+  const removal = spec.restore ? withoutSection : [];
+  const newSection = [...removal, { path: ["restore"], value: { ...source, reason } }];
   const keepOff =
     fates.givenUp.length > 0
       ? ` Keep ${formatList(fates.givenUp)} switched off until it has ended.`

@@ -9,7 +9,7 @@ import { say, warn } from "../../shared/terminal/print";
 import { withProgress } from "../../shared/terminal/progress";
 import { backupsIn, backupTable } from "../backup/backupList";
 import { listBackups } from "../backup/backupSteps";
-import type { Presence, Site } from "../recovery/site";
+import type { Presences, Site } from "../recovery/site";
 
 /** The section `restore` without its reason. */
 export interface Source {
@@ -21,7 +21,7 @@ export interface Source {
 /** Completes what the user has named, or proposes the source that loses least. @throws Failure if `latest` would lose newer data. */
 export async function chooseSource(
   site: Site,
-  presences: ReadonlyMap<string, Presence>,
+  presences: Presences,
   hasQuorum: boolean,
   named: Partial<Source>,
 ): Promise<Source> {
@@ -87,12 +87,8 @@ export async function chooseSource(
 }
 
 /** Says so if etcd could get its quorum back without a restore. */
-function recoveryLines(
-  { stack }: Site,
-  presences: ReadonlyMap<string, Presence>,
-  copies: readonly EtcdCopy[],
-): string[] {
-  const members = etcdMembersOf(stack.settings.spec).map(({ name }) => name);
+function recoveryLines(site: Site, presences: Presences, copies: readonly EtcdCopy[]): string[] {
+  const members = etcdMembersOf(site.stack.settings.spec).map(({ name }) => name);
   const isIntact = (name: string): boolean =>
     copies.some(
       ({ host, from, state }) => host === name && from === "member" && state === "intact",

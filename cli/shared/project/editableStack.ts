@@ -70,10 +70,7 @@ export class EditableStackFile {
 }
 
 /** Says what changes, on an indented line each. */
-export function changeLines(
-  changes: readonly Change[],
-  textOf: (value: unknown) => string = yamlOf,
-): string {
+export function changeLines(changes: readonly Change[], textOf: typeof yamlOf = yamlOf): string {
   const lineOf = ({ path: keys, value }: Change): string =>
     value === undefined ? `  remove ${keys.join(".")}` : `  ${keys.join(".")}: ${textOf(value)}`;
   return changes.map(lineOf).join("\n");

@@ -14,7 +14,7 @@ import { indentedTable } from "../terminal/table";
 import type { SshRoute, Connections } from "./connections";
 import type { Questions } from "./questions";
 import type { Server } from "./sshConfig";
-import { targetText } from "./target";
+import { targetText, type Target } from "./target";
 
 /** The only type of host key that a stack file takes. */
 const ed25519 = "ssh-ed25519";
@@ -75,12 +75,7 @@ async function checkedKey(
   server: Server,
   scan: (algorithms: string) => Promise<string | undefined>,
 ): Promise<{ server: Server; key: string; knownIn: string | undefined }> {
-  const key = await scan(ed25519);
-  if (key === undefined) {
-    throw new Failure(`${targetText(server)}: the host has no ed25519 host key`, {
-      fix: "run `ssh-keygen -A` there, allow ssh-ed25519 in its sshd_config, and restart its SSH server",
-    });
-  }
+  const key = requireEd25519(server, await scan(ed25519));
   const entries = await entriesOf(server);
   const revoked = entries.find((entry) => entry.isRevoked && entry.key === key);
   if (revoked !== undefined) {
@@ -105,6 +100,14 @@ async function checkedKey(
     `${targetText(server)}: its host key is ${fingerprint(presented)}, but ${expected.file} has ${fingerprint(expected.key)}`,
     `check that it is the right machine. If it was reinstalled: ssh-keygen -R ${shellQuote(expected.name)} -f ${shellQuote(expected.file)}`,
   );
+}
+
+/** Returns the key that a scan for ed25519 has found. @throws Failure if it has found none. */
+export function requireEd25519(server: Target, key: string | undefined): string {
+  if (key !== undefined) return key;
+  throw new Failure(`${targetText(server)}: the host has no ed25519 host key`, {
+    fix: "run `ssh-keygen -A` there, allow ssh-ed25519 in its sshd_config, and restart its SSH server",
+  });
 }
 
 function algorithmsOf(keyType: string): string {
