@@ -1,26 +1,23 @@
 // The course of `kubeadm-ha replace`. It stores nothing: after an interruption, the stack file and the state say where to go on.
 import { isAnotherMachine } from "../../../components/plan/members";
-import { withoutWarnings } from "../../../components/programs/warnings";
 import { Failure, ignoreFailure } from "../../../config/common/failure";
 import { etcdMembersOf, hostEntriesOf, type HostEntry } from "../../../config/facts/topology";
-import { onFirstWorkingHost } from "../../shared/hosts/firstHost";
+import { namedHost } from "../../shared/hosts/namedHost";
 import type { Change } from "../../shared/project/editedText";
 import { readStack } from "../../shared/project/stack";
 import { commandFor } from "../../shared/terminal/commandFor";
-import { print, say } from "../../shared/terminal/print";
-import { withProgress } from "../../shared/terminal/progress";
-import { editAndRun } from "./editAndRun";
+import { print } from "../../shared/terminal/print";
+import { editAndRun } from "../recovery/editAndRun";
 import {
   entryChange,
-  entryNamed,
   hasQuorum,
   presencesOf,
   siteOf,
-  type Presence,
+  type Presences,
   type RecoveryOptions,
   type Site,
-} from "./site";
-import { loginOfSuccessor, successorChanges } from "./successor";
+} from "../recovery/site";
+import { loginOfSuccessor, successorChanges } from "../recovery/successor";
 
 /** The options of `kubeadm-ha replace`. */
 export interface ReplaceOptions extends RecoveryOptions {
@@ -38,7 +35,7 @@ export async function replace(name: string, options: ReplaceOptions): Promise<vo
   const hasEnded = site.lastRun?.message === message && !site.hasUnfinishedRun;
   if (hasEnded && entries.every(({ host }) => host.name !== name))
     return print(`${name} has left the cluster; nothing was changed.`);
-  const entry = entryNamed(entries, name);
+  const entry = namedHost(site.stack.settings, name, { mayBeGone: true });
   if (spec.restore !== undefined)
     throw new Failure(
       "the stack file has the section `restore`",
@@ -49,7 +46,7 @@ export async function replace(name: string, options: ReplaceOptions): Promise<vo
     (role === "control-plane" || role === "etcd") && !host.gone && !host.maintenance;
   const presences = await presencesOf(
     site,
-    entries.filter((one) => one === entry || isNeeded(one)),
+    entries.filter((one) => one.host.name === name || isNeeded(one)),
   );
   const successor = { entry, login: options.with, hostKey: options.hostKey };
   let changes: readonly Change[] = [];
@@ -66,15 +63,18 @@ export async function replace(name: string, options: ReplaceOptions): Promise<vo
     else changes = await successorChanges(site, successor, "--host-key ");
   }
 
+  const members = etcdMembersOf(spec).filter((one) => presences.get(one.name) === "installed");
+  const getsMachine = !options.remove && presences.get(name) !== "installed";
+  const givesUpData = getsMachine || changes.length > 0;
   const hasRun = await editAndRun(site, {
+    command: "kubeadm-ha replace",
     message,
     changes,
-    newHosts: changes.length > 0 && !options.remove ? [name] : [],
-    question:
-      changes.length > 0
-        ? `The data on the old machine of ${name} are given up. Go on?`
-        : "This continues the last run. Go on?",
-    prepare: changes.length > 0 ? () => takeSnapshot(site, presences) : undefined,
+    newHosts: getsMachine ? [name] : [],
+    question: givesUpData
+      ? `The data on the old machine of ${name} are given up. Go on?`
+      : "This continues the last run. Go on?",
+    snapshotOn: givesUpData ? members : [],
   });
   if (!hasRun) return;
   print(
@@ -111,10 +111,7 @@ function noMachine(name: string): Failure {
 }
 
 /** A new machine needs a control plane node to join, and an etcd that accepts writes. */
-async function requireWorkingCluster(
-  site: Site,
-  presences: ReadonlyMap<string, Presence>,
-): Promise<void> {
+async function requireWorkingCluster(site: Site, presences: Presences): Promise<void> {
   const { spec } = site.stack.settings;
   if (spec.etcd.topology === "existing") return;
   const fix = `start the hosts that are only switched off, or else run \`${commandFor(site.options, "restore")}\``;
@@ -122,19 +119,6 @@ async function requireWorkingCluster(
     throw new Failure("no control plane node answers; nothing was changed", fix);
   if (!(await hasQuorum(site, presences)))
     throw new Failure("etcd has no quorum; nothing was changed", fix);
-}
-
-async function takeSnapshot(
-  { stack, hosts }: Site,
-  presences: ReadonlyMap<string, Presence>,
-): Promise<void> {
-  const { spec } = stack.settings;
-  if (spec.etcd.topology === "existing") return;
-  const members = etcdMembersOf(spec).filter(({ name }) => presences.get(name) === "installed");
-  const { host, printed } = await onFirstWorkingHost(members, ({ name, address }) =>
-    withProgress(`${name}: creating a snapshot`, hosts.run(name, "backup", { ADDRESS: address })),
-  );
-  say(`created the snapshot ${withoutWarnings(printed).trim()} on ${host.name}`);
 }
 
 /** Deletes the entry of a host that has left, unless the file needs it: etcd may only have an even number of members beside `gone`. */

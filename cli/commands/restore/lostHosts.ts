@@ -2,9 +2,10 @@
 import { formatList } from "../../../components/plan/words";
 import { Failure } from "../../../config/common/failure";
 import { hostEntriesOf, type HostEntry } from "../../../config/facts/topology";
+import { namedHost } from "../../shared/hosts/namedHost";
 import type { Change } from "../../shared/project/editedText";
-import { entryChange, entryNamed, type Presence, type Site } from "../replace/site";
-import { loginOfSuccessor, successorChanges } from "../replace/successor";
+import { entryChange, type Presences, type Site } from "../recovery/site";
+import { loginOfSuccessor, successorChanges } from "../recovery/successor";
 
 /** What the user has said about hosts. The maps are by a host's name. */
 export interface HostOptions {
@@ -25,19 +26,17 @@ export interface Fates {
 /** Returns the entries that a restore must look at. @throws Failure if the user has named a host that the cluster does not have. */
 export function entriesToAsk({ stack: { settings } }: Site, options: HostOptions): HostEntry[] {
   const entries = [...hostEntriesOf(settings.spec), ...settings.lostHosts];
-  const names = [options.gone, options.with?.keys(), options.hostKey?.keys()].flatMap((some) => [
-    ...(some ?? []),
-  ]);
-  const named = names.map((name) => entryNamed(entries, name));
-  return entries.filter(
-    (entry) => named.includes(entry) || !(entry.host.gone || entry.host.maintenance),
-  );
+  const { gone = [], with: logins, hostKey: keys } = options;
+  const names = [...gone, ...(logins?.keys() ?? []), ...(keys?.keys() ?? [])];
+  for (const name of names) namedHost(settings, name, { mayBeGone: true });
+  const isInService = ({ host }: HostEntry): boolean => !host.gone && !host.maintenance;
+  return entries.filter((entry) => isInService(entry) || names.includes(entry.host.name));
 }
 
 /** @throws Failure if a host that runs is to go, or if `--yes` would give up a host that the user has not named. */
 export async function fatesOf(
   site: Site,
-  presences: ReadonlyMap<string, Presence>,
+  presences: Presences,
   options: HostOptions,
 ): Promise<Fates> {
   const fates: Fates = { changes: [], givenUp: [], replaced: [], inMaintenance: [] };

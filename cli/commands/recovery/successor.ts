@@ -5,7 +5,7 @@ import { managedLoadBalancerOf, type HostEntry } from "../../../config/facts/top
 import { loginOf, type SshLogin } from "../../../config/sources/logins";
 import type { Change } from "../../shared/project/editedText";
 import { Connections, type SshRoute } from "../../shared/setup/connections";
-import { fingerprint } from "../../shared/setup/hostKeys";
+import { fingerprint, requireEd25519 } from "../../shared/setup/hostKeys";
 import { resolveTarget } from "../../shared/setup/sshConfig";
 import { factsAt } from "../../shared/setup/survey";
 import { parseTarget, targetText } from "../../shared/setup/target";
@@ -93,12 +93,21 @@ export async function successorChanges(
     [["ssh", "host"], ssh?.host, unless(address, login.host)],
     [["ssh", "port"], ssh?.port, unless(spec.ssh.port, login.port)],
     [["ssh", "user"], ssh?.user, unless(spec.ssh.user, login.user)],
-    // A machine from the old one's image has its host key and its machine-id, so only this tells a run that it is new.
-    [["generation"], generation, generation + 1],
     [["gone"], gone || undefined, undefined],
     [["maintenance"], maintenance || undefined, undefined],
   ];
-  return values.flatMap(([keys, was, is]) => (was === is ? [] : entryChange(entry, keys, is)));
+  const changes = values.flatMap(([keys, was, is]) =>
+    was === is ? [] : entryChange(entry, keys, is),
+  );
+  // A machine from the old one's image has its host key and its machine-id, so only `generation` tells a run that it is new.
+  if (changes.length === 0 && hasUnusedGeneration(site, entry)) return [];
+  return [...changes, entryChange(entry, ["generation"], generation + 1)];
+}
+
+/** Whether no step has succeeded with the entry's generation. Each step waits for the preflight; a host that was gone has only a teardown. */
+function hasUnusedGeneration({ state }: Site, { host: { name, generation } }: HostEntry): boolean {
+  const first = state.registered(`${name}-preflight`) ?? state.registered(`${name}-teardown`);
+  return Number(first?.GENERATION ?? generation) < generation;
 }
 
 /** Fetches the machine's host key. Unless the stack knows it, the user must name it, or confirm it in a terminal. */
@@ -110,12 +119,7 @@ async function trustedKey(
 ): Promise<string> {
   const [route, ssh] = wayToNewMachines(site);
   const machine = targetText(login);
-  const key = await ssh.scan(route, login, "ssh-ed25519");
-  if (key === undefined)
-    throw new Failure(
-      `${machine} has no ed25519 host key`,
-      "run `ssh-keygen -A` there, and restart its SSH server",
-    );
+  const key = requireEd25519(login, await ssh.scan(route, login, "ssh-ed25519"));
   const print = fingerprint(key);
   const compare =
     "compare it with `ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub` on that machine's console";

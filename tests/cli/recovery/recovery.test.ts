@@ -9,10 +9,14 @@ import { shownPlans } from "../../../cli/commands/plan/command";
 import { createProgram } from "../../../cli/program";
 import { runPulumi } from "../../../cli/shared/project/pulumi";
 import { pulumiUp } from "../../../cli/shared/project/pulumiUp";
+import { readStack } from "../../../cli/shared/project/stack";
 import { fingerprint } from "../../../cli/shared/setup/hostKeys";
 import { preflight } from "../../../cli/shared/setup/preflight";
 import { restoreId } from "../../../components/state/restoreProgress";
+import { validate } from "../../../config/checks/validate";
 import { Failure } from "../../../config/common/failure";
+import { recordOf, settingsType } from "../../../config/settings/settingsRecord";
+import type { HighlyAvailableClusterArgs, RestoreArgs, WorkerArgs } from "../../../library/args";
 import { exportedSteps } from "../../support/exportedSteps";
 import { agent, hostKey, stackFile, type Shape } from "../../support/stackFile";
 import { fakeTerminal } from "../../support/terminal";
@@ -22,8 +26,12 @@ let machines: Record<string, "silent" | "reinstalled">;
 let hasQuorum: boolean;
 /** The revision of each member's data. */
 let revisions: Record<string, number>;
+/** The hosts that were asked whether etcd has quorum. */
+let quorumQuestions: string[];
 let events: string[];
 let applied: Record<string, Record<string, string>>;
+/** The state's record of the settings, if a program passes them as arguments. */
+let record: object | undefined;
 let history: object[];
 let printed: string;
 /** The settings of each run. */
@@ -38,11 +46,12 @@ function mockAnswer(host: string, step: string): string {
       code: machines[host] === "silent" ? "unreachable" : "login-failed",
     });
   if (step === "read-identity") return `\u001emarker\ncluster=c1\nname=${host}\n`;
+  if (step === "list-etcd-members") quorumQuestions.push(host);
   if (step === "list-etcd-members") return hasQuorum ? "status 192.168.1.21 healthy - -\n" : "";
   if (step === "list-backups") return snapshots[host] ? `${host} ${snapshots[host]} 4096\n` : "";
   if (step === "inspect-etcd-data") return `${host} member intact ${revisions[host] ?? 50}\n`;
   events.push(`${step} on ${host}`);
-  return "a.db\n";
+  return "warning the disk is nearly full\tmake room\na.db\n";
 }
 
 jest.mock("../../../cli/shared/project/pulumi");
@@ -84,9 +93,10 @@ function withCluster(shape: Partial<Shape> = {}): void {
   for (const { name, address } of [...settings.controlPlanes, ...settings.workers]) {
     applied[`${name}-teardown`] = {
       HOST_NAME: name,
+      GENERATION: "1",
       ROLE: name.startsWith("w") ? "worker" : "control-plane",
     };
-    applied[`${name}-preflight`] = { CLUSTER_ID: "c1" };
+    applied[`${name}-preflight`] = { CLUSTER_ID: "c1", GENERATION: "1" };
     applied[`${name}-join`] = { ADDRESS: address, GENERATION: "1" };
   }
 }
@@ -102,6 +112,7 @@ beforeEach(() => {
     "",
     [],
   ];
+  [quorumQuestions, record] = [[], undefined];
   writeFileSync("Pulumi.yaml", "name: infra\n");
   withCluster();
   jest.spyOn(process.stdout, "write").mockImplementation((more) => Boolean((printed += more)));
@@ -122,7 +133,17 @@ beforeEach(() => {
         ),
       );
     }
-    return exportedSteps(applied);
+    const exported = JSON.parse(exportedSteps(applied));
+    const [{ urn: parent }] = exported.deployment.resources;
+    const outputs = { settings: JSON.stringify(record) };
+    if (record)
+      exported.deployment.resources.push({
+        urn: `${parent}-settings`,
+        parent,
+        type: settingsType,
+        outputs,
+      });
+    return JSON.stringify(exported);
   });
   jest.mocked(pulumiUp).mockImplementation(async (_stack, _holder, flags) => {
     events.push("up");
@@ -174,6 +195,14 @@ describe("replace", () => {
     );
   });
 
+  it("shows the snapshot's warnings", async () => {
+    machines = { w1: "reinstalled" };
+    const stderr = fakeTerminal();
+    await run(`replace w1 ${named}`);
+    expect(stderr()).toContain("warning: the disk is nearly full");
+    expect(printed).toContain("created the snapshot a.db on cp1\n\n");
+  });
+
   it("continues a failed run when the new machine has the marker, and then has nothing to do", async () => {
     machines = { w1: "reinstalled" };
     jest.mocked(pulumiUp).mockResolvedValueOnce(false);
@@ -184,6 +213,27 @@ describe("replace", () => {
     expect(runs.map(({ workers }) => workers[0].generation)).toEqual([2]);
     expect(printed).toMatch(/w1 has been replaced; nothing was changed.\n$/);
   });
+
+  it.each<[string, () => unknown, string, number]>([
+    ["no step has run", () => {}, "", 2],
+    ["no step has run on a host that was gone", () => delete applied["w1-preflight"], "", 2],
+    ["the preflight has run", () => (applied["w1-preflight"]["GENERATION"] = "2"), "", 3],
+    ["another machine is named", () => {}, " --with 192.168.1.24", 3],
+  ])(
+    "repeated before the marker, raises the generation only if needed: %s",
+    async (_, meanwhile, more, generation) => {
+      machines = { w1: "reinstalled" };
+      jest.mocked(pulumiUp).mockResolvedValueOnce(false);
+      await expect(run(`replace w1 ${named}`)).rejects.toThrow("run this command again");
+      meanwhile();
+      [events, printed] = [[], ""];
+      jest.mocked(preflight).mockClear();
+      await run(`replace w1 ${named}${more}`);
+      expect(runs.map(({ workers }) => workers[0].generation)).toEqual([generation]);
+      expect(events).toEqual(["backup on cp1", "up"]);
+      expect(preflight).toHaveBeenCalledTimes(1);
+    },
+  );
 
   it("asks about an unknown key in a terminal", async () => {
     machines = { w1: "reinstalled" };
@@ -216,7 +266,7 @@ describe("replace", () => {
     [{}, "w1 --yes", "w1 answers, and has this cluster's marker"],
     [{}, `w1 --with 192.168.1.24 ${named}`, "w1 answers, and has this cluster's marker"],
     [{}, "w1 --remove --yes", "w1 answers, and has this cluster's marker"],
-    [{}, "w9 --yes", "the cluster has no host w9"],
+    [{}, "w9 --yes", "prod has no host w9"],
     [{ w1: "silent" }, "w1 --yes", "no machine answers at the address of w1"],
     [{ w1: "silent" }, "w1 --remove", "add --yes"],
     [{ w1: "reinstalled" }, "w1 --yes", `add --host-key ${fingerprint(newKey)}`],
@@ -277,6 +327,15 @@ describe("restore", () => {
     expect(printed).toContain("give it a machine: kubeadm-ha replace cp2 --stack prod");
   });
 
+  it("restores again if etcd has lost its quorum since, and asks for that once", async () => {
+    await run("restore latest --yes");
+    loseTwo();
+    quorumQuestions = [];
+    await run("restore --dry-run");
+    expect(printed).toContain("etcd has no quorum.");
+    expect(quorumQuestions).toEqual(["cp3"]);
+  });
+
   it("proposes a snapshot that is newer than the last member", async () => {
     loseTwo();
     revisions = { cp3: 45 };
@@ -296,6 +355,16 @@ describe("restore", () => {
         { gone: true },
       ],
     });
+  });
+
+  it("keeps the generation of a spare on which no step has run", async () => {
+    loseTwo();
+    const line = `restore member --with cp1=192.168.1.24 --host-key cp1=${fingerprint(newKey)} --gone cp2 --yes`;
+    jest.mocked(pulumiUp).mockResolvedValueOnce(false);
+    await expect(run(line)).rejects.toThrow("run this command again");
+    machines["cp1"] = "reinstalled";
+    await run(line);
+    expect(runs[0].controlPlanes[0]).toMatchObject({ generation: 2, address: "192.168.1.24" });
   });
 
   it("keeps an external etcd's data when the control plane is lost", async () => {
@@ -322,7 +391,7 @@ describe("restore", () => {
     ["--yes", "add member"],
     ["member --yes", "add --gone cp1,cp2"],
     ["member --gone cp1,cp2,cp3 --yes", "cp3 answers, and has this cluster's marker"],
-    ["member --gone cp9 --yes", "the cluster has no host cp9"],
+    ["member --gone cp9 --yes", "prod has no host cp9"],
     ["latest --gone cp1,cp2 --yes", "the member on cp3 has newer data than any snapshot"],
     ["member --gone cp1,cp2", "add --yes"],
   ])("without two members, refuses `%s`", async (line, message) => {
@@ -333,5 +402,69 @@ describe("restore", () => {
   it("needs a machine for one member", async () => {
     [machines, hasQuorum] = [{ cp1: "silent", cp2: "silent", cp3: "silent" }, false];
     expect(await refusal("restore")).toContain("--with cp1=[USER@]ADDRESS");
+  });
+});
+
+describe("for a cluster in a user's program", () => {
+  async function moveIntoProgram(): Promise<void> {
+    record = recordOf({ ...(await readStack({ stack: "prod" })).settings, args: config() });
+    writeFileSync(file, "config: {}\n");
+  }
+
+  /** Runs a command, which must change nothing, and sets the arguments that it has printed for the first run. */
+  async function argumentsAfter(line: string): Promise<HighlyAvailableClusterArgs> {
+    const args = config();
+    await moveIntoProgram();
+    expect(await refusal(line)).toBe("it has succeeded");
+    const [, lines] = printed.split("Set these, and run `pulumi up`:\n");
+    for (const [, setting, json] of lines.matchAll(/^ {2}(\S+): (.+)$/gm)) {
+      const keys = setting.split(".");
+      const below = (tree: any, key: string): any =>
+        Array.isArray(tree) ? tree.find(({ name }) => name === key) : tree[key];
+      keys.slice(0, -1).reduce(below, args)[keys.at(-1)!] = JSON.parse(json);
+    }
+    expect(validate({ name: "prod", ...args })).toMatchObject({ ok: true });
+    return args;
+  }
+
+  it("replace prints the new machine's arguments", async () => {
+    machines = { w1: "silent" };
+    const { workers } = await argumentsAfter(
+      `replace w1 --with root@192.168.1.24:2222 --host-key ${fingerprint(newKey)} --yes`,
+    );
+    expect(workers?.[0]).toEqual({
+      name: "w1",
+      address: "192.168.1.24",
+      ssh: { hostKey: newKey, port: 2222, user: "root" },
+      generation: 2,
+    } satisfies WorkerArgs);
+  });
+
+  it("replace --remove prints `gone`", async () => {
+    machines = { w1: "silent" };
+    const { workers } = await argumentsAfter("replace w1 --remove --yes");
+    expect(workers?.[0].gone).toBe(true);
+  });
+
+  it("replace only names the run if the arguments are set already", async () => {
+    applied["w1-join"]["GENERATION"] = "0";
+    await moveIntoProgram();
+    expect(await refusal("replace w1 --yes")).toBe("it has succeeded");
+    expect(printed).toBe("Your program's arguments need no change. Run `pulumi up`.\n\n");
+  });
+
+  it("restore prints the arguments of both runs", async () => {
+    [machines, hasQuorum] = [{ cp1: "silent", cp2: "silent", w1: "silent" }, false];
+    const { restore, controlPlanes, workers } = await argumentsAfter(
+      "restore member --gone cp1,cp2 --yes",
+    );
+    expect(restore).toEqual({
+      from: "member",
+      host: "cp3",
+      reason: expect.any(String),
+    } satisfies RestoreArgs);
+    expect(controlPlanes.map(({ gone }) => gone)).toEqual([true, true, undefined]);
+    expect(workers?.[0].maintenance).toBe(true);
+    expect(printed).toMatch(/When that run has succeeded:\n {2}remove restore\n\n$/);
   });
 });
