@@ -12,6 +12,7 @@ import { EditableStackFile } from "../../shared/project/editableStack";
 import type { Change } from "../../shared/project/editedText";
 import { readStack, type Stack, type StackOptions } from "../../shared/project/stack";
 import { appliedIn, hasLastRunEnded } from "../../shared/project/state";
+import { commandFor } from "../../shared/terminal/commandFor";
 import type { YesOption } from "../../shared/terminal/confirm";
 import { withProgress } from "../../shared/terminal/progress";
 import { markerIn } from "../adopt/own/hostIdentity";
@@ -101,4 +102,9 @@ export function entryChange(
 ): Change {
   const list = path.replace(/\[\d+\]$/, "").split(".");
   return { path: [...list, host.name, ...keys], value };
+}
+
+/** Says what is left to do for a host that the run has skipped. */
+export function maintenanceTask({ options }: Site, name: string): string {
+  return `when ${name} is back, remove \`maintenance\` from its entry, and run \`pulumi up\`; if it is lost, run \`${commandFor(options, "replace", name)}\``;
 }

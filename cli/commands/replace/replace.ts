@@ -11,6 +11,7 @@ import { editAndRun } from "../recovery/editAndRun";
 import {
   entryChange,
   hasQuorum,
+  maintenanceTask,
   presencesOf,
   siteOf,
   type Presences,
@@ -42,12 +43,9 @@ export async function replace(name: string, options: ReplaceOptions): Promise<vo
       `first end that restore with \`${commandFor(options, "restore")}\``,
     );
 
-  const isNeeded = ({ role, host }: HostEntry): boolean =>
-    (role === "control-plane" || role === "etcd") && !host.gone && !host.maintenance;
-  const presences = await presencesOf(
-    site,
-    entries.filter((one) => one.host.name === name || isNeeded(one)),
-  );
+  const others = hostEntriesOf(spec).filter(({ host }) => host.name !== name);
+  const asked = others.filter(({ host }) => !host.maintenance);
+  const presences = await presencesOf(site, [entry, ...asked]);
   const successor = { entry, login: options.with, hostKey: options.hostKey };
   let changes: readonly Change[] = [];
   if (presences.get(name) === "installed") {
@@ -55,7 +53,8 @@ export async function replace(name: string, options: ReplaceOptions): Promise<vo
     const mayBeSuccessor =
       !options.remove && !entry.host.gone && (await loginOfSuccessor(site, successor)).isInEntry;
     if (mayBeSuccessor && hasEnded) return print(`${name} has been replaced; nothing was changed.`);
-    if (!mayBeSuccessor || !hasBegun(site, entry)) throw stillRuns(site, entry);
+    const hasBegun = site.hasUnfinishedRun || !isKnownMember(site, entry);
+    if (!mayBeSuccessor || !hasBegun) throw stillRuns(site, entry);
   } else {
     await requireWorkingCluster(site, presences);
     if (options.remove) changes = entry.host.gone ? [] : [entryChange(entry, ["gone"], true)];
@@ -66,10 +65,11 @@ export async function replace(name: string, options: ReplaceOptions): Promise<vo
   const members = etcdMembersOf(spec).filter((one) => presences.get(one.name) === "installed");
   const getsMachine = !options.remove && presences.get(name) !== "installed";
   const givesUpData = getsMachine || changes.length > 0;
+  const skipped = asked.filter((other) => wouldStopRun(site, other, presences));
   const hasRun = await editAndRun(site, {
     command: "kubeadm-ha replace",
     message,
-    changes,
+    changes: [...changes, ...skipped.map((other) => entryChange(other, ["maintenance"], true))],
     newHosts: getsMachine ? [name] : [],
     question: givesUpData
       ? `The data on the old machine of ${name} are given up. Go on?`
@@ -81,16 +81,24 @@ export async function replace(name: string, options: ReplaceOptions): Promise<vo
     "",
     options.remove ? await deleteEntry(site, entry) : `${name} works as a member of the cluster.`,
     "Erase the old machine before it starts in this network again, and commit the stack file.",
+    ...others
+      .filter((other) => other.host.maintenance || skipped.includes(other))
+      .map(({ host }) => `Next, ${maintenanceTask(site, host.name)}.`),
     `\`${commandFor(options, "status")}\` shows what is left to do, as for a lost volume.`,
   );
 }
 
-/** Whether the entry has a machine that no finished run has set up. */
-function hasBegun({ state, stack, hasUnfinishedRun }: Site, entry: HostEntry): boolean {
+/** Whether the entry has the machine that the state knows as a member. */
+function isKnownMember({ state, stack }: Site, entry: HostEntry): boolean {
   const known = state.hosts.find(({ name }) => name === entry.host.name);
-  return (
-    hasUnfinishedRun || known?.isMember !== true || isAnotherMachine(known, entry, stack.settings)
-  );
+  return known?.isMember === true && !isAnotherMachine(known, entry, stack.settings);
+}
+
+/** Whether this member is lost too. A run passes over a worker that is only down. */
+function wouldStopRun(site: Site, entry: HostEntry, presences: Presences): boolean {
+  const presence = presences.get(entry.host.name);
+  const isLost = presence === "other" || (presence === "silent" && entry.role !== "worker");
+  return isLost && isKnownMember(site, entry);
 }
 
 function stillRuns({ options }: Site, { host: { name, gone } }: HostEntry): Failure {

@@ -13,7 +13,14 @@ import type { Change } from "../../shared/project/editedText";
 import { commandFor } from "../../shared/terminal/commandFor";
 import { print, say } from "../../shared/terminal/print";
 import { editAndRun } from "../recovery/editAndRun";
-import { hasQuorum, presencesOf, siteOf, type RecoveryOptions, type Site } from "../recovery/site";
+import {
+  hasQuorum,
+  maintenanceTask,
+  presencesOf,
+  siteOf,
+  type RecoveryOptions,
+  type Site,
+} from "../recovery/site";
 import { entriesToAsk, fatesOf, type Fates, type HostOptions } from "./lostHosts";
 import { chooseSource } from "./source";
 
@@ -92,10 +99,8 @@ async function finish(site: Site, message: string): Promise<void> {
   print(...closingLines(site, { givenUp: [], inMaintenance: [] }));
 }
 
-function closingLines(
-  { stack, options }: Site,
-  fates: Pick<Fates, "givenUp" | "inMaintenance">,
-): string[] {
+function closingLines(site: Site, fates: Pick<Fates, "givenUp" | "inMaintenance">): string[] {
+  const { stack, options } = site;
   const { spec, lostHosts } = stack.settings;
   const gone = [...lostHosts.map(({ host }) => host.name), ...fates.givenUp];
   const tasks = [
@@ -103,10 +108,7 @@ function closingLines(
       (name) =>
         `erase ${name} before it starts again, and give it a machine: ${commandFor(options, "replace", name)}`,
     ),
-    ...fates.inMaintenance.map(
-      (name) =>
-        `when ${name} is back, remove \`maintenance\` from its entry, and run \`pulumi up\``,
-    ),
+    ...fates.inMaintenance.map((name) => maintenanceTask(site, name)),
     ...(volumesDirectoryOf(spec) === undefined
       ? []
       : [`see whether each claim has its data: ${commandFor(options, "volumes", "list")}`]),

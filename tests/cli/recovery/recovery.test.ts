@@ -195,6 +195,14 @@ describe("replace", () => {
     );
   });
 
+  it("passes over other lost members, which would stop the run, and says what they need", async () => {
+    withCluster({ workers: 2 });
+    machines = { cp2: "reinstalled", w1: "reinstalled", w2: "silent" };
+    await run(`replace cp2 --host-key ${fingerprint(newKey)} --yes`);
+    expect(runs[0].workers.map((entry: any) => entry.maintenance)).toEqual([true, undefined]);
+    expect(printed).toContain("if it is lost, run `kubeadm-ha replace w1");
+  });
+
   it("shows the snapshot's warnings", async () => {
     machines = { w1: "reinstalled" };
     const stderr = fakeTerminal();

@@ -15,10 +15,9 @@ it("a worker and the first control plane that were reinstalled under their old n
   const processes = () => Promise.all(["cp2", "cp3"].map((name) => stacked.outputOf(name, list)));
   const running = await processes();
   await Promise.all(wiped.map((name) => wipe(stacked, name)));
-  for (const name of wiped) {
-    await expectAdvice(stacked, `replace ${name}`);
-    await recover(stacked, ["replace", name, "--yes"]);
-  }
+  await expectAdvice(stacked, "replace cp1");
+  expect(await recover(stacked, ["replace", "cp1", "--yes"])).toContain("kubeadm-ha replace w1");
+  await recover(stacked, ["replace", "w1", "--yes"]);
   expect(await stacked.stackOutput("health")).toMatchObject({ nodes: 4, etcdMembers: 3 });
   for (const { name, ready, uid } of (await nodes(stacked, "cp2")).values()) {
     expect([name, ready, uid !== before.get(name)?.uid]).toEqual([
