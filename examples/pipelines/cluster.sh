@@ -27,6 +27,7 @@ apply() {
   # The state may have changed since the pull request's plan, and since the approval.
   plans=$(kubeadm_ha plan --json) || status=$?
   jq -r '.plans[] | "In the cluster \(.cluster), this run will", "  \(.actions[].text // "restart nothing, and erase nothing")",
+    (.losses // empty | "It loses", "  \(.[])"),
     (.warnings[] | "warning: \(.problem)\n  fix: \(.fix)"), (.refusals[] | "refused: \(.problem)\n  fix: \(.fix)")' <<<"$plans"
   ((status == 0)) || return "$status"
 

@@ -97,6 +97,16 @@ describe.each(["github", "gitlab"] as const)("on %s", (platform) => {
     expect(runs()).toEqual(["writer: up --stack prod --yes --skip-preview --non-interactive"]);
   });
 
+  it("shows what a run loses before it asks for an approval", async () => {
+    const losses = ["all changes since the snapshot", "the data of all local volumes on w1"];
+    const actions = [{ text: "restore etcd" }];
+    const plan = { actions, losses, needsApproval: ["restores"], warnings: [], refusals: [] };
+    answer("plan", JSON.stringify({ version: 1, plans: [{ cluster: "prod", ...plan }] }));
+    expect((await runJob(site, "apply")).output).toContain(
+      `  restore etcd\nIt loses\n  ${losses.join("\n  ")}\n`,
+    );
+  });
+
   it("a run that has failed does not look as if it waited for an approval", async () => {
     planned("add the worker w3", []);
     answer("up", "", 3);
