@@ -31,7 +31,12 @@ import { ingressMoveOf, ingressRefusals, type IngressMove } from "./ingressMove"
 import { lossesOf } from "./losses";
 import { action, withActions, type Action, type Plan } from "./plan";
 import { liveQuestions, type LiveQuestions } from "./questions";
-import { encryptionWarnings, fixedSettingRefusals, parentRefusals } from "./refusals/fixedSettings";
+import {
+  encryptionWarnings,
+  fixedSettingRefusals,
+  parentRefusals,
+  renumberingWarnings,
+} from "./refusals/fixedSettings";
 import { keyRefusals } from "./refusals/keys";
 import { kubeletRefusals } from "./refusals/kubelets";
 import { memberRefusals } from "./refusals/members";
@@ -71,6 +76,7 @@ const refusalSources = [
 
 const warningSources = [
   encryptionWarnings,
+  renumberingWarnings,
   endpointWarnings,
   removedInMaintenance,
   overwrittenEntries,

@@ -7,7 +7,7 @@ import type { Situation } from "../situation";
 import { formatList } from "../words";
 
 const restoreInstead =
-  "If the old machines are lost, set `gone: true` in their entries, and add a `restore` (kubeadm-ha/docs/repair/disaster-recovery.md)";
+  "If the old machines are lost, run `kubeadm-ha restore`, or set `gone: true` in their entries and add a `restore` (kubeadm-ha/docs/repair/disaster-recovery.md)";
 
 /** Compares the old and the new lists of hosts. A restore needs no running member, so it may replace them all. */
 export function memberRefusals(situation: Situation): Objection[] {
@@ -45,15 +45,36 @@ function staleHostKeys({ state, wanted, replacedHosts, addedHosts }: Situation):
 }
 
 /**
- * Sorts the members with a certain role by whether the stack file still lists them.
+ * Names the members whose old machine the run is sure to take out of the cluster. Another host key or `machineId` is no proof, because the
+ * run goes by /etc/machine-id. A machine that the last check of the members has accepted has taken its predecessor's place already.
+ */
+function surelyReplaced({ state, wanted, replacedHosts }: Situation): string[] {
+  // With a section `restore`, restore.ts judges the new machines.
+  if (wanted.spec.restore !== undefined) return [];
+  // A line is `NAME ADDRESS MACHINE-ID/ADDRESS/GENERATION`, and may have further columns.
+  const accepted = (["check-members", "etcd-check-members"] as const)
+    .flatMap((step) => state.applied(step)?.MEMBERS?.split("\n") ?? [])
+    .map((line) => line.split(" "));
+  return replacedHosts.flatMap(({ host: { name, address, generation } }) => {
+    const before = state.hosts.find((host) => host.name === name)?.machine;
+    const hasMoved = (before?.address ?? address) !== address && !wanted.isUnknown(address);
+    const identity = accepted.find(([member]) => member === name)?.[2];
+    const isAccepted = identity?.endsWith(`/${address}/${generation}`) === true;
+    return (hasMoved || before?.generation !== generation) && !isAccepted ? [name] : [];
+  });
+}
+
+/**
+ * Sorts the members with a certain role by whether the stack file still lists their machines.
  *
  * A member only counts as leaving if a run has verified it. Suppose that a run adds hosts and fails, and the user goes back to the previous
  * stack file. If those hosts counted as leaving, the plan could refuse that file.
  */
 function stayingAndLeaving(
-  { state, wanted }: Situation,
+  situation: Situation,
   hasRole: (host: StackHost) => boolean,
 ): { staying: string[]; leaving: string[] } {
+  const { state, wanted } = situation;
   // `state.applied(STEP)` has the parameters of the step's last success. In NODES and MEMBERS, each line begins with a host's name.
   const namesIn = (lines: string | undefined): string[] => lines?.match(/^\S+/gm) ?? [];
   const verifiedNodes = namesIn(state.applied("verify")?.NODES);
@@ -65,6 +86,8 @@ function stayingAndLeaving(
     ...namesIn(state.applied("etcd-reconcile-members")?.MEMBERS),
   ];
   const listedNow = new Set(hostEntriesOf(wanted.spec).map(({ host }) => host.name));
+  for (const name of surelyReplaced(situation))
+    if (verifiedMembers.includes(name)) listedNow.delete(name);
   const names = state.hosts
     .filter((host) => host.isMember && hasRole(host))
     .map(({ name }) => name)
@@ -97,7 +120,7 @@ function noControlPlaneStays(situation: Situation): Objection[] {
   return [
     {
       problem: `the stack file keeps none of the control planes that the cluster has (${formatList(leaving)}), so the API would be away, and the new ones would have nothing to join`,
-      fix: `put their entries back, and ${advice}${advisesRestore ? `. ${restoreInstead}` : ""}`,
+      fix: `put their entries back as they were, and ${advice}${advisesRestore ? `. ${restoreInstead}` : ""}`,
     },
   ];
 }
@@ -112,7 +135,7 @@ function etcdLosesQuorum(situation: Situation): Objection[] {
   return [
     {
       problem: `etcd has ${members} members and needs ${quorumOf(members)}; without ${formatList(leaving)} it has no quorum`,
-      fix: `put their entries back, and ${safeReplacementAdvice(members)}. ${restoreInstead}`,
+      fix: `put their entries back as they were, and ${safeReplacementAdvice(members)}. ${restoreInstead}`,
     },
   ];
 }

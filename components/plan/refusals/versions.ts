@@ -1,4 +1,4 @@
-// Refuses a run that would skip a minor version of Kubernetes or etcd, or downgrade an external etcd. Each refusal is an `Objection`: a
+// Refuses a run that would skip a minor version of Kubernetes or etcd, or downgrade etcd. Each refusal is an `Objection`: a
 // problem with its fix.
 //
 // `runningVersions` gives each host's version as of its last successful step. A step that has failed may have upgraded its host too, but
@@ -6,10 +6,17 @@
 import { compare, lt, minor } from "semver";
 
 import type { Objection } from "../../../config/common/failure";
+import { knownMinorOf } from "../../../config/constants/knownMinors";
 import { addChecksumsCommand } from "../../../config/facts/etcdReleases";
+import { etcdImageOf } from "../../../config/facts/kubeadmImages";
 import { etcdVersionOf } from "../../../config/facts/topology";
 import { shellPath } from "../../../config/sources/shellPath";
-import { pendingIntermediate } from "../../state/intermediateEtcd";
+import {
+  appliedRelease,
+  pendingIntermediate,
+  wantedEtcdRelease,
+} from "../../state/intermediateEtcd";
+import { namesOf } from "../members";
 import { runningVersions, type Situation } from "../situation";
 import { newerRunningVersion } from "./rollback";
 
@@ -24,8 +31,10 @@ export function versionRefusals(situation: Situation): Objection[] {
   const isUnconfirmedRollback =
     !situation.wanted.spec.kubernetes.rollback && newerRunningVersion(situation) !== undefined;
   if (isUnconfirmedRollback) return [];
+  const skipsKubernetes = kubernetesRefusals(situation);
   return [
-    ...kubernetesRefusals(situation),
+    // A stacked etcd comes with Kubernetes, so it only skips a version of its own accord if Kubernetes does not.
+    ...(skipsKubernetes.length > 0 ? skipsKubernetes : stackedEtcdRefusals(situation)),
     ...externalEtcdRefusals(situation),
     ...checksumRefusals(situation),
   ];
@@ -46,6 +55,34 @@ function kubernetesRefusals(situation: Situation): Objection[] {
       problem: `control planes have Kubernetes ${lowest}, which upgrades one minor version at a time`,
       fix: `run \`kubeadm-ha upgrade ${version}\`; or run \`pulumi up\` with each of these as kubernetes.version: ${[...skippedVersions, version].join(", ")}`,
     },
+  ];
+}
+
+/** Refuses an image that takes a stacked etcd to an older minor version, or past the next one. rollback.ts checks it around a rollback. */
+function stackedEtcdRefusals({ state, stayingHosts, wanted: { spec } }: Situation): Objection[] {
+  const { version, cluster, rollback } = spec.kubernetes;
+  const isRollback = (rollback ?? state.applied("check-members")?.ROLLBACK_FROM) !== undefined;
+  // Only its own kubeadm knows which etcd an unknown minor version of Kubernetes has.
+  if (spec.etcd.topology !== "stacked" || isRollback || !knownMinorOf(version)) return [];
+  const release = wantedEtcdRelease(spec);
+  const [lowest] = namesOf(stayingHosts, "control-plane")
+    .flatMap((name) => appliedRelease(state, spec, name) ?? [])
+    .sort(compare);
+  if (release === undefined || lowest === undefined) return [];
+  const distance = minor(release) - minor(lowest);
+  if (distance === 0 || distance === 1) return [];
+  const setting = "kubernetes.cluster.etcd.local.imageTag";
+  const presentTag = etcdImageOf(lowest, version, cluster).split(":").at(-1);
+  return [
+    distance < 0
+      ? {
+          problem: `etcd has ${lowest}, and cannot go back to ${release}`,
+          fix: `set ${setting} to ${presentTag}`,
+        }
+      : {
+          problem: `etcd has ${lowest} and the stack file wants ${release}: etcd upgrades one minor version at a time`,
+          fix: `first run \`pulumi up\` with the newest 3.${minor(lowest) + 1} as ${setting}`,
+        },
   ];
 }
 

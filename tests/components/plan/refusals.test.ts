@@ -16,6 +16,9 @@ const others = hosts("new", 3, 40);
 
 const lost = (entries: object[]) => entries.map((old) => ({ ...old, gone: true }));
 
+const reinstall = (entries: any[]) => entries.forEach((entry) => (entry.generation = 2));
+const etcdTag = (imageTag: string) => ({ etcd: { local: { imageTag } } });
+
 const states = new Map<object, State>();
 beforeAll(async () => {
   for (const file of [stacked, external, cilium, unencrypted])
@@ -159,6 +162,44 @@ it.each<[string, object, Edit, RegExp, RegExp]>([
     /first keep cp1 beside/,
   ],
   [
+    "two of three control planes on reinstalled machines",
+    stacked,
+    (one) => reinstall(one.controlPlanes.slice(1)),
+    /^etcd has 3 members and needs 2; without cp2 and cp3 it has no quorum$/,
+    /^put their entries back as they were, and replace or remove at most 1 .*kubeadm-ha restore/,
+  ],
+  [
+    "one etcd host on another machine while another is gone",
+    external,
+    (one) => {
+      one.etcd.hosts[1].gone = true;
+      Object.assign(one.etcd.hosts[2], { ...others[0], name: "etcd3" });
+    },
+    /^etcd has 3 members and needs 2; without etcd2 and etcd3 it has no quorum$/,
+    /at most 1/,
+  ],
+  [
+    "all control planes of an external etcd on reinstalled machines",
+    external,
+    (one) => reinstall(one.controlPlanes),
+    /none of the control planes/,
+    /first keep cp1 beside/,
+  ],
+  [
+    "an older minor version of a stacked etcd",
+    stacked,
+    (one) => (one.kubernetes.cluster = etcdTag("3.5.32-0")),
+    /^etcd has 3.6.6, and cannot go back to 3.5.32$/,
+    /^set kubernetes.cluster.etcd.local.imageTag to 3.6.6-0$/,
+  ],
+  [
+    "a skipped minor version of a stacked etcd",
+    stacked,
+    (one) => (one.kubernetes.cluster = etcdTag("3.8.0-0")),
+    /^etcd has 3.6.6 and the stack file wants 3.8.0/,
+    /the newest 3.7 as kubernetes.cluster.etcd.local.imageTag$/,
+  ],
+  [
     "no list of workers",
     stacked,
     (one) => delete one.workers,
@@ -183,6 +224,12 @@ it.each<[string, object, Edit, RegExp, RegExp]>([
 
 it.each<[string, object, Edit]>([
   ["an empty list of workers", stacked, (one) => (one.workers = [])],
+  ["one reinstalled control plane", stacked, (one) => reinstall(one.controlPlanes.slice(2))],
+  [
+    "an older patch release of a stacked etcd",
+    stacked,
+    (one) => (one.kubernetes.cluster = etcdTag("3.6.5-0")),
+  ],
   [
     "one new control plane in place of an old one",
     stacked,
@@ -209,6 +256,37 @@ it.each<[string, object, Edit]>([
   ],
 ])("%s is accepted", async (_name, file, edit) => {
   expect((await judged(file, edit)).plan.refusals).toEqual([]);
+});
+
+it("a replacement that a failed run has begun does not count again", async () => {
+  const five = stackFile({ controlPlanes: 5 }, agent);
+  const state = await stateAfter(five);
+  const replaceThree: Edit = (one) => reinstall(one.controlPlanes.slice(2));
+  expect((await judged(five, replaceThree, state)).plan.refusals).toHaveLength(1);
+  const begun = await stateAfter(edited(five, (one) => reinstall(one.controlPlanes.slice(3))));
+  state["check-members"] = begun["check-members"];
+  expect((await judged(five, replaceThree, state)).plan.refusals).toEqual([]);
+});
+
+it("warns of another IPv6 address, unless the machine is replaced", async () => {
+  const dual = edited(stacked, (one) => {
+    one.network.ipv6 = { podSubnet: "fd00:10:244::/56", serviceSubnet: "fd00:10:96::/112" };
+    [...one.controlPlanes, ...one.workers].forEach(
+      (node, i) => (node.ipv6Address = `fd00::${i + 1}`),
+    );
+  });
+  const state = await stateAfter(dual);
+  const problemsWith = async (w1: object) => {
+    const { plan } = await judged(dual, (one) => Object.assign(one.workers[0], w1), state);
+    return plan.warnings.map(({ problem }) => problem).filter((text) => text.includes("IPv6"));
+  };
+  expect(await problemsWith({ ipv6Address: "fd00::99" })).toEqual([
+    expect.stringContaining(
+      "w1 is a member with the IPv6 address fd00::4, and the stack file has fd00::99",
+    ),
+  ]);
+  expect(await problemsWith({ ipv6Address: "fd00::99", generation: 2 })).toEqual([]);
+  expect(await problemsWith({})).toEqual([]);
 });
 
 describe("a cluster whose Cilium is of another minor version than ours", () => {
