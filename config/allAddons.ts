@@ -1,9 +1,11 @@
 // The settings `localStorage` and `ingress` become add-ons, which are planned, applied, compared and pruned like those of the user.
+import { shutOutBalancersOf } from "./addons/goneBalancers";
 import { ingressObjects } from "./addons/ingress";
 import { localStorageObjects } from "./addons/localStorage";
 import { nginxClass } from "./addons/traefikNginx";
 import type { RenderedCharts } from "./charts/renderCharts";
 import { ingressAddon, storageAddon } from "./constants/builtInAddons";
+import type { HostEntry } from "./facts/topology";
 import type { Spec } from "./schema/spec";
 import { cachedContents, type AddonContents } from "./sources/addonContents";
 import { addonsOf, type Addon } from "./sources/addons";
@@ -16,11 +18,13 @@ import { addonsOf, type Addon } from "./sources/addons";
  *
  * @param charts the manifests that Helm has rendered for those of the user's add-ons that are charts.
  * @param rendering which of a chart's two manifests to take: `applied` has the real secrets, and `shown` has dummy values, for previews.
+ * @param lostHosts the hosts with `gone: true`, which `spec` lacks.
  */
 export function allAddonsOf(
   spec: Spec,
   charts: RenderedCharts | undefined,
   rendering: "applied" | "shown",
+  lostHosts: readonly HostEntry[] = [],
 ): Addon[] {
   const { localStorage, ingress, network } = spec;
   const addons = [...addonsOf(spec, (name) => charts?.addons.get(name)?.[rendering])];
@@ -41,7 +45,11 @@ export function allAddonsOf(
       contentsOf(addon).objects.some(
         ([, kind, , name]) => kind === "IngressClass" && name === nginxClass,
       );
-    const settings = { ...ingress, gatewayApi: ingress.gatewayApi ?? addons.some(hasGateways) };
+    const settings = {
+      ...ingress,
+      gatewayApi: ingress.gatewayApi ?? addons.some(hasGateways),
+      shutOutBalancers: shutOutBalancersOf(spec, lostHosts),
+    };
     const isNginxClassTaken = ingress.nginxClass !== undefined && addons.some(hasNginxClass);
     addons.push(builtInAddon(ingressAddon, ingressObjects(spec, settings, isNginxClassTaken)));
   }

@@ -118,7 +118,7 @@ export function resolveConfig(file: StackFile): ClusterConfig {
     // Each chart has two renderings. The `applied` one has the real secrets, and the other one has dummy values for previews.
     cniManifest:
       cni.plugin === "manifest" ? readLocalFile(cni.file) : charts.network?.applied.manifest,
-    addons: allAddonsOf(spec, charts, "applied"),
+    addons: allAddonsOf(spec, charts, "applied", settings.lostHosts),
     charts,
     listsWorkers: Array.isArray(file.values["workers"]),
     etcdChecksums: etcdChecksumsOf(spec),

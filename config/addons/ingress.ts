@@ -21,6 +21,7 @@ import {
   traefikDirectory,
   traefikFiles,
   traefikResources,
+  type TraefikSettings,
 } from "./traefik";
 import { nginxClass, nginxController } from "./traefikNginx";
 
@@ -34,7 +35,11 @@ const metadata = { name, namespace, labels };
  * @param hasNginxClass whether another add-on already has the IngressClass `nginx`. With `nginxClass: instead`, Traefik replaces
  *   ingress-nginx, and this add-on creates that class unless another add-on has it.
  */
-export function ingressObjects(spec: Spec, settings: IngressSpec, hasNginxClass = false): object[] {
+export function ingressObjects(
+  spec: Spec,
+  settings: TraefikSettings,
+  hasNginxClass = false,
+): object[] {
   const gatewayClass = {
     apiVersion: `${gatewayGroup}/v1`,
     kind: "GatewayClass",
@@ -160,7 +165,7 @@ function bufferMibOf(settings: IngressSpec): number {
   return Math.ceil(coresOrMibOf(traefikResources(settings).limits.memory) / 4);
 }
 
-function daemonSet(spec: Spec, settings: IngressSpec): object {
+function daemonSet(spec: Spec, settings: TraefikSettings): object {
   const bufferMib = bufferMibOf(settings);
   const emptyDir = bufferMib === 0 ? {} : { medium: "Memory", sizeLimit: `${bufferMib}Mi` };
   return {
@@ -209,7 +214,7 @@ function configSources({ defaultCertificate }: IngressSpec): object[] {
   ];
 }
 
-function container(spec: Spec, settings: IngressSpec): object {
+function container(spec: Spec, settings: TraefikSettings): object {
   const httpProbe = (path: string): object => ({
     httpGet: { port: "health", path },
     timeoutSeconds: 5,

@@ -58,8 +58,14 @@ export function coresOrMibOf(amount: string): number {
   return parseFloat(amount) * (amount.endsWith("Gi") ? 1024 : 1);
 }
 
+/** The setting `ingress`, with what follows from the hosts that have `gone: true`. */
+export interface TraefikSettings extends IngressSpec {
+  /** The addresses of lost load balancers that Traefik still trusts. Default: none. */
+  readonly shutOutBalancers?: readonly string[];
+}
+
 /** Traefik's command line. The user's arguments replace those of the same name. */
-export function traefikArguments(spec: Spec, settings: IngressSpec): string[] {
+export function traefikArguments(spec: Spec, settings: TraefikSettings): string[] {
   // Traefik publishes this address in the status of Ingresses and Gateways, in a field that depends on whether it is a name or an IP.
   const host = managedLoadBalancerOf(spec)?.virtualIp ?? endpointOf(spec).host;
   const addressField = isIP(host) === 0 ? "hostname" : "ip";
@@ -85,7 +91,7 @@ export function traefikArguments(spec: Spec, settings: IngressSpec): string[] {
     add(`entrypoints.${name}.`, {
       asdefault: true,
       // The load balancers pass the client's address on with the PROXY protocol, which Traefik only believes from these sources.
-      "proxyprotocol.trustedips": balancerSources(spec).join(","),
+      "proxyprotocol.trustedips": balancerSources(spec, settings).join(","),
       // This applies the middleware `next-pod`, which retries a request on another pod. `@file` says that `traefikFiles` defines it.
       "http.middlewares": "next-pod@file",
       "transport.respondingtimeouts.readtimeout": requestReadTimeout,
@@ -120,13 +126,13 @@ export function traefikArguments(spec: Spec, settings: IngressSpec): string[] {
 }
 
 /** The addresses from which the load balancers' connections arrive. */
-function balancerSources(spec: Spec): string[] {
+function balancerSources(spec: Spec, { shutOutBalancers = [] }: TraefikSettings): string[] {
   const { cni, podSubnet } = spec.network;
   // While the cluster moves to other load balancers, the former ones still forward connections.
   const formerSpec = specOfSeparateFormer(spec);
   const specs = formerSpec ? [spec, formerSpec] : [spec];
   const hosts = specs.flatMap((settings) => loadBalancerHostsOf(settings));
-  const sources = new Set(hosts.map(({ address }) => address));
+  const sources = new Set([...hosts.map(({ address }) => address), ...shutOutBalancers]);
   // A load balancer on a control plane node also connects to Traefik on that same node. If Cilium replaces kube-proxy, it connects the
   // socket directly to the pod, and the connection then comes from an address in the pod network.
   const translatesSockets = cni.plugin === "cilium" && cni.replaceKubeProxy;

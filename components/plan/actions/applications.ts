@@ -5,8 +5,9 @@ import { redirectPolicyKind } from "../../../config/addons/httpsRedirect";
 import { allowHttpAnnotation } from "../../../config/addons/ingressRules";
 import type { Objection } from "../../../config/common/failure";
 import { ingressAddon, storageAddon } from "../../../config/constants/builtInAddons";
-import { forwardedPortsOf } from "../../../config/facts/forwardedPorts";
+import { forwardedPortsOf, ingressNodesOf } from "../../../config/facts/forwardedPorts";
 import { ingressPorts } from "../../../config/facts/ports";
+import { loadBalancerHostsOf } from "../../../config/facts/topology";
 import { appliedAddons, summariesOf, type AddonSummary } from "../../state/addonSummaries";
 import { appliedPorts, ingressMoveOf, type IngressMove } from "../ingressMove";
 import { action, type Action } from "../plan";
@@ -20,6 +21,7 @@ export function applicationActions(situation: Situation, unfinished: Unfinished)
   return [
     ...portActions(situation, move),
     ...(move ? [moveAction(move)] : []),
+    ...trustActions(situation),
     ...redirectActions(situation),
     ...switchedOffActions(situation),
   ];
@@ -31,6 +33,26 @@ function moveAction({ from, to }: IngressMove): Action {
   return to.length > 1
     ? action("change", text, [])
     : action("change", text + pause, [], { interrupts: true });
+}
+
+/** Says why Traefik restarts if the load balancers' addresses change: it reads the addresses that it trusts only when it starts. */
+function trustActions({ state, wanted }: Situation): Action[] {
+  const daemonSetIn = (addons: readonly AddonSummary[]): string | undefined =>
+    addons
+      .find(({ name }) => name === ingressAddon)
+      ?.objects.find(([, kind]) => kind === "DaemonSet")?.[4];
+  const before = daemonSetIn(appliedAddons(state).summaries);
+  const after = daemonSetIn(summariesOf(wanted));
+  if (before === undefined || after === undefined || before === after) return [];
+  const former = state.hosts.flatMap(
+    ({ name }) => state.applied(`${name}-configure`)?.ADDRESS ?? [],
+  );
+  const present = loadBalancerHostsOf(wanted.spec).map(({ address }) => address);
+  if (former.toSorted().join() === present.toSorted().join()) return [];
+  const how =
+    ingressNodesOf(wanted.spec).length > 1 ? "one node at a time" : "which pauses the ingress";
+  const text = `restart Traefik, ${how}, because the load balancers' addresses change`;
+  return [action("change", text, [], { interrupts: true })];
 }
 
 /** Says that a running Traefik begins to redirect, as with the upgrade to Kubernetes 1.36. */

@@ -6,7 +6,7 @@ import {
   localPathImage,
   traefikImage,
 } from "../../../config/constants/builtInAddons";
-import { beginRun, stateAfter, type State } from "../../support/plans";
+import { beginRun, edited, stateAfter, type State } from "../../support/plans";
 import { specOf } from "../../support/spec";
 import { agent, stackFile } from "../../support/stackFile";
 
@@ -70,6 +70,71 @@ it("lists the images for mirrors and bundles", () => {
   const image = "registry.example.com/traefik:v3.7.99";
   const withOwn = imagesOf({ ...plain, ingress: { image } });
   expect(withOwn.filter((source) => !usual.includes(source))).toEqual([image]);
+});
+
+describe("a control plane node that is also a load balancer", () => {
+  const loadBalancer = {
+    kind: "haproxy",
+    onControlPlanes: true,
+    port: 8443,
+    virtualIp: "192.168.1.9",
+  };
+  const whole = { ...plain, loadBalancer, ingress: {} };
+  const withCp2 = (entry: object, file: object = whole) =>
+    edited(file, (one) => Object.assign(one.controlPlanes[1], entry));
+  const gone = withCp2({ gone: true });
+  const restart =
+    "restart Traefik, one node at a time, because the load balancers' addresses change";
+  let state: State;
+  beforeAll(async () => {
+    jest.spyOn(console, "warn").mockImplementation();
+    state = await stateAfter(whole);
+  });
+
+  it("is reinstalled, or is lost and returns, without a restart of Traefik", async () => {
+    const reinstalled = withCp2({ generation: 2 });
+    expect(await linesOf(state, reinstalled)).not.toMatch(/traefik/i);
+    expect(await linesOf(state, gone)).not.toMatch(/traefik/i);
+    expect(await linesOf(await stateAfter(gone, { state }), reinstalled)).not.toMatch(/traefik/i);
+  });
+
+  it("restarts Traefik with a new address, and the plan says why", async () => {
+    const moved = withCp2({ address: "192.168.1.99", generation: 2 });
+    expect(await linesOf(state, moved)).toContain(restart);
+    const lines = await linesOf(state, { ...whole, ingress: { trustedProxies: ["203.0.113.7"] } });
+    expect(lines).toContain("DaemonSet/kube-system/traefik");
+    expect(lines).not.toContain(restart);
+  });
+
+  const trustedWith = (edit: (file: any) => unknown) => {
+    const file = edited(specOf(whole), edit);
+    const [cp2] = file.controlPlanes.splice(1, 1);
+    const lost = [{ role: "control-plane", path: "", host: cp2 } as const];
+    const [traefik] = allAddonsOf(file, undefined, "applied", lost);
+    return /proxyprotocol.trustedips=([^"]*)/.exec(traefik?.manifest ?? "")?.[1];
+  };
+
+  it("stays trusted while it is gone, if the firewall shuts its address out", () => {
+    const trustedNetworks = ["192.168.2.0/24", "fd00::/64"];
+    expect(trustedWith((one) => (one.firewall.trustedNetworks = trustedNetworks))).toBe(
+      "192.168.1.21,192.168.1.22,192.168.1.23",
+    );
+  });
+
+  it.each<[string, (file: any) => unknown]>([
+    ["without the firewall", (one) => (one.firewall.enabled = false)],
+    ["in a trusted network", (one) => (one.firewall.trustedNetworks = ["192.168.1.0/24"])],
+    ["if a worker has its address", (one) => (one.workers[0].address = "192.168.1.22")],
+    ["with a pod network of the user's", (one) => (one.network.cni = { plugin: "none" })],
+    ["without kube-proxy", (one) => (one.kubernetes.cluster = { proxy: { disabled: true } })],
+    [
+      "with Cilium for kube-proxy",
+      (one) => (one.network.cni = { plugin: "cilium", replaceKubeProxy: true }),
+    ],
+    ["while a firewall cannot be updated", (one) => (one.controlPlanes[2].maintenance = true)],
+  ])("loses Traefik's trust when it is gone, %s", (_name, edit) => {
+    expect(trustedWith(edit)).toMatch(/192.168.1.21,192.168.1.23$/);
+  });
 });
 
 describe("Traefik", () => {
