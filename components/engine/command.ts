@@ -157,6 +157,7 @@ export function command(
     // waits for SSH in `optionsOnHost`, so that a step whose host does not answer counts as begun and failed.
     connects ? hooksOption(placement.parent, ({ ledger }) => ledger.inOrder()) : {},
     optionsOnHost(target, placement, { name, step, connects, hasDelete }),
+    connects ? hooksOption(placement.parent, ({ status }) => status.of(name, step)) : {},
     outputOptions,
     options,
   ].reduce<pulumi.CustomResourceOptions>((all, next) => pulumi.mergeOptions(all, next), {});

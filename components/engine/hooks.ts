@@ -12,6 +12,7 @@ import { ConnectionHooks } from "./connectionHook";
 import { isMocked } from "./isMocked";
 import { Ledger } from "./ledger";
 import { replacementHook, type KeepReason } from "./replacementHook";
+import { StatusHooks } from "./statusHooks";
 
 /** The hooks of one cluster in one run. A hook is registered when a resource first needs it. */
 export class ClusterHooks {
@@ -19,6 +20,8 @@ export class ClusterHooks {
   readonly connection: ConnectionHooks;
   /** The list of the steps that the program has asked for in this run. */
   readonly ledger: Ledger;
+  /** The hooks that show what a slow step waits for. */
+  readonly status: StatusHooks;
 
   private readonly replacementHooks = new Map<KeepReason, pulumi.ResourceHook>();
   private cachedWarningHook?: pulumi.ResourceHook;
@@ -33,6 +36,7 @@ export class ClusterHooks {
   ) {
     this.connection = new ConnectionHooks(cluster);
     this.ledger = new Ledger(cluster, existing);
+    this.status = new StatusHooks(cluster);
   }
 
   /** Returns the hooks that fail a run which would replace a resource. @param reason why it must stay, such as `identity` for the keys. */

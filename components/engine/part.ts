@@ -15,3 +15,11 @@ export class Part extends pulumi.ComponentResource {
     this.registerOutputs();
   }
 }
+
+/** A part whose name must not appear as `created` before its steps have run. Pulumi shows it as `creating` until the run ends. */
+export class LastingPart extends Part {
+  /** Pulumi takes a component for finished when it registers its outputs, which the SDK would do at once. */
+  protected override registerOutputs(): void {
+    return;
+  }
+}

@@ -10,7 +10,7 @@ import {
   type RecordedMachine,
 } from "../../../config/settings/settingsRecord";
 import type { StackSettings } from "../../../config/settings/stackSettings";
-import { Part } from "../../engine/part";
+import { LastingPart } from "../../engine/part";
 import { hasPlaceholder } from "../../engine/placeholders";
 import { runError } from "../../engine/plainError";
 import { lockForRun } from "../../lock/runLock";
@@ -176,8 +176,8 @@ export function clusterContextOf(
     // The user may have removed the section `restore`. The id of the last restore then comes from the state of the step `check-members`.
     restoreId: lastRestoreId(state, "check-members", spec.restore),
     // These two components only group the steps in Pulumi's display.
-    beforeJoins: new Part("ClusterInitialization", name, {}, { parent }),
-    afterJoins: new Part("ClusterVerification", name, {}, { parent }),
+    beforeJoins: new LastingPart("ClusterInitialization", name, {}, { parent }),
+    afterJoins: new LastingPart("ClusterVerification", name, {}, { parent }),
   };
 }
 

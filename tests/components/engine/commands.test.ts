@@ -135,7 +135,13 @@ describe("every Command", () => {
   it("waits until its host answers before it connects, and explains a connection that fails", () => {
     const before = each(({ options }) => [options.beforeCreate, options.beforeUpdate]);
     const contact = ["kubeadm-ha-order-cluster", "kubeadm-ha-contact-cluster"];
-    expect(before).toEqual(each((one) => (isTeardown(one) ? [[], []] : [contact, contact])));
+    const slow = /(prepare|join|update|verify-kubelets)$|^(init|addons|apply-manifests|verify)$/;
+    expect(before).toEqual(
+      each((one) => {
+        const hooks = slow.test(one.name) ? [...contact, "kubeadm-ha-waiting-cluster"] : contact;
+        return isTeardown(one) ? [[], []] : [hooks, hooks];
+      }),
+    );
     // `pulumi destroy` would need the hook, too, and does not run the program that has it.
     expect(each(({ options }) => options.onError)).toEqual(
       each((command) => (hasDelete(command) ? [] : ["kubeadm-ha-connection-cluster"])),

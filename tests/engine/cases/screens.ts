@@ -61,6 +61,29 @@ export function screens(site: Site): void {
     });
   });
 
+  it("a run says what its step waits for, and claims no verification before it", async () => {
+    site.returnTo(site.empty);
+    site.write({});
+    let release = (): void => undefined;
+    site.hosts.held = { step: "cp1 init", until: new Promise((resolve) => (release = resolve)) };
+    const size = { columns: 160, lines: 100 };
+    terminal = await Terminal.open(site.project, "pulumi up --yes --skip-preview", size);
+    try {
+      const screen = await terminal.screenWith(
+        /cluster-init +creating.*waiting for the API server/,
+      );
+      expect(screen).toMatch(/cp1-prepare +created.*done/);
+      expect(screen).toMatch(/ClusterVerification +cluster +creating/);
+    } finally {
+      site.hosts.held = undefined;
+      release();
+    }
+    const end = await terminal.screenWith(/^ended with/m);
+    await terminal.close();
+    expect(end).toMatch(/ClusterVerification +cluster +created[^]*ended with 0/);
+    expect(end).not.toContain("waiting for");
+  });
+
   describe("the end of a run", () => {
     const diagnosticsOf = ({ output }: { output: string }): string =>
       output.split("Diagnostics:")[1] ?? "";

@@ -27,6 +27,9 @@ export class PretendHosts {
   /** What fails: `HOST STEP`, or `HOST login`. */
   failing: string | undefined;
 
+  /** A step, as `HOST STEP`, that gets its answer only when the promise resolves. */
+  held: { readonly step: string; readonly until: Promise<void> } | undefined;
+
   /** The last state that the backup repository has got. */
   keptState: string | undefined;
 
@@ -58,11 +61,12 @@ export class PretendHosts {
     return { name, address: `192.0.2.${10 + names.indexOf(name)}`, ssh };
   }
 
-  private answer(host: HostName, command: string, input: string): Answer {
+  private async answer(host: HostName, command: string, input: string): Promise<Answer> {
     const { ACTION, HOLDER } = readAssignments(input.replace(markBeginning, ""));
     if (HOLDER !== undefined) return { status: 0, printed: this.lock(ACTION, HOLDER) };
     const step = stepOf(command, input);
     this.ran.push(`${host} ${step}`);
+    if (this.held?.step === `${host} ${step}`) await this.held.until;
     if (this.failing === `${host} ${step}`) {
       return { status: 1, printed: `${host}: ${step}: fails on demand\n` };
     }

@@ -16,7 +16,7 @@ export interface Answer {
 /** How a server behaves. */
 export interface Behavior {
   acceptsLogin(): boolean;
-  answer(command: string, input: string): Answer;
+  answer(command: string, input: string): Answer | Promise<Answer>;
 }
 
 /** A server on a free port of the loopback address. */
@@ -48,8 +48,8 @@ export async function startSshServer(
       session.on("sftp", (accept) => dropUploads(accept(), utils));
       session.on("exec", (accept, _reject, { command }) => {
         const channel = accept();
-        void text(channel.iterator({ destroyOnReturn: false })).then((input) => {
-          const { status, printed } = behavior.answer(command, input);
+        void text(channel.iterator({ destroyOnReturn: false })).then(async (input) => {
+          const { status, printed } = await behavior.answer(command, input);
           channel.write(printed);
           channel.exit(status);
           channel.end();

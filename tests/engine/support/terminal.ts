@@ -3,7 +3,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 
 import type { Project } from "../../e2e/support/suite/project";
 
-/** A pseudo-terminal of 100 columns and 30 lines in a project. It is a tmux with a socket of its own. */
+/** A pseudo-terminal in a project. It is a tmux with a socket of its own. */
 export class Terminal {
   private static count = 0;
   private readonly socket: string;
@@ -13,10 +13,14 @@ export class Terminal {
   }
 
   /** Starts a command of the shell. The screen stays when the command has ended. */
-  static async open(project: Project, command: string): Promise<Terminal> {
+  static async open(
+    project: Project,
+    command: string,
+    { columns = 100, lines = 30 } = {},
+  ): Promise<Terminal> {
     const terminal = new Terminal(project);
     const shell = ["sh", "-c", `${command}; echo "ended with $?"; read -r _`];
-    await terminal.tmux("new-session", "-d", "-x", "100", "-y", "30", ...shell);
+    await terminal.tmux("new-session", "-d", "-x", `${columns}`, "-y", `${lines}`, ...shell);
     return terminal;
   }
 
