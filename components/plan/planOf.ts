@@ -31,12 +31,7 @@ import { ingressMoveOf, ingressRefusals, type IngressMove } from "./ingressMove"
 import { lossesOf } from "./losses";
 import { action, withActions, type Action, type Plan } from "./plan";
 import { liveQuestions, type LiveQuestions } from "./questions";
-import {
-  encryptionWarnings,
-  fixedSettingRefusals,
-  parentRefusals,
-  renumberingWarnings,
-} from "./refusals/fixedSettings";
+import { encryptionWarnings, fixedSettingRefusals, parentRefusals } from "./refusals/fixedSettings";
 import { keyRefusals } from "./refusals/keys";
 import { kubeletRefusals } from "./refusals/kubelets";
 import { memberRefusals } from "./refusals/members";
@@ -76,7 +71,6 @@ const refusalSources = [
 
 const warningSources = [
   encryptionWarnings,
-  renumberingWarnings,
   endpointWarnings,
   removedInMaintenance,
   overwrittenEntries,

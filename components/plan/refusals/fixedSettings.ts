@@ -4,7 +4,6 @@
 import { minor } from "semver";
 
 import type { Objection } from "../../../config/common/failure";
-import { nodesOf } from "../../../config/facts/topology";
 import { fixedSettings } from "../../render/kubernetes/fixedSettings";
 import { networkCheckParameters } from "../../render/kubernetes/networkCheck";
 import { clusterType } from "../../state/urns";
@@ -63,23 +62,6 @@ export function encryptionWarnings(situation: Situation): Objection[] {
       fix: "revert it, or first change it by hand (kubeadm-ha/docs/configure/pod-networks.md#turn-wireguard-on-or-off)",
     },
   ];
-}
-
-/** Warns of another `ipv6Address` for a machine that stays. The run refuses it, unless it finds that the Node no longer exists. */
-export function renumberingWarnings({ state, stayingHosts, wanted }: Situation): Objection[] {
-  const members = state.applied("check-members")?.MEMBERS ?? "";
-  // A line is `NAME ADDRESS IDENTITY ROLE IPV6`.
-  const rows = members.split("\n").map((line) => line.split(" "));
-  const recorded = new Map(rows.map(([name, , , , ipv6]) => [name, ipv6]));
-  return nodesOf(wanted.spec).flatMap(({ name, ipv6Address: is }) => {
-    const was = recorded.get(name);
-    if (!was || !is || was === is || wanted.isUnknown(is)) return [];
-    if (!stayingHosts.some(({ host }) => host.name === name)) return [];
-    return {
-      problem: `${name} is a member with the IPv6 address ${was}, and the stack file has ${is}, which the run will refuse while that Node exists`,
-      fix: "revert its `ipv6Address`, or let it leave the cluster and join again (kubeadm-ha/docs/configure/pod-networks.md#renumbering-a-node)",
-    };
-  });
 }
 
 /** Refuses to add or remove IPv6. A Node gets its pod ranges when it is created, and never a second range later. */

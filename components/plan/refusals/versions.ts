@@ -16,7 +16,6 @@ import {
   pendingIntermediate,
   wantedEtcdRelease,
 } from "../../state/intermediateEtcd";
-import { namesOf } from "../members";
 import { runningVersions, type Situation } from "../situation";
 import { newerRunningVersion } from "./rollback";
 
@@ -33,7 +32,6 @@ export function versionRefusals(situation: Situation): Objection[] {
   if (isUnconfirmedRollback) return [];
   const skipsKubernetes = kubernetesRefusals(situation);
   return [
-    // A stacked etcd comes with Kubernetes, so it only skips a version of its own accord if Kubernetes does not.
     ...(skipsKubernetes.length > 0 ? skipsKubernetes : stackedEtcdRefusals(situation)),
     ...externalEtcdRefusals(situation),
     ...checksumRefusals(situation),
@@ -59,31 +57,25 @@ function kubernetesRefusals(situation: Situation): Objection[] {
 }
 
 /** Refuses an image that takes a stacked etcd to an older minor version, or past the next one. rollback.ts checks it around a rollback. */
-function stackedEtcdRefusals({ state, stayingHosts, wanted: { spec } }: Situation): Objection[] {
+function stackedEtcdRefusals({
+  state,
+  stayingNodeNames,
+  wanted: { spec },
+}: Situation): Objection[] {
   const { version, cluster, rollback } = spec.kubernetes;
   const isRollback = (rollback ?? state.applied("check-members")?.ROLLBACK_FROM) !== undefined;
   // Only its own kubeadm knows which etcd an unknown minor version of Kubernetes has.
   if (spec.etcd.topology !== "stacked" || isRollback || !knownMinorOf(version)) return [];
   const release = wantedEtcdRelease(spec);
-  const [lowest] = namesOf(stayingHosts, "control-plane")
-    .flatMap((name) => appliedRelease(state, spec, name) ?? [])
+  const members = spec.controlPlanes.filter(({ name }) => stayingNodeNames.includes(name));
+  const [lowest] = members
+    .flatMap(({ name }) => appliedRelease(state, spec, name) ?? [])
     .sort(compare);
-  if (release === undefined || lowest === undefined) return [];
-  const distance = minor(release) - minor(lowest);
-  if (distance === 0 || distance === 1) return [];
-  const setting = "kubernetes.cluster.etcd.local.imageTag";
-  const presentTag = etcdImageOf(lowest, version, cluster).split(":").at(-1);
-  return [
-    distance < 0
-      ? {
-          problem: `etcd has ${lowest}, and cannot go back to ${release}`,
-          fix: `set ${setting} to ${presentTag}`,
-        }
-      : {
-          problem: `etcd has ${lowest} and the stack file wants ${release}: etcd upgrades one minor version at a time`,
-          fix: `first run \`pulumi up\` with the newest 3.${minor(lowest) + 1} as ${setting}`,
-        },
-  ];
+  if (!release || !lowest || [0, 1].includes(minor(release) - minor(lowest))) return [];
+  const tag = etcdImageOf(lowest, version, cluster).split(":").at(-1);
+  const problem = `etcd has ${lowest} and the stack file wants ${release}: etcd cannot go back, and upgrades one minor version at a time`;
+  const fix = `set kubernetes.cluster.etcd.local.imageTag to ${tag}, or to a release of 3.${minor(lowest) + 1}`;
+  return [{ problem, fix }];
 }
 
 /** Refuses a downgrade of an external etcd, and an upgrade that skips a minor version. */

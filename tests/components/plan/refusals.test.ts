@@ -189,15 +189,15 @@ it.each<[string, object, Edit, RegExp, RegExp]>([
     "an older minor version of a stacked etcd",
     stacked,
     (one) => (one.kubernetes.cluster = etcdTag("3.5.32-0")),
-    /^etcd has 3.6.6, and cannot go back to 3.5.32$/,
-    /^set kubernetes.cluster.etcd.local.imageTag to 3.6.6-0$/,
+    /^etcd has 3.6.6 and the stack file wants 3.5.32: etcd cannot go back/,
+    /^set kubernetes.cluster.etcd.local.imageTag to 3.6.6-0,/,
   ],
   [
     "a skipped minor version of a stacked etcd",
     stacked,
     (one) => (one.kubernetes.cluster = etcdTag("3.8.0-0")),
     /^etcd has 3.6.6 and the stack file wants 3.8.0/,
-    /the newest 3.7 as kubernetes.cluster.etcd.local.imageTag$/,
+    /or to a release of 3.7$/,
   ],
   [
     "no list of workers",
@@ -266,27 +266,6 @@ it("a replacement that a failed run has begun does not count again", async () =>
   const begun = await stateAfter(edited(five, (one) => reinstall(one.controlPlanes.slice(3))));
   state["check-members"] = begun["check-members"];
   expect((await judged(five, replaceThree, state)).plan.refusals).toEqual([]);
-});
-
-it("warns of another IPv6 address, unless the machine is replaced", async () => {
-  const dual = edited(stacked, (one) => {
-    one.network.ipv6 = { podSubnet: "fd00:10:244::/56", serviceSubnet: "fd00:10:96::/112" };
-    [...one.controlPlanes, ...one.workers].forEach(
-      (node, i) => (node.ipv6Address = `fd00::${i + 1}`),
-    );
-  });
-  const state = await stateAfter(dual);
-  const problemsWith = async (w1: object) => {
-    const { plan } = await judged(dual, (one) => Object.assign(one.workers[0], w1), state);
-    return plan.warnings.map(({ problem }) => problem).filter((text) => text.includes("IPv6"));
-  };
-  expect(await problemsWith({ ipv6Address: "fd00::99" })).toEqual([
-    expect.stringContaining(
-      "w1 is a member with the IPv6 address fd00::4, and the stack file has fd00::99",
-    ),
-  ]);
-  expect(await problemsWith({ ipv6Address: "fd00::99", generation: 2 })).toEqual([]);
-  expect(await problemsWith({})).toEqual([]);
 });
 
 describe("a cluster whose Cilium is of another minor version than ours", () => {
