@@ -1,4 +1,4 @@
-// Refuses a run that would skip a minor version of Kubernetes or etcd, or downgrade an external etcd. Each refusal is an `Objection`: a
+// Refuses a run that would skip a minor version of Kubernetes or etcd, or downgrade etcd. Each refusal is an `Objection`: a
 // problem with its fix.
 //
 // `runningVersions` gives each host's version as of its last successful step. A step that has failed may have upgraded its host too, but
@@ -6,10 +6,16 @@
 import { compare, lt, minor } from "semver";
 
 import type { Objection } from "../../../config/common/failure";
+import { knownMinorOf } from "../../../config/constants/knownMinors";
 import { addChecksumsCommand } from "../../../config/facts/etcdReleases";
+import { etcdImageOf } from "../../../config/facts/kubeadmImages";
 import { etcdVersionOf } from "../../../config/facts/topology";
 import { shellPath } from "../../../config/sources/shellPath";
-import { pendingIntermediate } from "../../state/intermediateEtcd";
+import {
+  appliedRelease,
+  pendingIntermediate,
+  wantedEtcdRelease,
+} from "../../state/intermediateEtcd";
 import { runningVersions, type Situation } from "../situation";
 import { newerRunningVersion } from "./rollback";
 
@@ -24,8 +30,9 @@ export function versionRefusals(situation: Situation): Objection[] {
   const isUnconfirmedRollback =
     !situation.wanted.spec.kubernetes.rollback && newerRunningVersion(situation) !== undefined;
   if (isUnconfirmedRollback) return [];
+  const skipsKubernetes = kubernetesRefusals(situation);
   return [
-    ...kubernetesRefusals(situation),
+    ...(skipsKubernetes.length > 0 ? skipsKubernetes : stackedEtcdRefusals(situation)),
     ...externalEtcdRefusals(situation),
     ...checksumRefusals(situation),
   ];
@@ -47,6 +54,28 @@ function kubernetesRefusals(situation: Situation): Objection[] {
       fix: `run \`kubeadm-ha upgrade ${version}\`; or run \`pulumi up\` with each of these as kubernetes.version: ${[...skippedVersions, version].join(", ")}`,
     },
   ];
+}
+
+/** Refuses an image that takes a stacked etcd to an older minor version, or past the next one. rollback.ts checks it around a rollback. */
+function stackedEtcdRefusals({
+  state,
+  stayingNodeNames,
+  wanted: { spec },
+}: Situation): Objection[] {
+  const { version, cluster, rollback } = spec.kubernetes;
+  const isRollback = (rollback ?? state.applied("check-members")?.ROLLBACK_FROM) !== undefined;
+  // Only its own kubeadm knows which etcd an unknown minor version of Kubernetes has.
+  if (spec.etcd.topology !== "stacked" || isRollback || !knownMinorOf(version)) return [];
+  const release = wantedEtcdRelease(spec);
+  const members = spec.controlPlanes.filter(({ name }) => stayingNodeNames.includes(name));
+  const [lowest] = members
+    .flatMap(({ name }) => appliedRelease(state, spec, name) ?? [])
+    .sort(compare);
+  if (!release || !lowest || [0, 1].includes(minor(release) - minor(lowest))) return [];
+  const tag = etcdImageOf(lowest, version, cluster).split(":").at(-1);
+  const problem = `etcd has ${lowest} and the stack file wants ${release}: etcd cannot go back, and upgrades one minor version at a time`;
+  const fix = `set kubernetes.cluster.etcd.local.imageTag to ${tag}, or to a release of 3.${minor(lowest) + 1}`;
+  return [{ problem, fix }];
 }
 
 /** Refuses a downgrade of an external etcd, and an upgrade that skips a minor version. */

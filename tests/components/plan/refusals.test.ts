@@ -16,6 +16,9 @@ const others = hosts("new", 3, 40);
 
 const lost = (entries: object[]) => entries.map((old) => ({ ...old, gone: true }));
 
+const reinstall = (entries: any[]) => entries.forEach((entry) => (entry.generation = 2));
+const etcdTag = (imageTag: string) => ({ etcd: { local: { imageTag } } });
+
 const states = new Map<object, State>();
 beforeAll(async () => {
   for (const file of [stacked, external, cilium, unencrypted])
@@ -159,6 +162,44 @@ it.each<[string, object, Edit, RegExp, RegExp]>([
     /first keep cp1 beside/,
   ],
   [
+    "two of three control planes on reinstalled machines",
+    stacked,
+    (one) => reinstall(one.controlPlanes.slice(1)),
+    /^etcd has 3 members and needs 2; without cp2 and cp3 it has no quorum$/,
+    /^put their entries back as they were, and replace or remove at most 1 .*kubeadm-ha restore/,
+  ],
+  [
+    "one etcd host on another machine while another is gone",
+    external,
+    (one) => {
+      one.etcd.hosts[1].gone = true;
+      Object.assign(one.etcd.hosts[2], { ...others[0], name: "etcd3" });
+    },
+    /^etcd has 3 members and needs 2; without etcd2 and etcd3 it has no quorum$/,
+    /at most 1/,
+  ],
+  [
+    "all control planes of an external etcd on reinstalled machines",
+    external,
+    (one) => reinstall(one.controlPlanes),
+    /none of the control planes/,
+    /first keep cp1 beside/,
+  ],
+  [
+    "an older minor version of a stacked etcd",
+    stacked,
+    (one) => (one.kubernetes.cluster = etcdTag("3.5.32-0")),
+    /^etcd has 3.6.6 and the stack file wants 3.5.32: etcd cannot go back/,
+    /^set kubernetes.cluster.etcd.local.imageTag to 3.6.6-0,/,
+  ],
+  [
+    "a skipped minor version of a stacked etcd",
+    stacked,
+    (one) => (one.kubernetes.cluster = etcdTag("3.8.0-0")),
+    /^etcd has 3.6.6 and the stack file wants 3.8.0/,
+    /or to a release of 3.7$/,
+  ],
+  [
     "no list of workers",
     stacked,
     (one) => delete one.workers,
@@ -183,6 +224,12 @@ it.each<[string, object, Edit, RegExp, RegExp]>([
 
 it.each<[string, object, Edit]>([
   ["an empty list of workers", stacked, (one) => (one.workers = [])],
+  ["one reinstalled control plane", stacked, (one) => reinstall(one.controlPlanes.slice(2))],
+  [
+    "an older patch release of a stacked etcd",
+    stacked,
+    (one) => (one.kubernetes.cluster = etcdTag("3.6.5-0")),
+  ],
   [
     "one new control plane in place of an old one",
     stacked,
@@ -209,6 +256,16 @@ it.each<[string, object, Edit]>([
   ],
 ])("%s is accepted", async (_name, file, edit) => {
   expect((await judged(file, edit)).plan.refusals).toEqual([]);
+});
+
+it("a replacement that a failed run has begun does not count again", async () => {
+  const five = stackFile({ controlPlanes: 5 }, agent);
+  const state = await stateAfter(five);
+  const replaceThree: Edit = (one) => reinstall(one.controlPlanes.slice(2));
+  expect((await judged(five, replaceThree, state)).plan.refusals).toHaveLength(1);
+  const begun = await stateAfter(edited(five, (one) => reinstall(one.controlPlanes.slice(3))));
+  state["check-members"] = begun["check-members"];
+  expect((await judged(five, replaceThree, state)).plan.refusals).toEqual([]);
 });
 
 describe("a cluster whose Cilium is of another minor version than ours", () => {
