@@ -33,6 +33,7 @@ export const withoutLabels: Edit = ({ config }) => {
 
 /** Marks all hosts with keys as reinstalled, so that their certificates are installed again. */
 export const reinstalled: Edit = ({ config }) => {
+  config["kubeadm-ha:restore"] = { reason: "all machines are new" };
   const etcd = config["kubeadm-ha:etcd"].hosts ?? [];
   const all = [...etcd, ...config["kubeadm-ha:controlPlanes"], ...config["kubeadm-ha:workers"]];
   for (const host of all) host["generation"] = 2;
