@@ -104,6 +104,15 @@ export function entryChange(
   return { path: [...list, host.name, ...keys], value };
 }
 
+/** Returns the changes that give a host up. */
+export function goneChanges(entry: HostEntry): Change[] {
+  const { gone, maintenance } = entry.host;
+  return [
+    ...(gone ? [] : [entryChange(entry, ["gone"], true)]),
+    ...(maintenance ? [entryChange(entry, ["maintenance"], undefined)] : []),
+  ];
+}
+
 /** Says what is left to do for a host that the run has skipped. */
 export function maintenanceTask({ options }: Site, name: string): string {
   return `when ${name} is back, remove \`maintenance\` from its entry, and run \`pulumi up\`; if it is lost, run \`${commandFor(options, "replace", name)}\``;

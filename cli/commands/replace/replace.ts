@@ -10,6 +10,7 @@ import { print } from "../../shared/terminal/print";
 import { editAndRun } from "../recovery/editAndRun";
 import {
   entryChange,
+  goneChanges,
   hasQuorum,
   maintenanceTask,
   presencesOf,
@@ -57,7 +58,7 @@ export async function replace(name: string, options: ReplaceOptions): Promise<vo
     if (!mayBeSuccessor || !hasBegun) throw stillRuns(site, entry);
   } else {
     await requireWorkingCluster(site, presences);
-    if (options.remove) changes = entry.host.gone ? [] : [entryChange(entry, ["gone"], true)];
+    if (options.remove) changes = goneChanges(entry);
     else if (options.with === undefined && presences.get(name) === "silent") throw noMachine(name);
     else changes = await successorChanges(site, successor, "--host-key ");
   }

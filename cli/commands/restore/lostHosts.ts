@@ -4,7 +4,7 @@ import { Failure } from "../../../config/common/failure";
 import { hostEntriesOf, type HostEntry } from "../../../config/facts/topology";
 import { namedHost } from "../../shared/hosts/namedHost";
 import type { Change } from "../../shared/project/editedText";
-import { entryChange, type Presences, type Site } from "../recovery/site";
+import { entryChange, goneChanges, type Presences, type Site } from "../recovery/site";
 import { loginOfSuccessor, successorChanges } from "../recovery/successor";
 
 /** What the user has said about hosts. The maps are by a host's name. */
@@ -63,7 +63,7 @@ export async function fatesOf(
       fates.changes.push(...(await successorChanges(site, successor, `--host-key ${name}=`)));
       fates.replaced.push(name);
     } else if (isNamedAsGone(name) || entry.role === "control-plane" || entry.role === "etcd") {
-      fates.changes.push(entryChange(entry, ["gone"], true));
+      fates.changes.push(...goneChanges(entry));
       fates.givenUp.push(name);
     } else {
       fates.changes.push(entryChange(entry, ["maintenance"], true));

@@ -201,6 +201,9 @@ describe("replace", () => {
     await run(`replace cp2 --host-key ${fingerprint(newKey)} --yes`);
     expect(runs[0].workers.map((entry: any) => entry.maintenance)).toEqual([true, undefined]);
     expect(printed).toContain("if it is lost, run `kubeadm-ha replace w1");
+    await run("replace w1 --remove --yes");
+    expect(runs[1].workers[0]).toMatchObject({ gone: true });
+    expect(runs[1].workers[0]).not.toHaveProperty("maintenance");
   });
 
   it("shows the snapshot's warnings", async () => {

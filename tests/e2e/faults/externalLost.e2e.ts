@@ -17,14 +17,14 @@ import {
 
 /** The first member runs the steps for the whole etcd cluster. */
 const [lostMember = "", ...remainingMembers] = etcdHosts;
-/** In this order, the checks begin on a machine that has its entry's name. */
+/** The spare machine, which gets the lost member's name, has the highest address. */
 const membersAfter = [...remainingMembers, lostMember];
 
 /** Expects three healthy members, and API servers that use exactly them. */
 async function expectMembers(): Promise<void> {
   const there = await members(external, "spare");
   expect(there).toMatchObject(etcdHosts.map((name) => ({ name, started: true, learner: false })));
-  await expectEtcdServers(external, etcdHosts);
+  await expectEtcdServers(external, membersAfter);
 }
 
 /** Runs a command that is killed at each of these steps, and then once more. */

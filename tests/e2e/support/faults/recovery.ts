@@ -47,9 +47,9 @@ export function expectAdvice({ lab }: Suite, command: string): Promise<void> {
   });
 }
 
-/** The host key that a machine's console shows. */
+/** The fingerprint that a machine's console shows. */
 export function hostKeyOf(suite: Suite, host: string): Promise<string> {
-  return suite.outputOf(host, "cat /etc/ssh/ssh_host_ed25519_key.pub");
+  return suite.outputOf(host, "ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub | cut -d ' ' -f 2");
 }
 
 /** Runs some work with an edited stack file, in which the lab finds a machine. */
