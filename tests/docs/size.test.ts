@@ -10,8 +10,9 @@ const read = (page: string) => readFileSync(join(root, page), "utf8");
 const wordsIn = (some: readonly string[]) =>
   some.flatMap((page) => read(page).match(/\S+/g) ?? []).length;
 
-it("the manual has fewer than 100,000 words", () => {
-  expect(wordsIn(pages.filter((page) => page.startsWith("docs")))).toBeLessThan(100_000);
+it("the users' manual has at most 60,000 words", () => {
+  const manual = pages.filter((page) => /^docs\/(?!develop\/)/.test(page));
+  expect(wordsIn(manual)).toBeLessThanOrEqual(60_000);
 });
 
 it("the way to production, with which the index begins, has at most four pages and 6,000 words", () => {

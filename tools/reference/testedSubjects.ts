@@ -140,7 +140,7 @@ export const subjects: readonly Subject[] = [
     tested:
       "lost quorum, the loss of all control plane nodes, failed restores, and a rebuilt state",
     untested:
-      "a mounted directory as the repository; the restore from one member without any new machine",
+      "a mounted directory as the repository",
   },
   {
     subject: "Load balancers, and [the endpoint](../../docs/operate/endpoint.md)",
