@@ -42,15 +42,18 @@ export function nextStepOf(
     causes.some(({ host, part, code }) => host === name && part === "etcd" && code === "damaged");
   const intact = members.filter((name) => !away.includes(name) && !isDamaged(name));
 
-  for (const unsteady of unsteadyHostsIn(status, lost).filter((name) => members.includes(name))) {
-    const dead = members.find((name) => name !== unsteady && lost.has(name));
-    const isNeeded = intact.filter((name) => name !== unsteady).length === quorum - 1;
-    if (dead !== undefined && isNeeded)
-      return replace(
-        dead,
-        `${unsteady} comes and goes, and etcd needs it while ${dead} is away. Mend the link or the machine of ${unsteady} first, and do not restore unless it is lost too.\nThen start ${dead}. If it is lost or reinstalled`,
-      );
-  }
+  const unsteady = unsteadyHostsIn(status, lost).filter(
+    (name) =>
+      members.includes(name) && intact.filter((other) => other !== name).length === quorum - 1,
+  );
+  // Two members that lose each other cannot tell whose link has failed.
+  const suspects = unsteady.some((name) => lost.has(name)) ? unsteady.slice(0, 1) : unsteady;
+  const dead = members.find((name) => lost.has(name) && !suspects.includes(name));
+  if (suspects.length > 0 && dead !== undefined)
+    return replace(
+      dead,
+      `${either(suspects)} comes and goes, and etcd needs it while ${dead} is away. Mend its link or its machine first, and do not restore unless it is lost too.\nThen start ${dead}. If it is lost or reinstalled`,
+    );
   if (etcd.length > 0 && lacksQuorum(status)) {
     if (intact.length < quorum) return restore(away, "etcd");
     const repair = repairOf(causes.filter(({ host }) => intact.includes(host)));
@@ -95,7 +98,7 @@ function lostHostsIn({ answers, waiting, causes }: Observations): ReadonlySet<st
   return lost;
 }
 
-/** Returns the hosts that come and go, the worst first. A single event may be a host's death, or the election that has followed one. */
+/** Returns the hosts that come and go, the latest first. A single event may be a host's death, or the election that has followed one. */
 function unsteadyHostsIn(
   { pastEvents = [], problems }: Status,
   lost: ReadonlySet<string>,
@@ -103,8 +106,7 @@ function unsteadyHostsIn(
   const events = pastEvents.filter(
     ({ host, kind, count }) => count > 1 || (kind !== "taken-out" && !lost.has(host)),
   );
-  return [
-    ...problems.flatMap(({ name, hosts = [] }) => (name === "LinkLossy" ? hosts : [])),
-    ...events.toSorted((a, b) => b.count - a.count).map(({ host }) => host),
-  ];
+  const lossy = problems.flatMap(({ name, hosts = [] }) => (name === "LinkLossy" ? hosts : []));
+  const others = events.toSorted((a, b) => b.last.localeCompare(a.last)).map(({ host }) => host);
+  return [...new Set([...lossy, ...others])];
 }

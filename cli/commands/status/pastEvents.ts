@@ -70,7 +70,7 @@ export function silencesOf(
 /** Returns the line that `kubeadm-ha status` shows about an event. */
 export function pastEventLine({ host, kind, count, last }: PastEvent, now: Date): string {
   if (kind === "lossy-link") return `the link of ${host} lost packets until a moment ago`;
-  const what = kind === "not-ready" ? "was not Ready" : "was taken out by a guard";
+  const what = kind === "not-ready" ? "was not Ready" : "failed a guard's checks";
   const ago = duration(now.getTime() - Date.parse(last));
   return `${host} ${what} ${count === 1 ? "once," : `${count} times, last`} ${ago} ago`;
 }

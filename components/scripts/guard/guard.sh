@@ -17,6 +17,8 @@ TABLE="ip kubeadm-ha-guard-$GUARD"
 declare -A ADDRESSES=() ANSWERS=() FAILURES=() OUT=()
 # RECOVERING marks the servers that are out, and have given one good answer.
 declare -A RECOVERING=()
+# LOGGED marks the servers whose fault is in the log, until their next good answer. `kubeadm-ha status` counts each fault there once.
+declare -A LOGGED=()
 # IS_BUSY says whether a good answer of this round has taken more than half a second, as in an overload.
 IS_BUSY=no
 
@@ -45,16 +47,32 @@ play_round() {
   apply_hold
   apply_members
   judge_servers
+  log_lost_servers
   [[ -z $OWN_NAME ]] || judge_own_api_server
   # If no server was out before and none is now, there are no rules to renew.
   [[ $before != "  " || ${#OUT[@]} != 0 ]] || return 0
   load_rules
   for name in "${!OUT[@]}"; do
     [[ $before != *" $name "* ]] || continue
-    echo "$name is taken out: ${OUT[$name]}"
-    [[ $name == "$OWN_NAME" ]] || close_connections "${ADDRESSES[$name]}:$PORT"
+    echo "$name is taken out${LOGGED[$name]:+ again}: ${OUT[$name]}"
+    [[ $name != "$OWN_NAME" ]] || continue
+    LOGGED[$name]=yes
+    close_connections "${ADDRESSES[$name]}:$PORT"
   done
   for name in $before; do [[ -n ${OUT[$name]:-} ]] || echo "$name is back"; done
+}
+
+# log_lost_servers: names the servers that go away while none is healthy. Without quorum, Kubernetes records nothing of them.
+log_lost_servers() {
+  local name
+  for name in "${NAMES[@]}"; do
+    if [[ ${ANSWERS[$name]:-} == healthy ]]; then
+      unset 'LOGGED[$name]'
+    elif [[ ${ANSWERS[$name]:-} == unreachable && -z ${LOGGED[$name]:-} ]] && ! any_healthy; then
+      echo "$name does not answer: it stays in use, because no server is healthy"
+      LOGGED[$name]=yes
+    fi
+  done
 }
 
 # ask_servers: sets ANSWERS, with one call of curl. If the previous round found no healthy server, the guard of etcd also asks this host's

@@ -13,7 +13,7 @@ link_verdict() {
   timeout 1 head -c 16 "$file" 2>>"$LOG" | awk 'NR == 1 && $1 ~ /^(good|recovering|lossy)$/ { print $1 }' || true
 }
 
-# read_take_outs: reports the last 100 times in the last hour that a guard of this host has given a server up because of a fault.
+# read_take_outs: reports the last 100 times in the last hour that a guard of this host has found a fault of a server.
 read_take_outs() {
   last_hour --unit 'kubeadm-ha-guard-*' |
     sed -nE 's/^([0-9]+)[^ ]* [^ ]+ ([a-z0-9.-]+) (is taken out: (unreachable|silent|unhealthy|no-etcd)$|does not answer: ).*/\1 \2/p' |

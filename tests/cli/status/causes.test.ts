@@ -414,8 +414,16 @@ describe("the next step", () => {
     expect((await next({ cp2: away }))?.advice).toMatch(/^Start cp2/);
     takenOut("cp3", 60, 300);
     expect((await next({ cp2: away }))?.advice).toMatch(mend);
+    const earlier = [400, 500, 600].map((age) => ({ server: "cp2", age }));
+    cluster.change("lb1", { takeOuts: earlier });
     loseQuorum();
     expect(textOf(await look({}, { cp2: away, cp3: away }))).toContain("\nThen start cp2");
+  });
+
+  it("names both members if they have lost each other", async () => {
+    takenOut("cp3", 60, 300);
+    cluster.change("cp3", { takeOuts: [60, 300].map((age) => ({ server: "cp1", age })) });
+    expect((await next({ cp2: away }))?.advice).toMatch(/^cp1 or cp3 comes and goes/);
   });
 
   it("is to mend a lossy link that etcd needs", async () => {

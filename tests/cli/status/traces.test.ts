@@ -113,7 +113,7 @@ describe("a host that has come and gone", () => {
       ],
     });
     expect(cluster.picture()).toMatch(
-      /last hour +cp3 was not Ready 3 times, last 4 min ago\n +cp3 was taken out by a guard 5 times, last 4 min ago\n/,
+      /last hour +cp3 was not Ready 3 times, last 4 min ago\n +cp3 failed a guard's checks 5 times, last 4 min ago\n/,
     );
   });
 
@@ -141,7 +141,7 @@ describe("a host that has come and gone", () => {
     ["another host was changed before", "cp1", { began: 600, ended: 560 }],
   ])("is named although %s", (_, host, change) => {
     cluster.change("lb1", takeOuts(500)).change(host, { changes: [change] });
-    expect(cluster.picture()).toContain("cp3 was taken out by a guard once, 8 min ago");
+    expect(cluster.picture()).toContain("cp3 failed a guard's checks once, 8 min ago");
   });
 
   it("a worker reports its own changes, but takes no other host out", () => {

@@ -395,6 +395,8 @@ describe("one command after `status`", () => {
 
   it("replaces a dead control plane node by a spare machine, after the one that comes and goes is mended", async () => {
     const { login, hostKey } = await spareMachine(three, "spare", 14);
+    // `status` takes a fault shortly after a run for that run's work.
+    await sleep(90_000);
     await withoutLostWrites(three, async () => {
       await powerOff(three, "cp2");
       await expectAdvice(three, "replace cp2");
@@ -409,8 +411,10 @@ describe("one command after `status`", () => {
       const whileThere = await clusterStatus(three.lab, []);
       await cutOff(10);
       const whileAway = await clusterStatus(three.lab, []).finally(() => reconnect(three, "cp3"));
-      for (const { stdout } of [whileThere, whileAway])
-        expect(stdout).toContain("Mend the link or the machine of cp3 first");
+      for (const { stdout } of [whileThere, whileAway]) {
+        say(stdout);
+        expect(stdout).toMatch(/cp3( or cp1)? comes and goes, and etcd needs it while cp2 is away/);
+      }
       await expectAdvice(three, "replace cp2");
       await recover(three, ["replace", "cp2", "--with", login, "--host-key", hostKey, "--yes"]);
     });

@@ -94,6 +94,12 @@ it("all members are back at once when none is healthy", () => {
   expect(outAfter(ofEtcd, "++u ++u 5uu")).toEqual(["", "etcd3 unreachable", ""]);
 });
 
+it("the log has one fault of a dead member, and each absence of a member that etcd needs", () => {
+  outAfter(ofEtcd, "++u ++u 5uu 5uu ++u ++u 5uu");
+  const faults = machine.read("/log").match(/^\S+(?= (is taken out|does not answer): )/gm);
+  expect(faults).toEqual(["etcd3", "etcd2", "etcd2"]);
+});
+
 it("an error of TLS takes nothing out", () => {
   expect(outAfter(ofEtcd, "++t ++t ++t")).toEqual(["", "", ""]);
 });
