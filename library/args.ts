@@ -1350,7 +1350,7 @@ export interface IngressArgs {
   readonly extraArgs?: Readonly<Record<string, string | number | boolean>>;
   /** Also serve the Gateway API, whose CRDs you must add. Default: true if an add-on has these CRDs. */
   readonly gatewayApi?: boolean;
-  /** Traefik's image, for example of a newer patch release. Default: `docker.io/library/traefik:v3.7.20`. */
+  /** Traefik's image, for example of a newer patch release. Default: `docker.io/library/traefik:v3.7.23`. */
   readonly image?: string;
   /**
    * Traefik also serves the Ingresses of the class `nginx`, with ingress-nginx's annotations. `beside` leaves the

@@ -14,8 +14,8 @@ export const nginxClass = "nginx";
 /** The value of `spec.controller` in ingress-nginx's IngressClass, unless the user has changed it in the chart. */
 export const nginxController = "k8s.io/ingress-nginx";
 
-/** The first safe release of Traefik. If the Secret with an Ingress's passwords is missing, older releases serve it without a login. */
-export const firstSafeRelease = "3.7.5";
+/** The safe releases of Traefik, as a range of semver. The others pass a client's own `X-Original-URL` on to the server of `auth-url`. */
+export const safeReleases = "~3.7.23 || >=3.8.3";
 
 /**
  * Returns the options of Traefik's provider for the class `nginx`. The caller adds the provider's prefix to their names.

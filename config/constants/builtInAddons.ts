@@ -28,7 +28,7 @@ export const nginxAnnotationPrefix = "nginx.ingress.kubernetes.io/";
 export const localPathProvisioner = "rancher.io/local-path";
 
 /** The default image of Traefik, the ingress controller of `ingress`. */
-export const traefikImage = "docker.io/library/traefik:v3.7.20";
+export const traefikImage = "docker.io/library/traefik:v3.7.23";
 
 /** The image of local-path-provisioner, which makes the volumes of `localStorage`. */
 export const localPathImage = "docker.io/rancher/local-path-provisioner:v0.0.37";

@@ -69,7 +69,7 @@ export const ingress = z.strictObject({
     .describe(
       `Traefik's image, for example of a newer patch release. Default: \`${traefikImage}\`.`,
     )
-    .meta({ examples: ["registry.example.com/traefik:v3.7.20"] }),
+    .meta({ examples: ["registry.example.com/traefik:v3.7.23"] }),
   nginxClass: z
     .enum(["beside", "instead"])
     .optional()

@@ -1,8 +1,8 @@
 // Validation rules for the user's settings of Traefik, the built-in ingress controller, in the section `ingress`.
-import { coerce, lt } from "semver";
+import { satisfies } from "semver";
 
 import { coresOrMibOf, traefikResources } from "../../addons/traefik";
-import { firstSafeRelease } from "../../addons/traefikNginx";
+import { safeReleases } from "../../addons/traefikNginx";
 import type { Problem } from "../../common/problem";
 import type { Settings } from "./rule";
 
@@ -75,14 +75,14 @@ export function trustedProxyProblems({ ingress }: Settings<"ingress">): Problem[
   return [{ path: "ingress.trustedProxies", message }];
 }
 
-/** With `ingress.nginxClass`, refuses an image of Traefik that is older than `firstSafeRelease`. The message below says why. */
+/** With `ingress.nginxClass`, refuses an image of Traefik that is not among the `safeReleases`. The message below says why. */
 export function traefikImageProblems({ ingress }: Settings<"ingress">): Problem[] {
   if (ingress?.enabled !== true) return [];
   const { image, nginxClass } = ingress;
   if (nginxClass === undefined || image === undefined) return [];
-  // The pattern finds the version in the tag of an image such as `traefik:v3.7.5-alpine@sha256:...`. An image without a version is refused.
-  const release = coerce(/:(v?\d+\.\d+\.\d+)[^/:@]*(@|$)/.exec(image)?.[1]);
-  if (release !== null && !lt(release, firstSafeRelease)) return [];
-  const message = `with ingress.nginxClass, its tag must name Traefik ${firstSafeRelease} or later, because an older release serves an Ingress without its login if the login's Secret is missing`;
+  // The pattern finds the version in the tag of an image such as `traefik:v3.7.23-alpine@sha256:...`. An image without a version is refused.
+  const release = /:v?(\d+\.\d+\.\d+)[^/:@]*(@|$)/.exec(image)?.[1];
+  if (release !== undefined && satisfies(release, safeReleases)) return [];
+  const message = `with ingress.nginxClass, its tag must name a release of Traefik in the range "${safeReleases}", because the others let a client choose which URL a login checks; name a newer image, or remove this setting`;
   return [{ path: "ingress.image", message }];
 }

@@ -12,8 +12,11 @@ import { localPathProvisioner } from "./localPath";
 /** The image of the manual's first application. In the lab it has a stand-in, programs/whoami. */
 export const whoamiImage = "docker.io/traefik/whoami:v1.12.0";
 
-/** The image that release 1.1.0 names, whose clusters the scenarios update. */
-const formerTraefikImage = "docker.io/library/traefik:v3.7.13";
+/** The images that the releases 1.1.0 and 1.2.0 name, whose clusters the scenarios update. */
+const formerTraefikImages = [
+  "docker.io/library/traefik:v3.7.13",
+  "docker.io/library/traefik:v3.7.20",
+];
 
 /** The program `traefik`. */
 export const traefik: Recipe = condaProgram("traefik", "3.7.1");
@@ -42,7 +45,7 @@ export const firstApplicationImages = imageRecipe(
     // conda-forge's Traefik needs glibc's loader.
     const debian = await base();
     const proxy = await layer({ "usr/local/bin/traefik": of(traefik, "traefik") });
-    for (const image of [traefikImage, formerTraefikImage])
+    for (const image of [traefikImage, ...formerTraefikImages])
       add({ layers: [debian, proxy], entrypoint: ["traefik"] }, withoutHost(image));
 
     const { name } = localPathProvisioner;

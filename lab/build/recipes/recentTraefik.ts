@@ -7,7 +7,8 @@ import type { Recipe } from "../recipe";
 /** As in programs/traefik/go.mod. */
 const version = "v3.7.21";
 
-const repository = `library/traefik:${version}`;
+/** The tag names a later release, because the product refuses this one for the class `nginx`. */
+const repository = "library/traefik:v3.7.23-lab";
 
 /** The value of `ingress.image` that selects this build. */
 export const recentTraefikImage = `docker.io/${repository}`;

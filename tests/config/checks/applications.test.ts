@@ -1,5 +1,6 @@
 import { builtInAddonProblems } from "../../../config/checks/builtInAddonProblems";
 import { validate } from "../../../config/checks/validate";
+import { traefikImage } from "../../../config/constants/builtInAddons";
 import { specOf } from "../../support/spec";
 import { stackFile } from "../../support/stackFile";
 
@@ -50,8 +51,6 @@ it.each([
   ["100m, is above its limit, 0.05", { ingress: { resources: { limits: { cpu: "0.05" } } } }],
   ["without its dashes", { ingress: { extraArgs: { "--accesslog": true } } }],
   ["such as 512Mi", { ingress: { resources: { limits: { memory: "4G" } } } }],
-  ["Traefik 3.7.5 or later", { ingress: { nginxClass: "beside", image: "traefik:v3.7.4" } }],
-  ["Traefik 3.7.5 or later", { ingress: { nginxClass: "beside", image: "traefik:latest" } }],
   ["must be an absolute path", { localStorage: { directory: "/srv/../etc" } }],
 ])("refuses with: %s", (message, settings) => {
   expect(problemsOf(settings)).toEqual([expect.stringContaining(message)]);
@@ -86,13 +85,36 @@ it.each([
   ]);
 });
 
+describe("Traefik's image", () => {
+  const unsafe = [expect.stringMatching(/^ingress.image: .* which URL a login checks.* or remove/)];
+
+  it.each([
+    ["v2.11.67", unsafe],
+    ["v3.6", unsafe],
+    [`3.7.16-alpine@sha256:${"0".repeat(64)}`, unsafe],
+    ["v3.7.17", unsafe],
+    ["v3.7.22", unsafe],
+    ["v3.8.2", unsafe],
+    ["v3.7", unsafe],
+    ["latest", unsafe],
+    ["2027.01.10", unsafe],
+    ["v3.7.23", []],
+    ["v3.8.3", []],
+    [traefikImage.split(":")[1], []],
+  ])("with the tag %s is judged without and with the class nginx", (tag, withNginx) => {
+    const image = `registry.example.com:5000/traefik:${tag}`;
+    expect(problemsOf({ ingress: { image } })).toEqual([]);
+    expect(problemsOf({ ingress: { image, nginxClass: "beside" } })).toEqual(withNginx);
+  });
+});
+
 it("accepts arguments of Traefik that undo nothing", () => {
   const extraArgs = {
     accesslog: true,
     "entryPoints.websecure.transport.respondingTimeouts.readTimeout": "2h",
     "providers.kubernetesIngressNGINX.proxyBodySize": 1024,
   };
-  const image = "registry.example.com:5000/traefik:v3.7.5";
+  const image = "registry.example.com:5000/traefik:v3.7.23";
   expect(problemsOf({ ingress: { extraArgs, image, nginxClass: "beside" } })).toEqual([]);
 });
 

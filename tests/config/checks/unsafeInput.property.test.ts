@@ -155,7 +155,7 @@ const complete: SpecInput = {
     defaultCertificate: "wildcard",
     defaultClass: true,
     gatewayApi: true,
-    image: "registry.example.com/traefik:v3.7.20",
+    image: "registry.example.com/traefik:v3.7.23",
     pool: "database",
     trustedNamespaces: ["shop"],
     trustedProxies: ["203.0.113.0/24"],
