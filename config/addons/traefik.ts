@@ -38,6 +38,9 @@ const deadPodTimeouts = { dialTimeout: "500ms", idleConnTimeout: "2s" } as const
  */
 const requestReadTimeout = "1h";
 
+/** The first release of Traefik that knows all of {@link traefikArguments}. Traefik does not start with an unknown argument. */
+export const firstUsableRelease = "3.7.17";
+
 /** The resources of a Traefik pod, with the defaults for what the user leaves out. Beside etcd, on a control plane node, it gets less. */
 export function traefikResources({ resources, pool }: IngressSpec): {
   readonly requests: { readonly cpu: string; readonly memory: string };
@@ -80,6 +83,8 @@ export function traefikArguments(spec: Spec, settings: TraefikSettings): string[
       args.set((prefix + name).toLowerCase(), `--${prefix}${name}=${value}`);
   };
   add("", { "global.checknewversion": false, "log.level": "WARN" });
+  // Many applications read `X_Auth_User` as `X-Auth-User`, so a client could forge the headers that a login or Traefik sets.
+  add("global.", { aliasheadersstrategy: "delete" });
   for (const [name, port] of Object.entries(entryPoints))
     add(`entrypoints.${name}.`, {
       address: `:${port}`,

@@ -12,7 +12,6 @@ import { keepalivedImage } from "./recipes/keepalived";
 import { localPathImages } from "./recipes/localPath";
 import { metallbImages } from "./recipes/metallb";
 import { metricsServerImage } from "./recipes/metricsServer";
-import { recentTraefikImages } from "./recipes/recentTraefik";
 import { streamsImage } from "./recipes/streams";
 import { securityUpdate } from "./recipes/ubuntuLike";
 import { veleroImages } from "./recipes/velero";
@@ -30,7 +29,6 @@ const optionalImages = {
   velero: veleroImages,
   "cert-manager": certManagerImages,
   streams: streamsImage,
-  traefik: recentTraefikImages,
   "flannel-chart": flannelChartImage,
   conformance: conformanceImages,
 };

@@ -4,6 +4,7 @@ import path from "node:path";
 import { describe, expect, jest, test } from "@jest/globals";
 import { minor } from "semver";
 
+import { traefikImage } from "../../config/constants/builtInAddons";
 import { supportedMinors } from "../../config/constants/versions";
 import { versionsOf } from "../../tests/runner/budget";
 import { groups, scenarios } from "../../tests/runner/scenarios";
@@ -12,6 +13,7 @@ import { keyOf } from "../build/key";
 import { images } from "../build/recipes/images";
 import { kubernetes } from "../build/recipes/kubernetes";
 import { sites } from "../build/recipes/sites";
+import { traefikVersion } from "../build/recipes/traefik";
 import { requireMicromamba } from "../build/systemPackages";
 import {
   allReleases,
@@ -40,6 +42,11 @@ test.each([versions.containerd, versions.containerdIo])(
     expect(text).toContain(`github.com/containerd/containerd/v2 v${version}`);
   },
 );
+
+test("Traefik is built from the sources of the release that the product ships", () => {
+  expect(`v${moduleVersion("traefik", "github.com/traefik/traefik/v3")}`).toBe(traefikVersion);
+  expect(traefikImage.split(":")[1]).toBe(traefikVersion);
+});
 
 describe("the releases of Kubernetes that the mirror has", () => {
   test("are only those that a stack or a scenario wants", () => {

@@ -1,5 +1,7 @@
 // The class `nginx`, trusted proxies and backends with HTTPS, with a real API server and a real Traefik. The pods are local processes.
 import { execFileSync, spawn, type ChildProcess } from "node:child_process";
+import { once } from "node:events";
+import { createServer } from "node:http";
 import { join } from "node:path";
 
 import { findingsOf } from "../../cli/commands/plan/ingresses";
@@ -246,6 +248,47 @@ describe("Traefik", () => {
     );
   });
 
+  it("does not serve an Ingress whose login has no Secret", async () => {
+    await create(
+      nginxIngress("lost", { ...login, "auth-secret": "lost" }),
+      nginxIngress("next", {}),
+    );
+    await eventually(30, async () => expect(await statusOf(plain("next"))).toBe(200));
+    expect(await statusOf(plain("lost"))).toBe(404);
+  });
+
+  it("lets no client choose which URL the server of a login checks", async () => {
+    const server = createServer(({ headers }, answer) => {
+      const named = [headers["x-original-url"], headers["x-original-uri"]];
+      answer.writeHead(named.some((url) => url?.includes("/public")) ? 200 : 401).end();
+    });
+    const port = await freePort();
+    await once(server.listen(port, "127.0.0.1"), "listening");
+    try {
+      await create(nginxIngress("portal", { "auth-url": `http://127.0.0.1:${port}/` }));
+      const portal = plain("portal");
+      await eventually(30, async () => expect(await statusOf(portal, "/admin")).toBe(401));
+      const forged = {
+        "X-Original-URL": `http://${portal.host}/public`,
+        "X-Original-URI": "/public",
+      };
+      expect(await statusOf(portal, "/admin", forged)).toBe(401);
+      expect(await statusOf(portal, "/public")).toBe(200);
+    } finally {
+      server.close();
+    }
+  });
+
+  it.each([
+    ["nginx", "HTTP", () => plain("plain")],
+    ["nginx", "HTTPS", () => secure("plain")],
+    ["traefik", "HTTPS", () => secure("ours")],
+  ])("drops look-alike headers for the class %s with %s", async (_, __, site) => {
+    const headers = { X_Auth_User: "root", "X.Auth.User": "root", "X-Other": "kept" };
+    const names = Object.keys((await ask(site(), "/", headers)).seen.headers);
+    expect(names.filter((name) => /auth|other/i.test(name))).toEqual(["X-Other"]);
+  });
+
   it.each([
     ["prefix", "Prefix", {}, 401],
     ["exact", "Exact", {}, 200],
@@ -341,7 +384,7 @@ describe("Traefik", () => {
 
   it("believes the headers of a trusted proxy, and of nobody else", async () => {
     const headers = { "x-forwarded-for": "192.0.2.7", "x-forwarded-proto": "https" };
-    for (const name of ["ours", "plain"]) {
+    for (const name of ["ours", "plain", "redirect"]) {
       expect((await ask(plain(name, proxy), "/", headers)).seen?.headers).toMatchObject({
         "X-Forwarded-For": [`192.0.2.7, ${proxy}`],
         "X-Forwarded-Proto": ["https"],
@@ -364,6 +407,13 @@ describe("Traefik", () => {
     await expect(Promise.all([...exchanges, grpcStream(secure("grpc"), 65)])).resolves.toHaveLength(
       7,
     );
+  });
+
+  it("passes look-alike headers on if the stack file asks for that", async () => {
+    await startTraefik({ ...settings, extraArgs: { "global.aliasheadersstrategy": "keep" } });
+    await eventually(30, async () => expect(await statusOf(plain("plain"))).toBe(200));
+    const { seen } = await ask(plain("plain"), "/", { api_key: "a" });
+    expect(seen.headers).toMatchObject({ Api_key: ["a"] });
   });
 });
 

@@ -12,7 +12,6 @@ const extraNames: Readonly<Record<string, string>> = {
   "local-path": "local-path-provisioner",
   metallb: "MetalLB",
   streams: "a server for uploads and streams",
-  traefik: "Traefik 3.7.21",
   "ubuntu-like": "the imitation of Ubuntu",
   velero: "Velero",
 };

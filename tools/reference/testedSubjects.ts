@@ -68,18 +68,18 @@ export const subjects: readonly Subject[] = [
       "[Ingress, local storage](../../docs/start/first-application.md) and [what nodes need](../../docs/operate/nodes.md#packages-kernel-modules-and-sysctls)",
     groups: ["firstApplication"],
     tested:
-      "hardened, with flannel, and HAProxy on the nodes; Traefik 3.7.1; an HTTPRoute; reboots, an upgrade and a power loss; a pool's package and sysctl; a kernel module through a reboot; with Cilium, a request and a volume after each change",
+      "hardened, with flannel, and HAProxy on the nodes; an HTTPRoute; reboots, an upgrade and a power loss; a pool's package and sysctl; a kernel module through a reboot; with Cilium, a request and a volume after each change",
     untested:
-      "the published images, with Traefik's newer patch release; requests with Cilium while a node is added, removed or upgraded; `ingress.pool`; a package that brings a service or a module",
+      "the published images; requests with Cilium while a node is added, removed or upgraded; `ingress.pool`; a package that brings a service or a module",
   },
   {
     subject:
       "[Real traffic](../../docs/configure/ingress.md), certificates and [the class `nginx`](../../docs/start/ingress-nginx.md)",
     groups: ["ingress"],
     tested:
-      "hardened, with Traefik 3.7.21, Cilium, the firewall, and both load balancers on the nodes: streams of five minutes, stalled clients, a trusted proxy, a bad argument and reboots; cert-manager's chart, controllers and webhook behind the lab's own entry point, with Pebble; popular annotations with Traefik 3.7.1 and an API server",
+      "hardened, with Cilium, the firewall, and both load balancers on the nodes: streams of five minutes, stalled clients, a trusted proxy, a bad argument and reboots; cert-manager's chart, controllers and webhook behind the lab's own entry point, with Pebble; popular annotations with Traefik and an API server",
     untested:
-      "Let's Encrypt, and cert-manager's published programs; a real ingress-nginx beside Traefik; two corrections for the class `nginx` that 3.7.1 lacks: it serves an Ingress whose login has no Secret, and answers 418 if a trusted proxy has ended TLS for an Ingress that redirects",
+      "Let's Encrypt, and cert-manager's published programs; a real ingress-nginx beside Traefik",
   },
   {
     subject: "[The rights of the add-ons](../../SECURITY.md#tokens-on-a-worker)",
@@ -139,8 +139,7 @@ export const subjects: readonly Subject[] = [
     groups: ["restore", "brokenEdits", "ownClusters"],
     tested:
       "lost quorum, the loss of all control plane nodes, failed restores, and a rebuilt state",
-    untested:
-      "a mounted directory as the repository",
+    untested: "a mounted directory as the repository",
   },
   {
     subject: "Load balancers, and [the endpoint](../../docs/operate/endpoint.md)",

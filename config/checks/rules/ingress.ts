@@ -1,7 +1,7 @@
 // Validation rules for the user's settings of Traefik, the built-in ingress controller, in the section `ingress`.
-import { satisfies } from "semver";
+import { gtr, subset, validRange } from "semver";
 
-import { coresOrMibOf, traefikResources } from "../../addons/traefik";
+import { coresOrMibOf, firstUsableRelease, traefikResources } from "../../addons/traefik";
 import { safeReleases } from "../../addons/traefikNginx";
 import type { Problem } from "../../common/problem";
 import type { Settings } from "./rule";
@@ -75,14 +75,21 @@ export function trustedProxyProblems({ ingress }: Settings<"ingress">): Problem[
   return [{ path: "ingress.trustedProxies", message }];
 }
 
-/** With `ingress.nginxClass`, refuses an image of Traefik that is not among the `safeReleases`. The message below says why. */
+/** Refuses an image of Traefik that would not start, or that is unsafe for the class `nginx`. */
 export function traefikImageProblems({ ingress }: Settings<"ingress">): Problem[] {
-  if (ingress?.enabled !== true) return [];
-  const { image, nginxClass } = ingress;
-  if (nginxClass === undefined || image === undefined) return [];
-  // The pattern finds the version in the tag of an image such as `traefik:v3.7.23-alpine@sha256:...`. An image without a version is refused.
-  const release = /:v?(\d+\.\d+\.\d+)[^/:@]*(@|$)/.exec(image)?.[1];
-  if (release !== undefined && satisfies(release, safeReleases)) return [];
-  const message = `with ingress.nginxClass, its tag must name a release of Traefik in the range "${safeReleases}", because the others let a client choose which URL a login checks; name a newer image, or remove this setting`;
-  return [{ path: "ingress.image", message }];
+  if (ingress?.enabled !== true || ingress.image === undefined) return [];
+  // The pattern finds the version in the tag of an image such as `traefik:v3.7.23-alpine@sha256:...`. `v3.6` stands for its patch releases.
+  const releases = validRange(/:v?(\d+\.\d+(\.\d+)?)[^/:@]*(@|$)/.exec(ingress.image)?.[1]);
+  const refusal = (why: string): Problem[] => [
+    { path: "ingress.image", message: `${why}; name a newer image, or remove this setting` },
+  ];
+  if (ingress.nginxClass !== undefined && (releases === null || !subset(releases, safeReleases)))
+    return refusal(
+      `with ingress.nginxClass, its tag must name a release of Traefik in the range "${safeReleases}", because the others let a client choose which URL a login checks`,
+    );
+  if (releases !== null && gtr(firstUsableRelease, releases))
+    return refusal(
+      `Traefik before ${firstUsableRelease} does not start with the argument that drops forged headers such as X_Auth_User`,
+    );
+  return [];
 }

@@ -3,11 +3,11 @@ import {
   localPathImage,
   traefikImage,
 } from "../../../config/constants/builtInAddons";
-import { condaProgram } from "../condaProgram";
 import { goBuild } from "../go";
 import { imageRecipe } from "../imageRecipe";
 import type { Recipe } from "../recipe";
 import { localPathProvisioner } from "./localPath";
+import { traefik } from "./traefik";
 
 /** The image of the manual's first application. In the lab it has a stand-in, programs/whoami. */
 export const whoamiImage = "docker.io/traefik/whoami:v1.12.0";
@@ -17,9 +17,6 @@ const formerTraefikImages = [
   "docker.io/library/traefik:v3.7.13",
   "docker.io/library/traefik:v3.7.20",
 ];
-
-/** The program `traefik`. */
-export const traefik: Recipe = condaProgram("traefik", "3.7.1");
 
 const inputs = ["build/recipes/firstApplication.ts"];
 
@@ -42,7 +39,6 @@ export const firstApplicationImages = imageRecipe(
     usual: 15,
   },
   async ({ add, base, layer, of }) => {
-    // conda-forge's Traefik needs glibc's loader.
     const debian = await base();
     const proxy = await layer({ "usr/local/bin/traefik": of(traefik, "traefik") });
     for (const image of [traefikImage, ...formerTraefikImages])

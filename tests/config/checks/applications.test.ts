@@ -86,24 +86,25 @@ it.each([
 });
 
 describe("Traefik's image", () => {
+  const fails = [expect.stringMatching(/^ingress.image: Traefik before 3.7.17 .* or remove/)];
   const unsafe = [expect.stringMatching(/^ingress.image: .* which URL a login checks.* or remove/)];
 
   it.each([
-    ["v2.11.67", unsafe],
-    ["v3.6", unsafe],
-    [`3.7.16-alpine@sha256:${"0".repeat(64)}`, unsafe],
-    ["v3.7.17", unsafe],
-    ["v3.7.22", unsafe],
-    ["v3.8.2", unsafe],
-    ["v3.7", unsafe],
-    ["latest", unsafe],
-    ["2027.01.10", unsafe],
-    ["v3.7.23", []],
-    ["v3.8.3", []],
-    [traefikImage.split(":")[1], []],
-  ])("with the tag %s is judged without and with the class nginx", (tag, withNginx) => {
+    ["v2.11.67", fails, unsafe],
+    ["v3.6", fails, unsafe],
+    [`3.7.16-alpine@sha256:${"0".repeat(64)}`, fails, unsafe],
+    ["v3.7.17", [], unsafe],
+    ["v3.7.22", [], unsafe],
+    ["v3.8.2", [], unsafe],
+    ["v3.7", [], unsafe],
+    ["latest", [], unsafe],
+    ["2027.01.10", [], unsafe],
+    ["v3.7.23", [], []],
+    ["v3.8.3", [], []],
+    [traefikImage.split(":")[1], [], []],
+  ])("with the tag %s is judged without and with the class nginx", (tag, without, withNginx) => {
     const image = `registry.example.com:5000/traefik:${tag}`;
-    expect(problemsOf({ ingress: { image } })).toEqual([]);
+    expect(problemsOf({ ingress: { image } })).toEqual(without);
     expect(problemsOf({ ingress: { image, nginxClass: "beside" } })).toEqual(withNginx);
   });
 });
@@ -111,6 +112,7 @@ describe("Traefik's image", () => {
 it("accepts arguments of Traefik that undo nothing", () => {
   const extraArgs = {
     accesslog: true,
+    "global.aliasHeadersStrategy": "keep",
     "entryPoints.websecure.transport.respondingTimeouts.readTimeout": "2h",
     "providers.kubernetesIngressNGINX.proxyBodySize": 1024,
   };

@@ -10,7 +10,6 @@ import { parse } from "yaml";
 
 import { ensure } from "../../../lab/build/recipe";
 import { certManagerChart, certManagerVersion } from "../../../lab/build/recipes/certManager";
-import { recentTraefikImage } from "../../../lab/build/recipes/recentTraefik";
 import { lines } from "../../../lab/output";
 import { clusterStatus } from "../../../lab/pulumi";
 import { reserved } from "../../../lab/stack";
@@ -47,7 +46,6 @@ const siteOf = (host: string): Site => ({ address: virtualIp, port: 443, host })
 /** The worker plays the trusted proxy, and a control plane node the client that is neither that proxy nor this machine. */
 const proxy = three.hostEntry("w1", 21);
 const ingress = {
-  image: recentTraefikImage,
   nginxClass: "instead",
   maxConnections: 1000,
   trustedProxies: [proxy.address],
