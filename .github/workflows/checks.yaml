@@ -33,7 +33,7 @@ jobs:
     timeout-minutes: 60
     # These layers install Debian 12's packages as root. The tests of the scripts create namespaces and mounts, which takes privileges.
     container:
-      image: golang:1.26-bookworm
+      image: golang:1.27-bookworm
       options: --privileged --init
     steps:
       - uses: actions/checkout@v7

@@ -74,7 +74,7 @@ async function missingPackages(packages: readonly string[]): Promise<string[]> {
 }
 
 /** The oldest Go that can build all of the lab's programs: the highest version in their go.mod files. */
-const oldestGo = [1, 27] as const;
+export const oldestGo = [1, 27] as const;
 
 /**
  * Checks that Go is installed and new enough. The lab cannot install it, because Debian 12 only has an older version.

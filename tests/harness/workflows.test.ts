@@ -4,7 +4,8 @@ import { join } from "node:path";
 
 import yaml from "js-yaml";
 
-import { scripts } from "../../package.json";
+import { oldestGo } from "../../lab/build/systemPackages";
+import { engines, scripts } from "../../package.json";
 import { layers } from "../runner/layers";
 import { root } from "../support/stackFiles";
 
@@ -32,5 +33,27 @@ describe.each(readdirSync(directory))("%s", (file) => {
   it("may only read by default, and pastes no expression into a command", () => {
     expect(workflow.permissions).toEqual({ contents: "read" });
     expect(commands).not.toContain("${{");
+  });
+});
+
+describe("the workflows and the example pipelines", () => {
+  const text = [directory, join(root, "examples/pipelines")]
+    .flatMap((parent) => readdirSync(parent).map((file) => join(parent, file)))
+    .map((file) => readFileSync(file, "utf8"))
+    .join("\n");
+
+  /** The distinct versions that follow one of these names of an image or of an action's input. */
+  function versionsAfter(names: RegExp): string[] {
+    const pattern = new RegExp(String.raw`(?<=\b(?:${names.source})\s*["']?)\w[\w.]*`, "g");
+    return [...new Set(text.match(pattern))];
+  }
+
+  it("have the Go that the lab requires", () => {
+    expect(versionsAfter(/golang:|go-version:/)).toEqual([oldestGo.join(".")]);
+  });
+
+  it("have the Node.js that the package requires", () => {
+    const versions = versionsAfter(/image: node:|node-version:|pulumi-nodejs-/);
+    expect(versions.map((version) => `>=${version}`)).toEqual([engines.node]);
   });
 });
