@@ -61,6 +61,18 @@ it("finds the images of the example for Velero", () => {
   ]);
 });
 
+it("offers each image's patch releases beside a new minor version", () => {
+  const rules = renovate.packageRules.filter((rule) => "separateMinorPatch" in rule);
+  expect(rules).toEqual([
+    {
+      description: expect.any(String),
+      matchManagers: ["custom.regex"],
+      separateMinorPatch: true,
+      prBodyNotes: expect.any(Array),
+    },
+  ]);
+});
+
 it("understands the tag of flannel's CNI plugin", () => {
   const name = "ghcr.io/flannel-io/flannel-cni-plugin";
   const rule = renovate.packageRules.find(({ matchPackageNames }) =>
