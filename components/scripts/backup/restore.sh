@@ -171,7 +171,7 @@ put_data_aside() {
     last=$(find "$REPLACED_DATA" -mindepth 1 -maxdepth 1 -name '[0-9]*' | sort | tail -n 1)
     [[ $name > $last ]] || name=$last+
     mv -T "$new" "$name"
-    sync "$REPLACED_DATA"
+    sync -d "$REPLACED_DATA"
     # The old directory is renamed before it is deleted, so that an interruption cannot leave etcd with half of its data.
     mv -T "$old" "$moved"
   fi

@@ -98,7 +98,7 @@ create_snapshot() {
   SNAPSHOT=$(date -u +%Y%m%dT%H%M%SZ)-$HOST_NAME-r$revision.db
   sync -d "$new"
   mv -f "$new" "$SNAPSHOTS/$SNAPSHOT"
-  sync "$SNAPSHOTS"
+  sync -d "$SNAPSHOTS"
   rm -f "$SNAPSHOTS/unchecked.db"
   note "created $SNAPSHOT"
   delete_old_snapshots

@@ -144,7 +144,7 @@ login_user_kubeconfig() {
   install -m 0600 -o "$KUBECONFIG_USER" -g "$group" /etc/kubernetes/admin.conf "$file.new"
   mv -f "$file.new" "$file"
   # The home directory may be on another disk.
-  sync "$file" "$home/.kube"
+  sync -d "$file" "$home/.kube"
 }
 
 # is_of_this_cluster KUBECONFIG: succeeds if the file has this cluster and no other. A file with other clusters belongs to its owner, and is

@@ -41,7 +41,7 @@ issue_component_certificate() {
   ln -s ../ca.crt ../ca.key "$NEW_CERTIFICATES"
   run_logged kubeadm init phase certs "$1" --config /dev/stdin \
     < <(sed "s|^kind: ClusterConfiguration$|&\ncertificatesDir: $NEW_CERTIFICATES|" "$2")
-  run_logged sync "$NEW_CERTIFICATES/$1".{key,crt}
+  run_logged sync -d "$NEW_CERTIFICATES/$1".{key,crt}
   run_logged mv -f "$NEW_CERTIFICATES/$1".{key,crt} "${API_SERVER_CERTIFICATE%/*}"
   rm -rf "$NEW_CERTIFICATES"
 }

@@ -67,7 +67,7 @@ restore_manifests() {
 move_manifest() {
   [[ -f $2/$1.yaml ]] || return 0
   mv -f "$2/$1.yaml" "$3/"
-  sync "$3/$1.yaml"
+  sync -d "$3/$1.yaml" "$3"
 }
 
 # add_wanted_files_to_rendered: copies WANTED_FILES to where replace_static_pods expects them. These are the files that the static pods

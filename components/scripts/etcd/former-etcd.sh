@@ -65,7 +65,7 @@ save_former_files() {
   { [[ ! -d /etc/etcd ]] || find /etc/etcd ! -type l -printf '%m %p\0'; } >"$FORMER_ETCD/modes"
   flush_to_disk "$new"
   mv -T "$new" "$FORMER_ETCD/files"
-  sync "$FORMER_ETCD"
+  sync -d "$FORMER_ETCD"
 }
 
 # mask_both_units: stops and masks the user's unit and ours. This must precede every other change: started without its data, the user's
@@ -80,7 +80,7 @@ mask_both_units() {
     ln -sfn /dev/null "$UNITS/$unit.new"
     mv -Tf "$UNITS/$unit.new" "$UNITS/$unit"
   done
-  sync "$UNITS"
+  sync -d "$UNITS"
   run_logged systemctl daemon-reload
 }
 
@@ -108,7 +108,7 @@ move_member() {
     die "$1/member cannot be renamed to $2/member: that exists, or is on another file system" \
       "mount the data's disk at $ETCD_DATA, or move what is in the way, then $RUN_AGAIN"
   run_logged mv -T "$1/member" "$2/member"
-  sync "$1" "$2"
+  sync -d "$1" "$2"
 }
 
 # restrict_etcd_files: keeps the user's private keys private. They may be protected only by the permissions of these two directories, which
@@ -137,7 +137,7 @@ return_former_files() {
     [[ ! -e $path || -L $path ]] || chmod "$mode" "$path"
   done <"$FORMER_ETCD/modes"
   for unit in $(former_and_our_units); do return_former_file "$UNITS/$unit"; done
-  sync "$UNITS"
+  sync -d "$UNITS"
   run_logged systemctl daemon-reload
   start_former_etcd
   # The rename marks the copies as outdated. The user may change the originals before the next run, which then saves them again.
@@ -169,5 +169,5 @@ start_former_etcd() {
 forget_former_etcd() {
   flush_to_disk
   mv -T --backup=numbered "$FORMER_ETCD" "$BEFORE_ADOPTION/etcd"
-  sync "$STATE"
+  sync -d "$STATE"
 }

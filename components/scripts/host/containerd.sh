@@ -154,7 +154,7 @@ lost_settings() {
 # keep_former_config FILE: keeps the last configuration that worked. After an interrupted run the copy exists, and is not replaced.
 keep_former_config() {
   if [[ ! -f $FORMER_CONFIG ]]; then cat "$1" >"$FORMER_CONFIG" 2>/dev/null || true; fi
-  sync "$FORMER_CONFIG"
+  sync -d "$FORMER_CONFIG" "${FORMER_CONFIG%/*}"
 }
 
 # restart_containerd: never fails. The caller checks whether containerd runs.

@@ -13,7 +13,7 @@ main() {
     claim) [[ -f $state/claim ]] || : >"$state/claim" ;;
     release) rm -f "$state/claim" ;;
   esac
-  sync "$state"
+  sync -d "$state"
 }
 
 # This script arrives on standard input, which main must not read.

@@ -26,9 +26,9 @@ read_program() {
   eval "$PROGRAM_TEXT"
   if [[ -e $UPLOADED_PROGRAM ]]; then
     printf '%s\n' "$PROGRAM_TEXT" >"$KEPT_PROGRAM.new"
-    sync "$KEPT_PROGRAM.new"
+    sync -d "$KEPT_PROGRAM.new"
     mv "$KEPT_PROGRAM"{.new,}
-    sync "${KEPT_PROGRAM%/*}"
+    sync -d "${KEPT_PROGRAM%/*}"
     rm "$UPLOADED_PROGRAM"
   fi
   exit

@@ -50,7 +50,7 @@ is_ours() {
 keep_original() {
   if [[ ! -f $1 || -f $1.before-kubeadm-ha ]] || is_ours "$1"; then return; fi
   cp -p "$1" "$1.before-kubeadm-ha"
-  sync "$1.before-kubeadm-ha"
+  sync -d "$1.before-kubeadm-ha" "${1%/*}"
 }
 
 # return_original FILE: puts the host's own file back, or deletes ours if the host had none.

@@ -27,7 +27,7 @@ save_former_node_files() {
   # and must then restart containerd. So it is created empty, too.
   if [[ ! -e $CONTAINERD_LIMITS ]] && ! allows_open_files; then run_logged install -D -m 0644 /dev/null "$CONTAINERD_LIMITS"; fi
   for file in $(node_files); do [[ ! -f $file ]] || run_logged cp -p "$file" "$FORMER_NODE_FILES.new"; done
-  run_logged sync "$FORMER_NODE_FILES.new"/*
+  run_logged sync -d "$FORMER_NODE_FILES.new"{/*,}
   run_logged mv "$FORMER_NODE_FILES.new" "$FORMER_NODE_FILES"
 }
 
@@ -35,7 +35,7 @@ save_former_node_files() {
 save_former_kubelet() {
   [[ ! -f $FORMER_KUBELET ]] || return 0
   run_logged install -D -m 0755 "$(command -v kubelet)" "$FORMER_KUBELET.new"
-  run_logged sync "$FORMER_KUBELET.new"
+  run_logged sync -d "$FORMER_KUBELET.new"
   run_logged mv "$FORMER_KUBELET.new" "$FORMER_KUBELET"
 }
 

@@ -84,5 +84,5 @@ is_listed() {
 
 # store_durably FILE TEXT
 store_durably() {
-  printf '%s\n' "$2" >"$1.new" && sync "$1.new" && mv -f "$1.new" "$1" && sync "${1%/*}"
+  printf '%s\n' "$2" >"$1.new" && sync -d "$1.new" && mv -f "$1.new" "$1" && sync -d "${1%/*}"
 }

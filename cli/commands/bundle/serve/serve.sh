@@ -47,7 +47,7 @@ put() { # FILE [MODE [GROUP]] < TEXT
   if [[ -f $1 && $(<"$1") == "$text" ]]; then return; fi
   install -D -m "${2:-644}" -g "${3:-root}" /dev/null "$1.new"
   printf '%s\n' "$text" >"$1.new" || die "$1 cannot be written" "$FULL_DISK_FIX"
-  sync "$1.new"
+  sync -d "$1.new"
   mv "$1.new" "$1"
 }
 
@@ -155,7 +155,7 @@ add_files() {
   echo "Adding ${#new_files[@]} files"
   for file in "${new_files[@]}"; do
     try "$file cannot be copied" "check the disk that has the bundle" install -m 644 "$file" "$WORK/file"
-    sync "$WORK/file"
+    sync -d "$WORK/file"
     mkdir -p "$ROOT/${file%/*}"
     mv "$WORK/file" "$ROOT/$file"
   done

@@ -151,5 +151,5 @@ volume_drop_source() {
 rename_directory() {
   local said
   said=$(mv --no-target-directory "$1" "$2" 2>&1) || die "a directory could not be renamed: $said"
-  sync "$parent"
+  sync -d "$parent"
 }
