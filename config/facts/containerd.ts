@@ -48,11 +48,11 @@ export const snapshotKeys: readonly string[] = [
 ];
 
 /**
- * The oldest containerd that a version of Kubernetes works with; `undefined` if any will do. From 1.38 on, Kubernetes only supports
+ * The oldest containerd that a version of Kubernetes works with; `undefined` if any will do. From 1.39 on, Kubernetes only supports
  * runtimes with the CRI call RuntimeConfig.
  */
 export function lowestContainerdFor(kubernetesVersion: string): string | undefined {
-  return minorOf(kubernetesVersion) >= 38 ? "2.0" : undefined;
+  return minorOf(kubernetesVersion) >= 39 ? "2.0" : undefined;
 }
 
 /**

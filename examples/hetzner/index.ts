@@ -94,7 +94,7 @@ const cluster = new HighlyAvailableCluster(
     protect: true,
     profile: "hardened",
     failover: "fast",
-    // Debian's own containerd cannot run Kubernetes 1.38.
+    // Debian's own containerd cannot run Kubernetes 1.39.
     containerd: { package: "containerd.io" },
     kubernetes: { version: "1.36.8" },
     ssh: { user: "root", trustOnFirstUse: true },

@@ -36,7 +36,7 @@ const cluster = new HighlyAvailableCluster("cluster", {
       etcd: requests("etcd", "384Mi"),
     },
   },
-  // Debian's own containerd cannot run Kubernetes 1.38.
+  // Debian's own containerd cannot run Kubernetes 1.39.
   containerd: { package: "containerd.io" },
   // With the agent, your key stays out of Pulumi's state.
   ssh: { user: "admin", agent: true },

@@ -78,7 +78,7 @@ const cluster = new HighlyAvailableCluster("cluster", {
   protect: true,
   profile: "hardened",
   failover: "fast",
-  // Debian's own containerd cannot run Kubernetes 1.38.
+  // Debian's own containerd cannot run Kubernetes 1.39.
   containerd: { package: "containerd.io" },
   kubernetes: { version: "1.36.8" },
   ssh: { user, trustOnFirstUse: true },

@@ -7,12 +7,12 @@ import { isKubernetesNode } from "../../../config/facts/topology";
 import type { Overrides } from "../../shared/setup/overrides";
 import type { SurveyedHost } from "../../shared/setup/survey";
 
-/** How many minor versions we look ahead: about as many as a cluster gets in its first year. */
-const upgradesAhead = 2;
+/** How many minor versions we look ahead: as many as Kubernetes releases in a year. */
+const upgradesAhead = 3;
 
 /** Nodes whose distribution's containerd cannot run a coming version of Kubernetes. */
 export interface DeadEnd {
-  /** The first minor version that the nodes cannot run, such as 38 for Kubernetes 1.38. */
+  /** The first minor version that the nodes cannot run, such as 39 for Kubernetes 1.39. */
   readonly minorVersion: number;
   readonly nodes: readonly SurveyedHost[];
 }

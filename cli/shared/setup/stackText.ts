@@ -19,7 +19,7 @@ const usualComments: Comments = {
   failover:
     "When a machine dies, its pods are replaced within a minute: docs/configure/failover.md.",
   "kubernetes.version": "A new value upgrades the cluster, one minor version at a time.",
-  "containerd.package": "Kubernetes needs containerd 2 from 1.38 on: docs/configure/containerd.md.",
+  "containerd.package": "Kubernetes needs containerd 2 from 1.39 on: docs/configure/containerd.md.",
   ssh: "How Pulumi logs in, as root or with passwordless sudo. It does not read ~/.ssh/config.",
   "ssh.bastion": "The jump host.",
   loadBalancer:

@@ -65,7 +65,7 @@ describe("containerd", () => {
   ])("stays the distribution's, with a warning, if %s", async (_, facts, args) => {
     const debian = host("system debian 12", ...facts);
     expect(await world.init("-y", debian, "--kubernetes-version=1.37.4", ...args)).toMatch(
-      /^warning: .* containerd of 192\.168\.1\.11 cannot run Kubernetes 1\.38[^]*run `pulumi up`/m,
+      /^warning: .* containerd of 192\.168\.1\.11 cannot run Kubernetes 1\.39[^]*run `pulumi up`/m,
     );
     expect(stackFile()).not.toContain("package: containerd.io");
   });

@@ -54,7 +54,8 @@ describe("the steps", () => {
   it("require cgroup v2 and containerd 2 only where the kubelet does", async () => {
     expect(of(held, "w1-preflight")["CGROUP_V1"]).toBe("refused");
     expect(of(held, "w2-preflight")["CGROUP_V1"]).toBe("accepted");
-    const newest = await stateAfter(file("1.38.0", "1.37.2"));
+    const kubernetes = { version: "1.39.0", allowUnknownMinor: 39 };
+    const newest = await stateAfter({ ...file("1.39.0", "1.38.0"), kubernetes });
     const lowest = (host: string) =>
       ["preflight", "prepare"].map((step) => of(newest, `${host}-${step}`)["LOWEST_CONTAINERD"]);
     expect([lowest("w1"), lowest("w2")]).toEqual([

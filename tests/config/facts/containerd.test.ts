@@ -4,8 +4,8 @@ import path from "node:path";
 import { distributionsContainerd, lowestContainerdFor } from "../../../config/facts/containerd";
 import { root } from "../../support/stackFiles";
 
-it("Kubernetes needs containerd 2 from 1.38 on", () => {
-  expect(["1.37.9", "1.38.0"].map(lowestContainerdFor)).toEqual([undefined, "2.0"]);
+it("Kubernetes needs containerd 2 from 1.39 on", () => {
+  expect(["1.38.9", "1.39.0"].map(lowestContainerdFor)).toEqual([undefined, "2.0"]);
 });
 
 it("init and the hosts know the same versions of the distributions' containerd", () => {

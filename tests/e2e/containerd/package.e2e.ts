@@ -93,29 +93,21 @@ afterAll(async () => {
 });
 
 describe("a cluster with Kubernetes 1.37 and Debian's containerd 1", () => {
-  it("is refused 1.38, with the way out", async () => {
-    write(newest);
-    expect(await cluster.failingUp()).toMatch(
-      /gets containerd 1\.6.*set containerd\.package: containerd\.io/,
-    );
-    expect(await cluster.outputOf("cp1", "kubeadm version -o short")).toBe("v1.37.2");
+  it("is upgraded to 1.38, the last version for containerd 1, while its Deployment answers", async () => {
+    await upWhileAsking("1.38", newest);
+    await expectUpgraded(cluster, "1.38.0");
+    expect(await runtimes()).toEqual(Array(2).fill(expect.stringContaining("containerd://1.6.")));
   });
 
   it("changes to containerd.io while its Deployment answers", async () => {
-    await upWhileAsking("containerd.io", docker);
+    await upWhileAsking("containerd.io", docker, newest);
     expect(await runtimes()).toEqual(Array(2).fill("containerd://2.4.3"));
-    await expectUpgraded(cluster, "1.37.2");
+    await expectUpgraded(cluster, "1.38.0");
     await expectNoDrift(cluster, hosts);
   });
 
   it("takes a drop-in of version 4, and gives pods the stack's limit of open files", async () => {
     expect(await addGpuRuntime(cluster, "w1")).toBe(4);
-    expect(await runGpuPod(cluster, "w1")).toBe(16_384);
-  });
-
-  it("is then upgraded to 1.38 while its Deployment answers, and keeps the drop-in", async () => {
-    await upWhileAsking("1.38", docker, newest);
-    await expectUpgraded(cluster, "1.38.0");
     expect(await runGpuPod(cluster, "w1")).toBe(16_384);
   });
 
