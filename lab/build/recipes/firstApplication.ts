@@ -47,7 +47,9 @@ export const firstApplicationImages = imageRecipe(
 
     const { name } = localPathProvisioner;
     const provisioner = await layer({ [`usr/bin/${name}`]: of(localPathProvisioner, name) });
-    add({ layers: [provisioner] }, withoutHost(localPathImage));
+    // The scenarios update clusters of earlier releases, which name v0.0.37.
+    for (const image of [withoutHost(localPathImage), `rancher/${name}:v0.0.37`])
+      add({ layers: [provisioner] }, image);
     // Debian's busybox crashes in the lab's pods.
     add({ layers: [debian] }, withoutHost(localPathHelperImage));
 
