@@ -47,9 +47,7 @@ export const firstApplicationImages = imageRecipe(
 
     const { name } = localPathProvisioner;
     const provisioner = await layer({ [`usr/bin/${name}`]: of(localPathProvisioner, name) });
-    // The scenarios update clusters of earlier releases, which name v0.0.37.
-    for (const image of [withoutHost(localPathImage), `rancher/${name}:v0.0.37`])
-      add({ layers: [provisioner] }, image);
+    add({ layers: [provisioner] }, withoutHost(localPathImage));
     // Debian's busybox crashes in the lab's pods.
     add({ layers: [debian] }, withoutHost(localPathHelperImage));
 
