@@ -1,6 +1,7 @@
 // Turns the error of a failed SSH connection into a message with the host's name and a fix. The hooks in connectionHook.ts use it.
 import type { SshLogin } from "../../config/sources/logins";
 import { keyScan } from "../../config/sources/logins";
+import { ownAgentCommand } from "../../config/sources/sshAgent";
 
 /** What a message about a failed connection needs to know of a host. */
 export interface SshHost {
@@ -53,13 +54,13 @@ const knownFailures: readonly {
     errorPattern: /unable to authenticate/,
     what: ({ called }) => `${called} rejects the stack's SSH key for the login user`,
     remedy: ({ login: { user }, userKey }) =>
-      `add the public key to ~${user}/.ssh/authorized_keys there, or correct ${userKey} or the key, and`,
+      `add the public key to ~${user}/.ssh/authorized_keys there, or correct ${userKey} or the key (a certificate needs ssh.agent, and may have expired), and`,
   },
   {
     errorPattern: /too many authentication failures/i,
     what: ({ called }) => `${called} refuses the login after too many keys of the SSH agent`,
     remedy: () =>
-      "load only the right key into the agent (`ssh-add -l`), or set ssh.privateKeyFile; then",
+      `give this shell an agent with only the right key (\`${ownAgentCommand(["KEY"])}\`), or set ssh.privateKeyFile; then`,
   },
   {
     errorPattern: /connection refused|ECONNREFUSED/,

@@ -6,7 +6,7 @@ import { shellQuote } from "../text/assignments";
 export interface SshAccess {
   /** The path of a known_hosts file. */
   readonly knownHosts: string;
-  /** The file with the private key; `undefined` with an SSH agent. */
+  /** The private key, from `placeLoneKey`; `undefined` with an SSH agent. */
   readonly key: string | undefined;
   /** The login of the jump host, if there is one. */
   readonly bastion: SshLogin | undefined;
@@ -48,7 +48,8 @@ function options({ knownHosts, key }: SshAccess, { user, port, hostKey }: SshLog
     "-o",
     // A login without a host key is the first contact, in which that key is learned. Every other login must match its known key.
     `StrictHostKeyChecking=${hostKey === undefined ? "no" : "yes"}`,
-    ...(key === undefined ? [] : ["-o", "IdentitiesOnly=yes", "-i", key]),
+    // Pulumi offers either the key or all keys of the agent. ssh would add its default key files to the agent, and the agent to a key.
+    ...(key === undefined ? ["-o", "IdentityFile=none"] : ["-o", "IdentityAgent=none", "-i", key]),
     "-p",
     String(port),
     "-l",

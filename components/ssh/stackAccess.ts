@@ -1,20 +1,19 @@
-import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
 
 import type { StackSettings } from "../../config/settings/stackSettings";
 import { knownHostsName } from "../../config/sources/knownHosts";
 import { loginOf } from "../../config/sources/logins";
-import { absolutePath, readLocalFile } from "../../config/sources/readLocalFile";
-import { inOpenSshFormat, keyForOpenSsh } from "../../config/sources/sshPrivateKey";
 import { sshArguments } from "./arguments";
+import { placeLoneKey } from "./loneKey";
 
 /** The settings that say how to reach the hosts of a stack. `logins` has each host's address, port and public host key. */
 export type AccessSettings = Pick<StackSettings, "spec" | "logins" | "bastion">;
 
 /**
- * Lets the program `ssh` log in to a stack's hosts. The constructor writes temporary files: a known_hosts file, and if necessary a copy of
- * the private key. Pass the result of `arguments` to `ssh`, and call `remove` at the end.
+ * Lets the program `ssh` log in to a stack's hosts. The constructor writes temporary files: a known_hosts file, and a link to the private
+ * key or a copy of it. Pass the result of `arguments` to `ssh`, and call `remove` at the end.
  */
 export class StackAccess {
   private readonly directory = mkdtempSync(path.join(tmpdir(), "kubeadm-ha-"));
@@ -35,7 +34,9 @@ export class StackAccess {
       hostKey === undefined ? [] : [`${knownHostsName(host, port)} ${hostKey}\n`],
     );
     writeFileSync(this.knownHosts, knownHostLines.join(""));
-    this.key = spec.ssh.agent ? undefined : this.keyFile(privateKey);
+    this.key = spec.ssh.agent
+      ? undefined
+      : placeLoneKey(this.directory, spec.ssh.privateKeyFile ?? "", privateKey);
   }
 
   /** Returns the arguments of `ssh` for the host with this name, without the remote command. */
@@ -47,24 +48,5 @@ export class StackAccess {
   /** Deletes the temporary files. Whoever has created this object must call this method, because they may include a copy of the key. */
   remove(): void {
     rmSync(this.directory, { recursive: true, force: true });
-  }
-
-  /**
-   * Returns the path of a key file that `ssh` accepts: the user's own file if possible, and otherwise a temporary copy. Unlike Pulumi,
-   * `ssh` refuses a file that other accounts can access, and is strict about the key's format.
-   */
-  private keyFile(privateKey: string | undefined): string {
-    const userFile = absolutePath(this.settings.spec.ssh.privateKeyFile ?? "");
-    // `keyForOpenSsh` cleans up line endings and surrounding text. `inOpenSshFormat` converts an Ed25519 key from PKCS #8.
-    const text = inOpenSshFormat(keyForOpenSsh(privateKey ?? readLocalFile(userFile) ?? ""));
-    const stats = statSync(userFile, { throwIfNoEntry: false });
-    const isUsable =
-      stats?.isFile() === true &&
-      (stats.mode & 0o077) === 0 &&
-      readFileSync(userFile, "utf8") === text;
-    if (isUsable) return userFile;
-    const copy = path.join(this.directory, "key");
-    writeFileSync(copy, text, { mode: 0o600 });
-    return copy;
   }
 }

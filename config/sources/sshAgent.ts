@@ -1,3 +1,8 @@
+import { once } from "node:events";
+import { connect } from "node:net";
+
+import { shellPath } from "./shellPath";
+
 /**
  * Whether an SSH agent may be running. Windows has no variable for its agent: ssh and Pulumi's plugin look for it at a fixed named pipe,
  * and only a login shows whether it answers.
@@ -11,4 +16,24 @@ export function missingSshAgent(): string | undefined {
   return mayHaveSshAgent()
     ? undefined
     : 'ssh.agent is set, but no SSH agent is running ($SSH_AUTH_SOCK is not set)\n  fix: start one and add your key with `eval "$(ssh-agent)" && ssh-add`, then try again';
+}
+
+/** Whether $SSH_AUTH_SOCK names a socket at which nothing listens. Pulumi's plugin then fails even with a private key, unlike `ssh`. */
+export async function isSshAgentDead(): Promise<boolean> {
+  const path = process.env["SSH_AUTH_SOCK"];
+  if (!path || process.platform === "win32") return false;
+  const socket = connect({ path });
+  return once(socket, "connect")
+    .then(
+      () => false,
+      () => true,
+    )
+    .finally(() => socket.destroy());
+}
+
+/** The command that gives a shell an agent with only these keys and their certificates. Windows has a single agent, which keeps its keys. */
+export function ownAgentCommand(keyFiles: readonly string[]): string {
+  const start =
+    process.platform === "win32" ? "Start-Service ssh-agent;" : 'eval "$(ssh-agent)" &&';
+  return `${start} ssh-add ${keyFiles.map(shellPath).join(" ")}`;
 }

@@ -36,6 +36,13 @@ export function privateKeyFault(text: string): PrivateKeyFault | undefined {
   }
 }
 
+/** Whether Pulumi can only use a private key through the SSH agent: it has a passphrase, or only refers to a hardware security key. */
+export function needsAgent(text: string): boolean {
+  const [, , , publicKey = Buffer.alloc(0)] = openSshFields(openSshBase64Of(text));
+  const [type = ""] = fieldsIn(publicKey, 0);
+  return type.toString().startsWith("sk-") || privateKeyFault(text) === "encrypted";
+}
+
 /**
  * Cleans up a private key's text for `ssh`. Pulumi's SSH library is more tolerant: it accepts Windows' line endings, spaces at the ends of
  * lines, text around the key, and a missing last line break.
@@ -53,8 +60,7 @@ export function keyForOpenSsh(text: string): string {
  * library reads both formats, but older versions of `ssh` only read OpenSSH's.
  */
 export function shortestKey(text: string): string {
-  const [, base64 = ""] =
-    /^-----BEGIN OPENSSH PRIVATE KEY-----([^-]*)/.exec(keyForOpenSsh(text)) ?? [];
+  const base64 = openSshBase64Of(text);
   if (openSshFault(base64) !== undefined) return text;
   // The 8 skips the bytes that check a passphrase. The pair has 32 private bytes and 32 public bytes, which a JWK calls `d` and `x`.
   const [, , , , privatePart = Buffer.alloc(0)] = openSshFields(base64);
@@ -102,6 +108,10 @@ function asFields(...values: readonly (Buffer | string)[]): Buffer {
       return [length, Buffer.from(value)];
     }),
   );
+}
+
+function openSshBase64Of(text: string): string {
+  return /^-----BEGIN OPENSSH PRIVATE KEY-----([^-]*)/.exec(keyForOpenSsh(text))?.[1] ?? "";
 }
 
 function openSshFault(base64: string): PrivateKeyFault | undefined {

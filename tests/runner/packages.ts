@@ -8,6 +8,8 @@ import { attempt } from "../../lab/process";
 const packages = [
   // For scripts, certificates and keys.
   ...["shellcheck", "shfmt", "openssl", "openssh-client"],
+  // The first login is tested against a real server.
+  "openssh-server",
   // These validate the configuration of load balancers.
   ...["haproxy", "nginx", "libnginx-mod-stream", "keepalived", "socat", "iputils-ping"],
   // promtool validates and tests alerts; a scenario runs Prometheus.
@@ -24,6 +26,8 @@ const packages = [
 
 /** Those that contain a service, with its program. */
 const services = {
+  ssh: "/usr/sbin/sshd",
+  "ssh.socket": "/usr/sbin/sshd",
   haproxy: "/usr/sbin/haproxy",
   nginx: "/usr/sbin/nginx",
   keepalived: "/usr/sbin/keepalived",

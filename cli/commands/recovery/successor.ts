@@ -6,6 +6,8 @@ import { loginOf, type SshLogin } from "../../../config/sources/logins";
 import type { Change } from "../../shared/project/editedText";
 import { Connections, type SshRoute } from "../../shared/setup/connections";
 import { fingerprint, requireEd25519 } from "../../shared/setup/hostKeys";
+import { loginRefusal } from "../../shared/setup/loginAdvice";
+import { requireNoDeadAgent } from "../../shared/setup/loginKeys";
 import { resolveTarget } from "../../shared/setup/sshConfig";
 import { factsAt } from "../../shared/setup/survey";
 import { parseTarget, targetText } from "../../shared/setup/target";
@@ -62,12 +64,13 @@ export async function successorChanges(
 ): Promise<Change[]> {
   const { entry } = successor;
   const { spec } = site.stack.settings;
+  await requireNoDeadAgent([]);
   const known = await loginOfSuccessor(site, successor);
   const hostKey = spec.ssh.checkHostKeys
     ? await trustedKey(site, successor, known, keyOption)
     : undefined;
   const login = { ...known, hostKey };
-  const facts = await factsAt(login, ...wayToNewMachines(site));
+  const facts = await factsAt(login, ...wayToNewMachines(site), refusal);
   const virtualIp = managedLoadBalancerOf(spec)?.virtualIp;
   const former = entry.host.address;
   const usable = facts.addresses.filter(({ address }) => address !== virtualIp);
@@ -102,6 +105,11 @@ export async function successorChanges(
   // A machine from the old one's image has its host key and its machine-id, so only `generation` tells a run that it is new.
   if (changes.length === 0 && hasUnusedGeneration(site, entry)) return [];
   return [...changes, entryChange(entry, ["generation"], generation + 1)];
+}
+
+function refusal(login: SshLogin, stderr: string): Failure {
+  const fix = `make that machine accept the stack's key for the user ${login.user}, as the other hosts do, or name another user`;
+  return loginRefusal(login, new Map([["the stack's key", stderr]]), [], fix);
 }
 
 /** Whether no step has succeeded with the entry's generation. Each step waits for the preflight; a host that was gone has only a teardown. */

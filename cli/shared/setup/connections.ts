@@ -4,10 +4,12 @@ import { tmpdir } from "node:os";
 import path from "node:path";
 
 import { sshArguments } from "../../../components/ssh/arguments";
+import { placeLoneKey } from "../../../components/ssh/loneKey";
+import { printableLine } from "../../../components/text/printable";
 import { Failure } from "../../../config/common/failure";
 import { knownHostsName } from "../../../config/sources/knownHosts";
 import type { SshLogin } from "../../../config/sources/logins";
-import { absolutePath, readLocalFile } from "../../../config/sources/readLocalFile";
+import { readLocalFile } from "../../../config/sources/readLocalFile";
 import { runSsh, type SshResult } from "../hosts/sshClient";
 import { endingSignals } from "../terminal/signals";
 import { targetText } from "./target";
@@ -25,9 +27,11 @@ const timeLimit = 120_000;
 
 /** SSH connections to hosts that are in no stack yet. */
 export class Connections {
-  /** Holds a known_hosts file for each connection. The directory is deleted when this process ends. */
+  /** Holds the private keys, and a known_hosts file for each connection. The directory is deleted when this process ends. */
   private readonly directory = mkdtempSync(path.join(tmpdir(), "kubeadm-ha-"));
   private fileCount = 0;
+  /** The keys that ssh gets, by the user's files. */
+  private readonly loneKeys = new Map<string, string>();
 
   constructor() {
     process.once("exit", () => rmSync(this.directory, { recursive: true, force: true }));
@@ -49,10 +53,12 @@ export class Connections {
   }
 
   /** Returns the arguments of `ssh` for a login. The caller appends the remote command. */
-  loginArguments(route: SshRoute, login: SshLogin): string[] {
-    // Without a key file, ssh would try its default key files besides the agent. Pulumi only tries the agent, so this login must too.
-    const onlyAgent = route.keyFile === undefined ? ["-o", "IdentityFile=none"] : [];
-    return [...onlyAgent, ...this.arguments(route, login)];
+  loginArguments({ keyFile, bastion }: SshRoute, login: SshLogin): string[] {
+    const knownHosts = this.knownHosts(bastion === undefined ? [login] : [login, bastion]);
+    const key =
+      keyFile &&
+      this.loneKeys.getOrInsertComputed(keyFile, (file) => placeLoneKey(this.directory, file));
+    return sshArguments({ knownHosts, key, bastion }, login);
   }
 
   /**
@@ -70,25 +76,23 @@ export class Connections {
     // The server is passed without a host key below. Our options then let ssh accept any key, and ssh writes it into this empty file.
     // The login that follows is meant to fail.
     const file = this.knownHosts([]);
-    // ssh takes the first value of a repeated option, so these options override those of `this.arguments`.
+    // ssh takes the first value of a repeated option, so these options override those of `loginArguments`.
     const options = [
       `UserKnownHostsFile="${file}"`,
       `HostKeyAlgorithms=${algorithms}`,
       "PreferredAuthentications=none",
       "LogLevel=INFO",
     ].flatMap((option) => ["-o", option]);
-    const args = [...options, ...this.arguments(route, { ...server, hostKey: undefined }), "true"];
+    const args = [
+      ...options,
+      ...this.loginArguments(route, { ...server, hostKey: undefined }),
+      "true",
+    ];
     const { stderr } = await runSsh(args, "", AbortSignal.timeout(timeLimit));
     // A line of known_hosts reads `HOST TYPE KEY`.
     const [, key] = /^\S+ (\S+ \S+)$/m.exec(readLocalFile(file) ?? "") ?? [];
     if (key !== undefined || stderr.includes("no matching host key type")) return key;
     throw cannotConnect(route, server, stderr);
-  }
-
-  /** Returns the arguments of `ssh` that every connection has: the private key, the known host keys, the jump host and the server. */
-  private arguments({ keyFile, bastion }: SshRoute, login: SshLogin): string[] {
-    const knownHosts = this.knownHosts(bastion === undefined ? [login] : [login, bastion]);
-    return sshArguments({ knownHosts, key: keyFile && absolutePath(keyFile), bastion }, login);
   }
 
   /** Writes a new known_hosts file with the host keys of these logins, and returns its path. */
@@ -109,8 +113,12 @@ export function cannotConnect(
   stderr: string,
 ): Failure {
   const from = bastion === undefined ? "here (--jump names a jump host)" : targetText(bastion);
-  const reason = stderr.trim().split(/\r?\n/).join("; ");
-  return new Failure(`${targetText(server)}: cannot connect by SSH: ${reason}`, {
+  return new Failure(`${targetText(server)}: cannot connect by SSH: ${sshReason(stderr)}`, {
     fix: `check the address and the port, and that the host can be reached from ${from}`,
   });
+}
+
+/** Puts what ssh has printed into one line. A server chooses a part of that text. */
+export function sshReason(stderr: string): string {
+  return printableLine(stderr.trim().split(/\r?\n/).join("; "));
 }

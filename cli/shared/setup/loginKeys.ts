@@ -8,8 +8,9 @@ import { Failure, failureText } from "../../../config/common/failure";
 import { localPath } from "../../../config/schema/values";
 import { absolutePath, readLocalFile } from "../../../config/sources/readLocalFile";
 import { shellPath } from "../../../config/sources/shellPath";
-import { mayHaveSshAgent } from "../../../config/sources/sshAgent";
-import { privateKeyFault } from "../../../config/sources/sshPrivateKey";
+import { isSshAgentDead, mayHaveSshAgent, ownAgentCommand } from "../../../config/sources/sshAgent";
+import { needsAgent, privateKeyFault } from "../../../config/sources/sshPrivateKey";
+import { otherAgentAdvice, type Identities } from "./loginAdvice";
 import type { Overrides } from "./overrides";
 
 /** The file with a private key; `undefined` for the SSH agent. */
@@ -17,53 +18,53 @@ export type LoginKey = string | undefined;
 
 const sshAgent: LoginKey = undefined;
 
-const addToAgentAdvice = (file: string): string =>
-  `run \`${process.platform === "win32" ? "Start-Service ssh-agent" : 'eval "$(ssh-agent)"'}\` unless an agent is running, and \`ssh-add ${shellPath(file)}\``;
-
 /**
  * Returns the key that the user has chosen. Without a choice, returns the agent, and then the key files that Pulumi can use. The agent
  * comes first, because Pulumi copies a key file into the state, where colleagues and pipelines can read it.
  *
- * @param files the key files that are named in ssh's configuration, or in a file that `init` imports, such as an Ansible inventory.
+ * @param servers what ssh would offer to each server, with the key files of an imported file such as an Ansible inventory.
  * @param overrides the settings that the user has chosen on the command line.
  * @throws Failure if there is no usable key.
  */
-export function loginKeys(files: readonly string[], overrides: Overrides): LoginKey[] {
+export function loginKeys(servers: readonly Identities[], overrides: Overrides): LoginKey[] {
   const hasAgent = mayHaveSshAgent();
+  const otherAgent = otherAgentAdvice(servers);
+  const files = [...new Set(servers.flatMap(({ keyFiles }) => keyFiles).map(withTilde))];
   if (overrides.get("ssh.agent", z.boolean()) === true) {
     if (hasAgent) return [sshAgent];
-    throw new Failure("no SSH agent is running", addToAgentAdvice("KEY"));
+    const fix = otherAgent ?? `run \`${ownAgentCommand(["KEY"])}\``;
+    throw new Failure("no SSH agent is running at $SSH_AUTH_SOCK", fix);
   }
   const chosen = overrides.get("ssh.privateKeyFile", localPath);
   if (chosen !== undefined) {
-    const fault = keyFileFault(chosen);
-    if (fault === undefined) return [withTilde(chosen)];
-    if (fault === "encrypted") throw passphraseFailure(chosen, "; then use --ssh-agent");
-    const fix = "name the file that begins with -----BEGIN … PRIVATE KEY-----";
-    throw new Failure(`${chosen} is ${fault}`, fix);
+    const failure = keyFileFailure(chosen, "; then use --ssh-agent");
+    if (failure === undefined) return [withTilde(chosen)];
+    throw failure;
   }
-  // A file such as `id_ed25519_sk` is left out. It only refers to a hardware security key, which Pulumi can only use through the agent.
-  const usable = files.filter((file) => keyFileFault(file) === undefined && !file.endsWith("_sk"));
-  const keys = [...(hasAgent ? [sshAgent] : []), ...new Set(usable.map(withTilde))];
+  const keys = [...(hasAgent ? [sshAgent] : []), ...files.filter((file) => !keyFileFailure(file))];
   if (keys.length > 0) return keys;
-  const encrypted = files.find((file) => keyFileFault(file) === "encrypted");
-  if (encrypted !== undefined) throw passphraseFailure(encrypted);
-  throw new Failure(
-    "there is no SSH key",
-    "name one with --ssh-key FILE, or create one with `ssh-keygen -t ed25519`, and copy it to each host with `ssh-copy-id`",
-  );
+  if (otherAgent !== undefined) throw new Failure("Pulumi finds no SSH key", otherAgent);
+  const unusable = files.find((file) => readLocalFile(file) !== undefined);
+  const fix =
+    "name one with --ssh-key FILE, or create one with `ssh-keygen -t ed25519`, and copy it to each host with `ssh-copy-id`";
+  throw (unusable && keyFileFailure(unusable)) || new Failure("there is no SSH key", fix);
 }
 
-function passphraseFailure(file: string, furtherAdvice = ""): Failure {
-  const fix = addToAgentAdvice(file) + furtherAdvice;
-  return new Failure(`${file} has a passphrase, which Pulumi cannot ask for`, fix);
+/** @throws Failure if Pulumi would fail at $SSH_AUTH_SOCK, which it opens even if it has a private key. */
+export async function requireNoDeadAgent(servers: readonly Identities[]): Promise<void> {
+  if (!(await isSshAgentDead())) return;
+  throw new Failure(
+    "no SSH agent answers at $SSH_AUTH_SOCK, so Pulumi would fail even with a key file",
+    otherAgentAdvice(servers) ??
+      `run \`unset SSH_AUTH_SOCK\`, or start an agent with \`${ownAgentCommand(["KEY"])}\``,
+  );
 }
 
 /** Says that a key file goes into the state, and how to prevent that. */
 export function keyInStateText(file: string): string {
   return failureText(
     `\`pulumi up\` will copy the private key ${file} into Pulumi's state, where everybody with the state and its passphrase can read it`,
-    `if the key also opens other machines, ${addToAgentAdvice(file)}, and replace \`privateKeyFile\` with \`agent: true\` in the stack file first`,
+    `if the key also opens other machines, run \`ssh-add ${shellPath(file)}\` with an SSH agent running, and replace \`privateKeyFile\` with \`agent: true\` in the stack file first`,
   );
 }
 
@@ -72,10 +73,22 @@ export function keyText(key: LoginKey): string {
   return key ?? "the SSH agent";
 }
 
-/** Says why a key file cannot be used, such as "encrypted" for a key with a passphrase; `undefined` if it can be used. */
-function keyFileFault(file: string): string | undefined {
+/** Says why Pulumi cannot use a key file; `undefined` if it can. */
+function keyFileFailure(file: string, afterAgentAdvice = ""): Failure | undefined {
   const text = readLocalFile(file);
-  return text === undefined ? "missing or unreadable" : privateKeyFault(text);
+  if (text !== undefined && needsAgent(text)) {
+    return new Failure(
+      `${file} has a passphrase or is on a security key, so Pulumi can only use it through the SSH agent`,
+      `run \`${ownAgentCommand([file])}\`${afterAgentAdvice}`,
+    );
+  }
+  if (text?.startsWith("PuTTY-User-Key-File")) {
+    const fix = `convert it with \`puttygen ${shellPath(file)} -O private-openssh -o FILE\`, and use --ssh-key FILE`;
+    return new Failure(`${file} is in PuTTY's format`, fix);
+  }
+  const fault = text === undefined ? "missing or unreadable" : privateKeyFault(text);
+  const fix = "name the file that begins with -----BEGIN … PRIVATE KEY----- with --ssh-key";
+  return fault && new Failure(`${file} is ${fault}`, fix);
 }
 
 /** Puts back the `~` that the shell has expanded, so that the stack file also works in another user's home directory. */

@@ -1,9 +1,15 @@
 // Looks a host up in the user's configuration of ssh, such as ~/.ssh/config, when a new stack file is written.
+import { homedir, userInfo } from "node:os";
+
 import { Failure } from "../../../config/common/failure";
 import { hostOrAddress, linuxUser } from "../../../config/schema/values";
 import { runSsh } from "../hosts/sshClient";
 import { jumpIn } from "./jumpOption";
 import { targetText, type Target } from "./target";
+import { wordsOf } from "./words";
+
+/** A server to look up. A jump host from a ProxyCommand has the arguments of that command's `ssh`, which may name a key or a configuration. */
+export type SshTarget = Target & { readonly sshArguments?: readonly string[] };
 
 /** An SSH server with what the user's configuration of ssh says about it. */
 export interface Server {
@@ -12,6 +18,10 @@ export interface Server {
   readonly user: string;
   /** The private keys that ssh would try. They need not exist. */
   readonly keyFiles: readonly string[];
+  /** The values of CertificateFile. */
+  readonly certificateFiles: readonly string[];
+  /** The socket that IdentityAgent names; `undefined` if ssh uses $SSH_AUTH_SOCK, or no agent. */
+  readonly agent: string | undefined;
   readonly knownHostsFiles: readonly string[];
   /** The server's name in the known_hosts files, if that is not its address. */
   readonly hostKeyAlias: string | undefined;
@@ -19,7 +29,7 @@ export interface Server {
    * The jump host; `undefined` without one. A string means that ssh gets there in a way that Pulumi cannot follow, and is the name of the
    * option that says so, such as `ProxyCommand`.
    */
-  readonly jump: Target | string | undefined;
+  readonly jump: SshTarget | string | undefined;
 }
 
 /**
@@ -28,11 +38,12 @@ export interface Server {
  * @param target a host as the user has typed it: a name, an address or an alias, and perhaps a user and a port.
  * @throws Failure if ssh fails, or if a stack file does not accept the resulting host or user.
  */
-export async function resolveTarget(target: Target): Promise<Server> {
+export async function resolveTarget(target: SshTarget): Promise<Server> {
   const user = target.user === undefined ? [] : ["-l", target.user];
   const port = target.port === undefined ? [] : ["-p", String(target.port)];
   // `ssh -G` does not connect. It prints a line `key value` for each effective option. The last argument is an empty standard input.
-  const { code, stdout, stderr } = await runSsh(["-G", ...user, ...port, "--", target.host], "");
+  const args = target.sshArguments ?? [...user, ...port, "--", target.host];
+  const { code, stdout, stderr } = await runSsh(["-G", ...args], "");
   if (code !== 0) throw new Failure(`${targetText(target)}: ssh -G has failed: ${stderr.trim()}`);
   const valuesOf = (key: string): string[] =>
     stdout
@@ -41,11 +52,28 @@ export async function resolveTarget(target: Target): Promise<Server> {
   // ssh's value "none" means that the option is turned off.
   const firstValueOf = (key: string): string | undefined =>
     valuesOf(key).find((value) => value !== "none");
-  const server = {
+  const login = {
     host: (firstValueOf("hostname") ?? "").toLowerCase(),
     port: Number(firstValueOf("port")),
     user: firstValueOf("user") ?? "",
-    keyFiles: valuesOf("identityfile"),
+  };
+  const expand = (text: string): string => withoutTokens(text, login, target.host);
+  const agent = firstValueOf("identityagent")?.replace(
+    /^(SSH_AUTH_SOCK|\$\w+)$/,
+    (name) => process.env[name.replace("$", "")] ?? "",
+  );
+  const [proxyJump, proxyCommand] = [firstValueOf("proxyjump"), firstValueOf("proxycommand")].map(
+    (value) => value && expand(value),
+  );
+  const jump = jumpIn({ proxyJump, proxyCommand });
+  const sshArguments = wordsOf(proxyCommand ?? "")
+    ?.slice(1)
+    .map((word) => word.replace(/^~(?=\/)/, homedir()));
+  const server = {
+    ...login,
+    keyFiles: valuesOf("identityfile").map(expand),
+    certificateFiles: valuesOf("certificatefile").map(expand),
+    agent: agent || undefined,
     knownHostsFiles: [
       ...valuesOf("userknownhostsfile"),
       ...valuesOf("globalknownhostsfile"),
@@ -55,10 +83,7 @@ export async function resolveTarget(target: Target): Promise<Server> {
       (files) => files.split(/ (?=[/~]|[A-Za-z]:[\\/]|__PROGRAMDATA__)/),
     ),
     hostKeyAlias: firstValueOf("hostkeyalias"),
-    jump: jumpIn({
-      proxyJump: firstValueOf("proxyjump"),
-      proxyCommand: firstValueOf("proxycommand"),
-    }),
+    jump: typeof jump === "object" && sshArguments?.length ? { ...jump, sshArguments } : jump,
   };
   for (const [schema, value] of [
     [hostOrAddress, server.host],
@@ -68,4 +93,17 @@ export async function resolveTarget(target: Target): Promise<Server> {
     if (problem !== undefined) throw new Failure(`${targetText(target)}: ${value} ${problem}`);
   }
   return server;
+}
+
+/** Replaces the usual tokens, such as `%h`, and variables. `ssh -G` leaves them in the paths of keys, and in ProxyCommand. */
+function withoutTokens(
+  text: string,
+  { host, port, user }: Required<Target>,
+  alias: string,
+): string {
+  return text.replace(/%(.)|\$\{?(\w+)\}?/g, (token, letter?: string, variable: string = "") => {
+    if (letter === undefined) return process.env[variable] ?? token;
+    if (letter === "u") return userInfo().username;
+    return String({ "%": "%", d: homedir(), h: host, n: alias, p: port, r: user }[letter] ?? token);
+  });
 }

@@ -14,11 +14,15 @@ import { withProgress } from "../terminal/progress";
 import { cannotConnect, type SshRoute, type Connections } from "./connections";
 import { factsScript, parseFacts, type SurveyFacts } from "./facts";
 import { trustedKeys } from "./hostKeys";
-import { keyText, loginKeys, type LoginKey } from "./loginKeys";
+import { loginRefusal, type Identities } from "./loginAdvice";
+import { keyText, loginKeys, requireNoDeadAgent, type LoginKey } from "./loginKeys";
 import type { Overrides } from "./overrides";
 import type { Questions } from "./questions";
-import { resolveTarget, type Server } from "./sshConfig";
+import { resolveTarget, type Server, type SshTarget } from "./sshConfig";
 import { targetText, type Target, type WantedHost } from "./target";
+
+const usualLoginFix =
+  "name the user (USER@ADDRESS, or --set ssh.user=USER), choose a key with --ssh-key or --ssh-agent, or add the key with `ssh-copy-id`; all hosts and the jump host must accept the same key";
 
 /** A host after the first login. */
 export interface SurveyedHost extends WantedHost {
@@ -42,6 +46,12 @@ export interface SetupContext {
   readonly overrides: Overrides;
 }
 
+/** The private keys to try, and what the user's own `ssh` would offer to the servers, for the advice after a refusal. */
+interface Candidates {
+  readonly keys: readonly LoginKey[];
+  readonly identities: readonly Identities[];
+}
+
 /**
  * Finds out how to log in to the hosts, and asks each about itself.
  *
@@ -58,14 +68,19 @@ export async function survey(
   // Each host is paired with its own jump host: the one from an imported file, or else the one from ssh's configuration.
   const jumps = resolved.map((host) => [host.server, host.jump ?? host.server.jump] as const);
   const jumpServer = await jumpServerOf(jump, jumps, overrides);
-  const namedKeyFiles = wanted.flatMap(({ keyFile }) => keyFile ?? []);
-  const configuredKeyFiles = resolved.flatMap(({ server }) => server.keyFiles);
-  const keys = loginKeys([...namedKeyFiles, ...configuredKeyFiles], overrides);
-  const jumpAccess = jumpServer && (await enterJumpHost(jumpServer, keys, context));
+  const chosenFile = overrides.get("ssh.privateKeyFile", localPath);
+  const namedFiles = [chosenFile, ...wanted.map(({ keyFile }) => keyFile)].flatMap(
+    (file) => file ?? [],
+  );
+  const servers = [...resolved.map(({ server }) => server), ...(jumpServer ? [jumpServer] : [])];
+  const identities = servers.map((one) => ({ ...one, keyFiles: [...namedFiles, ...one.keyFiles] }));
+  await requireNoDeadAgent(identities);
+  const candidates = { keys: loginKeys(identities, overrides), identities };
+  const jumpAccess = jumpServer && (await enterJumpHost(jumpServer, candidates, context));
   return logIn(
     resolved,
     { keyFile: jumpAccess?.keyFile, bastion: jumpAccess?.bastion },
-    keys,
+    candidates,
     context,
   );
 }
@@ -76,7 +91,9 @@ export async function surveyMore(
   access: SshRoute,
   context: SetupContext,
 ): Promise<Survey> {
-  return logIn(await resolveAll(wanted, context.overrides), access, [access.keyFile], context);
+  const resolved = await resolveAll(wanted, context.overrides);
+  const identities = resolved.map(({ server }) => server);
+  return logIn(resolved, access, { keys: [access.keyFile], identities }, context);
 }
 
 type ResolvedHost = WantedHost & { readonly server: Server };
@@ -97,14 +114,14 @@ async function resolveAll(
  * Fetches the hosts' host keys, picks a private key, and reads each host's facts.
  *
  * @param jumpAccess the jump host, and the private key that it has accepted. Without a jump host, its `bastion` is `undefined`.
- * @param keys the private keys to try.
  */
 async function logIn(
   resolved: readonly ResolvedHost[],
   jumpAccess: SshRoute,
-  keys: readonly LoginKey[],
+  candidates: Candidates,
   { connections, questions, overrides }: SetupContext,
 ): Promise<Survey> {
+  const { keys, identities } = candidates;
   const { bastion } = jumpAccess;
   const servers = resolved.map(({ server }) => server);
   const hostKeys = await trustedKeys(servers, jumpAccess, connections, questions);
@@ -121,26 +138,34 @@ async function logIn(
     const keyFile =
       keys.length === 1 || first === undefined
         ? keys[0]
-        : await acceptedKey(first.login, bastion, keys, connections);
+        : await acceptedKey(first.login, bastion, candidates, connections);
     const access = { keyFile, bastion };
+    const refusal = (login: SshLogin, stderr: string): Failure =>
+      loginRefusal(login, new Map([[keyText(keyFile), stderr]]), identities, usualLoginFix);
     const surveyed = await forAllHosts(hosts, async (host) => ({
       ...host,
-      facts: await factsAt(host.login, access, connections, virtualIp),
+      facts: await factsAt(host.login, access, connections, refusal, virtualIp),
     }));
     return { hosts: surveyed, access };
   };
   return withProgress("logging in", readFacts());
 }
 
-/** Logs in to a host, and reads its facts. @throws Failure if the login fails. */
+/**
+ * Logs in to a host, and reads its facts.
+ *
+ * @param refusal makes the error for a refused login from what ssh has printed.
+ * @throws Failure if the login fails.
+ */
 export async function factsAt(
   login: SshLogin,
   access: SshRoute,
   connections: Connections,
+  refusal: (login: SshLogin, stderr: string) => Failure,
   virtualIp?: string,
 ): Promise<SurveyFacts> {
   const result = await connections.run(access, login, factsScript(virtualIp));
-  if (isRefusal(result)) throw loginRefusal(login, [access.keyFile], result);
+  if (isRefusal(result)) throw refusal(login, result.stderr);
   // With the exit code 255, ssh itself has failed, and not the script.
   if (result.code === 255) throw cannotConnect(access, login, result.stderr);
   return factsOf(login, result, virtualIp);
@@ -186,7 +211,7 @@ async function jumpServerOf(
   const [firstServer] = jumps.map(([server]) => server);
   const user = bastionSetting?.user ?? overrides.get("ssh.user", linuxUser) ?? firstServer?.user;
   const chosenByUser = jumpOption ?? (bastionSetting && { ...bastionSetting, user });
-  const targets = jumps.flatMap(([server, hostsJump]) => {
+  const targets = jumps.flatMap<SshTarget>(([server, hostsJump]) => {
     const target = chosenByUser ?? hostsJump;
     const isUnsupportedOption = typeof target === "string";
     if (!isUnsupportedOption) return target ?? [];
@@ -202,13 +227,18 @@ async function jumpServerOf(
     const all = [target, ...others].map(targetText).join(", ");
     throw new Failure(`the hosts have different jump hosts: ${all}`, fix);
   }
-  return withKnownHosts(await resolveTarget(target), overrides);
+  const server = await resolveTarget(target);
+  if (chosenByUser === undefined && server.jump !== undefined) {
+    const problem = "ssh reaches this jump host through another, and Pulumi can only follow one";
+    throw new Failure(`${targetText(server)}: ${problem}`, fix);
+  }
+  return withKnownHosts(server, overrides);
 }
 
 /** Logs in to the jump host. Only then can the other hosts be asked for their host keys. */
 async function enterJumpHost(
   server: Server,
-  keys: readonly LoginKey[],
+  candidates: Candidates,
   { connections, questions, overrides }: SetupContext,
 ): Promise<SshRoute> {
   const direct = { keyFile: undefined, bastion: undefined };
@@ -216,38 +246,27 @@ async function enterJumpHost(
   const pinned = overrides.get("ssh.bastion", ssh.shape.bastion)?.hostKey;
   const hostKey = pinned ?? (await trustedKeys([server], direct, connections, questions))[0];
   const bastion = loginOf(server, hostKey);
-  return { keyFile: await acceptedKey(bastion, undefined, keys, connections), bastion };
+  return { keyFile: await acceptedKey(bastion, undefined, candidates, connections), bastion };
 }
 
 /** Returns the first private key that the server does not refuse. Other failures are ignored, because a jump host may offer no shell. */
 async function acceptedKey(
   login: SshLogin,
   bastion: SshLogin | undefined,
-  keys: readonly LoginKey[],
+  { keys, identities }: Candidates,
   connections: Connections,
 ): Promise<LoginKey> {
-  for (const [i, keyFile] of keys.entries()) {
+  const refusals = new Map<string, string>();
+  for (const keyFile of keys) {
     const result = await connections.run({ keyFile, bastion }, login, "");
     if (!isRefusal(result)) return keyFile;
-    if (i === keys.length - 1) throw loginRefusal(login, keys, result);
+    refusals.set(keyText(keyFile), result.stderr);
   }
-  throw new Error("there is always a key to try");
+  throw loginRefusal(login, refusals, identities, usualLoginFix);
 }
 
 function isRefusal({ code, stderr }: SshResult): boolean {
-  return code === 255 && /Permission denied|Too many authentication failures/.test(stderr);
-}
-
-function loginRefusal(login: SshLogin, keys: readonly LoginKey[], { stderr }: SshResult): Failure {
-  const [, exposedFile] = /Permissions \d+ for '(.*)' are too open/.exec(stderr) ?? [];
-  const fix =
-    exposedFile === undefined
-      ? "name the user (USER@ADDRESS, or --set ssh.user=USER), choose a key with --ssh-key or --ssh-agent, or add the key with `ssh-copy-id`; all hosts and the jump host must accept the same key"
-      : `others can read ${exposedFile}, so ssh ignores it; run \`chmod 600\` on it`;
-  return new Failure(
-    `${targetText(login)}: the login is refused with ${keys.map(keyText).join(", and with ")}`,
-    fix,
-  );
+  return code === 255 && /Permission denied \(|Too many authentication failures/.test(stderr);
 }
 
 /** Parses the output of the script that prints the facts. @throws Failure if it has no address, as when the script has not run. */

@@ -318,14 +318,14 @@ describe("SSH", () => {
     ["id_b", { privateKeyFile: "~/.ssh/id_b" }],
     ["agent", { agent: true }],
   ])("the first key that works is taken: %s", async (key, setting) => {
-    world.write("home/.ssh/id_b", sshKey);
-    process.env["SSH_AUTH_SOCK"] = `${world.root}/agent`;
+    execFileSync("ssh-keygen", ["-qN", "", "-t", "ed25519", "-f", `${world.root}/home/.ssh/id_b`]);
+    world.startAgent();
     const { ssh } = await world.settings(world.host(host, { accepts: `admin ${key}` }));
     expect(ssh).toEqual({ user: "admin", ...setting });
   });
 
   it("the agent is taken before a key file, so that no key goes into the state", async () => {
-    process.env["SSH_AUTH_SOCK"] = `${world.root}/agent`;
+    world.startAgent();
     const printed = await world.init(
       "-y",
       world.host(host, { accepts: "admin id_a\nadmin agent" }),
@@ -335,7 +335,7 @@ describe("SSH", () => {
   });
 
   it("a key file that the user names wins, and is said to go into the state", async () => {
-    process.env["SSH_AUTH_SOCK"] = `${world.root}/agent`;
+    world.startAgent();
     world.host(host, { accepts: "admin id_a\nadmin agent" });
     expect(await world.init("-y", host, "--ssh-key=~/.ssh/id_a")).toMatch(
       /copy the private key ~\/.ssh\/id_a into Pulumi's state.*\n {2}fix: .*`agent: true`/,
@@ -357,7 +357,7 @@ describe("SSH", () => {
 
   it("a refused login names the host and the key", async () => {
     expect(await world.init("-y", `root@${world.host(host)}`)).toContain(
-      "Failure: root@192.168.1.11: the login is refused with ~/.ssh/id_a\n  fix: ",
+      "Failure: root@192.168.1.11: the login is refused with ~/.ssh/id_a (root@192.168.1.11: Permission denied (publickey).)\n  fix: ",
     );
   });
 

@@ -2,6 +2,7 @@
 // the factories of processMocks.ts, because Node.js does not see Jest's process.env.
 import { createHash } from "node:crypto";
 import * as fs from "node:fs";
+import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import path from "node:path";
 
@@ -79,6 +80,12 @@ export class World {
   read(file: string): string {
     const whole = `${this.root}/${file}`;
     return fs.existsSync(whole) ? fs.readFileSync(whole, "utf8") : "";
+  }
+
+  /** Lets $SSH_AUTH_SOCK name a socket that accepts connections. */
+  startAgent(): void {
+    process.env["SSH_AUTH_SOCK"] = `${this.root}/agent`;
+    createServer().listen(`${this.root}/agent`).unref();
   }
 
   sshConfig(text: string): void {

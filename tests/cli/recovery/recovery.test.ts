@@ -76,6 +76,10 @@ jest.mock("../../../cli/shared/setup/connections", () => ({
     });
   },
 }));
+jest.mock("../../../config/sources/sshAgent", () => ({
+  ...jest.requireActual("../../../config/sources/sshAgent"),
+  isSshAgentDead: async () => false,
+}));
 process.env["SSH_AUTH_SOCK"] ??= "/nowhere";
 
 const [checkout, folder] = [process.cwd(), mkdtempSync(path.join(tmpdir(), "kubeadm-ha-lost-"))];

@@ -16,7 +16,7 @@ it("reads what `ssh -G` prints on Windows", async () => {
   jest.mocked(runSsh).mockResolvedValue({ code: 0, stdout: lines.join("\r\n"), stderr: "" });
   expect(await resolveTarget({ host: "cp1", user: undefined, port: undefined })).toEqual({
     ...{ host: "cp1", port: 22, user: "admin" },
-    ...{ keyFiles: ["~/.ssh/id_ed25519"], knownHostsFiles: files },
+    ...{ keyFiles: ["~/.ssh/id_ed25519"], certificateFiles: [], knownHostsFiles: files },
   });
 });
 

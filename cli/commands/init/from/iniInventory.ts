@@ -32,7 +32,7 @@ export function iniInventory(text: string, file: string): Inventory {
       inventory.addVariables(group, { [key]: unquoted(value) });
     } else {
       // The line names a host or a child group. `wordsOf` splits it as a shell does, and a word that begins with `;` starts a comment.
-      const words = wordsOf(line);
+      const words = wordsOf(line, "anywhere");
       if (words === undefined) throw expected("a closing quotation mark");
       const commentStart = words.findIndex((word) => word.startsWith(";"));
       const [name = "", ...rest] = commentStart === -1 ? words : words.slice(0, commentStart);
