@@ -5,12 +5,9 @@ import { Failure } from "../../../config/common/failure";
 import type { Subnets } from "../../../config/facts/dualStack";
 import { isKubernetesNode } from "../../../config/facts/topology";
 import { canonicalList } from "../../../config/schema/ipv6";
-import { machineAddress } from "../../../config/schema/values";
-import type { Overrides } from "../../shared/setup/overrides";
 import type { SetupContext, SurveyedHost } from "../../shared/setup/survey";
 import { targetText } from "../../shared/setup/target";
 import { say } from "../../shared/terminal/print";
-import { addressOf } from "./identity";
 
 /**
  * Decides whether the new cluster gets IPv6 beside IPv4. If all nodes have IPv6, the function asks the user. Without a terminal it only
@@ -25,7 +22,7 @@ export async function chooseDualStack(
   hasDualStackFlag: boolean,
 ): Promise<boolean> {
   const lacking = hosts.filter(
-    (host) => isKubernetesNode(host.role) && ipv6AddressFor(host, overrides) === undefined,
+    (host) => isKubernetesNode(host.role) && ipv6AddressFor(host) === undefined,
   );
   if (hasDualStackFlag && lacking.length > 0) {
     const names = lacking.map(({ login }) => targetText(login)).join(", ");
@@ -49,11 +46,9 @@ export async function chooseDualStack(
 }
 
 /** A node's IPv6 address: the first one on the interface of its IPv4 address. */
-export function ipv6AddressFor(host: SurveyedHost, overrides: Overrides): string | undefined {
+export function ipv6AddressFor(host: SurveyedHost): string | undefined {
   const { addresses, ipv6Addresses } = host.facts;
-  // `addressOf` chooses the host's IPv4 address for the stack file. `machineAddress` is the schema that checks the virtual IP.
-  const ipv4Address = addressOf(host, overrides.get("loadBalancer.virtualIp", machineAddress));
-  const device = addresses.find(({ address }) => address === ipv4Address)?.device;
+  const device = addresses.find(({ address }) => address === host.address)?.device;
   return ipv6Addresses.find((entry) => entry.device === device)?.address;
 }
 

@@ -19,6 +19,7 @@ import { survey, type SetupContext, type Survey } from "../../shared/setup/surve
 import { parseTarget, type WantedHost } from "../../shared/setup/target";
 import { say } from "../../shared/terminal/print";
 import { withProgress } from "../../shared/terminal/progress";
+import { withAddresses } from "./addresses";
 import { offerBuiltInAddons } from "./applications";
 import { addOptions, chooseLoadBalancer, chooseRoles, chooseVersion } from "./choices";
 import { chooseDualStack } from "./dualStack";
@@ -55,7 +56,8 @@ export async function init(addresses: readonly string[], options: InitOptions): 
 
   const context = { connections: new Connections(), questions, overrides };
   // The survey logs in to all hosts, and collects their facts, such as addresses, kernel and memory.
-  const surveyed = await survey(wanted, jump, context);
+  const found = await survey(wanted, jump, context);
+  const surveyed = { ...found, hosts: withAddresses(found.hosts, overrides) };
   // If no version is chosen yet, this asks for one. It comes after the survey, because the proposal depends on the hosts' kernels.
   await chooseVersion(questions, overrides, surveyed.hosts);
   const isDualStack = await chooseDualStack(surveyed.hosts, context, options.dualStack === true);

@@ -15,7 +15,7 @@ import type { Overrides } from "../../shared/setup/overrides";
 import type { Survey } from "../../shared/setup/survey";
 import { proposesContainerdIo } from "./containerd";
 import { ipv6AddressFor, randomIpv6Subnets } from "./dualStack";
-import { addressOf, namesOf } from "./identity";
+import { namesOf } from "./names";
 import { podNetworkFor } from "./podNetwork";
 import { reservationsFor } from "./reservations";
 
@@ -43,11 +43,10 @@ export function settingsOf(
   const entriesOf = (role: Role): Tree[] =>
     hosts.flatMap((host, i) => {
       if (host.role !== role) return [];
-      const ipv6Address =
-        isDualStack && isKubernetesNode(role) ? ipv6AddressFor(host, overrides) : undefined;
+      const ipv6Address = isDualStack && isKubernetesNode(role) ? ipv6AddressFor(host) : undefined;
       return {
         name: names[i],
-        address: addressOf(host, virtualIp),
+        address: host.address,
         ...(ipv6Address && { ipv6Address }),
         ...(host.schedulable === true && { schedulable: true }),
         ...(isKubernetesNode(role) && reservations.ofNode(host)),
@@ -66,8 +65,10 @@ export function settingsOf(
   const endpoints = ["endpoint", "loadBalancer.endpoint", "loadBalancer.virtualIp"].flatMap(
     (path) => networkIn(overrides.get(path, hostOrAddress) ?? ""),
   );
+  const used = [...hosts.flatMap(({ facts }) => facts.networks), ...endpoints];
   const { podSubnet, serviceSubnet } = freeSubnets(
-    [...hosts.flatMap(({ facts }) => facts.networks), ...endpoints],
+    // Tailscale has routes to single addresses of this range, but drops the packets of all others too.
+    used.some(overlaps(carrierNat)) ? [...used, carrierNat] : used,
     hosts.length,
     {
       podSubnet: overrides.get("network.podSubnet", cidr),
@@ -109,8 +110,10 @@ export function settingsOf(
   return withAccess(overrides.applyTo(proposed), access);
 }
 
+const carrierNat = new Netmask("100.64.0.0/10");
+
 /** Where to look for free networks, in this order: two private ranges that avoid Docker's first choices, and the range of carriers' NAT. */
-const pools = ["10.128.0.0/9", "172.24.0.0/13", "100.64.0.0/10"].map((pool) => new Netmask(pool));
+const pools = [new Netmask("10.128.0.0/9"), new Netmask("172.24.0.0/13"), carrierNat];
 
 /** The cluster's networks. */
 interface Subnets {

@@ -11,7 +11,7 @@ import { factsAt } from "../../shared/setup/survey";
 import { parseTarget, targetText } from "../../shared/setup/target";
 import { confirm } from "../../shared/terminal/confirm";
 import { say } from "../../shared/terminal/print";
-import { addressOf } from "../init/identity";
+import { addressBeside } from "../init/addresses";
 import { entryChange, type Site } from "./site";
 
 /** A machine for a host, as the user has described it. */
@@ -75,7 +75,8 @@ export async function successorChanges(
     usable.find(({ address }) => address === former) ??
     usable.find(({ network }) => network.contains(former));
   const address =
-    own?.address ?? addressOf({ target: login, role: entry.role, login, facts }, virtualIp);
+    own?.address ??
+    addressBeside({ target: login, role: entry.role, login, facts }, former, virtualIp);
   const formerIpv6 = ipv6AddressOf(entry.host);
   const ipv6 =
     facts.ipv6Addresses.find((one) => one.address === formerIpv6) ??

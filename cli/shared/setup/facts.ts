@@ -5,6 +5,17 @@ import { shellQuote } from "../../../components/text/assignments";
 import { ipv6Address } from "../../../config/schema/ipv6";
 import { ipv4, machineAddress } from "../../../config/schema/values";
 
+/** An IPv4 address of a host. */
+export interface HostAddress {
+  readonly address: string;
+  readonly network: Netmask;
+  readonly device: string | undefined;
+  /** Whether the interface is a tunnel, as a VPN's is. */
+  readonly isTunnel: boolean;
+  /** The MAC addresses of the routers that the host knows in this network, by their IP addresses. */
+  readonly routers: ReadonlyMap<string, string>;
+}
+
 /** What a host says about itself. */
 export interface SurveyFacts {
   readonly hostname: string;
@@ -20,12 +31,9 @@ export interface SurveyFacts {
   readonly system: string;
   /** Whether the distribution's package `containerd` is installed. */
   readonly hasContainerd: boolean;
-  /** The host's IPv4 addresses, each with its network and its interface. */
-  readonly addresses: readonly {
-    readonly address: string;
-    readonly network: Netmask;
-    readonly device: string | undefined;
-  }[];
+  readonly addresses: readonly HostAddress[];
+  /** The routes of all tables, each with the source address of its packets. The most specific ones come first. */
+  readonly routes: readonly { readonly network: Netmask; readonly source: string | undefined }[];
   /** The IPv6 addresses that a node could use, each with its interface. Addresses that do not expire come first. */
   readonly ipv6Addresses: readonly {
     readonly address: string;
@@ -35,7 +43,7 @@ export interface SurveyFacts {
   readonly arrivedAt: string | undefined;
   /** The host's address on the interface of its default route. */
   readonly defaultAddress: string | undefined;
-  /** What the host must reach, and the pod and service networks must not overlap: its routes, its name servers and the SSH client. */
+  /** What the host must reach, and the pod and service networks must not overlap: its routes and rules, its name servers and the SSH client. */
   readonly networks: readonly Netmask[];
   /** Whether a machine in the host's network already answers at the virtual IP. */
   readonly seesVirtualIp: boolean;
@@ -62,7 +70,12 @@ virtual_ip=${shellQuote(virtualIp ?? "")}
   echo "connection $SSH_CONNECTION"
   ip -4 -oneline address show scope global | awk '{ print "address", $4, $2 }'
   ip -6 -oneline address show scope global | sed 's/^/ipv6 /'
-  ip -4 route show | sed 's/^/route /'
+  ip -oneline -details link show | awk '/ link\\/(none|ppp|ipip|gre) | tun type / { sub(/[@:].*/, "", $2); print "tunnel", $2 }'
+  ip -4 -oneline route show table all | sed 's/^/route /'
+  ip -4 rule show | sed 's/^/rule /'
+  for router in $(ip -4 route show default | awk '$2 == "via" { print $3 }'); do
+    ip -4 neighbor show to "$router" | sed 's/^/router /'
+  done
   grep -hs ^nameserver /etc/resolv.conf /run/systemd/resolve/resolv.conf
   if [[ -n $virtual_ip && -n $(ip -4 route show match "$virtual_ip" scope link) ]]; then
     # Whatever its firewall does with a datagram, a machine first answers the ARP request for it.
@@ -86,18 +99,28 @@ export function parseFacts(printed: string, virtualIp: string | undefined): Surv
   // Returns the lines that begin with this word, each as the list of its remaining words.
   const linesOf = (kind: string): string[][] =>
     lines.flatMap(([first, ...words]) => (first === kind ? [words] : []));
+  const tunnels = linesOf("tunnel").flat();
+  // A line reads `192.168.1.1 dev eth0 lladdr 52:54:00:12:35:02 REACHABLE`.
+  const routers = linesOf("router").flatMap((words) => {
+    const [ip = "", mac] = [words[0], wordAfter("lladdr", words)];
+    return mac !== undefined && ipv4.safeParse(ip).success ? [[ip, mac] as const] : [];
+  });
   const addresses = linesOf("address").flatMap(([text = "", device]) => {
     const [address = ""] = text.split("/");
-    const isUsable = machineAddress.safeParse(address).success;
-    return isUsable ? networkIn(text).map((network) => ({ address, network, device })) : [];
+    if (!machineAddress.safeParse(address).success) return [];
+    return networkIn(text).map((network) => ({
+      address,
+      network,
+      device,
+      isTunnel: tunnels.includes(device ?? ""),
+      routers: new Map(routers.filter(([ip]) => network.contains(ip))),
+    }));
   });
+  const routes = routesIn(linesOf("route"), addresses);
   // $SSH_CONNECTION is the client's address and port, and then the server's address and port.
   const [client = "", , arrivedAt] = linesOf("connection")[0] ?? [];
-  // The default route reads `default via 192.168.1.1 dev eth0`.
-  const defaultRoute = linesOf("route").find(([destination]) => destination === "default") ?? [];
-  const defaultDevice = defaultRoute[defaultRoute.indexOf("dev") + 1];
   // Every word of these lines that is an address or a network counts: destinations, gateways and name servers.
-  const mustReach = [...linesOf("route"), ...linesOf("nameserver"), [client]]
+  const mustReach = [...["route", "rule", "nameserver"].flatMap(linesOf), [client]]
     .flat()
     .flatMap(networkIn);
   return {
@@ -109,9 +132,10 @@ export function parseFacts(printed: string, virtualIp: string | undefined): Surv
     system: linesOf("system")[0]?.join(" ") ?? "",
     hasContainerd: linesOf("containerd")[0]?.[0] === "installed",
     addresses,
+    routes,
     ipv6Addresses: ipv6AddressesIn(linesOf("ipv6")),
     arrivedAt,
-    defaultAddress: addresses.find((candidate) => candidate.device === defaultDevice)?.address,
+    defaultAddress: routes.find(({ network }) => network.bitmask === 0)?.source,
     // Networks larger than a /8 are left out. VPNs replace the default route by two /1 routes, which would overlap with every network.
     networks: [...addresses.map(({ network }) => network), ...mustReach].filter(
       ({ bitmask }) => bitmask >= 8,
@@ -119,6 +143,35 @@ export function parseFacts(printed: string, virtualIp: string | undefined): Surv
     seesVirtualIp:
       linesOf("neighbor").length > 0 || addresses.some(({ address }) => address === virtualIp),
   };
+}
+
+/**
+ * Reads lines such as `default via 192.168.1.1 dev eth0` and `10.8.0.0/16 dev wg0 table 52`. A default route counts only in the main
+ * table, because in another one it usually serves one source address. Among equals, the main table wins, and then the lowest metric,
+ * which `ip` lists first.
+ */
+function routesIn(
+  lines: readonly (readonly string[])[],
+  addresses: readonly HostAddress[],
+): SurveyFacts["routes"] {
+  return lines
+    .toSorted((a, b) => Number(a.includes("table")) - Number(b.includes("table")))
+    .flatMap((words) => {
+      const [destination = ""] = words;
+      const isDefault = destination === "default" && !words.includes("table");
+      const source =
+        wordAfter("src", words) ??
+        addresses.find(({ device }) => device === wordAfter("dev", words))?.address;
+      return networkIn(isDefault ? "0.0.0.0/0" : destination).map((network) => ({
+        network,
+        source,
+      }));
+    })
+    .toSorted((a, b) => b.network.bitmask - a.network.bitmask);
+}
+
+function wordAfter(keyword: string, words: readonly string[]): string | undefined {
+  return words.find((_, i) => words[i - 1] === keyword);
 }
 
 /**

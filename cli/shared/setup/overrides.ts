@@ -74,6 +74,12 @@ export class Overrides {
     throw new Failure(lines.join("\n"));
   }
 
+  /** Returns what `--set` has put at a path with an index, such as `workers[0].address`, before any validation. */
+  ofEntry(path: string): unknown {
+    const [wanted] = parseAssignment(`${path}=null`);
+    return this.entries.findLast(([keys]) => keys.join() === wanted.join())?.[1];
+  }
+
   /** Applies the user's choices to the proposed settings. @throws Failure if a path does not fit, as with an index that is too high. */
   applyTo(settings: Tree): Tree {
     return applyEntries(settings, this.entries);
