@@ -10,6 +10,7 @@ const preflightFiles = [
   "former-network",
   "former-installer",
   "preflight-servers",
+  "preflight-routes",
   "preflight-ipv6",
   "preflight-firewall",
   "preflight-warnings",

@@ -42,14 +42,15 @@ identities() {
 
 # routes: prints `no-route NETWORK` for each network that this host blocks, and `route NETWORK` for each network that it has a route to.
 # If the first default route uses the interface of the host's own address, it leads to every peer. awk then sets `all`, and omits the
-# `route` lines.
+# `route` lines. A route of another table than the main one may not apply, so the second round asks the kernel.
 routes() {
   # A prepared host has the marker. It prints nothing, because it was checked earlier, and by now also has routes to pods.
   [[ ! -f $MARKER ]] || return 0
-  ip -4 route show | awk -v interface="$(own_interface)" '
+  ip -4 route show table all | awk -v interface="$(own_interface)" '
+    /^(unreachable|blackhole|prohibit)/ { print "no-route", $2 }
+    / table / { next }
     /^default/ && !defaults++ && (!/ dev / || index($0 " ", " dev " interface " ")) { all = 1 }
     /^[0-9]/ { some = some "route " $1 "\n" }
-    /^(unreachable|blackhole|prohibit)/ { print "no-route", $2 }
     END { if (!all) printf some }'
 }
 

@@ -1,7 +1,7 @@
 # shellcheck disable=SC2153 # ADDRESS is a parameter
 # The part of the preflight that concerns firewalls. It detects a firewall that the host has of its own, and checks that kubeadm-ha's
 # firewall (the setting `firewall`) would admit this host on the other hosts.
-# Uses host/steps/preflight.sh (finding), lib/lib.sh (not_checked).
+# Uses host/preflight-routes.sh (report_detour), host/steps/preflight.sh (finding), lib/lib.sh (not_checked).
 
 # report_firewall: prints `firewall KIND` if a new host, which has no marker yet, has a firewall of its own. KIND is `ufw`, `firewalld`, or
 # `rules` for plain rules of nftables or iptables. This is no error, because the firewall may already allow the cluster's ports. The Pulumi
@@ -56,7 +56,8 @@ check_source_addresses() {
     [[ $(ip -4 route get "$peer" 2>/dev/null) =~ \ src\ ([0-9.]+) ]] || continue
     source=${BASH_REMATCH[1]}
     [[ $admitted != *" $source "* ]] || continue
-    finding "sends to the host $peer from $source, which the firewall would not admit; add that address or its network to firewall.trustedNetworks"
+    report_detour "$ADDRESS" "$peer" ||
+      finding "sends to the host $peer from $source, which the firewall would not admit; add that address or its network to firewall.trustedNetworks"
     return
   done
 }

@@ -1,6 +1,7 @@
 # The part of the preflight that checks a node's IPv6 address and routes in a dual-stack cluster. `finding` records a problem that fails the
 # preflight, and `warn` only prints a warning. The host's name is put in front of both texts.
-# Uses host/peers.sh (own_interface), host/steps/preflight.sh (finding, is_prepared_or_adoptee), lib/lib.sh (warn).
+# Uses host/peers.sh (own_interface), host/preflight-routes.sh (colliding_route).
+# Uses host/steps/preflight.sh (finding, is_prepared_or_adoptee), lib/lib.sh (warn).
 
 # check_ipv6_address: reports if the node lacks IPV6_ADDRESS, or cannot rely on it.
 check_ipv6_address() {
@@ -30,9 +31,7 @@ warn_of_ipv6() {
   local subnet route
   ! is_prepared_or_adoptee || return 0
   for subnet in $IPV6_POD_SUBNET $IPV6_SERVICE_SUBNET; do
-    # `root` lists the routes inside the subnet, and awk prints the first. It skips a route to exactly the Services' subnet, because the
-    # warning below asks the user to add that route.
-    route=$(ip -6 route show root "$subnet" | awk -v services="$IPV6_SERVICE_SUBNET" '$1 != services && !found++')
+    route=$(colliding_route -6 "$subnet" "$IPV6_SERVICE_SUBNET")
     [[ -z $route ]] || warn "the cluster's network $subnet hides one that this host has a route to: ${route% }" \
       "choose other networks in network.ipv6 before you use the cluster: they cannot change later"
   done

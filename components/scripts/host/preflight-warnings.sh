@@ -2,7 +2,7 @@
 # `warn PROBLEM FIX` prints a warning. An adoptee is a host that is being taken over. The variables in capitals are parameters of the step
 # `preflight`, except for MARKER, the file that says to which cluster the host belongs.
 # Uses host/peers.sh (in_container), host/steps/preflight.sh (is_prepared_or_adoptee), lib/lib.sh (not_checked, warn).
-# Uses os/debian.sh (is_as_packaged).
+# Uses host/preflight-routes.sh (colliding_route), os/debian.sh (is_as_packaged).
 
 # warn_of_networks: warns if the pod or Service network hides a network that this host has a route to. This is only a warning, because an
 # existing cluster cannot change its networks.
@@ -11,9 +11,7 @@ warn_of_networks() {
   # A host that already has its role in the cluster has routes to pods, which are no conflict.
   ! is_prepared_or_adoptee || return 0
   for subnet in $POD_SUBNET $SERVICE_SUBNET; do
-    # ip lists the routes within the subnet, and awk prints the first. awk skips a route to exactly the Service network, because a host
-    # without a default route needs that route (docs/start/topologies.md).
-    route=$(ip -4 route show root "$subnet" | awk -v services="$SERVICE_SUBNET" '$1 != services && !found++')
+    route=$(colliding_route -4 "$subnet" "$SERVICE_SUBNET")
     [[ -z $route ]] || warn "the cluster's network $subnet hides one that this host has a route to: ${route% }" \
       "choose another network.podSubnet or network.serviceSubnet before you use the cluster: they cannot change later"
   done

@@ -72,7 +72,7 @@ describe("the preflight", () => {
       "ip",
       `case $* in
         '-6 -oneline address show to '*) printf '${line}' ;;
-        '-6 route show root fd00:244::/56') echo 'fd00:244:0:9::/64 dev wg0' ;;
+        '-6 -oneline route show table all root fd00:244::/56') echo 'fd00:244:0:9::/64 dev wg0' ;;
         *) PATH=/usr/sbin:/usr/bin exec ip "$@" ;;
       esac`,
     );

@@ -68,7 +68,7 @@ describe("routes", () => {
     host.stub(
       "ip",
       `case "$*" in
-        "-4 route show") printf '%s\\n' ${listed.map((line) => `'${line}'`).join(" ")} ;;
+        "-4 route show table all") printf '%s\\n' ${listed.map((line) => `'${line}'`).join(" ")} ;;
         "-4 route get 10.7."*) exit 2 ;;
         "-4 route get "*) ;;
         *) exec /usr/sbin/ip "$@" ;;

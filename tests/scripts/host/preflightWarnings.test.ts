@@ -35,7 +35,7 @@ it("warns of a network that the cluster's own would hide", () => {
     "ip",
     `case "$*" in
       *"address show"*) echo "1: lo    inet 127.0.0.1/8 scope host lo" ;;
-      *"route show root 10.96.0.0/12") printf '%s\\n' "10.96.0.0/12 dev eth1" "10.100.0.0/16 dev eth1 " ;;
+      *"route show table all root 10.96.0.0/12") printf '%s\\n' "10.96.0.0/12 dev eth1" "10.100.0.0/16 dev eth1 " ;;
     esac`,
   );
   expect(warnings()).toEqual([
@@ -58,7 +58,7 @@ describe("a default route by another interface than that of the host's address",
       "ip",
       `case "$*" in
         "-4 -oneline address show"*) echo '3: eth1    inet 10.0.1.5/24 brd 10.0.1.255 scope global eth1' ;;
-        "-4 route show") printf '%s\\n' "default via 192.0.2.1 dev eth0" "default via 10.0.1.1 dev eth1 metric 200" "10.0.1.0/24 dev eth1" ;;
+        "-4 route show table all") printf '%s\\n' "default via 192.0.2.1 dev eth0" "default via 10.0.1.1 dev eth1 metric 200" "10.0.1.0/24 dev eth1" ;;
         "-4 route get 10.0.1."*) echo "$4 dev eth1 src 10.0.1.5 uid 0 " ;;
         "-4 route get "*) echo "$4 via 192.0.2.1 dev eth0 src 192.0.2.5 uid 0 " ;;
       esac`,

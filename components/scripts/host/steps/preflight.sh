@@ -7,6 +7,7 @@
 # Uses host/former-network.sh (check_former_network), host/local-volumes.sh (warn_of_open_volumes).
 # Uses host/peers.sh (check_suspected, identities, own_interface, routes, warn_of_other_interface).
 # Uses host/preflight-firewall.sh (check_source_addresses, report_firewall), host/preflight-ipv6.sh (check_ipv6_address, warn_of_ipv6).
+# Uses host/preflight-routes.sh (report_hidden_network).
 # Uses host/preflight-servers.sh (check_control_plane, check_virtual_ip, warn_of_dhcp).
 # Uses host/preflight-warnings.sh (warn_of_clock, warn_of_containerd, warn_of_name_servers, warn_of_networks), host/sftp.sh (announce_sftp).
 # Uses lib/lib.sh (as_number, not_checked, owner), lib/versions.sh (minor_of, older).
@@ -46,7 +47,9 @@ main() {
   check_containerd
   [[ -z $LOWEST_CONTAINERD ]] || check_containerd_version
   [[ -z $REACH ]] || check_reach
-  [[ -z $FIREWALL_PEERS ]] || check_source_addresses
+  if ! report_hidden_network "$ADDRESS"; then
+    [[ -z $FIREWALL_PEERS ]] || check_source_addresses
+  fi
   [[ -z $SUSPECTED ]] || check_suspected <<<"$SUSPECTED"
   if ((${#FINDINGS[@]} > 0)); then
     {
