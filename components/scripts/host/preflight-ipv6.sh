@@ -1,7 +1,7 @@
 # The part of the preflight that checks a node's IPv6 address and routes in a dual-stack cluster. `finding` records a problem that fails the
 # preflight, and `warn` only prints a warning. The host's name is put in front of both texts.
-# Uses host/peers.sh (own_interface), host/preflight-routes.sh (colliding_route).
-# Uses host/steps/preflight.sh (finding, is_prepared_or_adoptee), lib/lib.sh (warn).
+# Uses host/peers.sh (own_interface), host/preflight-routes.sh (colliding_route), host/steps/preflight.sh (finding, is_prepared_or_adoptee).
+# Uses lib/lib.sh (warn).
 
 # check_ipv6_address: reports if the node lacks IPV6_ADDRESS, or cannot rely on it.
 check_ipv6_address() {

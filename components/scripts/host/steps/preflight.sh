@@ -7,8 +7,7 @@
 # Uses host/former-network.sh (check_former_network), host/local-volumes.sh (warn_of_open_volumes).
 # Uses host/peers.sh (check_suspected, identities, own_interface, routes, warn_of_other_interface).
 # Uses host/preflight-firewall.sh (check_source_addresses, report_firewall), host/preflight-ipv6.sh (check_ipv6_address, warn_of_ipv6).
-# Uses host/preflight-routes.sh (report_hidden_network).
-# Uses host/preflight-servers.sh (check_control_plane, check_virtual_ip, warn_of_dhcp).
+# Uses host/preflight-routes.sh (report_hidden_network), host/preflight-servers.sh (check_control_plane, check_virtual_ip, warn_of_dhcp).
 # Uses host/preflight-warnings.sh (warn_of_clock, warn_of_containerd, warn_of_name_servers, warn_of_networks), host/sftp.sh (announce_sftp).
 # Uses lib/lib.sh (as_number, not_checked, owner), lib/versions.sh (minor_of, older).
 # Uses os/debian.sh (distributions_containerd, installed_version, is_installed, is_supported_system, removal_command, supported_systems).
