@@ -8,6 +8,7 @@ import type { Overrides } from "../../shared/setup/overrides";
 import { checkOf, type AnswerCheck, type Questions } from "../../shared/setup/questions";
 import type { SurveyedHost } from "../../shared/setup/survey";
 import { parseTarget, targetIn, type Target, type WantedHost } from "../../shared/setup/target";
+import { containerdCanRun } from "./containerd";
 import type { InitOptions } from "./options";
 import { podNetworkFor } from "./podNetwork";
 import { knownProposal, upstreamProposal } from "./version";
@@ -33,7 +34,9 @@ export async function chooseVersion(
   if (overrides.has("kubernetes.version")) return;
   // A site with a mirror may have no internet access, so it gets a release that kubeadm-ha knows. Others get the newest patch release.
   const propose = overrides.has("mirror.apt") ? knownProposal : upstreamProposal;
-  const proposal = await propose(podNetworkFor(hosts, overrides), new Date());
+  const proposal = await propose(podNetworkFor(hosts, overrides), new Date(), (release) =>
+    containerdCanRun(hosts, release, overrides),
+  );
   const version = await questions.text(
     {
       message: "Which Kubernetes version?",

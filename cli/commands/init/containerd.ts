@@ -1,6 +1,7 @@
 // Lets `kubeadm-ha init` avoid a dead end: a distribution whose containerd is too old for the next versions of Kubernetes. A new cluster
 // on such hosts gets Docker's package instead, because changing the package later drains every node.
 import { coerce, lt, minor } from "semver";
+import { z } from "zod";
 
 import { distributionsContainerd, lowestContainerdFor } from "../../../config/facts/containerd";
 import { isKubernetesNode } from "../../../config/facts/topology";
@@ -29,20 +30,17 @@ export function containerdDeadEnd(
 ): DeadEnd | undefined {
   for (let ahead = 0; ahead <= upgradesAhead; ahead++) {
     const minorVersion = minor(version) + ahead;
-    const lowest = coerce(lowestContainerdFor(`1.${minorVersion}.0`));
-    const nodes = hosts.filter(({ role, facts }) => {
-      // `packaged` is the version of the distribution's containerd. An unknown distribution gives null, and does not count as too old.
-      const packaged = coerce(distributionsContainerd.get(facts.system));
-      return isKubernetesNode(role) && packaged !== null && lowest !== null && lt(packaged, lowest);
-    });
+    const nodes = nodesOf(hosts).filter(({ facts }) =>
+      isTooOld(distributionsContainerd.get(facts.system), `1.${minorVersion}.0`),
+    );
     if (nodes.length > 0) return { minorVersion, nodes };
   }
   return undefined;
 }
 
 /**
- * Whether `init` proposes Docker's package `containerd.io`, to avoid a dead end. There are two exceptions: the user's apt mirror may lack
- * that package, and a node that already has the distribution's package cannot install Docker's beside it.
+ * Whether `init` proposes Docker's package `containerd.io`. The two packages exclude each other, so one that a node has already decides.
+ * Otherwise Docker's avoids a dead end, unless the user has an apt mirror, which may lack it.
  *
  * @param overrides the settings that the user has given to `init`.
  */
@@ -51,8 +49,35 @@ export function proposesContainerdIo(
   version: string,
   overrides: Overrides,
 ): boolean {
-  const nodes = hosts.filter(({ role }) => isKubernetesNode(role));
-  const hasContainerdAlready = nodes.some(({ facts }) => facts.hasContainerd);
-  if (hasContainerdAlready || overrides.has("mirror.apt")) return false;
-  return containerdDeadEnd(hosts, version) !== undefined;
+  const installed = nodesOf(hosts).flatMap(({ facts }) => facts.containerd?.package ?? []);
+  if (installed.length > 0) return !installed.includes("containerd");
+  return !overrides.has("mirror.apt") && containerdDeadEnd(hosts, version) !== undefined;
+}
+
+/** Whether the containerd that each node has, or would get, can run this version of Kubernetes. The preflight demands that. */
+export function containerdCanRun(
+  hosts: readonly SurveyedHost[],
+  version: string,
+  overrides: Overrides,
+): boolean {
+  const chosen = overrides.get("containerd.package", z.string());
+  const getsDockers =
+    chosen === undefined
+      ? proposesContainerdIo(hosts, version, overrides)
+      : chosen !== "containerd";
+  return !nodesOf(hosts).some(({ facts }) => {
+    const packaged = getsDockers ? undefined : distributionsContainerd.get(facts.system);
+    return isTooOld(facts.containerd?.version ?? packaged, version);
+  });
+}
+
+/** A containerd whose version is unknown does not count as too old. */
+function isTooOld(containerdVersion: string | undefined, kubernetesVersion: string): boolean {
+  const present = coerce(containerdVersion);
+  const lowest = coerce(lowestContainerdFor(kubernetesVersion));
+  return present !== null && lowest !== null && lt(present, lowest);
+}
+
+function nodesOf(hosts: readonly SurveyedHost[]): SurveyedHost[] {
+  return hosts.filter(({ role }) => isKubernetesNode(role));
 }

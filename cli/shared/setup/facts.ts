@@ -18,8 +18,8 @@ export interface SurveyFacts {
   readonly hasBtf: boolean;
   /** "ID VERSION_ID" of /etc/os-release. */
   readonly system: string;
-  /** Whether the distribution's package `containerd` is installed. */
-  readonly hasContainerd: boolean;
+  /** The installed package of containerd: the distribution's `containerd`, or Docker's `containerd.io`. */
+  readonly containerd: { readonly package: string; readonly version: string } | undefined;
   /** The host's IPv4 addresses, each with its network and its interface. */
   readonly addresses: readonly {
     readonly address: string;
@@ -58,7 +58,7 @@ virtual_ip=${shellQuote(virtualIp ?? "")}
   echo "cpus $(nproc)"
   [[ ! -e /sys/kernel/btf/vmlinux ]] || echo btf
   (. /etc/os-release && echo "system $ID $VERSION_ID") 2>/dev/null
-  dpkg-query --show --showformat 'containerd \${db:Status-Status}\\n' containerd 2>/dev/null
+  dpkg-query --show --showformat 'containerd \${db:Status-Status} \${Package} \${source:Upstream-Version}\\n' containerd containerd.io 2>/dev/null
   echo "connection $SSH_CONNECTION"
   ip -4 -oneline address show scope global | awk '{ print "address", $4, $2 }'
   ip -6 -oneline address show scope global | sed 's/^/ipv6 /'
@@ -107,7 +107,9 @@ export function parseFacts(printed: string, virtualIp: string | undefined): Surv
     cpus: Number(linesOf("cpus")[0]?.[0]) || 1,
     hasBtf: linesOf("btf").length > 0,
     system: linesOf("system")[0]?.join(" ") ?? "",
-    hasContainerd: linesOf("containerd")[0]?.[0] === "installed",
+    containerd: linesOf("containerd").flatMap(([status, name = "", version = ""]) =>
+      status === "installed" ? { package: name, version } : [],
+    )[0],
     addresses,
     ipv6Addresses: ipv6AddressesIn(linesOf("ipv6")),
     arrivedAt,

@@ -58,10 +58,42 @@ describe("containerd", () => {
     expect(settings.containerd).toEqual(containerd);
   });
 
+  it.each([[[]], [[mirror]]])(
+    "is Docker's if a node has that already, with the options %j",
+    async (args) => {
+      const withDocker = host(
+        "system ubuntu 24.04",
+        "containerd not-installed containerd",
+        "containerd installed containerd.io 2.1.4",
+      );
+      const settings = await world.settings(withDocker, "--kubernetes-version=1.36.8", ...args);
+      expect(settings.containerd).toEqual({ package: "containerd.io" });
+    },
+  );
+
+  it.each([
+    [["system debian 12"], [], 38],
+    [["system debian 12"], ["--set=containerd.package=containerd"], 37],
+    [["system debian 12", "containerd installed containerd 1.6.20~ds1"], [], 37],
+    [["system ubuntu 24.04", "containerd installed containerd.io 1.7.27"], [], 37],
+    [["system ubuntu 24.04", "containerd installed containerd 2.2.1"], [], 38],
+  ])(
+    "of %j with the options %j limits the proposal to Kubernetes 1.%i",
+    async (facts, args, expected) => {
+      world.releases.answers = { "1.37": "v1.37.9", "1.38": "v1.38.2" };
+      const { kubernetes } = await world.settings(
+        host(...facts),
+        "--set=network.cni.plugin=flannel",
+        ...args,
+      );
+      expect(minor(kubernetes.version)).toBe(expected);
+    },
+  );
+
   it.each([
     ["the user has chosen it", [], ["--set=containerd.package=containerd"]],
     ["there is a mirror", [], [mirror]],
-    ["it is installed", ["containerd installed"], []],
+    ["it is installed", ["containerd installed containerd 1.6.20~ds1"], []],
   ])("stays the distribution's, with a warning, if %s", async (_, facts, args) => {
     const debian = host("system debian 12", ...facts);
     expect(await world.init("-y", debian, "--kubernetes-version=1.37.4", ...args)).toMatch(

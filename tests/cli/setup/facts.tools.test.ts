@@ -11,7 +11,7 @@ const ip = `ip() {
     "-4 route show") printf '%s\\n' 'default via 192.168.1.1 dev eth0' 'blackhole 10.99.0.0/16' ;;
   esac
 }
-dpkg-query() { printf "\${3/'\${db:Status-Status}'/installed}"; }
+dpkg-query() { printf "$3" | sed 's/\${db:Status-Status}/installed/; s/\${Package}/containerd/; s/\${source:Upstream-Version}/1.6.20/'; }
 printf 'a greeting without a line break'
 `;
 
@@ -31,7 +31,7 @@ it.each([
     system: expect.stringMatching(/^[a-z]+ /),
     memoryMib: Math.floor(totalmem() / 2 ** 20),
     cpus: Number(execFileSync("nproc", { encoding: "utf8" })),
-    hasContainerd: true,
+    containerd: { package: "containerd", version: "1.6.20" },
     arrivedAt: "192.168.1.11",
     defaultAddress: "192.168.1.11",
     seesVirtualIp,
