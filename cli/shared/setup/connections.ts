@@ -110,7 +110,8 @@ export function cannotConnect(
 ): Failure {
   const from = bastion === undefined ? "here (--jump names a jump host)" : targetText(bastion);
   const reason = stderr.trim().split(/\r?\n/).join("; ");
+  const ifLimited = `if it has just answered, \`ufw limit\` refuses the sixth connection in 30 s: wait that long, and run \`ufw prepend allow from YOUR-ADDRESS to any port ${server.port} proto tcp\` there. Otherwise `;
   return new Failure(`${targetText(server)}: cannot connect by SSH: ${reason}`, {
-    fix: `check the address and the port, and that the host can be reached from ${from}`,
+    fix: `${reason.includes("Connection refused") ? ifLimited : ""}check the address and the port, and that the host can be reached from ${from}`,
   });
 }

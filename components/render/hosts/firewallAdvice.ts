@@ -60,9 +60,19 @@ export function firewallAdvice(
   if (needs.hasVrrp) ports.add("vrrp");
   // kubeadm-ha's own firewall admits a new host on the other hosts. Without it, the user must do that.
   const otherHostsAdvice = hasFirewall(spec) ? "" : ", and their firewalls must admit this host";
+  // The pattern is strict, because a host's words become part of a command.
+  const [, client, sshPort] = /^ssh-limit ([\da-f.:]+) (\d+)$/m.exec(printed) ?? [];
+  const limit =
+    client === undefined
+      ? ""
+      : ", and its `ufw limit` refuses the sixth SSH connection in 30 s, of which a run opens many more";
+  const exemption =
+    client === undefined
+      ? []
+      : [`ufw prepend allow from ${client} to any port ${sshPort} proto tcp`];
   return failureText(
-    `${name}: preflight: ${finding}; other hosts must reach this one at ${[...ports].join(" ")}${otherHostsAdvice}`,
-    `where that is not so yet: ${stepsFor(needs).join("; ")} (kubeadm-ha/docs/configure/firewall.md#a-firewall-of-your-own)`,
+    `${name}: preflight: ${finding}${limit}; other hosts must reach this one at ${[...ports].join(" ")}${otherHostsAdvice}`,
+    `where that is not so yet: ${[...exemption, ...stepsFor(needs)].join("; ")} (kubeadm-ha/docs/configure/firewall.md#a-firewall-of-your-own)`,
   );
 }
 

@@ -17,7 +17,30 @@ report_firewall() {
   else
     return 0
   fi
-  [[ -f $MARKER ]] || printf 'firewall %s\n' "$kind"
+  [[ ! -f $MARKER ]] || return 0
+  printf 'firewall %s\n' "$kind"
+  [[ $kind != ufw ]] || report_ssh_limit
+}
+
+# report_ssh_limit: prints `ssh-limit CLIENT PORT` if `ufw limit` applies to this very SSH connection.
+report_ssh_limit() {
+  local client port
+  read -r client _ _ port <<<"$(ssh_connection)"
+  # A rule reads `22/tcp (OpenSSH) LIMIT IN Anywhere`, and the first that matches counts.
+  ufw status verbose 2>/dev/null | awk -v client="$client" -v port="$port" '
+    decided || !port || / (OUT|FWD) / || !match($0, / (ALLOW|LIMIT) /) { next }
+    { to = " " substr($0, 1, RSTART); from = substr($0, RSTART) " " }
+    to !~ "[ ,]" port "(/tcp)?[ ,]|^ Anywhere  " { next }
+    from ~ /^ LIMIT/ { print "ssh-limit", client, port; decided = 1 }
+    index(from, " " client " ") || (from ~ / Anywhere / && to !~ / on /) { decided = 1 }' || true
+}
+
+# ssh_connection: prints SSH_CONNECTION. sudo drops that variable, so it comes from the nearest ancestor of this process that has it.
+ssh_connection() {
+  local process=self
+  until grep -saozP '^SSH_CONNECTION=\K.*' "/proc/$process/environ" | tr -d '\0'; do
+    process=$(awk '/^PPid:/ { print $2 }' "/proc/$process/status" 2>/dev/null) || return 0
+  done
 }
 
 # denies_by_default: succeeds if the host refuses all incoming or forwarded packets that no rule has accepted. A chain does that by its

@@ -364,6 +364,15 @@ describe("the advice for a host's own firewall", () => {
     ]);
   });
 
+  it("first exempts the SSH client from `ufw limit`, unless its address is other text", () => {
+    const limited = "ufw\nssh-limit 10.1.1.5 2222";
+    expect(advice(limited, "worker")).toContain("`ufw limit` refuses");
+    expect(calls(limited, "worker")[0]).toBe(
+      "prepend allow from 10.1.1.5 to any port 2222 proto tcp",
+    );
+    expect(advice("ufw\nssh-limit $(id) 22", "worker")).toBe(advice("ufw", "worker"));
+  });
+
   it("leaves the limits to our firewall if the stack has it", () => {
     expect(calls("ufw", "worker", guarded).slice(0, 2)).toEqual([
       "allow 10250/tcp",

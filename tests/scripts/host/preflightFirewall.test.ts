@@ -76,6 +76,50 @@ describe("the host's own firewall", () => {
   });
 });
 
+describe("`ufw limit`", () => {
+  const rule = (to, action, from = "Anywhere") =>
+    `${to.padEnd(26)} ${action.padEnd(12)}${from.padEnd(26)}\n`;
+  const limit = rule("22/tcp", "LIMIT IN");
+
+  /** The preflight runs without the variable, as it does behind sudo. Only an ancestor has it. */
+  function reported(rules) {
+    host.write("/status", `Status: active\n\n${rule("To", "Action", "From")}${rules.join("")}`);
+    host.stub("ufw", "cat /status");
+    const run = host.run.bind(host);
+    const login = [
+      "env",
+      "SSH_CONNECTION=10.1.1.5 40000 10.1.1.9 22",
+      "bash",
+      "-c",
+      'env -u SSH_CONNECTION "$@"; exit',
+      "-",
+    ];
+    jest
+      .spyOn(host, "run")
+      .mockImplementation((command, input) => run([...login, ...command], input));
+    return /^ssh-limit (.*)$/m.exec(printed({}))?.[1];
+  }
+
+  it.each([
+    [[limit]],
+    [[rule("22/tcp (OpenSSH)", "LIMIT IN")]],
+    [[rule("22", "LIMIT IN", "10.1.0.0/16")]],
+    [[rule("22,2222/tcp on eth0", "LIMIT IN")]],
+    [[rule("22/tcp", "ALLOW IN", "10.1.1.50"), rule("Anywhere on wg0", "ALLOW IN"), limit]],
+    [[limit, rule("22/tcp", "ALLOW IN", "10.1.1.5")]],
+  ])("is reported with the client and the port: %j", (rules) => {
+    expect(reported(rules)).toBe("10.1.1.5 22");
+  });
+
+  it.each([
+    [[rule("2222/tcp", "LIMIT IN"), rule("22/udp", "LIMIT IN"), rule("22/tcp", "LIMIT OUT")]],
+    [[rule("22/tcp", "ALLOW IN", "10.1.1.5"), limit]],
+    [[rule("Anywhere", "ALLOW IN", "10.1.1.5"), limit]],
+  ])("is not reported if it spares this connection: %j", (rules) => {
+    expect(reported(rules)).toBeUndefined();
+  });
+});
+
 describe("a host with two networks", () => {
   const firewall = {
     ADDRESS: "10.0.0.1",
