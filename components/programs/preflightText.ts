@@ -9,6 +9,7 @@ const preflightFiles = [
   "sftp",
   "former-network",
   "former-installer",
+  "preflight-owner",
   "preflight-servers",
   "preflight-ipv6",
   "preflight-firewall",

@@ -8,6 +8,7 @@ import {
   suspectedConflicts,
   type CheckedHost,
 } from "../../../components/resources/hosts/conflicts";
+import { failureText } from "../../../config/common/failure";
 import { ipv6AddressOf } from "../../../config/facts/dualStack";
 import { specWithOverrides } from "../../../config/facts/ownSettings";
 import { adoptionDigestOf, hostEntriesOf, hostsOf } from "../../../config/facts/topology";
@@ -85,10 +86,32 @@ export async function preflight(
   });
   return {
     problems: results.flatMap(({ problem }) => problem ?? []),
-    warnings: results.flatMap((host) =>
-      warningsIn(host.printed).concat(firewallAdvice(host, settings.spec) ?? []),
-    ),
+    warnings: results
+      .flatMap((host) => warningsIn(host.printed).concat(firewallAdvice(host, settings.spec) ?? []))
+      .concat(
+        sharedHostKeyWarnings(
+          settings,
+          entries.map(({ host }) => host.name),
+        ),
+      ),
   };
+}
+
+/** Warns of each checked host that has the SSH host key of another host, as clones do. Of such hosts, an unchecked one keeps its key. */
+function sharedHostKeyWarnings(settings: StackSettings, checked: readonly string[]): string[] {
+  const unchecked = hostsOf(settings.spec).flatMap(({ name }) =>
+    checked.includes(name) ? [] : name,
+  );
+  const firstHostByKey = new Map<string | undefined, string>();
+  return [...unchecked, ...checked].flatMap((name) => {
+    const { hostKey } = loginOf(settings, name);
+    const first = firstHostByKey.getOrInsert(hostKey, name);
+    if (hostKey === undefined || first === name || !checked.includes(name)) return [];
+    return failureText(
+      `${name}: has the same SSH host key as ${first}, so each can pose as the other`,
+      `run there as root: rm /etc/ssh/ssh_host_*; ssh-keygen -A; systemctl restart ssh. Then replace the key of ${name} in its ssh.hostKey and in your known_hosts`,
+    );
+  });
 }
 
 interface PreflightResult extends CheckedHost {

@@ -210,10 +210,12 @@ async function checkMachines(
 function checkTogether(machines: readonly Machine[], earlier?: CheckedMachines): PreflightOutputs {
   // Of two hosts with the same machine-id or hostname, the later one in the list is rechecked. So the hosts are sorted:
   // - Hosts in maintenance (`isOutOfReach`) come first, because they cannot be rechecked.
+  // - Members come before new hosts, so that the new host is the one that must change.
   // - Hosts that an earlier run has rechecked come last, because their first output may show a conflict that has since been fixed.
-  const comparisonRank = ({ target, wasRechecked }: Machine): number => {
+  const comparisonRank = ({ target, wasRechecked, wasPrepared }: Machine): number => {
     if (target.isOutOfReach) return 0;
-    return wasRechecked ? 2 : 1;
+    if (wasRechecked) return 3;
+    return wasPrepared ? 1 : 2;
   };
   const hosts = [...machines].sort(
     (first, second) => comparisonRank(first) - comparisonRank(second),

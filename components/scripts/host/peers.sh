@@ -2,7 +2,7 @@
 # The check has two rounds. First, each host's preflight prints the output of `identities` and `routes`. The Pulumi program compares these,
 # and passes each possible conflict to a second preflight, as a line `KIND VALUE OTHER-HOST` of the parameter SUSPECTED.
 # KIND is `peer`, with an address as VALUE, or one of the identities `machine-id`, `product_uuid` and `hostname`.
-# Uses host/steps/preflight.sh (finding), lib/lib.sh (warn).
+# Uses host/steps/preflight.sh (finding, is_prepared_or_adoptee, warn_later), lib/lib.sh (warn).
 
 # check_suspected < SUSPECTED: reports each suspected conflict that still exists: an identity that a clone shares, or a missing route to a
 # peer. A virtual IP that no host has yet counts as a peer. `finding` records a problem, which makes the preflight fail.
@@ -16,6 +16,11 @@ check_suspected() {
     fi
     # The conflict only counts if this host still has that identity. `${value:--}` is `-` for an empty value.
     grep -qxF "$kind ${value:--}" <<<"$own" || continue
+    # A member with a new machine-id would be taken for a reinstalled machine. It is only asked if no new host could be.
+    if is_prepared_or_adoptee; then
+      warn_later "has the same $kind as $other" "leave the cluster's members as they are, and change it on $other if that has not joined yet"
+      continue
+    fi
     case $kind in
       hostname) finding "has the same hostname as $other; change it where it is wrong, for example here: hostnamectl set-hostname $HOST_NAME" ;;
       machine-id) finding "has the same machine-id as $other, so one is a clone of the other; create a new one and reboot: rm /etc/machine-id /var/lib/dbus/machine-id; systemd-machine-id-setup" ;;

@@ -49,7 +49,7 @@ refuse_another_owner() {
   [[ $owner != released-* ]] || die "this host was released to plain kubeadm" \
     "give up its stack, and take the cluster over again with \`kubeadm-ha adopt\` (kubeadm-ha/docs/operate/releasing.md)"
   [[ -z $owner || $owner == "$CLUSTER_ID $HOST_NAME $ROLE" ]] || die "this machine already has an owner: $owner" \
-    "remove that entry in one \`pulumi up\`, add this one in the next"
+    "correct this entry; if the machine is only a copy of that host, reinstall the copy, and keep that host's entry"
 }
 
 # wait_for_cloud_init: waits for the end of a machine's first boot. SSH already answers while cloud-init still installs packages and writes

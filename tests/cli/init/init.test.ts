@@ -430,6 +430,14 @@ describe("the requirements", () => {
     expect(world.read("hosts/192.168.1.12-22/script")).toMatch(/^\{ sudo -n [^]*\nROLE='worker'\n/);
   });
 
+  it("a host with another's SSH host key gets a warning", async () => {
+    const hosts = [11, 12].map((n) => world.host(`192.168.1.${n}`, { keys: hostKey("template") }));
+    const printed = await world.init("-y", ...hosts);
+    expect(printed.match(/.*same SSH host key as \w+/g)).toEqual([
+      "warning: node12: has the same SSH host key as node11",
+    ]);
+  });
+
   it("hosts that seem to be clones are checked again", async () => {
     const hosts = [11, 12].map((n) => world.host(`192.168.1.${n}`, { printed: "machine-id abc" }));
     await world.settings(...hosts);

@@ -43,6 +43,14 @@ describe("a host with suspected conflicts", () => {
   });
 });
 
+it("of a member and a new host with one identity, the new host must change, wherever its entry is", async () => {
+  const { commands } = await plan(stackFile({ controlPlanes: 1, workers: 2 }, agent), {
+    inState: ["w2-prepare"],
+    preflights: { w1: "machine-id 01\n", w2: "machine-id 01\n" },
+  });
+  expect([...commands.keys()].filter(isRecheck)).toEqual(["w1-recheck"]);
+});
+
 it("a former clone is checked again without its original, too, and counts with what it prints then", async () => {
   const former = await plan(stackFile({ controlPlanes: 1, workers: 3 }, agent), {
     inState: ["w2-recheck"],

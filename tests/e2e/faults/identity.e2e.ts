@@ -71,8 +71,6 @@ async function putBack(): Promise<void> {
   await expectUntouched();
 }
 
-const inTwoRuns = "remove that entry in one `pulumi up` and add this one in the next";
-
 describe("refused without any change:", () => {
   it("two workers with swapped addresses", async () => {
     write((stack) => {
@@ -82,8 +80,8 @@ describe("refused without any change:", () => {
       Object.assign(second, { address, ssh });
     });
     const output = await refused();
-    expect(findingsOf(output, "w1")).toContain(`is w2 (worker) of this cluster; ${inTwoRuns}`);
-    expect(findingsOf(output, "w2")).toContain(`is w1 (worker) of this cluster; ${inTwoRuns}`);
+    expect(findingsOf(output, "w1")).toContain("is w2 (worker) of this cluster, or a copy of it");
+    expect(findingsOf(output, "w2")).toContain("is w1 (worker) of this cluster, or a copy of it");
     await putBack();
   });
 });

@@ -5,7 +5,7 @@ beforeEach(() => (host = new PreflightHost()));
 afterEach(() => host.remove());
 
 const refusal =
-  "has leftovers of another installer, such as kubespray, that would break this node; run as root: ";
+  "has files of another installer that would break this node; if none of this host's containers is needed, run as root: ";
 
 /** What `kubeadm reset` leaves of kubespray's programs and units. */
 function leaveKubespray(): void {

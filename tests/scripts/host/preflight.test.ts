@@ -56,7 +56,7 @@ it("reports all problems at once", () => {
     "has 512 MiB of memory; its role, control-plane, needs 1700",
     "has 100 MiB free in /var/lib; its role, control-plane, needs 4096",
     expect.stringMatching(/^has no interface with the address 10\.9\.9\.9; it has /),
-    "already has a Kubernetes that kubeadm-ha did not install; take its cluster over with `kubeadm-ha adopt`, or remove it first: kubeadm reset --cleanup-tmp-dir, and delete what that leaves in /etc/kubernetes. Your static pods belong in the setting staticPods",
+    expect.stringMatching(/^already has a Kubernetes that kubeadm-ha did not install; /),
     portInUse(6443),
     portInUse(10250),
   ]);
@@ -118,7 +118,7 @@ it("refuses a worker that is to be a control plane", () => {
   host.mark("c1", "cp1", "worker");
   host.write("/var/lib/kubeadm-ha/joined", "c1\n");
   expect(host.findings()).toEqual([
-    expect.stringMatching(/^is cp1 \(worker\) of this cluster; remove that entry/),
+    expect.stringMatching(/^is cp1 \(worker\) of this cluster, .* correct this entry/),
   ]);
 });
 
@@ -152,14 +152,16 @@ describe("the owner of the host", () => {
   it.each(["c1", "c9"])("must not have released it, as %s has", (cluster) => {
     host.mark(`released-${cluster}`, "cp1", "control-plane");
     expect(host.findings()).toEqual([
-      "was released to plain kubeadm; give up its stack (kubeadm-ha/docs/operate/releasing.md); take the cluster over with `kubeadm-ha adopt`, or reinstall the machine",
+      "was released to plain kubeadm; give up its stack (kubeadm-ha/docs/operate/releasing.md); take the cluster over with `kubeadm-ha adopt`, or reinstall the machine if no cluster needs it",
     ]);
   });
 
   it("must not be another cluster", () => {
     host.mark("c9", "node7", "worker");
     expect(host.findings()).toEqual([
-      "belongs to another cluster of kubeadm-ha (id c9, host node7); remove it from that stack; if it is this stack, restore or rebuild its state (kubeadm-ha/docs/repair/disaster-recovery.md#pulumis-state-is-lost)",
+      expect.stringMatching(
+        /^belongs to another cluster of kubeadm-ha \(id c9, host node7\); .*restore or rebuild its state .*; if node7 is another machine, keep it and its entry, /,
+      ),
     ]);
   });
 
@@ -169,7 +171,7 @@ describe("the owner of the host", () => {
   ])("must not have another %s in this cluster", (_, name, role) => {
     host.mark("c1", name, role);
     expect(host.findings()).toEqual([
-      `is ${name} (${role}) of this cluster; remove that entry in one \`pulumi up\` and add this one in the next, or reinstall the machine (kubeadm-ha/docs/operate/nodes.md, "Changing a name or role")`,
+      `is ${name} (${role}) of this cluster, or a copy of it; if ${name} is another machine, keep it and its entry, and switch this copy off and reinstall it; otherwise correct this entry's address, name or role (to change them: kubeadm-ha/docs/operate/nodes.md#changing-a-name-or-role)`,
     ]);
   });
 });

@@ -104,11 +104,19 @@ it.each([
   host.stub("dpkg-query", `[[ $* == *" ${installed}" ]] && printf installed`);
   expect(host.findings({ CONTAINERD_PACKAGE: wanted })).toEqual([
     expect.stringMatching(
-      `^has the package ${installed}, .* set containerd.package: ${installed}, or .*: apt-get purge ${installed}$`,
+      `^has the package ${installed}, .* set containerd.package: ${installed}, .* drains every node; or if none .*: apt-get purge ${installed}$`,
     ),
   ]);
   expect(host.preflight({ CONTAINERD_PACKAGE: installed }).code).toBe(0);
   expect(host.preflight({ ROLE: "etcd", CONTAINERD_PACKAGE: "" }).code).toBe(0);
+});
+
+it("names Docker if it would go with the other package, and accepts it beside the wanted one", () => {
+  host.stub("dpkg-query", '[[ $* == *" "@(containerd.io|docker-ce) ]] && printf installed');
+  expect(host.findings()).toEqual([
+    expect.stringMatching(/^has Docker with the package containerd.io, /),
+  ]);
+  expect(host.preflight({ CONTAINERD_PACKAGE: "containerd.io" }).code).toBe(0);
 });
 
 it("accepts the other package of containerd on a host that is ours, where the run replaces it", () => {

@@ -57,6 +57,16 @@ describe("the identities of a machine", () => {
     ]);
   });
 
+  it("only get a warning on a member, which must keep them", () => {
+    host.mark("c1", "cp1", "control-plane");
+    const [id] = /^machine-id .*/m.exec(host.preflight().stdout) ?? [];
+    const { code, stdout } = host.preflight({ SUSPECTED: `${id} w9\n` });
+    expect(code).toBe(0);
+    expect(stdout).toMatch(
+      /^sftp [^]*same machine-id as w9\tleave the cluster's members as they are/,
+    );
+  });
+
   it("are accepted if another host has different ones", () => {
     expect(host.preflight({ SUSPECTED: "hostname vm2 cp9\nmachine-id 00 cp9\n" }).code).toBe(0);
   });

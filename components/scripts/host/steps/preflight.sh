@@ -3,13 +3,12 @@
 # program compares between hosts.
 # components/steps/host.ts describes the parameters. Some are only read by the files listed below, which have further checks.
 # MARKER is the file that says to which cluster a host belongs. A new host has no marker until the step `prepare`, "the preparation".
-# Uses host/adoptee.sh (advice_for_changed_host, has_changed_since_adopt, is_adoptee), host/former-installer.sh (check_former_installer).
-# Uses host/former-network.sh (check_former_network), host/local-volumes.sh (warn_of_open_volumes).
+# Uses host/adoptee.sh (has_changed_since_adopt, is_adoptee), host/local-volumes.sh (warn_of_open_volumes).
 # Uses host/peers.sh (check_suspected, identities, own_interface, routes, warn_of_other_interface).
 # Uses host/preflight-firewall.sh (check_source_addresses, report_firewall), host/preflight-ipv6.sh (check_ipv6_address, warn_of_ipv6).
-# Uses host/preflight-servers.sh (check_control_plane, check_virtual_ip, warn_of_dhcp).
+# Uses host/preflight-owner.sh (check_owner), host/preflight-servers.sh (check_control_plane, check_virtual_ip, warn_of_dhcp).
 # Uses host/preflight-warnings.sh (warn_of_clock, warn_of_containerd, warn_of_name_servers, warn_of_networks), host/sftp.sh (announce_sftp).
-# Uses lib/lib.sh (as_number, not_checked, owner), lib/versions.sh (minor_of, older).
+# Uses lib/lib.sh (as_number, not_checked, warn), lib/versions.sh (minor_of, older).
 # Uses os/debian.sh (distributions_containerd, installed_version, is_installed, is_supported_system, removal_command, supported_systems).
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${ROLE:?}" "${CLUSTER_ID:?}" "${PORTS:?}"
 : "${MINIMUM_CPUS:?}" "${MINIMUM_MEMORY_MIB:?}" "${MINIMUM_DISK_MIB:?}"
@@ -23,7 +22,7 @@
 # A preflight changes nothing, so run_step, the function that calls `main`, must write neither a lock nor a log.
 export WITHOUT_LOCK=yes
 FINDINGS=()
-# check_kubelet may leave a warning here, because nothing may be printed before announce_sftp.
+# Checks leave their warnings here, because nothing may be printed before announce_sftp.
 LATE_WARNING=''
 # The caller takes the exit code 1 for a refusal of sudo (components/programs/stepCommand.ts), so a preflight that fails exits with 3.
 trap 'code=$?; ((code != 1)) || exit 3' EXIT
@@ -48,13 +47,7 @@ main() {
   [[ -z $REACH ]] || check_reach
   [[ -z $FIREWALL_PEERS ]] || check_source_addresses
   [[ -z $SUSPECTED ]] || check_suspected <<<"$SUSPECTED"
-  if ((${#FINDINGS[@]} > 0)); then
-    {
-      printf '%s: does not meet the requirements of its role, %s; nothing was changed:\n' "$HOST_NAME" "$ROLE"
-      printf '  - %s\n' "${FINDINGS[@]}"
-    } >&2
-    exit 3
-  fi
+  ((${#FINDINGS[@]} == 0)) || fail_with_findings
   # This says whether uploads will work. It must be the first line of the output, because text before it counts as noise of the login
   # shell, which breaks SFTP.
   announce_sftp
@@ -75,6 +68,27 @@ main() {
 # finding TEXT: records a problem. The host is the text's subject, as in "has no memory cgroup". The text ends with the fix, if any.
 finding() {
   FINDINGS+=("$*")
+}
+
+# refuse_as_taken TEXT: ends the preflight of a machine that has another owner. Most later checks are left out, because their fixes would
+# take that owner's node apart, or put its settings into this stack file.
+refuse_as_taken() {
+  finding "$1"
+  check_ports
+  fail_with_findings
+}
+
+fail_with_findings() {
+  {
+    printf '%s: does not meet the requirements of its role, %s; nothing was changed:\n' "$HOST_NAME" "$ROLE"
+    printf '  - %s\n' "${FINDINGS[@]}"
+  } >&2
+  exit 3
+}
+
+# warn_later PROBLEM FIX: keeps a warning until the preflight has passed.
+warn_later() {
+  LATE_WARNING+=$(warn "$@")$'\n'
 }
 
 # is_prepared_or_adoptee: succeeds if the host is not new: it is prepared, or belongs to the cluster that is being taken over, whether or
@@ -141,53 +155,6 @@ check_address() {
   [[ -z $VIRTUAL_IP ]] || check_virtual_ip "$interface"
 }
 
-# check_owner: reports a host that has another Kubernetes, or whose marker names another cluster, name or role.
-check_owner() {
-  local cluster name role path others=()
-  if is_adoptee; then
-    # If $STATE/claim is a directory instead of a file, a `kubeadm-ha release` of the previous stack has begun and not finished. The cluster
-    # may then still have that stack's record (the ConfigMap kubeadm-ha), which would stop the takeover halfway.
-    [[ ! -d $STATE/claim ]] ||
-      finding "is not completely released; run \`kubeadm-ha release\` in its previous stack again; if that is gone, remove the directory $STATE/claim and the ConfigMap kube-system/kubeadm-ha"
-    return
-  fi
-  if has_changed_since_adopt; then
-    finding "has other settings than \`kubeadm-ha adopt\` has read, and the takeover would drop them; $(advice_for_changed_host)"
-    return
-  fi
-  if [[ ! -f $MARKER ]]; then
-    # POD_FILES are the files of the user's own static pods, which a new host may have already. `others` makes `find` skip them.
-    for path in $POD_FILES; do others+=(! -path "$path"); done
-    if has_files /etc/kubernetes "${others[@]}" \( -name '*.conf' -o -name '*.yaml' -o -name ca.crt \); then
-      finding "already has a Kubernetes that kubeadm-ha did not install; take its cluster over with \`kubeadm-ha adopt\`, or remove it first: kubeadm reset --cleanup-tmp-dir, and delete what that leaves in /etc/kubernetes. Your static pods belong in the setting staticPods"
-    fi
-    # On a node, look for the remains of an earlier pod network, and of another installer of Kubernetes.
-    [[ -z $KUBERNETES_VERSION ]] || check_former_network
-    [[ -z $KUBERNETES_VERSION ]] || check_former_installer
-    # Workers are checked too, because a reset of any node deletes this directory's data. A new file system contains lost+found.
-    if [[ $ROLE != load-balancer ]] && has_files /var/lib/etcd -mindepth 1 -maxdepth 1 ! -name lost+found; then
-      finding "already has data in /var/lib/etcd that kubeadm-ha did not write; move them away first"
-    fi
-    return
-  fi
-  read -r cluster name role <<<"$(owner)"
-  if [[ $cluster == released-* ]]; then
-    finding "was released to plain kubeadm; give up its stack (kubeadm-ha/docs/operate/releasing.md); take the cluster over with \`kubeadm-ha adopt\`, or reinstall the machine"
-  elif [[ $cluster != "$CLUSTER_ID" ]]; then
-    finding "belongs to another cluster of kubeadm-ha (id $cluster, host $name); remove it from that stack; if it is this stack, restore or rebuild its state (kubeadm-ha/docs/repair/disaster-recovery.md#pulumis-state-is-lost)"
-  elif [[ $name != "$HOST_NAME" || $role != "$ROLE" ]]; then
-    finding "is $name ($role) of this cluster; remove that entry in one \`pulumi up\` and add this one in the next, or reinstall the machine (kubeadm-ha/docs/operate/nodes.md, \"Changing a name or role\")"
-  fi
-}
-
-# has_files DIRECTORY TEST...: succeeds if `find` with these tests finds something. An unreadable directory is recorded as a problem,
-# because it may have files that a later reset of the node would delete.
-has_files() {
-  local found=''
-  [[ ! -e $1 ]] || found=$(find "$1/" "${@:2}" 2>/dev/null) || finding "not checked: what is in $1; make it readable"
-  [[ -n $found ]]
-}
-
 # check_ports: reports the role's ports that are in use on a new host.
 check_ports() {
   local port listening program
@@ -231,7 +198,7 @@ check_reach() {
 # The kubelet of Kubernetes 1.35 and later does not start on cgroup v1 unless it is told to.
 check_cgroups() {
   [[ -e /sys/fs/cgroup/cgroup.controllers ]] ||
-    finding "uses cgroup v1, on which this Kubernetes does not start; add systemd.unified_cgroup_hierarchy=1 to the kernel's command line and reboot (to keep cgroup v1: kubernetes.kubelet.failCgroupV1: false, and SystemVerification in kubernetes.ignorePreflightErrors)"
+    finding "uses cgroup v1, on which this Kubernetes does not start; add systemd.unified_cgroup_hierarchy=1 to the kernel's command line and reboot, a node of the cluster only with \`kubeadm-ha maintenance\` (to keep cgroup v1: kubernetes.kubelet.failCgroupV1: false, and SystemVerification in kubernetes.ignorePreflightErrors)"
 }
 
 # No kubelet starts without the memory cgroup, and the firmware of a Raspberry Pi turns it off.
@@ -270,7 +237,7 @@ check_kubelet() {
   fi
   if ! version=$("$program" --version 2>/dev/null); then
     # This is only a warning, because this very run may be the one that installs the kubelet again.
-    LATE_WARNING=$(not_checked "whether this node can change to $KUBERNETES_VERSION" "see why \`kubelet --version\` fails")$'\n'
+    LATE_WARNING+=$(not_checked "whether this node can change to $KUBERNETES_VERSION" "see why \`kubelet --version\` fails")$'\n'
     return
   fi
   version=${version#*v}
@@ -286,14 +253,17 @@ check_kubelet() {
 # The distribution's package `containerd` conflicts with Docker's `containerd.io`. Installing one would remove the other, and Docker with
 # it. Only hosts without a marker are checked here. On the others, the preparation checks what a change of the package would remove.
 check_containerd() {
-  local other
+  local other docker='' removal=''
   case $CONTAINERD_PACKAGE in
     containerd) other=containerd.io ;;
     containerd.io) other=containerd ;;
     *) return 0 ;;
   esac
-  [[ -f $MARKER ]] || ! is_installed "$other" ||
-    finding "has the package $other, which cannot be installed beside $CONTAINERD_PACKAGE; set containerd.package: $other, or remove it with Docker, if this host is not a node yet: $(removal_command "$other")"
+  [[ ! -f $MARKER ]] && is_installed "$other" || return 0
+  if is_installed docker-ce || is_installed docker.io; then docker="Docker with "; fi
+  is_prepared_or_adoptee ||
+    removal=", for which a running cluster drains every node; or if none of this host's containers is needed: $(removal_command "$other")"
+  finding "has ${docker}the package $other, which cannot be installed beside $CONTAINERD_PACKAGE; set containerd.package: $other$removal"
 }
 
 # check_containerd_version: reports a containerd that is too old. Where the version is not known yet, the preparation checks it.
