@@ -16,7 +16,7 @@ check_suspected() {
     fi
     # The conflict only counts if this host still has that identity. `${value:--}` is `-` for an empty value.
     grep -qxF "$kind ${value:--}" <<<"$own" || continue
-    # A member with a new machine-id would be taken for a reinstalled machine. It is only asked if no new host could be.
+    # A member with a new machine-id would be taken for a reinstalled machine. So a member never has to change.
     if is_prepared_or_adoptee; then
       warn_later "has the same $kind as $other" "leave the cluster's members as they are, and change it on $other if that has not joined yet"
       continue

@@ -37,7 +37,7 @@ report_ssh_limit() {
 
 # ssh_connection: prints SSH_CONNECTION. sudo drops that variable, so it comes from the nearest ancestor of this process that has it.
 ssh_connection() {
-  local process=self
+  local process=$$
   until grep -saozP '^SSH_CONNECTION=\K.*' "/proc/$process/environ" | tr -d '\0'; do
     process=$(awk '/^PPid:/ { print $2 }' "/proc/$process/status" 2>/dev/null) || return 0
   done

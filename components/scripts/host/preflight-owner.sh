@@ -1,3 +1,4 @@
+# shellcheck disable=SC2153 # ROLE is a parameter of preflight.sh
 # The part of the preflight that finds out who uses the machine: another Kubernetes, another cluster of ours, or another entry of this stack.
 # Nothing on a disk tells a node from its copy, or a cluster in use from a forgotten one. So each fix names the case in which it is harmless.
 # Uses host/adoptee.sh (advice_for_changed_host, has_changed_since_adopt, is_adoptee), host/former-installer.sh (check_former_installer).

@@ -42,7 +42,7 @@ describe("the preflight of a member of a running cluster", () => {
   it("accepts its Kubernetes, its ports and its pod network only with the digest", () => {
     const { code, stdout } = host.preflight({ ADOPT });
     expect([code, stdout.includes("is replaced")]).toEqual([0, false]);
-    expect(host.findings()[0]).toContain("take its cluster over with `kubeadm-ha adopt`");
+    expect(host.findings()[0]).toContain("take that cluster over with `kubeadm-ha adopt`");
   });
 
   it("refuses settings that have changed since, and names the new digest", () => {

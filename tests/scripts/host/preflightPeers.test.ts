@@ -63,7 +63,7 @@ describe("the identities of a machine", () => {
     const { code, stdout } = host.preflight({ SUSPECTED: `${id} w9\n` });
     expect(code).toBe(0);
     expect(stdout).toMatch(
-      /^sftp [^]*same machine-id as w9\tleave the cluster's members as they are/,
+      /^machine-id [^]*same machine-id as w9\tleave the cluster's members as they are/,
     );
   });
 
