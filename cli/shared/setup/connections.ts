@@ -113,8 +113,10 @@ export function cannotConnect(
   stderr: string,
 ): Failure {
   const from = bastion === undefined ? "here (--jump names a jump host)" : targetText(bastion);
-  return new Failure(`${targetText(server)}: cannot connect by SSH: ${sshReason(stderr)}`, {
-    fix: `check the address and the port, and that the host can be reached from ${from}`,
+  const reason = sshReason(stderr);
+  const ifLimited = `if it has just answered, \`ufw limit\` refuses the sixth connection in 30 s: wait that long, and run \`ufw prepend allow from YOUR-ADDRESS to any port ${server.port} proto tcp\` there. Otherwise `;
+  return new Failure(`${targetText(server)}: cannot connect by SSH: ${reason}`, {
+    fix: `${reason.includes("Connection refused") ? ifLimited : ""}check the address and the port, and that the host can be reached from ${from}`,
   });
 }
 
