@@ -469,7 +469,7 @@ describe("settings", () => {
       "more.yaml",
       "config:\n  kubeadm-ha:ssh: { user: ops, privateKeyFile: ../key }\n  protect: false\n  loadBalancer: { kind: existing, endpoint: 10.244.0.9 }\n",
     );
-    const hosts = [11, 12, 13].map((n) => world.host(`192.168.1.${n}`, { accepts: "ops key" }));
+    const hosts = [11, 12, 13].map((n) => world.host(`192.168.1.${n}`, { accepts: "ops id_a" }));
     const assignments = [
       "protect=true",
       "kubernetes.kubelet={ evictionHard: { nodefs.available: 1Gi } }",
