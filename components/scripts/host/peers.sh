@@ -2,7 +2,7 @@
 # The check has two rounds. First, each host's preflight prints the output of `identities` and `routes`. The Pulumi program compares these,
 # and passes each possible conflict to a second preflight, as a line `KIND VALUE OTHER-HOST` of the parameter SUSPECTED.
 # KIND is `peer`, with an address as VALUE, or one of the identities `machine-id`, `product_uuid` and `hostname`.
-# Uses host/steps/preflight.sh (finding), lib/lib.sh (warn).
+# Uses host/steps/preflight.sh (finding, is_prepared_or_adoptee, warn_later), lib/lib.sh (warn).
 
 # check_suspected < SUSPECTED: reports each suspected conflict that still exists: an identity that a clone shares, or a missing route to a
 # peer. A virtual IP that no host has yet counts as a peer. `finding` records a problem, which makes the preflight fail.
@@ -16,6 +16,11 @@ check_suspected() {
     fi
     # The conflict only counts if this host still has that identity. `${value:--}` is `-` for an empty value.
     grep -qxF "$kind ${value:--}" <<<"$own" || continue
+    # A member with a new machine-id would be taken for a reinstalled machine. So a member never has to change.
+    if is_prepared_or_adoptee; then
+      warn_later "has the same $kind as $other" "leave the cluster's members as they are, and change it on $other if that has not joined yet"
+      continue
+    fi
     case $kind in
       hostname) finding "has the same hostname as $other; change it where it is wrong, for example here: hostnamectl set-hostname $HOST_NAME" ;;
       machine-id) finding "has the same machine-id as $other, so one is a clone of the other; create a new one and reboot: rm /etc/machine-id /var/lib/dbus/machine-id; systemd-machine-id-setup" ;;
@@ -42,14 +47,15 @@ identities() {
 
 # routes: prints `no-route NETWORK` for each network that this host blocks, and `route NETWORK` for each network that it has a route to.
 # If the first default route uses the interface of the host's own address, it leads to every peer. awk then sets `all`, and omits the
-# `route` lines.
+# `route` lines. A route of another table than the main one may not apply, so the second round asks the kernel.
 routes() {
   # A prepared host has the marker. It prints nothing, because it was checked earlier, and by now also has routes to pods.
   [[ ! -f $MARKER ]] || return 0
-  ip -4 route show | awk -v interface="$(own_interface)" '
+  ip -4 route show table all | awk -v interface="$(own_interface)" '
+    /^(unreachable|blackhole|prohibit)/ { print "no-route", $2 }
+    / table / { next }
     /^default/ && !defaults++ && (!/ dev / || index($0 " ", " dev " interface " ")) { all = 1 }
     /^[0-9]/ { some = some "route " $1 "\n" }
-    /^(unreachable|blackhole|prohibit)/ { print "no-route", $2 }
     END { if (!all) printf some }'
 }
 

@@ -1,7 +1,7 @@
 # shellcheck disable=SC2153 # ADDRESS is a parameter
 # The part of the preflight that concerns firewalls. It detects a firewall that the host has of its own, and checks that kubeadm-ha's
 # firewall (the setting `firewall`) would admit this host on the other hosts.
-# Uses host/steps/preflight.sh (finding), lib/lib.sh (not_checked).
+# Uses host/preflight-routes.sh (report_detour), host/steps/preflight.sh (finding), lib/lib.sh (not_checked).
 
 # report_firewall: prints `firewall KIND` if a new host, which has no marker yet, has a firewall of its own. KIND is `ufw`, `firewalld`, or
 # `rules` for plain rules of nftables or iptables. This is no error, because the firewall may already allow the cluster's ports. The Pulumi
@@ -17,7 +17,30 @@ report_firewall() {
   else
     return 0
   fi
-  [[ -f $MARKER ]] || printf 'firewall %s\n' "$kind"
+  [[ ! -f $MARKER ]] || return 0
+  printf 'firewall %s\n' "$kind"
+  [[ $kind != ufw ]] || report_ssh_limit
+}
+
+# report_ssh_limit: prints `ssh-limit CLIENT PORT` if `ufw limit` applies to this very SSH connection.
+report_ssh_limit() {
+  local client port
+  read -r client _ _ port <<<"$(ssh_connection)"
+  # A rule reads `22/tcp (OpenSSH) LIMIT IN Anywhere`, and the first that matches counts.
+  ufw status verbose 2>/dev/null | awk -v client="$client" -v port="$port" '
+    decided || !port || / (OUT|FWD) / || !match($0, / (ALLOW|LIMIT) /) { next }
+    { to = " " substr($0, 1, RSTART); from = substr($0, RSTART) " " }
+    to !~ "[ ,]" port "(/tcp)?[ ,]|^ Anywhere  " { next }
+    from ~ /^ LIMIT/ { print "ssh-limit", client, port; decided = 1 }
+    index(from, " " client " ") || (from ~ / Anywhere / && to !~ / on /) { decided = 1 }' || true
+}
+
+# ssh_connection: prints SSH_CONNECTION. sudo drops that variable, so it comes from the nearest ancestor of this process that has it.
+ssh_connection() {
+  local process=$$
+  until grep -saozP '^SSH_CONNECTION=\K.*' "/proc/$process/environ" | tr -d '\0'; do
+    process=$(awk '/^PPid:/ { print $2 }' "/proc/$process/status" 2>/dev/null) || return 0
+  done
 }
 
 # denies_by_default: succeeds if the host refuses all incoming or forwarded packets that no rule has accepted. A chain does that by its
@@ -56,7 +79,8 @@ check_source_addresses() {
     [[ $(ip -4 route get "$peer" 2>/dev/null) =~ \ src\ ([0-9.]+) ]] || continue
     source=${BASH_REMATCH[1]}
     [[ $admitted != *" $source "* ]] || continue
-    finding "sends to the host $peer from $source, which the firewall would not admit; add that address or its network to firewall.trustedNetworks"
+    report_detour "$ADDRESS" "$peer" ||
+      finding "sends to the host $peer from $source, which the firewall would not admit; add that address or its network to firewall.trustedNetworks"
     return
   done
 }

@@ -318,14 +318,14 @@ describe("SSH", () => {
     ["id_b", { privateKeyFile: "~/.ssh/id_b" }],
     ["agent", { agent: true }],
   ])("the first key that works is taken: %s", async (key, setting) => {
-    world.write("home/.ssh/id_b", sshKey);
-    process.env["SSH_AUTH_SOCK"] = `${world.root}/agent`;
+    execFileSync("ssh-keygen", ["-qN", "", "-t", "ed25519", "-f", `${world.root}/home/.ssh/id_b`]);
+    world.startAgent();
     const { ssh } = await world.settings(world.host(host, { accepts: `admin ${key}` }));
     expect(ssh).toEqual({ user: "admin", ...setting });
   });
 
   it("the agent is taken before a key file, so that no key goes into the state", async () => {
-    process.env["SSH_AUTH_SOCK"] = `${world.root}/agent`;
+    world.startAgent();
     const printed = await world.init(
       "-y",
       world.host(host, { accepts: "admin id_a\nadmin agent" }),
@@ -335,7 +335,7 @@ describe("SSH", () => {
   });
 
   it("a key file that the user names wins, and is said to go into the state", async () => {
-    process.env["SSH_AUTH_SOCK"] = `${world.root}/agent`;
+    world.startAgent();
     world.host(host, { accepts: "admin id_a\nadmin agent" });
     expect(await world.init("-y", host, "--ssh-key=~/.ssh/id_a")).toMatch(
       /copy the private key ~\/.ssh\/id_a into Pulumi's state.*\n {2}fix: .*`agent: true`/,
@@ -357,7 +357,7 @@ describe("SSH", () => {
 
   it("a refused login names the host and the key", async () => {
     expect(await world.init("-y", `root@${world.host(host)}`)).toContain(
-      "Failure: root@192.168.1.11: the login is refused with ~/.ssh/id_a\n  fix: ",
+      "Failure: root@192.168.1.11: the login is refused with ~/.ssh/id_a (root@192.168.1.11: Permission denied (publickey).)\n  fix: ",
     );
   });
 
@@ -430,6 +430,14 @@ describe("the requirements", () => {
     expect(world.read("hosts/192.168.1.12-22/script")).toMatch(/^\{ sudo -n [^]*\nROLE='worker'\n/);
   });
 
+  it("a host with another's SSH host key gets a warning", async () => {
+    const hosts = [11, 12].map((n) => world.host(`192.168.1.${n}`, { keys: hostKey("template") }));
+    const printed = await world.init("-y", ...hosts);
+    expect(printed.match(/.*same SSH host key as \w+/g)).toEqual([
+      "warning: node12: has the same SSH host key as node11",
+    ]);
+  });
+
   it("hosts that seem to be clones are checked again", async () => {
     const hosts = [11, 12].map((n) => world.host(`192.168.1.${n}`, { printed: "machine-id abc" }));
     await world.settings(...hosts);
@@ -461,7 +469,7 @@ describe("settings", () => {
       "more.yaml",
       "config:\n  kubeadm-ha:ssh: { user: ops, privateKeyFile: ../key }\n  protect: false\n  loadBalancer: { kind: existing, endpoint: 10.244.0.9 }\n",
     );
-    const hosts = [11, 12, 13].map((n) => world.host(`192.168.1.${n}`, { accepts: "ops key" }));
+    const hosts = [11, 12, 13].map((n) => world.host(`192.168.1.${n}`, { accepts: "ops id_a" }));
     const assignments = [
       "protect=true",
       "kubernetes.kubelet={ evictionHard: { nodefs.available: 1Gi } }",

@@ -57,6 +57,16 @@ describe("the identities of a machine", () => {
     ]);
   });
 
+  it("only get a warning on a member, which must keep them", () => {
+    host.mark("c1", "cp1", "control-plane");
+    const [id] = /^machine-id .*/m.exec(host.preflight().stdout) ?? [];
+    const { code, stdout } = host.preflight({ SUSPECTED: `${id} w9\n` });
+    expect(code).toBe(0);
+    expect(stdout).toMatch(
+      /^machine-id [^]*same machine-id as w9\tleave the cluster's members as they are/,
+    );
+  });
+
   it("are accepted if another host has different ones", () => {
     expect(host.preflight({ SUSPECTED: "hostname vm2 cp9\nmachine-id 00 cp9\n" }).code).toBe(0);
   });
@@ -68,7 +78,7 @@ describe("routes", () => {
     host.stub(
       "ip",
       `case "$*" in
-        "-4 route show") printf '%s\\n' ${listed.map((line) => `'${line}'`).join(" ")} ;;
+        "-4 route show table all") printf '%s\\n' ${listed.map((line) => `'${line}'`).join(" ")} ;;
         "-4 route get 10.7."*) exit 2 ;;
         "-4 route get "*) ;;
         *) exec /usr/sbin/ip "$@" ;;
