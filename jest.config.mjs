@@ -8,6 +8,7 @@ const esModules = "(commander|fast-check)";
  * - `tools` has the unit tests that need another program, such as shellcheck, jq, awk or Helm. Their files end with `.tools.test.ts`.
  * - `scripts` runs the shell scripts with stubs in place of kubeadm, apt and others.
  * - `validation` builds the real programs (kubeadm, etcd, HAProxy …), and lets them check the configuration that the product writes.
+ * - `traefik` does the same with Traefik, which takes long to build.
  * - `engine` runs the packed package with the real Pulumi, against hosts that only pretend.
  */
 export const common = {
@@ -70,6 +71,11 @@ export default {
       ...timed,
       displayName: "validation",
       testMatch: ["<rootDir>/tests/validation/**/*.test.ts"],
+    },
+    {
+      ...timed,
+      displayName: "traefik",
+      testMatch: ["<rootDir>/tests/traefik/**/*.test.ts"],
     },
     {
       ...timed,

@@ -1,3 +1,4 @@
+import { traefik } from "../../lab/build/recipes/traefik";
 import { goTests } from "./go";
 import { runJest } from "./jest";
 import type { Outcome } from "./recap";
@@ -33,5 +34,6 @@ export const layers: readonly Layer[] = [
   { name: "go", slow: true, run: goTests },
   { name: "validation", slow: true, run: inTime("validation") },
   { name: "engine", slow: true, run: inTime("engine") },
+  { name: "traefik", slow: true, run: inTime("traefik", traefik) },
   { name: "e2e", run: testScenarios },
 ];

@@ -1,3 +1,4 @@
+import { isBuilt, type Recipe } from "../../lab/build/recipe";
 import { minutesFor, slowness } from "./budget";
 import { runJest } from "./jest";
 import type { Outcome } from "./recap";
@@ -36,9 +37,18 @@ export function lastStart(
   return request.endBy - (minutes.length === 0 ? 0 : minutesFor(minutes, slowness(taken)));
 }
 
-/** How a layer runs a project of jest.config.mjs until {@link lastStart}. */
+/**
+ * How a layer runs a project of jest.config.mjs until {@link lastStart}.
+ *
+ * @param longBuild what its first test builds, which must end by then too.
+ */
 export function inTime(
   project: string,
+  longBuild?: Recipe,
 ): (request: Request, taken: ReadonlyMap<string, number>) => Promise<Outcome> {
-  return (request, taken) => runJest(["--selectProjects", project], lastStart(request, taken));
+  return (request, taken) => {
+    const seconds = longBuild === undefined || isBuilt(longBuild) ? 0 : (longBuild.usual ?? 0);
+    const latest = (lastStart(request, taken) ?? Infinity) - (seconds / 60) * slowness(taken);
+    return runJest(["--selectProjects", project], latest);
+  };
 }
