@@ -344,10 +344,11 @@ spec:
             value: '0'
       containers:
         - name: traefik
-          image: docker.io/library/traefik:v3.7.20
+          image: docker.io/library/traefik:v3.7.23
           args:
             - '--global.checknewversion=false'
             - '--log.level=WARN'
+            - '--global.aliasheadersstrategy=delete'
             - '--entrypoints.web.address=:80'
             - '--entrypoints.web.transport.lifecycle.requestacceptgracetimeout=5s'
             - '--entrypoints.web.transport.lifecycle.gracetimeout=30s'
