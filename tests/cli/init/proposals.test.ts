@@ -6,6 +6,16 @@ import { World } from "./world";
 
 jest.mock("node:child_process", () => jest.requireActual("./processMocks").childProcess());
 jest.mock("node:os", () => jest.requireActual("./processMocks").os());
+let mockFirstMinorForContainerd2: number | undefined;
+afterEach(() => (mockFirstMinorForContainerd2 = undefined));
+jest.mock("../../../config/facts/containerd", () => {
+  const actual = jest.requireActual("../../../config/facts/containerd");
+  const lowestContainerdFor = (version: string) =>
+    version.startsWith(`1.${mockFirstMinorForContainerd2}.`)
+      ? "2.0"
+      : actual.lowestContainerdFor(version);
+  return { ...actual, lowestContainerdFor };
+});
 jest.unmock("../../../config/checks/versionWarnings");
 jest.setTimeout(60_000);
 
@@ -78,8 +88,9 @@ describe("containerd", () => {
     [["system ubuntu 24.04", "containerd installed containerd.io 1.7.27"], [], 37],
     [["system ubuntu 24.04", "containerd installed containerd 2.2.1"], [], 38],
   ])(
-    "of %j with the options %j limits the proposal to Kubernetes 1.%i",
+    "of %j with the options %j limits the proposal to Kubernetes 1.%i, if 1.38 needed containerd 2",
     async (facts, args, expected) => {
+      mockFirstMinorForContainerd2 = 38;
       world.releases.answers = { "1.37": "v1.37.9", "1.38": "v1.38.2" };
       const { kubernetes } = await world.settings(
         host(...facts),
