@@ -3,14 +3,14 @@
 import { Failure } from "../../../config/common/failure";
 import type { Role } from "../../../config/facts/topology";
 import { machineAddress } from "../../../config/schema/values";
-import type { HostAddress, SurveyFacts } from "../../shared/setup/facts";
+import type { InterfaceAddress, SurveyFacts } from "../../shared/setup/facts";
 import type { Overrides } from "../../shared/setup/overrides";
 import type { SurveyedHost } from "../../shared/setup/survey";
 import { targetText } from "../../shared/setup/target";
 import { say } from "../../shared/terminal/print";
 
 /** A quality that a host's address should have. It is ignored if none of the remaining candidates has it. */
-type Preference = (candidate: HostAddress) => boolean;
+type Preference = (candidate: InterfaceAddress) => boolean;
 
 const listOfRole: Readonly<Record<Role, string>> = {
   "control-plane": "controlPlanes",
@@ -100,7 +100,7 @@ function bestAddressesOf(
   { facts, login, device }: SurveyedHost,
   virtualIp: string | undefined,
   preferences: readonly Preference[],
-): readonly HostAddress[] {
+): readonly InterfaceAddress[] {
   // A host may hold the virtual IP right now, but that address can move away.
   const lasting = facts.addresses.filter(({ address }) => address !== virtualIp);
   const usable = lasting.filter((candidate) => device === undefined || candidate.device === device);
@@ -136,12 +136,12 @@ function sendsFrom({ routes }: SurveyFacts, peer: string): Preference {
 }
 
 /** Two sites may both use 192.168.1.0/24, and then differ in their routers. */
-function shareLan(a: HostAddress, b: HostAddress): boolean {
+function shareLan(a: InterfaceAddress, b: InterfaceAddress): boolean {
   const hasTwoRouters = [...a.routers].some(([ip, mac]) => (b.routers.get(ip) ?? mac) !== mac);
   const isOneNetwork = a.network.contains(b.address) && b.network.contains(a.address);
   return isOneNetwork && !hasTwoRouters && !a.isTunnel && !b.isTunnel;
 }
 
-function listed(addresses: readonly HostAddress[]): string {
+function listed(addresses: readonly InterfaceAddress[]): string {
   return addresses.map(({ address, device = "" }) => `${address} on ${device}`).join(", ");
 }

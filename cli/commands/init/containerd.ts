@@ -30,7 +30,7 @@ export function containerdDeadEnd(
 ): DeadEnd | undefined {
   for (let ahead = 0; ahead <= upgradesAhead; ahead++) {
     const minorVersion = minor(version) + ahead;
-    const nodes = nodesOf(hosts).filter(({ facts }) =>
+    const nodes = nodesAmong(hosts).filter(({ facts }) =>
       isTooOld(distributionsContainerd.get(facts.system), `1.${minorVersion}.0`),
     );
     if (nodes.length > 0) return { minorVersion, nodes };
@@ -49,7 +49,7 @@ export function proposesContainerdIo(
   version: string,
   overrides: Overrides,
 ): boolean {
-  const installed = nodesOf(hosts).flatMap(({ facts }) => facts.containerd?.package ?? []);
+  const installed = nodesAmong(hosts).flatMap(({ facts }) => facts.containerd?.package ?? []);
   if (installed.length > 0) return !installed.includes("containerd");
   return !overrides.has("mirror.apt") && containerdDeadEnd(hosts, version) !== undefined;
 }
@@ -65,7 +65,7 @@ export function containerdCanRun(
     chosen === undefined
       ? proposesContainerdIo(hosts, version, overrides)
       : chosen !== "containerd";
-  return !nodesOf(hosts).some(({ facts }) => {
+  return !nodesAmong(hosts).some(({ facts }) => {
     const packaged = getsDockers ? undefined : distributionsContainerd.get(facts.system);
     return isTooOld(facts.containerd?.version ?? packaged, version);
   });
@@ -78,6 +78,6 @@ function isTooOld(containerdVersion: string | undefined, kubernetesVersion: stri
   return present !== null && lowest !== null && lt(present, lowest);
 }
 
-function nodesOf(hosts: readonly SurveyedHost[]): SurveyedHost[] {
+function nodesAmong(hosts: readonly SurveyedHost[]): SurveyedHost[] {
   return hosts.filter(({ role }) => isKubernetesNode(role));
 }

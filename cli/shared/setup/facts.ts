@@ -6,7 +6,7 @@ import { ipv6Address } from "../../../config/schema/ipv6";
 import { ipv4, machineAddress } from "../../../config/schema/values";
 
 /** An IPv4 address of a host. */
-export interface HostAddress {
+export interface InterfaceAddress {
   readonly address: string;
   readonly network: Netmask;
   readonly device: string | undefined;
@@ -31,7 +31,7 @@ export interface SurveyFacts {
   readonly system: string;
   /** The installed package of containerd: the distribution's `containerd`, or Docker's `containerd.io`. */
   readonly containerd: { readonly package: string; readonly version: string } | undefined;
-  readonly addresses: readonly HostAddress[];
+  readonly addresses: readonly InterfaceAddress[];
   /** The routes of all tables, each with the source address of its packets. The most specific ones come first. */
   readonly routes: readonly { readonly network: Netmask; readonly source: string | undefined }[];
   /** The IPv6 addresses that a node could use, each with its interface. Addresses that do not expire come first. */
@@ -154,7 +154,7 @@ export function parseFacts(printed: string, virtualIp: string | undefined): Surv
  */
 function routesIn(
   lines: readonly (readonly string[])[],
-  addresses: readonly HostAddress[],
+  addresses: readonly InterfaceAddress[],
 ): SurveyFacts["routes"] {
   return lines
     .toSorted((a, b) => Number(a.includes("table")) - Number(b.includes("table")))
