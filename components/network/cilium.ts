@@ -8,6 +8,7 @@ import type { CniSpec, Spec } from "../../config/schema/spec";
 import { merge } from "../text/merge";
 import { yamlDocuments } from "../text/yaml";
 import chart from "./ciliumChart.json";
+import { withNodeMtu, type ContainerStart } from "./ciliumMtu";
 import { configurationAnnotation } from "./configurationAnnotation";
 
 /** `network.cni` with `plugin: cilium`. */
@@ -16,8 +17,8 @@ export type CiliumSpec = Extract<CniSpec, { plugin: "cilium" }>;
 /** The DaemonSet of Cilium's agents. */
 export const ciliumDaemonSet = { namespace: "kube-system", name: "cilium" } as const;
 
-interface Container {
-  readonly env?: readonly { readonly name: string }[];
+interface Container extends ContainerStart {
+  readonly name: string;
 }
 
 /** The fields of a chart's object that this file reads. */
@@ -50,7 +51,7 @@ export function ciliumManifest(cilium: CiliumSpec, spec: Spec): string {
   const annotated = { metadata: { annotations: configurationAnnotation(JSON.stringify(data)) } };
   const configuredWorkload = (object: ChartObject, image: string): Tree =>
     merge(object, {
-      spec: { template: { ...annotated, spec: containersOf(object, image, spec) } },
+      spec: { template: { ...annotated, spec: containersOf(object, image, cilium, spec) } },
     });
   return yamlDocuments(
     objects.map((object) => {
@@ -104,10 +105,10 @@ function configurationOf(cilium: CiliumSpec, spec: Spec): Tree {
 }
 
 /** Returns the containers of a workload, with this image and with the cluster's endpoint as the API's address. */
-function containersOf(object: ChartObject, image: string, spec: Spec): Tree {
+function containersOf(object: ChartObject, image: string, { mtu }: CiliumSpec, spec: Spec): Tree {
   const { host, port } = endpointOf(spec);
   const endpoint: Tree = { KUBERNETES_SERVICE_HOST: host, KUBERNETES_SERVICE_PORT: String(port) };
-  const configure = (container: Container): Tree => ({
+  const configure = (container: Container): Container & Tree => ({
     ...container,
     image,
     ...(container.env && {
@@ -122,7 +123,9 @@ function containersOf(object: ChartObject, image: string, spec: Spec): Tree {
   });
   const { containers = [], initContainers } = object.spec?.template.spec ?? {};
   return {
-    containers: containers.map(configure),
+    containers: containers
+      .map(configure)
+      .map((one) => (one.name === "cilium-agent" && mtu === undefined ? withNodeMtu(one) : one)),
     ...(initContainers && { initContainers: initContainers.map(configure) }),
   };
 }

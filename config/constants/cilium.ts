@@ -1,7 +1,7 @@
 import { minor } from "semver";
 
 /** The release of Cilium that `network.cni.plugin: cilium` installs. After a change, run `npm run cilium:update`. */
-export const ciliumVersion = "1.20.5";
+export const ciliumVersion = "1.20.6";
 
 /** The minor versions of Kubernetes that this Cilium is tested with, from its Documentation/network/kubernetes/requirements.rst. */
 export const ciliumMinors = { lowest: 33, highest: 36 } as const;

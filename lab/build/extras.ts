@@ -1,6 +1,7 @@
 import { isBuilt, type Recipe } from "./recipe";
 import { addedPackages } from "./recipes/addedPackages";
 import { certManagerImages } from "./recipes/certManager";
+import { ciliumVersion, formerCiliumVersion } from "./recipes/cilium";
 import { ciliumImages } from "./recipes/ciliumImages";
 import { cloudNativePgImages } from "./recipes/cloudNativePg";
 import { conformanceImages } from "./recipes/conformanceImages";
@@ -19,7 +20,8 @@ import { debian13 } from "./systems";
 import type { KubernetesRelease } from "./versions";
 
 const optionalImages = {
-  cilium: ciliumImages,
+  cilium: ciliumImages(ciliumVersion),
+  "former-cilium": ciliumImages(formerCiliumVersion),
   "metrics-server": metricsServerImage,
   firstApplication: firstApplicationImages,
   keepalived: keepalivedImage,

@@ -1,6 +1,7 @@
 import { loadAll } from "js-yaml";
 
 import rendered from "../../components/network/ciliumChart.json";
+import { withNodeMtu } from "../../components/network/ciliumMtu";
 import { podNetworkOf } from "../../components/network/podNetwork";
 import { controlPlaneAffinity } from "../../config/addons/onControlPlanes";
 import type { Tree } from "../../config/common/tree";
@@ -24,12 +25,19 @@ function ours(cni: object, more: Partial<SpecInput> = {}): unknown {
   return JSON.parse(text);
 }
 
-const helms = (values: Tree): unknown =>
-  chart.objects({
+/** The chart's objects. Without an MTU, the agent gets our command that looks it up, for which the chart has no value. */
+function helms(values: Tree): unknown {
+  const objects = chart.objects({
     k8sServiceHost: "api.example.com",
     ...values,
     operator: { affinity: controlPlaneAffinity, ...(values["operator"] as Tree | undefined) },
   });
+  return JSON.parse(JSON.stringify(objects), (_, value: any) =>
+    value?.name === "cilium-agent" && value.command && !("MTU" in values)
+      ? withNodeMtu(value)
+      : value,
+  );
+}
 
 const settings = {
   mtu: [{ mtu: 1400 }, { MTU: 1400 }],

@@ -1,9 +1,12 @@
+import { ciliumVersion, formerCiliumVersion } from "../../../lab/build/recipes/cilium";
 import { clusterStatus } from "../../../lab/pulumi";
 import { askServer, expectPodNetwork } from "../support/cluster/podNetwork";
 import { expectSafeDefaults } from "../support/cluster/safeDefaults";
 import { eventually } from "../support/eventually";
+import { addVpn } from "../support/hosts/vpn";
 import { kubernetes, type Edit } from "../support/suite/stackFile";
 import { suite } from "../support/suite/suites";
+import { startVisitor } from "../support/writes/visitor";
 
 const pair = suite("pair");
 
@@ -11,6 +14,13 @@ const pair = suite("pair");
 const byDefault: Edit = ({ config }) => {
   delete config["kubeadm-ha:network"];
   config["kubeadm-ha:ingress"] = { enabled: true };
+};
+
+const formerRelease: Edit = (stack) => {
+  byDefault(stack);
+  const image = `quay.io/cilium/cilium:v${formerCiliumVersion}`;
+  const operatorImage = `quay.io/cilium/operator-generic:v${formerCiliumVersion}`;
+  stack.config["kubeadm-ha:network"] = { cni: { plugin: "cilium", image, operatorImage } };
 };
 
 /** The kubelets' setting lets each node prove itself with a static pod, which Cilium must accept. */
@@ -39,6 +49,8 @@ spec: {podSelector: {matchLabels: {role: server}}, policyTypes: [Ingress], ingre
 const agents = (): Promise<string> =>
   pair.kubectl("-n kube-system get pods -l k8s-app=cilium -o name");
 
+const routeOfServer = 'nsenter --target "$(pgrep -of "^/web serve")" --net ip route show default';
+
 /** If a run fails, this also prints the pods and what Cilium has logged. */
 async function explained(running: Promise<unknown>): Promise<void> {
   try {
@@ -57,12 +69,37 @@ async function explained(running: Promise<unknown>): Promise<void> {
 
 beforeAll(async () => {
   // The hosts of another scenario would have flannel.
-  await pair.removeHosts();
-  await explained(pair.ensureCluster(byDefault));
+  pair.writeStackFile(formerRelease);
+  await pair.freshHosts();
+  await addVpn(pair, ["cp1", "w1"]);
+  await explained(pair.pulumiUp());
   const hostPort = ", ports: [{containerPort: 8080, hostPort: 8081}]";
   const input = pod("server", "w1", hostPort) + pod("friend", "cp1") + pod("stranger", "cp1");
   await pair.kubectl("apply -f -", { input });
   await pair.kubectl("wait --for=condition=Ready pods --all --timeout=100s");
+});
+
+it("no request to a Service fails while Cilium is upgraded", async () => {
+  await pair.kubectl("expose pod server --port 8080");
+  const visitors = await Promise.all([
+    startVisitor(pair, "server", "default", { host: "cp1", inPod: true }),
+    startVisitor(pair, "server", "default", { host: "w1" }),
+  ]);
+  pair.writeStackFile(byDefault);
+  await explained(pair.pulumiUp());
+  for (const agent of (await agents()).split("\n")) {
+    const asked = `-n kube-system exec ${agent} -c cilium-agent -- cilium-dbg version`;
+    expect(await pair.kubectl(asked)).toContain(`Daemon: ${ciliumVersion} `);
+  }
+  for (const visits of await Promise.all(visitors.map((end) => end()))) {
+    console.log(`${visits.length} requests during the upgrade`);
+    expect(visits.length).toBeGreaterThan(30);
+    expect(visits.filter(({ status }) => status !== 200)).toEqual([]);
+  }
+});
+
+it("the pods' MTU does not follow that of a VPN", async () => {
+  expect(await pair.outputOf("w1", routeOfServer)).toContain("mtu 1450");
 });
 
 it("pods reach each other and Services, and a hostPort works", async () => {
@@ -98,8 +135,9 @@ it("another MTU replaces the agents, and reaches a pod that already runs", async
   pair.writeStackFile(changed);
   await explained(pair.pulumiUp());
   expect((await agents()).split("\n").filter((name) => !before.includes(name))).toHaveLength(2);
-  const route = 'nsenter --target "$(pgrep -of "^/web serve")" --net ip route show default';
-  await eventually(30, async () => expect(await pair.outputOf("w1", route)).toContain("mtu 1350"));
+  await eventually(30, async () =>
+    expect(await pair.outputOf("w1", routeOfServer)).toContain("mtu 1350"),
+  );
   expect(await askServer(pair, "friend")).toMatch(/^server /);
 });
 

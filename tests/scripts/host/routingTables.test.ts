@@ -1,5 +1,6 @@
-// What the survey and the preflight make of a VPN, with the kernel's own interfaces, routes and rules.
+// What the survey, the preflight and Cilium's agent make of a VPN, with the kernel's own interfaces, routes and rules.
 import { factsScript, parseFacts } from "../../../cli/shared/setup/facts";
+import { withNodeMtu } from "../../../components/network/ciliumMtu";
 import { warningsIn } from "../../../components/programs/warnings";
 import { around } from "../../support/nodeNetworks";
 import { PreflightHost } from "../../support/preflightHost";
@@ -86,4 +87,17 @@ it.each([
   const { code, stdout } = host.preflight({ ADDRESS });
   expect(code).toBe(0);
   expect(warningsIn(stdout).filter((text) => text.includes(network))).toHaveLength(count);
+});
+
+it.each([
+  [ADDRESS, " --mtu=9000"],
+  ["100.70.0.11", " --mtu=1280"],
+  ["127.0.0.1", ""],
+  ["192.0.2.1", ""],
+])("on a node with the address %s, Cilium's agent gets%j", (address, flag) => {
+  withVpn();
+  const { command } = withNodeMtu({ command: ["echo"] });
+  expect(
+    host.run(["env", `NODE_ADDRESS=${address}`, ...command, "--config-dir=x"], "").stdout,
+  ).toBe(`--config-dir=x${flag}\n`);
 });

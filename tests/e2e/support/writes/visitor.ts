@@ -40,24 +40,33 @@ export async function deployWeb(suite: Suite): Promise<void> {
   await expectAvailable(suite, "web");
 }
 
-/** Asks a Service three times a second from w1. @returns what ends the visits, and gives their results. */
+/** Where a visitor runs. */
+interface Place {
+  readonly host: string;
+  /** Whether it asks from the host's oldest pod with the lab's web server, and not from the host itself. */
+  readonly inPod?: boolean;
+}
+
+/** Asks a Service three times a second. @returns what ends the visits, and gives their results. */
 export async function startVisitor(
   suite: Suite,
   service: string,
   namespace = "default",
+  { host, inPod = false }: Place = { host: "w1" },
 ): Promise<() => Promise<Write[]>> {
   const address = await suite.kubectl(
     `-n ${namespace} get service ${service} -o jsonpath='{.spec.clusterIP}'`,
   );
-  const visit = `curl -s -o /dev/null -m 1 -w '%{http_code}' http://${address}:8080`;
-  await eventually(60, async () => expect(await suite.outputOf("w1", visit)).toBe("200"));
+  const enter = inPod ? 'nsenter --target "$(pgrep -of "^/web serve")" --net ' : "";
+  const visit = `${enter}curl -s -o /dev/null -m 1 -w '%{http_code}' http://${address}:8080`;
+  await eventually(60, async () => expect(await suite.outputOf(host, visit)).toBe("200"));
   await suite.outputOf(
-    "w1",
+    host,
     `systemctl stop kha-visitor; systemctl reset-failed kha-visitor; cat >${records}.sh; systemd-run --quiet --unit kha-visitor bash ${records}.sh`,
     `while sleep 0.3; do begin=$EPOCHREALTIME; status=$(${visit}); echo "$begin $EPOCHREALTIME $status"; done >${records}\n`,
   );
   return async () => {
-    const text = await suite.outputOf("w1", `systemctl stop kha-visitor; cat ${records}`);
+    const text = await suite.outputOf(host, `systemctl stop kha-visitor; cat ${records}`);
     return text.split("\n").map((line) => {
       const [start = 0, end = 0, status = 0] = line.split(" ").map(Number);
       return { key: line, start: start * 1000, end: end * 1000, status };
