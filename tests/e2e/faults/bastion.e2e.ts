@@ -7,9 +7,12 @@ import { disturbUp, logged } from "../support/faults/disturbedRun";
 import { forwardTo } from "../support/faults/loopback";
 import { powerOff, powerOn } from "../support/faults/machines";
 import { expectClean } from "../support/hosts/leftovers";
+import { addVpn, behindVpn } from "../support/hosts/vpn";
 import { refusedUp } from "../support/messages/refusal";
 import { failureOf } from "../support/messages/stepFailure";
 import { bastionPort, writeBehindBastion, writeForTheLab } from "../support/suite/bastion";
+import { agentSocketOf, startCertifiedAgent } from "../support/suite/certifiedAgent";
+import { Project, settingsOf } from "../support/suite/project";
 import { runPulumi } from "../support/suite/pulumiRun";
 import { small, smallHosts, smallNodes } from "../support/suite/smallCluster";
 import type { Edit } from "../support/suite/stackFile";
@@ -99,6 +102,39 @@ describe("pulumi destroy through the jump host", () => {
   it("cleans every host, the jump host among them", async () => {
     await small.pulumiDestroy();
     await expectClean(small, [...smallHosts, "w3"]);
+  });
+});
+
+describe("with a certificate among the agent's ten keys, and hosts in a VPN", () => {
+  const project = new Project();
+  const env = { SSH_AUTH_SOCK: agentSocketOf(project) };
+  const nodes = ["cp1", "w1"];
+  let endAgent: (() => void) | undefined;
+
+  afterAll(() => {
+    endAgent?.();
+    project.remove();
+  });
+
+  it("init and pulumi up create a cluster through the jump host", async () => {
+    const jump = `admin@127.0.0.1:${bastionPort()}`;
+    const { kubernetes, containerd } = settingsOf(small);
+    project.write("lab.yaml", JSON.stringify({ kubernetes, containerd }));
+    await Promise.all([project.install(), addVpn(small, nodes, [behindVpn])]);
+    endAgent = await startCertifiedAgent(project, small, [balancer, ...nodes]);
+    const hosts = nodes.map((name) => `admin@${small.addressOf(name)}`);
+    const options = ["--jump", jump, "--pod-network", "flannel", "--settings", "lab.yaml", "--yes"];
+    const init = await project.kubeadmHa(["init", ...hosts, ...options], { env });
+    expect(init).toMatchObject({ code: 0 });
+    await project.pulumi(["up", "--yes", "--skip-preview"], { env });
+    expect(await project.kubeadmHa(["status", "--probe"], { env })).toMatchObject({ code: 0 });
+    const flannel = await small.outputOf("w1", "cat /run/flannel/subnet.env");
+    expect(flannel).toContain("FLANNEL_MTU=1450");
+    expect(flannel).not.toContain(behindVpn);
+    const last = "journalctl --no-pager -t sshd | grep 'Accepted publickey' | tail -n 1";
+    expect(await small.outputOf("w1", last)).toMatch(
+      new RegExp(` from ${small.addressOf(balancer)} .*-CERT .* ID person `),
+    );
   });
 });
 
