@@ -3,7 +3,7 @@
 #
 # - apt: a flat repository with the packages of Kubernetes and of the distribution, signed with your own key;
 # - images: a registry with your own CA, and all images below `k8s` (`k8s/kube-apiserver`, `k8s/cilium/cilium`, …);
-# - files: a web server with `files/etcd/v3.7.3/etcd-v3.7.3-linux-amd64.tar.gz`.
+# - files: a web server with `files/etcd/v3.7.3/etcd-v3.7.5-linux-amd64.tar.gz`.
 config:
   kubernetes:
     version: 1.36.8
@@ -20,7 +20,7 @@ config:
       - { name: lb, address: 10.50.0.10 }
   etcd:
     topology: external
-    version: 3.7.3
+    version: 3.7.5
     # The file SHA256SUMS of the etcd release. Download it on a machine with internet access.
     checksumsFile: ~/site/etcd-SHA256SUMS
     hosts:

@@ -1204,7 +1204,7 @@ export interface FlannelCniArgs {
   readonly mtu?: number;
   /**
    * flannel's image. It must contain the programs `cp` and `test`, and for dual stack `sh`. Default:
-   * `"ghcr.io/flannel-io/flannel:v0.28.10"`.
+   * `"ghcr.io/flannel-io/flannel:v0.28.11"`.
    */
   readonly image?: string;
   /**
@@ -1243,9 +1243,9 @@ export interface CiliumCniArgs {
    * to run Multus beside Cilium. Default: true.
    */
   readonly exclusive?: boolean;
-  /** The image of Cilium's agent. Default: `"quay.io/cilium/cilium:v1.20.5"`. */
+  /** The image of Cilium's agent. Default: `"quay.io/cilium/cilium:v1.20.6"`. */
   readonly image?: string;
-  /** The image of Cilium's operator. Default: `"quay.io/cilium/operator-generic:v1.20.5"`. */
+  /** The image of Cilium's operator. Default: `"quay.io/cilium/operator-generic:v1.20.6"`. */
   readonly operatorImage?: string;
 }
 

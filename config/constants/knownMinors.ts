@@ -18,15 +18,15 @@ export interface KnownMinor {
 
 /** The supported minor versions, from the oldest to the newest, without gaps. Adding a row makes its version supported. */
 export const knownMinors: readonly [KnownMinor, ...KnownMinor[]] = [
-  { newest: "1.30.14", endOfLife: "2025-07-15", compared: "1.30.14", etcd: "3.5.35" },
-  { newest: "1.31.14", endOfLife: "2025-11-11", compared: "1.31.14", etcd: "3.5.35" },
-  { newest: "1.32.13", endOfLife: "2026-02-28", compared: "1.32.13", etcd: "3.5.35" },
-  { newest: "1.33.13", endOfLife: "2026-06-28", compared: "1.33.13", etcd: "3.5.35" },
+  { newest: "1.30.14", endOfLife: "2025-07-15", compared: "1.30.14", etcd: "3.5.37" },
+  { newest: "1.31.14", endOfLife: "2025-11-11", compared: "1.31.14", etcd: "3.5.37" },
+  { newest: "1.32.13", endOfLife: "2026-02-28", compared: "1.32.13", etcd: "3.5.37" },
+  { newest: "1.33.13", endOfLife: "2026-06-28", compared: "1.33.13", etcd: "3.5.37" },
   { newest: "1.34.13", endOfLife: "2026-10-27", compared: "1.34.4", etcd: "3.6.18" },
   { newest: "1.35.12", endOfLife: "2027-02-28", compared: "1.35.12", etcd: "3.6.18" },
   { newest: "1.36.8", endOfLife: "2027-06-28", compared: "1.36.8", etcd: "3.6.18" },
-  { newest: "1.37.4", endOfLife: "2027-10-28", compared: "1.37.3", etcd: "3.7.3" },
-  { newest: "1.38.0", endOfLife: "2028-02-28", compared: "1.38.0-rc.0", etcd: "3.7.3" },
+  { newest: "1.37.4", endOfLife: "2027-10-28", compared: "1.37.3", etcd: "3.7.5" },
+  { newest: "1.38.0", endOfLife: "2028-02-28", compared: "1.38.0-rc.0", etcd: "3.7.5" },
 ];
 
 /** The last of {@link knownMinors}. */

@@ -32,7 +32,7 @@ const flannel = z
       )
       .meta({ examples: [1400] }),
     image: imageReference
-      .default("ghcr.io/flannel-io/flannel:v0.28.10")
+      .default("ghcr.io/flannel-io/flannel:v0.28.11")
       .describe(
         "flannel's image. It must contain the programs `cp` and `test`, and for dual stack `sh`.",
       ),

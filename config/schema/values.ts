@@ -166,5 +166,5 @@ export const imageReference = z
   .string()
   .regex(
     /^[a-z0-9][a-z0-9._:/-]*:[A-Za-z0-9._-]+(@sha256:[0-9a-f]{64})?$/,
-    "must be an image with a tag, such as ghcr.io/flannel-io/flannel:v0.28.10",
+    "must be an image with a tag, such as ghcr.io/flannel-io/flannel:v0.28.11",
   );

@@ -27,7 +27,7 @@ export interface LimitRun {
 const software = {
   KUBERNETES_VERSION: currentVersion,
   FLANNEL_IMAGES:
-    "ghcr.io/flannel-io/flannel:v0.28.10 ghcr.io/flannel-io/flannel-cni-plugin:v1.9.1-flannel3",
+    "ghcr.io/flannel-io/flannel:v0.28.11 ghcr.io/flannel-io/flannel-cni-plugin:v1.9.1-flannel3",
 } as const;
 
 /**

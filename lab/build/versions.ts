@@ -1,9 +1,9 @@
 /** The versions of the programs that the lab builds, as in the go.mod files in programs/. */
 export const versions = {
-  etcd: "3.7.3",
+  etcd: "3.7.5",
   coredns: "1.14.6",
   cniPlugins: "1.9.1",
-  flannel: "0.28.10",
+  flannel: "0.28.11",
   criTools: "1.34.0",
   /** The package `containerd` of the host that imitates Ubuntu. */
   containerd: "2.2.1",
@@ -77,26 +77,26 @@ export const otherReleases: readonly KubernetesRelease[] = [
     prebuilt: true,
     tags: { coredns: "v1.12.0", pause: "3.10" },
     // The other two are the intermediate releases before etcd 3.6 and 3.7, for an upgrade that needs no compiled Kubernetes.
-    etcd: { "3.5.21-0": "3.5.35", "3.5.32-0": "3.5.35", "3.6.11-0": "3.6.11" },
+    etcd: { "3.5.21-0": "3.5.37", "3.5.32-0": "3.5.37", "3.6.11-0": "3.6.11" },
   },
   {
     version: "1.32.3",
     prebuilt: true,
     tags: { coredns: "v1.11.3", pause: "3.10" },
-    etcd: { "3.5.16-0": "3.5.35" },
+    etcd: { "3.5.16-0": "3.5.37" },
   },
   {
     version: "1.31.4",
     prebuilt: true,
     tags: { coredns: "v1.11.3", pause: "3.10" },
-    etcd: { "3.5.15-0": "3.5.35" },
+    etcd: { "3.5.15-0": "3.5.37" },
   },
   {
     version: "1.30.3",
     prebuilt: true,
     crictl: true,
     tags: { coredns: "v1.11.1", pause: "3.9" },
-    etcd: { "3.5.12-0": "3.5.35" },
+    etcd: { "3.5.12-0": "3.5.37" },
   },
 ];
 

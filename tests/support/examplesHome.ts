@@ -38,7 +38,7 @@ export function furnishHome(home: string): void {
   }
   write("site/registry-ca.crt", readFileSync(path.join(__dirname, "registry-ca.crt"), "utf8"));
   const sums = ["amd64", "arm64"].map(
-    (one) => `${"0".repeat(64)}  etcd-v3.7.3-linux-${one}.tar.gz\n`,
+    (one) => `${"0".repeat(64)}  etcd-v3.7.5-linux-${one}.tar.gz\n`,
   );
   for (const folder of ["site", "metal"]) write(`${folder}/etcd-SHA256SUMS`, sums.join(""));
 }

@@ -64,8 +64,9 @@ const registryCa = certificate(30);
 
 /** The settings of one of the release's stack files, with the files that they name written to a folder. */
 export function settingsOf(stackFile: string, folder: string): SpecInput {
-  const sums = ["amd64", "arm64"].map(
-    (architecture) => `${"0".repeat(64)}  etcd-v3.7.3-linux-${architecture}.tar.gz\n`,
+  // The release's etcd, and today's, which the changelog tells users to add.
+  const sums = ["3.7.3", "3.7.5"].flatMap((version) =>
+    ["amd64", "arm64"].map((cpu) => `${"0".repeat(64)}  etcd-v${version}-linux-${cpu}.tar.gz\n`),
   );
   const texts: Readonly<Record<string, string>> = {
     privateKeyFile: sshKey,

@@ -11,7 +11,7 @@ import { etcd } from "../../lab/build/recipes/programs";
 import { buildFirst } from "../support/builtPrograms";
 import { Sandbox } from "../support/sandbox";
 
-const recipes = [etcdRelease("3.5.35"), etcd];
+const recipes = [etcdRelease("3.5.37"), etcd];
 const folderOf = buildFirst(recipes);
 const hosts = [1, 2, 3].map((n) => ({ name: `m${n}`, address: `127.0.0.${n}` }));
 const pki = "/var/lib/kubeadm-ha/pki/etcd";

@@ -6,7 +6,7 @@ import { etcdRelease } from "../../lab/build/recipes/etcdRelease";
 import { buildFirst } from "../support/builtPrograms";
 import { Sandbox } from "../support/sandbox";
 
-const releases = ["3.5.35", "3.6.8", "3.7.3"];
+const releases = ["3.5.37", "3.6.8", "3.7.5"];
 const folderOf = buildFirst(releases.map(etcdRelease));
 const pki = "/var/lib/kubeadm-ha/pki/etcd";
 
@@ -50,15 +50,15 @@ function withEtcd(release: string, script: string): string {
 }
 
 it("etcd 3.7 cannot read a log with entries of 3.5 until the steps have made it ready", () => {
-  expect(withEtcd("3.5.35", "ask put name value")).toBe("OK\n");
+  expect(withEtcd("3.5.37", "ask put name value")).toBe("OK\n");
   // The member must have raised the cluster's version, or 3.7 would refuse the data for that reason.
   const raised = `until [[ $(ask endpoint status -w fields) == *'"StorageVersion" : "3.6'* ]]; do sleep 0.5; done`;
   expect(withEtcd("3.6.8", raised)).toBe("");
-  expect(withEtcd("3.7.3", "echo serves")).toContain("unmarshal should never fail");
+  expect(withEtcd("3.7.5", "echo serves")).toContain("unmarshal should never fail");
 
-  expect(withEtcd("3.6.8", "make_etcd_ready_for 3.7.3")).toBe("");
+  expect(withEtcd("3.6.8", "make_etcd_ready_for 3.7.5")).toBe("");
   const data = `ask get --prefix ''; ask endpoint status -w fields | status_field Revision`;
-  expect(withEtcd("3.7.3", data)).toBe("name\nvalue\n2\n");
+  expect(withEtcd("3.7.5", data)).toBe("name\nvalue\n2\n");
 }, 300_000);
 
 it.each(["3.6.0", "3.7.0"])("the plan and the hosts want the same release before %s", (release) => {

@@ -4,7 +4,7 @@ import { buildFirst } from "../support/builtPrograms";
 import { damageDatabase, proposedRestore } from "../support/restoreSource";
 import { Sandbox, succeeded, type Outcome } from "../support/sandbox";
 
-const releases = ["3.5.35", "3.6.8", versions.etcd];
+const releases = ["3.5.37", "3.6.8", versions.etcd];
 const folderOf = buildFirst(releases.map(etcdRelease));
 
 const MEMBERS = "cp1 127.0.0.1\ncp2 127.0.0.2\ncp3 127.0.0.3\n";

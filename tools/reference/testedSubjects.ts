@@ -173,9 +173,10 @@ export const subjects: readonly Subject[] = [
   {
     subject: "[Pod networks](../../docs/configure/pod-networks.md)",
     groups: ["cilium"],
-    tested: "flannel and its chart; Cilium, its `mtu` and its removal",
+    tested:
+      "flannel and its chart; Cilium, its upgrade from 1.20.5 under requests, its `mtu` beside a VPN, and its removal",
     untested:
-      "Cilium's WireGuard, `routing: native`, `replaceKubeProxy` and `exclusive: false`; an upgrade of Cilium; Multus; the charts of Calico and Cilium; a change to or from a chart; the teardown of a real Calico",
+      "Cilium's WireGuard, `routing: native`, `replaceKubeProxy` and `exclusive: false`; an upgrade of Cilium to another minor version; Multus; the charts of Calico and Cilium; a change to or from a chart; the teardown of a real Calico",
   },
   {
     subject: "[Dual stack](../../docs/configure/pod-networks.md#dual-stack)",

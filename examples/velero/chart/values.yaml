@@ -16,5 +16,5 @@ excludedNamespaces: [kube-flannel, kube-node-lease, kube-public, kube-system, ve
 # The agent must run on each node with volumes. List the taints of these nodes here.
 agentTolerations: []
 
-image: docker.io/velero/velero:v1.18.3
+image: docker.io/velero/velero:v1.18.5
 pluginImage: docker.io/velero/velero-plugin-for-aws:v1.14.3

@@ -134,7 +134,7 @@ spec:
             - name: cni-plugin
               mountPath: /opt/cni/bin
         - name: install-cni
-          image: ghcr.io/flannel-io/flannel:v0.28.10
+          image: ghcr.io/flannel-io/flannel:v0.28.11
           command:
             - cp
           args:
@@ -148,7 +148,7 @@ spec:
               mountPath: /etc/kube-flannel
       containers:
         - name: kube-flannel
-          image: ghcr.io/flannel-io/flannel:v0.28.10
+          image: ghcr.io/flannel-io/flannel:v0.28.11
           command:
             - /opt/bin/flanneld
           args:

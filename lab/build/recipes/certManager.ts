@@ -7,7 +7,7 @@ import type { Recipe } from "../recipe";
 import { helm } from "./helm";
 
 /** As in programs/cert-manager/go.mod. */
-export const certManagerVersion = "v1.21.3";
+export const certManagerVersion = "v1.21.4";
 
 const folder = "programs/cert-manager";
 const inputs = ["build/recipes/certManager.ts", folder];

@@ -11,9 +11,12 @@ const inputs = ["build/recipes/images.ts"];
 /** The version that the flannel project's own CNI plugin image has beside {@link versions.flannel}. */
 const cniPluginTag = "v1.9.1-flannel3";
 
+/** The version that earlier releases of ours name, whose clusters the scenarios update. */
+const formerFlannel = "0.28.10";
+
 /**
  * The data of an image registry with every image of the lab, under its upstream name without the registry's host:
- * `kube-apiserver:v1.37.2`, `flannel-io/flannel:v0.28.10` … It consists of hard links into a part for each release, so a further
+ * `kube-apiserver:v1.37.2`, `flannel-io/flannel:v0.28.11` … It consists of hard links into a part for each release, so a further
  * release costs only its own time and space.
  */
 export function images(releases: readonly KubernetesRelease[]): Recipe {
@@ -41,8 +44,8 @@ const commonImages = imageRecipe(
   async ({ add, base, layer, of }) => {
     const system = await base();
     const daemon = await layer({ "opt/bin/flanneld": of(flannel, "flanneld") });
-    const flannelName = `flannel-io/flannel:v${versions.flannel}`;
-    add({ layers: [system, daemon], entrypoint: ["/opt/bin/flanneld"] }, flannelName);
+    const names = [versions.flannel, formerFlannel].map((one) => `flannel-io/flannel:v${one}`);
+    add({ layers: [system, daemon], entrypoint: ["/opt/bin/flanneld"] }, ...names);
     // Init containers copy the plugin onto the host with `cp`, which the base has.
     const plugin = await layer({ flannel: of(flannel, "flannel") });
     add({ layers: [system, plugin] }, `flannel-io/flannel-cni-plugin:${cniPluginTag}`);

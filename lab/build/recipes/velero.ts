@@ -3,7 +3,7 @@ import { imageRecipe } from "../imageRecipe";
 import type { Recipe } from "../recipe";
 
 /** As in programs/velero/go.mod. */
-const versions = { velero: "v1.18.3", plugin: "v1.14.3" };
+const versions = { velero: "v1.18.5", plugin: "v1.14.3" };
 
 const veleroModule = "github.com/vmware-tanzu/velero";
 const inputs = ["build/recipes/velero.ts"];

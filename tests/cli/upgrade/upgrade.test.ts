@@ -243,14 +243,14 @@ Clients use APIs that the route removes:
 
   it("while an external etcd lacks a checksum or an archive", async () => {
     const line = (name: string): string => `${"a".repeat(64)}  etcd-v${name}.tar.gz\n`;
-    writeFileSync("sums", line("3.5.35-linux-amd64") + line("3.6.18-linux-arm64"));
+    writeFileSync("sums", line("3.5.37-linux-amd64") + line("3.6.18-linux-arm64"));
     const etcd = { ...stackFile({ etcd: 3 }).etcd, checksumsFile: "sums" };
     writeFileSync(file, textWith("1.31.2", "", { etcd }));
     lack(/3\.5\.35.*tar/);
     expect(await refusal("1.34.3 -y")).toContain("the route is not clear");
     expect(printed.match(/^ {2}(curl|https).*/gm)).toEqual([
       "  curl -fL https://github.com/etcd-io/etcd/releases/download/v3.6.18/SHA256SUMS >> sums",
-      "  https://github.com/etcd-io/etcd/releases/download/v3.5.35/etcd-v3.5.35-linux-amd64.tar.gz",
+      "  https://github.com/etcd-io/etcd/releases/download/v3.5.37/etcd-v3.5.37-linux-amd64.tar.gz",
     ]);
   });
 

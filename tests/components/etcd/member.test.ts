@@ -10,7 +10,7 @@ import { testGoldens } from "../../support/golden";
 const member: EtcdMember = {
   name: "etcd2",
   address: "192.168.1.32",
-  version: "3.7.3",
+  version: "3.7.5",
   quotaMib: 8192,
   heartbeatIntervalMs: 100,
   electionTimeoutMs: 1000,
@@ -18,11 +18,11 @@ const member: EtcdMember = {
 };
 
 testGoldens("etcd", {
-  "member-3.5.35.env": () => etcdEnvironment({ ...member, version: "3.5.35" }),
+  "member-3.5.37.env": () => etcdEnvironment({ ...member, version: "3.5.37" }),
   "member-3.6.16.env": () => etcdEnvironment({ ...member, version: "3.6.16" }),
-  "member-3.7.3.env": () => etcdEnvironment(member),
-  "etcd.service": () => etcdUnit({ version: "3.7.3", service: {} }),
-  "etcd-lab.service": () => etcdUnit({ version: "3.7.3", service: { LimitNOFILE: "20000" } }),
+  "member-3.7.5.env": () => etcdEnvironment(member),
+  "etcd.service": () => etcdUnit({ version: "3.7.5", service: {} }),
+  "etcd-lab.service": () => etcdUnit({ version: "3.7.5", service: { LimitNOFILE: "20000" } }),
 });
 
 describe("a member's settings", () => {
@@ -58,7 +58,7 @@ describe("a member's settings", () => {
 describe("the unit", () => {
   it("has the directives of the stack file, which override its own", () => {
     const text = etcdUnit({
-      version: "3.7.3",
+      version: "3.7.5",
       service: { LimitNOFILE: "20000", CPUWeight: "500" },
     });
     expect(text).toContain("\nLimitNOFILE=20000\n");
@@ -67,7 +67,7 @@ describe("the unit", () => {
   });
 
   it("reads the optional settings for a single start last", () => {
-    const files = etcdUnit({ version: "3.7.3", service: {} })
+    const files = etcdUnit({ version: "3.7.5", service: {} })
       .split("\n")
       .filter((line) => line.startsWith("EnvironmentFile="));
     expect(files).toEqual([

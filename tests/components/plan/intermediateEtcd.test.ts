@@ -80,10 +80,10 @@ describe("an external etcd", () => {
       name,
       { ...one, stdin: one.stdin.replaceAll("3.5.24", "3.6.8") },
     ]);
-    const { plan } = await beginRun(Object.fromEntries(joins), external("3.7.3"));
+    const { plan } = await beginRun(Object.fromEntries(joins), external("3.7.5"));
     expect(plan.refusals).toEqual([
       {
-        problem: expect.stringMatching(/^etcd must run 3.6.11 before 3.7.3, .* has no checksums/),
+        problem: expect.stringMatching(/^etcd must run 3.6.11 before 3.7.5, .* has no checksums/),
         fix: expect.stringContaining("/v3.6.11/SHA256SUMS >> tests/support/etcd-SHA256SUMS`"),
       },
     ]);

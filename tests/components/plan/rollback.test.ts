@@ -121,7 +121,7 @@ describe("a rollback", () => {
     const checksumsFile = `${__dirname}/../../support/etcd-SHA256SUMS`;
     const etcd = { topology: "external", hosts: hosts("etcd", 3, 31), checksumsFile };
     const external = await up({}, { ...back, etcd });
-    expect(standardInput(external.command("etcd1-join")).parameters["ETCD_VERSION"]).toBe("3.7.3");
+    expect(standardInput(external.command("etcd1-join")).parameters["ETCD_VERSION"]).toBe("3.7.5");
     expect(external.ran.filter((name) => name.includes("rollback"))).toEqual([]);
   });
 
@@ -170,7 +170,7 @@ describe("a rollback", () => {
     const releases = ["1.36.8", "1.38.0"].map((version) =>
       wantedEtcdRelease(withVersionUpgraded(spec, version)),
     );
-    expect(releases).toEqual(["3.7.0", "3.7.3"]);
+    expect(releases).toEqual(["3.7.0", "3.7.5"]);
   });
 
   it("takes a worker back when it returns from maintenance", async () => {

@@ -21,7 +21,7 @@ function problemsWithChecksumsOf(release: string) {
 }
 
 it("checksums of an older etcd are refused", () => {
-  expect(problemsWithChecksumsOf("3.5.35")).toEqual([
+  expect(problemsWithChecksumsOf("3.5.37")).toEqual([
     {
       path: "etcd.checksumsFile",
       message: expect.stringMatching(
@@ -32,7 +32,7 @@ it("checksums of an older etcd are refused", () => {
 });
 
 it("checksums of the next minor version may mean a rollback, in which etcd keeps its release", () => {
-  expect(problemsWithChecksumsOf("3.7.3")).toEqual([
+  expect(problemsWithChecksumsOf("3.7.5")).toEqual([
     {
       path: "etcd.checksumsFile",
       message: expect.stringContaining("add `rollback: { from: VERSION }`"),

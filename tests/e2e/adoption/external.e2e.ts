@@ -12,7 +12,7 @@ import { suite } from "../support/suite/suites";
 import { cutPower, kubernetesVersion } from "../support/upgrade";
 import { startWriter, type Writer } from "../support/writes/writer";
 
-const version = "3.5.35";
+const version = "3.5.37";
 const cluster = suite("specialExternal");
 const etcd = new EtcdByHand(cluster, version);
 const adoption = new Adoption(cluster);

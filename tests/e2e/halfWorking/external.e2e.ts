@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
 
+import { versions } from "../../../lab/build/versions";
 import { run } from "../../../lab/process";
 import { productCommand } from "../../../lab/pulumi";
 import { eleventhRelease } from "../../support/lastRelease";
@@ -35,6 +36,8 @@ const release = mkdtempSync(path.join(tmpdir(), "kubeadm-ha-release-"));
 function writeStackFile(kind: string, ...edits: Edit[]): void {
   suite.writeStackFile((stack) => {
     Object.assign(stack.config["kubeadm-ha:loadBalancer"], { kind });
+    // The lab does not have the release's default.
+    Object.assign(stack.config["kubeadm-ha:etcd"], { version: versions.etcd });
     for (const edit of edits) edit(stack);
   });
 }

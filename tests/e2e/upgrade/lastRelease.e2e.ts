@@ -73,8 +73,9 @@ async function writeStackFile(): Promise<void> {
   file.config["kubeadm-ha:controlPlanes"].splice(1);
   file.config["kubeadm-ha:workers"].splice(1);
   file.config["kubeadm-ha:addons"] = addons();
-  // With the changelog's lines for the former behavior, the update only brings the firewall, and restarts nothing.
-  file.config["kubeadm-ha:network"] = { cni: { plugin: "flannel" } };
+  // With the changelog's lines for the former behavior and the former flannel, the update only brings the firewall, and restarts nothing.
+  const image = "ghcr.io/flannel-io/flannel:v0.28.10";
+  file.config["kubeadm-ha:network"] = { cni: { plugin: "flannel", image } };
   kubernetes({ kubeletServingCertificates: false, kubelet: { systemReserved: {} } })(file);
   save(cluster.lab.stackFile, file);
   const args = ["config", "set", "--secret", "--path", 'chartSecrets["shop"]'];

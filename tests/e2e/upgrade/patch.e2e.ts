@@ -56,7 +56,7 @@ describe("a patch release of Kubernetes, and the next minor version of an extern
     await cluster.pulumiUp();
     await expectUpgraded(cluster, "1.37.2");
     for (const name of etcdHosts) {
-      expect(await etcdctl(cluster, name, "endpoint status")).toContain(", 3.7.3, ");
+      expect(await etcdctl(cluster, name, "endpoint status")).toContain(", 3.7.5, ");
       expect(await cluster.outputOf(name, "journalctl -t kubeadm-ha -o cat")).toContain(
         "etcd 3.6.11 comes before the next minor version",
       );

@@ -149,7 +149,7 @@ it("three control planes get etcd 3.7 through 3.6.11 in one run, minutes after e
   const begin = Date.now();
   cluster.writeStackFile(example(three, target, { etcd: { local: { imageTag: "3.7.0-0" } } }));
   const stopVisitor = await startVisitor(cluster, "web");
-  const { output } = await upWhileWriting(cluster, "etcd 3.6.8 to 3.7.3 with three control planes");
+  const { output } = await upWhileWriting(cluster, "etcd 3.6.8 to 3.7.5 with three control planes");
   const visitGap = gapIn(await stopVisitor());
   process.stdout.write(`the Deployment's gap: ${visitGap.toFixed(1)} s\n`);
   expect(visitGap).toBeLessThan(10);
@@ -160,7 +160,7 @@ it("three control planes get etcd 3.7 through 3.6.11 in one run, minutes after e
   );
   for (const host of three) {
     expect(await cluster.outputOf(host, "curl -s http://127.0.0.1:2381/metrics")).toContain(
-      'etcd_server_version{server_version="3.7.3"} 1',
+      'etcd_server_version{server_version="3.7.5"} 1',
     );
   }
 });

@@ -13,7 +13,7 @@ beforeEach(() => (cluster = new FakeCluster()));
 const texts = ({ findings }: Description, kind: Finding["kind"]): string[] =>
   findings.flatMap((one) => (one.kind === kind ? [`${one.hosts.join()}: ${one.what}`] : []));
 const onAll = (change: (member: FakeMember) => unknown): void => cluster.members.forEach(change);
-const usual = { topology: "external", version: "3.5.35", quotaMib: 2048 };
+const usual = { topology: "external", version: "3.5.37", quotaMib: 2048 };
 
 describe("an etcd that we can manage", () => {
   it("has its hosts, its version, etcd's own quota and its CA, and loses nothing", async () => {
@@ -31,7 +31,7 @@ describe("an etcd that we can manage", () => {
 
   it("needs checksums, and the obstacle has the command", async () => {
     const { findings } = await cluster.describe([]);
-    expect(findings[0]?.fix).toMatch(/curl -fLo etcd-SHA256SUMS https:\S+\/v3.5.35\/SHA256SUMS`/);
+    expect(findings[0]?.fix).toMatch(/curl -fLo etcd-SHA256SUMS https:\S+\/v3.5.37\/SHA256SUMS`/);
   });
 
   it("keeps settings from flags, variables and the unit, in a valid section", async () => {
@@ -43,7 +43,7 @@ describe("an etcd that we can manage", () => {
     });
     const { settings, hosts } = await cluster.describe();
     expect(settings["etcd"]).toEqual({
-      ...{ topology: "external", version: "3.5.35", electionTimeoutMs: 2500 },
+      ...{ topology: "external", version: "3.5.37", electionTimeoutMs: 2500 },
       service: { Nice: "-5", Environment: "ETCD_MAX_REQUEST_BYTES=3000000 GOGC=50" },
     });
     const entries = hosts?.map(({ name, address }) => ({ name, address }));

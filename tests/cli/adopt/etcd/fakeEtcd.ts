@@ -29,7 +29,7 @@ export class FakeMember {
   readonly address: string;
   name: string;
   peerUrl: string;
-  version = "3.5.35";
+  version = "3.5.37";
   isLearner = false;
   isReachable = true;
   readonly flags: Record<string, string | undefined>;

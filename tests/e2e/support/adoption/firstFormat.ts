@@ -1,6 +1,7 @@
 import { copyFileSync, readFileSync, symlinkSync } from "node:fs";
 import path from "node:path";
 
+import { versions } from "../../../../lab/build/versions";
 import { checkout } from "../../../../lab/lab";
 import { run } from "../../../../lab/process";
 import { readStack } from "../../../../lab/stack";
@@ -18,7 +19,7 @@ import { succeed } from "../suite/pulumiRun";
 import { committed, moved, save, type Edit } from "../suite/stackFile";
 import type { Suite } from "../suite/suite";
 
-/** The lab has only today's image of flannel's CNI plugin. */
+/** The lab has only today's image of flannel's CNI plugin, and only today's etcd. */
 const network = {
   cni: {
     plugin: "flannel",
@@ -71,6 +72,8 @@ export function testWayFromFirstFormat(cluster: Suite, shape: Edit): void {
       "kubeadm-ha:kubernetes"
     ];
     file.config["kubeadm-ha:network"] = network;
+    const etcd = file.config["kubeadm-ha:etcd"];
+    if (etcd?.hosts !== undefined) Object.assign(etcd, { version: versions.etcd });
     shape(file);
     save(cluster.lab.stackFile, file);
     save(path.join(today.folder, stackFile), file);
