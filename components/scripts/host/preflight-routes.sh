@@ -40,3 +40,10 @@ colliding_route() {
     ip "$1" -oneline route show table all match "$2" | awk '/ table / && !/(^| )default /'
   } | awk -v services="$3" '$1 != services && $1 != "throw" && !/ table local / && !found++'
 }
+
+# diverting_route ADDRESS: prints the default route of another table than the main one, such as that to a VPN's exit node, if it would
+# also get the packets for a pod with this address. wg-quick's rule with suppress_prefixlength lets the routes to pods come first.
+diverting_route() {
+  [[ $(ip -4 rule 2>/dev/null) != *"lookup main suppress_prefixlength"* ]] || return 0
+  ip -4 -oneline route get fibmatch "$1" 2>/dev/null | grep '^default .* table ' || true
+}

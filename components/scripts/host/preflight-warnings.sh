@@ -1,8 +1,8 @@
 # The preflight's warnings about routes, name servers, the clock and containerd. Each of these may be intended, so none refuses the host.
 # `warn PROBLEM FIX` prints a warning. An adoptee is a host that is being taken over. The variables in capitals are parameters of the step
 # `preflight`, except for MARKER, the file that says to which cluster the host belongs.
-# Uses host/peers.sh (in_container), host/preflight-routes.sh (colliding_route), host/steps/preflight.sh (is_prepared_or_adoptee).
-# Uses lib/lib.sh (not_checked, warn), os/debian.sh (is_as_packaged).
+# Uses host/peers.sh (in_container), host/preflight-routes.sh (colliding_route, diverting_route).
+# Uses host/steps/preflight.sh (is_prepared_or_adoptee), lib/lib.sh (not_checked, warn), os/debian.sh (is_as_packaged).
 
 # warn_of_networks: warns if the pod or Service network hides a network that this host has a route to. This is only a warning, because an
 # existing cluster cannot change its networks.
@@ -15,6 +15,10 @@ warn_of_networks() {
     [[ -z $route ]] || warn "the cluster's network $subnet hides one that this host has a route to: ${route% }" \
       "choose another network.podSubnet or network.serviceSubnet before you use the cluster: they cannot change later"
   done
+  [[ -n $POD_SUBNET ]] || return 0
+  route=$(diverting_route "${POD_SUBNET%/*}")
+  [[ -z $route ]] || warn "a route, probably a VPN's, would take the packets for the pods in $POD_SUBNET: ${route% }" \
+    "run this at every boot: ip rule add to $POD_SUBNET priority 2500 lookup main"
 }
 
 # warn_of_name_servers: warns of a loopback name server. In CoreDNS's pod that address is CoreDNS itself, which exits when it sees the loop.

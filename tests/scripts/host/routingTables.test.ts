@@ -89,6 +89,26 @@ it.each([
   expect(warningsIn(stdout).filter((text) => text.includes(network))).toHaveLength(count);
 });
 
+describe("a VPN's exit node", () => {
+  const exitNode = `ip route add default dev vpn0 table 52
+    ip route add throw 192.168.1.0/24 table 52`;
+  const warnings = (): string[] =>
+    warningsIn(host.preflight({ ADDRESS }).stdout).filter((text) => text.includes("for the pods"));
+
+  it("gets a warning, whose rule cures it", () => {
+    withVpn(exitNode);
+    const [warning = ""] = warnings();
+    expect(warning).toContain("default dev vpn0 table 52");
+    withVpn(`${exitNode}\n${/ip rule add .*/.exec(warning)?.[0]}`);
+    expect(warnings()).toEqual([]);
+  });
+
+  it("gets none behind wg-quick's rule", () => {
+    withVpn(`${exitNode}\nip rule add priority 5000 lookup main suppress_prefixlength 0`);
+    expect(warnings()).toEqual([]);
+  });
+});
+
 it.each([
   [ADDRESS, " --mtu=9000"],
   ["100.70.0.11", " --mtu=1280"],
