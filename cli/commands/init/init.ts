@@ -6,6 +6,7 @@ import {
   resolveSettings,
   type StackSettings,
 } from "../../../config/settings/stackSettings";
+import { withAddresses } from "../../shared/setup/addresses";
 import { Connections } from "../../shared/setup/connections";
 import { createStack, planStack, type NewStack } from "../../shared/setup/newStack";
 import { overridesOf } from "../../shared/setup/options";
@@ -19,7 +20,6 @@ import { survey, type SetupContext, type Survey } from "../../shared/setup/surve
 import { parseTarget, type WantedHost } from "../../shared/setup/target";
 import { say } from "../../shared/terminal/print";
 import { withProgress } from "../../shared/terminal/progress";
-import { withAddresses } from "./addresses";
 import { offerBuiltInAddons } from "./applications";
 import { addOptions, chooseLoadBalancer, chooseRoles, chooseVersion } from "./choices";
 import { chooseDualStack } from "./dualStack";

@@ -4,6 +4,7 @@ import { ipv6AddressOf } from "../../../config/facts/dualStack";
 import { managedLoadBalancerOf, type HostEntry } from "../../../config/facts/topology";
 import { loginOf, type SshLogin } from "../../../config/sources/logins";
 import type { Change } from "../../shared/project/editedText";
+import { successorAddress } from "../../shared/setup/addresses";
 import { Connections, type SshRoute } from "../../shared/setup/connections";
 import { fingerprint, requireEd25519 } from "../../shared/setup/hostKeys";
 import { loginRefusal } from "../../shared/setup/loginAdvice";
@@ -13,7 +14,6 @@ import { factsAt } from "../../shared/setup/survey";
 import { parseTarget, targetText } from "../../shared/setup/target";
 import { confirm } from "../../shared/terminal/confirm";
 import { say } from "../../shared/terminal/print";
-import { addressBeside } from "../init/addresses";
 import { entryChange, type Site } from "./site";
 
 /** A machine for a host, as the user has described it. */
@@ -73,13 +73,9 @@ export async function successorChanges(
   const facts = await factsAt(login, ...wayToNewMachines(site), refusal);
   const virtualIp = managedLoadBalancerOf(spec)?.virtualIp;
   const former = entry.host.address;
-  const usable = facts.addresses.filter(({ address }) => address !== virtualIp);
-  const own =
-    usable.find(({ address }) => address === former) ??
-    usable.find(({ network }) => network.contains(former));
-  const address =
-    own?.address ??
-    addressBeside({ target: login, role: entry.role, login, facts }, former, virtualIp);
+  const machine = { target: login, role: entry.role, login, facts };
+  const own = successorAddress(machine, former, virtualIp);
+  const address = own?.address ?? login.host;
   const formerIpv6 = ipv6AddressOf(entry.host);
   const ipv6 =
     facts.ipv6Addresses.find((one) => one.address === formerIpv6) ??

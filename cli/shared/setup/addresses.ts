@@ -3,11 +3,11 @@
 import { Failure } from "../../../config/common/failure";
 import type { Role } from "../../../config/facts/topology";
 import { machineAddress } from "../../../config/schema/values";
-import type { InterfaceAddress, SurveyFacts } from "../../shared/setup/facts";
-import type { Overrides } from "../../shared/setup/overrides";
-import type { SurveyedHost } from "../../shared/setup/survey";
-import { targetText } from "../../shared/setup/target";
-import { say } from "../../shared/terminal/print";
+import { say } from "../terminal/print";
+import type { InterfaceAddress, SurveyFacts } from "./facts";
+import type { Overrides } from "./overrides";
+import type { SurveyedHost } from "./survey";
+import { targetText } from "./target";
 
 /** A quality that a host's address should have. It is ignored if none of the remaining candidates has it. */
 type Preference = (candidate: InterfaceAddress) => boolean;
@@ -81,13 +81,14 @@ export function withAddresses(
   }));
 }
 
-/** Returns the address for a machine that joins a cluster, in which another host has the address `peer`. */
-export function addressBeside(
+/** Returns the address for a machine that takes the place of the host with the address `former`; `undefined` if it has none. */
+export function successorAddress(
   host: SurveyedHost,
-  peer: string,
+  former: string,
   virtualIp: string | undefined,
-): string {
-  return bestAddressesOf(host, virtualIp, towards(host.facts, peer))[0]?.address ?? host.login.host;
+): InterfaceAddress | undefined {
+  const isFormer: Preference = ({ address }) => address === former;
+  return bestAddressesOf(host, virtualIp, [isFormer, ...towards(host.facts, former)])[0];
 }
 
 /**
