@@ -1,12 +1,9 @@
 import { readFileSync } from "node:fs";
 import path from "node:path";
 
-/** The sudo rule of SECURITY.md for the user `admin`, as a file of /etc/sudoers.d. @throws where there is none. */
+/** The sudo rule to which SECURITY.md links: a file of /etc/sudoers.d for the user `admin`. */
 export function documentedSudoersRule(): string {
-  const text = readFileSync(path.join(__dirname, "..", "..", "SECURITY.md"), "utf8");
-  const rule = /^```sudoers\n([^`]+)^```$/m.exec(text)?.[1];
-  if (rule === undefined) throw new Error("SECURITY.md has no rule for sudo");
-  return rule;
+  return readFileSync(path.join(__dirname, "..", "..", "examples", "sudoers"), "utf8");
 }
 
 /** The commands that the rule allows, each with its arguments. */
