@@ -3,8 +3,13 @@
 #
 # - apt: a flat repository with the packages of Kubernetes and of the distribution, signed with your own key;
 # - images: a registry with your own CA, and all images below `k8s` (`k8s/kube-apiserver`, `k8s/cilium/cilium`, …);
-# - files: a web server with `files/etcd/v3.7.3/etcd-v3.7.5-linux-amd64.tar.gz`.
+# - files: a web server with `files/etcd/v3.7.5/etcd-v3.7.5-linux-amd64.tar.gz`.
 config:
+  # For production. The repository needs the secret `backupCredentials`, and `scrapers` has the address of your Prometheus.
+  protect: true
+  profile: hardened
+  backup: { repository: "sftp:backup@10.50.0.6:/srv/etcd" }
+  monitoring: { scrapers: [10.50.0.40] }
   kubernetes:
     version: 1.36.8
   ssh:

@@ -6,6 +6,11 @@
 # etcd runs on dedicated hosts, and two HAProxy hosts share a virtual IP. The cluster tolerates the failure of any single machine and of
 # any rack.
 config:
+  # For production. The repository needs the secret `backupCredentials`, and `scrapers` has the address of your Prometheus.
+  protect: true
+  profile: hardened
+  backup: { repository: "s3:https://s3.example.com/prod-etcd" }
+  monitoring: { scrapers: [172.20.0.5] }
   kubernetes:
     version: 1.37.4
     kubelet: { maxPods: 200 }

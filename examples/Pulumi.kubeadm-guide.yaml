@@ -3,6 +3,7 @@
 # and flannel. It tolerates the failure of any single node, but not that of the load balancer: Pulumi.bare-metal.yaml has two.
 #
 # It has the oldest supported version of Kubernetes. `kubeadm-ha upgrade VERSION` takes the cluster to a newer one.
+# Like those guides, it lacks the settings for production, which the other examples have.
 config:
   kubernetes:
     version: 1.30.3

@@ -4,6 +4,11 @@
 #
 # Do not install local-path-provisioner's own manifest instead: it gives pods on the workers a token with an administrator's power.
 config:
+  # For production. The repository needs the secret `backupCredentials`, and `scrapers` has the address of your Prometheus.
+  protect: true
+  profile: hardened
+  backup: { repository: "s3:https://s3.example.com/prod-etcd" }
+  monitoring: { scrapers: [192.168.1.40] }
   localStorage:
     enabled: true
     # On each node, this can be the mount point of a disk for volumes.

@@ -7,6 +7,11 @@
 #
 # With `profile: hardened` its namespace needs the label `pod-security.kubernetes.io/enforce: privileged`, which that manifest has.
 config:
+  # For production. The repository needs the secret `backupCredentials`, and `scrapers` has the address of your Prometheus.
+  protect: true
+  profile: hardened
+  backup: { repository: "s3:https://s3.example.com/prod-etcd" }
+  monitoring: { scrapers: [192.168.1.40] }
   addons:
     - { name: metallb, file: addons/metallb-native.yaml }
     - name: metallb-addresses

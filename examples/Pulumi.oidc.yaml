@@ -2,8 +2,13 @@
 # People log in with an ID token of your OpenID Connect provider, which kubectl gets from a plugin such as kubelogin. The control plane nodes
 # must reach the provider. Client certificates keep working, also while it is down. docs/operate/certificates.md#login-with-oidc has the whole task.
 #
-# With `profile: hardened` no namespace needs a label. The file below takes the place of that profile's own.
+# The file below takes the place of the hardened profile's own.
 config:
+  # For production. The repository needs the secret `backupCredentials`, and `scrapers` has the address of your Prometheus.
+  protect: true
+  profile: hardened
+  backup: { repository: "s3:https://s3.example.com/prod-etcd" }
+  monitoring: { scrapers: [192.168.1.40] }
   kubernetes:
     version: 1.36.8
     cluster:

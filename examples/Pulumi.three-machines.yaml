@@ -2,6 +2,11 @@
 # A complete cluster on three machines. Each is a control plane node with etcd and a load balancer, and runs your pods too. The cluster
 # tolerates the failure of any single machine.
 config:
+  # For production. The repository needs the secret `backupCredentials`, and `scrapers` has the address of your Prometheus.
+  protect: true
+  profile: hardened
+  backup: { repository: "s3:https://s3.example.com/prod-etcd" }
+  monitoring: { scrapers: [192.168.1.40] }
   # A dead machine's pods are replaced within a minute.
   failover: fast
   kubernetes:

@@ -5,6 +5,11 @@
 # Each control plane runs etcd too. The cluster tolerates the failure of any single machine. To run your own pods, add workers below and
 # run `pulumi up` again.
 config:
+  # For production. The repository needs the secret `backupCredentials`, and `scrapers` has the address of your Prometheus.
+  protect: true
+  profile: hardened
+  backup: { repository: "s3:https://s3.example.com/prod-etcd" }
+  monitoring: { scrapers: [10.0.1.40] }
   kubernetes:
     version: 1.36.8
   ssh:

@@ -2,13 +2,17 @@
 //
 //   pulumi config set --secret hcloud:token
 //   pulumi config set sshFrom 203.0.113.7/32
+//   pulumi config set --secret resticEnvironment < backup.env
+//
+// docs/start/production.md describes backup.env, the alerts, and what is left to you.
 import * as hcloud from "@pulumi/hcloud";
 import * as pulumi from "@pulumi/pulumi";
 import * as tls from "@pulumi/tls";
 import { HighlyAvailableCluster } from "kubeadm-ha";
 
+const config = new pulumi.Config();
 /** The addresses that may use SSH. Pulumi's machine must be among them. */
-const sshFrom = new pulumi.Config().require("sshFrom");
+const sshFrom = config.require("sshFrom");
 const location = "fsn1";
 const controlPlaneLabel = `${pulumi.getStack()}-control-plane`;
 
@@ -93,6 +97,10 @@ const cluster = new HighlyAvailableCluster(
     // To delete the cluster, first remove this line, and run `pulumi up`.
     protect: true,
     profile: "hardened",
+    backup: { repository: "s3:https://s3.example.com/prod-etcd" },
+    backupCredentials: config.requireSecret("resticEnvironment"),
+    // The address of your Prometheus.
+    monitoring: { scrapers: ["10.0.1.40"] },
     failover: "fast",
     // Debian's own containerd cannot run Kubernetes 1.39.
     containerd: { package: "containerd.io" },

@@ -4,6 +4,9 @@
 //
 //   pulumi config set endpoint https://pve1.example.com:8006
 //   pulumi config set --secret apiToken
+//   pulumi config set --secret resticEnvironment < backup.env
+//
+// docs/start/production.md describes backup.env, the alerts, and what is left to you.
 import * as proxmox from "@muhlba91/pulumi-proxmoxve";
 import * as pulumi from "@pulumi/pulumi";
 import * as tls from "@pulumi/tls";
@@ -77,6 +80,10 @@ const cluster = new HighlyAvailableCluster("cluster", {
   // To delete the cluster, first remove this line, and run `pulumi up`.
   protect: true,
   profile: "hardened",
+  backup: { repository: "s3:https://s3.example.com/prod-etcd" },
+  backupCredentials: config.requireSecret("resticEnvironment"),
+  // The address of your Prometheus.
+  monitoring: { scrapers: ["192.168.1.40"] },
   failover: "fast",
   // Debian's own containerd cannot run Kubernetes 1.39.
   containerd: { package: "containerd.io" },

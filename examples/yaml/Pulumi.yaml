@@ -1,9 +1,10 @@
 # A cluster on three machines, as a program in Pulumi YAML.
 #
 #   pulumi config set --secret sshPrivateKey < ~/.ssh/cluster_ed25519
+#   pulumi config set --secret resticEnvironment < backup.env
 #
-# That key goes into Pulumi's state, so do not use a personal one. For production, add `protect: true` and the other arguments of
-# ../production/index.ts.
+# That key goes into Pulumi's state, so do not use a personal one. docs/start/production.md describes backup.env, and
+# ../production/index.ts also has the choices that `kubeadm-ha init` makes.
 name: cluster
 runtime: yaml
 requiredPulumiVersion: ">=3.259.0"
@@ -15,11 +16,18 @@ plugins:
 
 config:
   sshPrivateKey: { type: string, secret: true }
+  resticEnvironment: { type: string, secret: true }
 
 resources:
   cluster:
     type: kubeadm-ha:HighlyAvailableCluster
     properties:
+      protect: true
+      profile: hardened
+      backup: { repository: "s3:https://s3.example.com/prod-etcd" }
+      backupCredentials: ${resticEnvironment}
+      # The address of your Prometheus.
+      monitoring: { scrapers: [192.168.1.40] }
       kubernetes: { version: 1.36.8 }
       ssh: { user: admin, trustOnFirstUse: true }
       sshPrivateKey: ${sshPrivateKey}

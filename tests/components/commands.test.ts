@@ -6,7 +6,7 @@ import { basename, join } from "node:path";
 import { load } from "js-yaml";
 
 import { commandsText } from "../support/commandsText";
-import { furnishHome, withDownloadsAtHome } from "../support/examplesHome";
+import { furnishHome, productionKeys, withDownloadsAtHome } from "../support/examplesHome";
 import { testGoldens } from "../support/golden";
 import { after, firstKeys } from "../support/keyStates";
 import { edited, stateOf, type State } from "../support/plans";
@@ -112,6 +112,8 @@ function record(name: string, text: () => Promise<string>): void {
 for (const path of committedStackFiles("examples")) {
   const example = basename(path).split(".")[1]!;
   const file = (load(withDownloadsAtHome(path)) as any).config;
+  // These goldens begin with the defaults. The edits add the profile and the monitoring.
+  for (const key of productionKeys) Reflect.deleteProperty(file, key);
   let created: Plan;
   record(`${example}.txt`, async () => commandsText((created = await plan(file))));
   for (const [name, entry] of Object.entries(edits[example] ?? {})) {

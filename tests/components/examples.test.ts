@@ -7,7 +7,7 @@ import { load } from "js-yaml";
 import { validate } from "../../config/checks/validate";
 import { weakenedControls } from "../../config/presets/weakenedControls";
 import type { SpecInput } from "../../config/schema/spec";
-import { furnishHome, withDownloadsAtHome } from "../support/examplesHome";
+import { furnishHome, productionKeys, withDownloadsAtHome } from "../support/examplesHome";
 import { plan, standardInput, valueOf, type Plan } from "../support/product";
 import { committedStackFiles, inputOf } from "../support/stackFiles";
 
@@ -24,8 +24,11 @@ afterAll(() => {
   rmSync(home, { recursive: true });
 });
 
+/** The secret that the examples' backup repositories need. */
+const secrets = { backupCredentials: "RESTIC_PASSWORD=password\nSFTP_PRIVATE_KEY=key\n" };
 /** An example's resources as `pulumi up` registers them: unlike in a preview, all standard inputs are known. */
-const up = (name: string): Promise<Plan> => plan(inputOf(join("examples", `Pulumi.${name}.yaml`)));
+const up = (name: string): Promise<Plan> =>
+  plan(inputOf(join("examples", `Pulumi.${name}.yaml`)), { secrets });
 /** The SSH connection of a Command. */
 const connection = (product: Plan, command: string): unknown =>
   product.command(command).inputs["connection"];
@@ -33,7 +36,7 @@ const connection = (product: Plan, command: string): unknown =>
 it.each(files)("%s is valid, and a preview shows the joins of its nodes", async (path) => {
   const input = (load(withDownloadsAtHome(path)) as { config: SpecInput }).config;
   expect(validate(input)).toMatchObject({ ok: true });
-  const { commands, outputs } = await plan(input, { preview: true });
+  const { commands, outputs } = await plan(input, { preview: true, secrets });
   const names = [...input.controlPlanes, ...(input.workers ?? [])].map(({ name }) => name);
   expect(
     (await valueOf(outputs.inventory)).hosts.flatMap(({ name, role }) =>
@@ -43,8 +46,13 @@ it.each(files)("%s is valid, and a preview shows the joins of its nodes", async 
   for (const name of names) expect([...commands.keys()]).toContain(`${name}-join`);
 });
 
-it("oidc weakens no control of the hardened profile", () => {
-  const result = validate({ ...inputOf("examples/Pulumi.oidc.yaml"), profile: "hardened" });
+it.each(files.filter((path) => !path.includes("kubeadm-guide")))(
+  "%s has the settings for production",
+  (path) => expect(Object.keys(inputOf(path))).toEqual(expect.arrayContaining([...productionKeys])),
+);
+
+it("oidc's login weakens no control of the hardened profile", () => {
+  const result = validate({ ...inputOf("examples/Pulumi.oidc.yaml"), monitoring: undefined });
   expect(result.ok && weakenedControls(result.spec, {})).toEqual([]);
 });
 
@@ -66,9 +74,9 @@ it("three-machines has load balancers, control planes and workloads on the same 
       product.command(`${name}-prepare`),
     ).parameters;
     expect(PACKAGES.split(" ")).toEqual(expect.arrayContaining(["haproxy", "conntrack"]));
-    expect(SERVICES).toBe("haproxy keepalived");
+    expect(SERVICES).toBe("haproxy keepalived prometheus-node-exporter");
     expect(product.waitsFor(`${name}-firewall`)).toContain(`${name}-prepare`);
-    expect(product.edges(`${name}-configure`)).toContain(`${name}-firewall`);
+    expect(product.waitsFor(`${name}-configure`)).toContain(`${name}-firewall`);
   }
   expect(standardInput(product.command("reconcile-members")).parameters["CONTROL_PLANES"]).toBe(
     "node1 schedulable\nnode2 schedulable\nnode3 schedulable\n",

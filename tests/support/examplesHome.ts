@@ -12,6 +12,9 @@ export function withDownloadsAtHome(file: string): string {
   return readFileSync(path.join(root, file), "utf8").replaceAll("file: addons/", "file: ~/addons/");
 }
 
+/** The settings for production, with which the examples begin. */
+export const productionKeys = ["protect", "profile", "backup", "monitoring"] as const;
+
 /**
  * Makes a folder the home of somebody who has all files that the examples of stack files name, and has seen all their hosts.
  * The keys in it are of the right form and no more.

@@ -48,7 +48,7 @@ function example(name: string, edit = (text: string) => text) {
   write("Pulumi.yaml", "name: kubeadm-ha\nruntime: nodejs\n");
   write("index.js", 'require("kubeadm-ha").clusterFromStackFile();\n');
   const text = fs.readFileSync(path.join(root, "examples", `Pulumi.${name}.yaml`), "utf8");
-  write("Pulumi.prod.yaml", edit(text));
+  write("Pulumi.prod.yaml", edit(`${text}  backupCredentials: { secure: sealed }\n`));
   return readBundleSettings({}).then((source) => source!);
 }
 
@@ -103,14 +103,12 @@ describe("what a bundle needs", () => {
     const needs = bundleNeedsOf(await example("air-gapped"), ["1.37.2"], ["arm64"]);
     expect(needs.images).toContain("registry.k8s.io/kube-apiserver:v1.37.2");
     expect(needs.archives).toEqual([
-      "https://github.com/etcd-io/etcd/releases/download/v3.7.3/etcd-v3.7.3-linux-arm64.tar.gz",
+      "https://github.com/etcd-io/etcd/releases/download/v3.7.5/etcd-v3.7.5-linux-arm64.tar.gz",
     ]);
   });
 
   it.each(["air-gapped", "three-machines"])("has the packages of each role of %s", async (name) => {
-    const source = await example(name, (text) =>
-      text.includes("monitoring:") ? text : `${text}  monitoring: { scrapers: [10.0.0.1] }\n`,
-    );
+    const source = await example(name);
     const { spec } = source;
     const wanted = hostEntriesOf(spec).flatMap(({ role }) =>
       packagesOf(role, spec).PACKAGES.split(" "),

@@ -5,6 +5,7 @@ import { dump } from "js-yaml";
 
 import { yamlLanguages } from "../../../lab/toolchain/environment";
 import { toolchainVersions } from "../../../lab/toolchain/versions";
+import { productionKeys } from "../../support/examplesHome";
 import { yamlOf } from "../../support/stackFiles";
 import { readyNodes } from "../support/cluster/nodes";
 import { Project, settingsOf } from "../support/suite/project";
@@ -22,6 +23,10 @@ const privateKey = (): string => readFileSync(settingsOf(pair)["ssh"].privateKey
 async function writeProgram(edit: (resources: any) => void = () => undefined): Promise<void> {
   const program: any = yamlOf("examples/yaml/Pulumi.yaml");
   const { resources } = program;
+  // This cluster has no backup repository, and is destroyed at the end.
+  for (const key of [...productionKeys, "backupCredentials"])
+    Reflect.deleteProperty(resources.cluster.properties, key);
+  delete program.config.resticEnvironment;
   const onMachine = ({ name, address, ssh }: any): object => {
     resources[`machine-${name}`] = {
       type: "command:remote:Command",

@@ -39,7 +39,8 @@ function run(lab: Lab, ...args: readonly string[]): Promise<Result> {
 
 describe.each(committedStackFiles("examples"))("%s", (file) => {
   it("has a preview that creates all resources, with the steps of every host", async () => {
-    writeFileSync(written, withDownloadsAtHome(file));
+    // A backup repository would need a secret.
+    writeFileSync(written, withDownloadsAtHome(file).replace(/^ {2}backup: .*\n/m, ""));
     const { code, stdout, stderr } = await run(openLab(stack, written), "preview", "--json");
     expect([code, stderr]).toEqual([0, ""]);
     const { steps, changeSummary } = JSON.parse(stdout) as {
