@@ -23,7 +23,7 @@ beforeAll(() => {
   machine = new Sandbox();
   machine.installScripts("etcd");
   for (const release of releases) machine.mount(folderOf(etcdRelease(release)), `/v${release}`);
-  const etcdctl = '#!/usr/bin/bash\nexec /v3.7.3/etcdctl "$@"\n';
+  const etcdctl = '#!/usr/bin/bash\nexec /v3.7.5/etcdctl "$@"\n';
   machine.write("/.usr-local/lib/kubeadm-ha/etcdctl", etcdctl, 0o755);
   for (const name of ["ca.crt", "client.crt"]) machine.write(`${pki}/${name}`, certificate);
   machine.write(`${pki}/client.key`, key);

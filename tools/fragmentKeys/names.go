@@ -32,7 +32,7 @@ var flagPackages = map[string][]string{
 }
 
 // The version of a stacked etcd can be set, so the arguments of all these pass.
-var etcd = []string{"v3.5.37", "v3.6.8", "v3.7.3"}
+var etcd = []string{"v3.5.37", "v3.6.8", "v3.7.5"}
 
 var gatePackages = []string{
 	"kubernetes/pkg/features", "apiserver/pkg/features", "apiextensions-apiserver/pkg/features", "client-go/features",

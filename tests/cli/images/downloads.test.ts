@@ -54,8 +54,8 @@ it("an external etcd needs archives instead of an image, and its roles' packages
   expect(images.filter(({ source }) => source.includes("etcd"))).toEqual([]);
   expect(archives[0]).toEqual({
     source:
-      "https://github.com/etcd-io/etcd/releases/download/v3.7.3/etcd-v3.7.5-linux-amd64.tar.gz",
-    mirror: "http://mirror/files/etcd/v3.7.3/etcd-v3.7.5-linux-amd64.tar.gz",
+      "https://github.com/etcd-io/etcd/releases/download/v3.7.5/etcd-v3.7.5-linux-amd64.tar.gz",
+    mirror: "http://mirror/files/etcd/v3.7.5/etcd-v3.7.5-linux-amd64.tar.gz",
   });
   expect(packages).toContainEqual({ name: "kubelet", version: spec.kubernetes.version });
   const names = packages.map(({ name }) => name);
