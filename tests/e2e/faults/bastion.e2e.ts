@@ -119,6 +119,8 @@ describe("with a certificate among the agent's ten keys, and hosts in a VPN", ()
   it("init and pulumi up create a cluster through the jump host", async () => {
     const jump = `admin@127.0.0.1:${bastionPort()}`;
     const { kubernetes, containerd } = settingsOf(small);
+    // For Debian 12, `init` would propose Docker's package, which the lab would have to build.
+    containerd.package = "containerd";
     project.write("lab.yaml", JSON.stringify({ kubernetes, containerd }));
     await Promise.all([project.install(), addVpn(small, nodes, [behindVpn])]);
     endAgent = await startCertifiedAgent(project, small, [balancer, ...nodes]);

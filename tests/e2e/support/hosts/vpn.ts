@@ -14,8 +14,7 @@ export async function addVpn(
   routed: readonly string[] = [],
 ): Promise<void> {
   const commands = (last: number): string => `set -e
-    ip link add vpn0 mtu 1280 up type veth peer name relay
-    ip link set relay up
+    ip link add vpn0 mtu 1280 up type vxlan id 99 dstport 4790
     ip address add 100.70.0.${last}/32 dev vpn0
     ip rule add priority 5270 lookup 52
     for network in 100.70.0.0/24 ${routed.join(" ")}; do ip route add $network dev vpn0 table 52; done`;
