@@ -246,7 +246,7 @@ Clients use APIs that the route removes:
     writeFileSync("sums", line("3.5.37-linux-amd64") + line("3.6.18-linux-arm64"));
     const etcd = { ...stackFile({ etcd: 3 }).etcd, checksumsFile: "sums" };
     writeFileSync(file, textWith("1.31.2", "", { etcd }));
-    lack(/3\.5\.35.*tar/);
+    lack(/3\.5\.37.*tar/);
     expect(await refusal("1.34.3 -y")).toContain("the route is not clear");
     expect(printed.match(/^ {2}(curl|https).*/gm)).toEqual([
       "  curl -fL https://github.com/etcd-io/etcd/releases/download/v3.6.18/SHA256SUMS >> sums",

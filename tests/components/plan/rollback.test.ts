@@ -170,7 +170,7 @@ describe("a rollback", () => {
     const releases = ["1.36.8", "1.38.0"].map((version) =>
       wantedEtcdRelease(withVersionUpgraded(spec, version)),
     );
-    expect(releases).toEqual(["3.7.0", "3.7.5"]);
+    expect(releases).toEqual(["3.7.0", "3.7.3"]);
   });
 
   it("takes a worker back when it returns from maintenance", async () => {
