@@ -90,7 +90,7 @@ export type WithEffects<S extends Service = never> = Readonly<
   Record<string, Parameter & { readonly effect: Effect<S> }>
 >;
 
-/** The definition of a step. Its script is `components/scripts/<subject>/steps/<step>.sh`, and decides itself which lock it takes. */
+/** The definition of a step. Its script is `components/scripts/steps/<subject>/<step>.sh`, and decides itself which lock it takes. */
 export interface StepDefinition {
   /** The roles of the hosts on which `prepare` installs the script. Default: none, for a step that is sent with its {@link program}. */
   readonly roles?: readonly Role[];

@@ -1,4 +1,4 @@
-// Defines the steps with which the CLI inspects a host. Their scripts are in components/scripts/inspection/steps/.
+// Defines the steps with which the CLI inspects a host. Their scripts are in components/scripts/steps/inspection/.
 // `parameters` are a script's variables. A `required()` parameter is always passed, even if it is empty. `ADDRESS` is the host's own
 // address. `needs` names further scripts whose functions the step calls.
 import { defineSteps, required } from "./definition";

@@ -68,7 +68,7 @@ function mutation(variables: readonly object[]): object[] {
     patchIf(isOutdated, remove(marker)),
     patchIf(`${isOutdated} && ${isUnchanged}`, remove(middlewares)),
   ].join(" + ");
-  // components/scripts/cluster/steps/check-rollback.sh knows this name.
+  // components/scripts/steps/cluster/check-rollback.sh knows this name.
   const metadata = { name: "kubeadm-ha-https-redirect" };
   const resourceRules = [{ ...ingresses, apiVersions: ["*"], operations: ["CREATE", "UPDATE"] }];
   const spec = {

@@ -6,7 +6,7 @@ import { usesIpvs } from "./ipvs";
 type Cluster = Pick<Spec, "kubernetes" | "network">;
 type Values = Readonly<Record<string, number>>;
 
-/** The minimums of two inotify limits. `scripts/host/inotify.sh` raises lower values to these whenever the kubelet starts. */
+/** The minimums of two inotify limits. `scripts/node/inotify.sh` raises lower values to these whenever the kubelet starts. */
 export const lowestSysctls: Values = {
   "fs.inotify.max_user_instances": 8192,
   "fs.inotify.max_user_watches": 524_288,

@@ -113,7 +113,7 @@ export interface EtcdPlacement {
 
 /**
  * Where etcd's members run, as far as the stack file shows it. Each endpoint of an existing etcd counts as a member, and is placed on the
- * node with that address or name, if any. Steps ask etcd itself, and so also find unlisted members (scripts/etcd/existing-members.sh).
+ * node with that address or name, if any. Steps ask etcd itself, and so also find unlisted members (scripts/control-plane/existing-members.sh).
  */
 export function etcdPlacementOf(
   spec: Pick<Spec, "etcd" | "controlPlanes" | "workers">,

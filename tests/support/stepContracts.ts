@@ -1,5 +1,5 @@
 import { readFileSync, readdirSync, writeFileSync } from "node:fs";
-import { basename, dirname, join } from "node:path";
+import { basename, join } from "node:path";
 
 import { stepNames, steps } from "../../components/steps/steps";
 
@@ -13,7 +13,7 @@ const paths = readdirSync(scripts, { recursive: true, encoding: "utf8" }).filter
 type Kind = "steps" | "shared" | "launch";
 
 function kindOf(path: string): Kind {
-  const folder = basename(dirname(path));
+  const [folder] = path.split("/");
   return folder === "steps" || folder === "launch" ? folder : "shared";
 }
 

@@ -16,7 +16,7 @@ const metrics = { address: "127.0.0.1", port: 8405 };
 const script = join(__dirname, "../support/virtualIp.sh");
 const step = join(
   __dirname,
-  "../../components/scripts/load-balancer/steps/configure-load-balancer.sh",
+  "../../components/scripts/steps/load-balancer/configure-load-balancer.sh",
 );
 
 const threeMachines = { balancers: hosts("lb", 3, 10), servers: hosts("lb", 3, 10) };

@@ -36,7 +36,7 @@ export interface HostAnswer {
 }
 
 /**
- * Reads the output of `scripts/host/steps/drift.sh`, whose fields are separated by tabs. A line `baseline STEP` is followed by a line
+ * Reads the output of `scripts/steps/host/drift.sh`, whose fields are separated by tabs. A line `baseline STEP` is followed by a line
  * `differs KIND NAME EXPECTED FOUND [DIFF]` for each difference. The diff is in base64. The lines `maintenance` and `added-settings`
  * have no fields, and set the answer's two flags.
  *

@@ -25,7 +25,7 @@ export type ObjectAnswer = {
 
 const prefix = "object\t";
 
-/** Reads the output of `scripts/addons/steps/compare-objects.sh`. */
+/** Reads the output of `scripts/steps/addons/compare-objects.sh`. */
 export function objectAnswersIn(printed: string): ObjectAnswer[] {
   return printed
     .split("\n")

@@ -7,7 +7,7 @@ import { header } from "../../text/header";
 export const metricsTable = "inet kubeadm-ha-metrics";
 export const metricsRulesFile = "/etc/kubeadm-ha-metrics.nft";
 
-/** The in-memory directory with the metrics that the host itself writes (components/scripts/host/steps/write-metrics.sh). */
+/** The in-memory directory with the metrics that the host itself writes (components/scripts/steps/host/write-metrics.sh). */
 export const ownMetricsDirectory = "/run/kubeadm-ha-metrics";
 
 /**

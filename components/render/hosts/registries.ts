@@ -34,7 +34,7 @@ export interface RegistryFile {
   readonly text: string;
 }
 
-/** `scripts/host/registry-files.sh` recognizes our files by these words. */
+/** `scripts/containerd/registry-files.sh` recognizes our files by these words. */
 const ownershipMark = "Written by kubeadm-ha for the setting registries.";
 
 /**

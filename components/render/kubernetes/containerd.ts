@@ -21,7 +21,7 @@ export const sandboxImagePlaceholder = "@SANDBOX_IMAGE@";
 /** The directory with one `hosts.toml` for each registry. */
 export const registryConfigPath = "/etc/containerd/certs.d";
 
-/** Files that the host's administrator may add, and that containerd imports. No run changes them; scripts/host/drop-ins.sh checks them. */
+/** Files that the host's administrator may add, and that containerd imports. No run changes them; scripts/containerd/drop-ins.sh checks them. */
 const dropIns = "/etc/containerd/conf.d/*.toml";
 
 /**

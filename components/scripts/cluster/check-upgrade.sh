@@ -3,7 +3,7 @@
 # `pick LAYOUT COLUMNS CONDITION...` prints the named columns of a list's matching lines. `among LAYOUT COLUMN WORDS` keeps the lines that
 # have one of the words in that column. MEMBERS lists the nodes of the stack file in the layout `member`. Its column `identity` is `-` for a
 # node in maintenance, so `identity!=-` selects the nodes that the run works on.
-# Uses backup/snapshots.sh (snapshot_before), cluster/cluster.sh (find_stacked_etcd, node_states).
+# Uses etcd/snapshots.sh (snapshot_before), cluster/cluster.sh (find_stacked_etcd, node_states).
 # Uses etcd/etcd-upgrade.sh (make_etcd_ready_for, release_before_upgrade).
 # Uses etcd/etcdctl.sh (etcd_members, etcdctl_at, host_of, serves, status_field), lib/commands.sh (cannot_check, run_logged).
 # Uses lib/lib.sh (as_number, die, not_checked, note), lib/records.sh (among, index_by_name, pick).

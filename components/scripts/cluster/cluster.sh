@@ -4,7 +4,7 @@
 # `pick LAYOUT COLUMNS CONDITION...` prints columns of the lines that match. `except LAYOUT COLUMN WORDS` drops the lines with those words.
 # STATE is /var/lib/kubeadm-ha, and PKI has our copies of the keys. `die PROBLEM FIX` ends the step.
 # Uses control-plane/control-plane-files.sh (install_files), etcd/etcdctl.sh (find_healthy_member), host/adoptee.sh (is_former_id).
-# Uses keys/key-digests.sh (shares_key), lib/commands.sh (run_logged), lib/files.sh (write_if_changed), lib/lib.sh (die, note).
+# Uses lib/key-digests.sh (shares_key), lib/commands.sh (run_logged), lib/files.sh (write_if_changed), lib/lib.sh (die, note).
 # Uses lib/records.sh (except, pick), lib/wait.sh (wait_until), node/node.sh (api_answers, kube, mode_of_copy).
 
 # `kube` runs kubectl with this kubeconfig.

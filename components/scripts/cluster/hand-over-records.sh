@@ -1,7 +1,7 @@
 # Removes kubeadm-ha's own objects, annotations and etcd keys from a cluster, for `kubeadm-ha release`. That command (the step hand-over)
 # leaves a running cluster that no stack manages any more. `die PROBLEM FIX` ends the step, and RUN_AGAIN advises to repeat the command.
 # Uses cluster/cluster.sh (recorded_id), etcd/etcdctl.sh (etcdctl_at), host/adoption.sh (was_adopted).
-# Uses host/steps/hand-over.sh (is_released), lib/commands.sh (cannot_check, run_logged, run_or_die), lib/lib.sh (die), node/node.sh (kube).
+# Uses steps/host/hand-over.sh (is_released), lib/commands.sh (cannot_check, run_logged, run_or_die), lib/lib.sh (die), node/node.sh (kube).
 
 # `kube` (kubectl) uses this kubeconfig. It is kubeadm's own, so it still works after an interrupted release has removed ours.
 ADMIN_CONF=/etc/kubernetes/admin.conf

@@ -4,7 +4,7 @@
 # - {"slow": ["nodes"]} if no answer comes within READ_SECONDS
 # - nothing after an error
 # ADMIN_CONF is the administrator's kubeconfig. With `resourceVersion=0` in a URL, the API server answers from its memory, not from etcd.
-# Uses control-plane/serving-approval.sh (approves_kubelets), lib/ports.sh (tcp_open), network/pod-paths.sh (reach_pods, runs_flannel).
+# Uses control-plane/serving-approval.sh (approves_kubelets), lib/ports.sh (tcp_open), cluster/pod-paths.sh (reach_pods, runs_flannel).
 # Uses node/node.sh (embedded).
 
 # read_lists READING FILTER PATH...: fetches these lists of the API, and prints what jq's FILTER makes of all their items. READING is the

@@ -1,5 +1,5 @@
 # Reads the dates of a control plane node's certificates, and checks that this host's clock is good enough to renew them.
-# Uses endpoint/servers.sh (server_in), host/host-readings.sh (certificate_dates), keys/control-plane-keys.sh (certificate_in).
+# Uses node/servers.sh (server_in), host/host-readings.sh (certificate_dates), control-plane/control-plane-keys.sh (certificate_in).
 # Uses lib/dates.sh (epoch_seconds), lib/lib.sh (as_number, die), lib/schedule.sh (clock_state), node/node.sh (kubelet_certificate_expired).
 
 # future_certificates: prints kubeadm's names for the certificates that are not valid yet. kubeadm cannot tell, because it only lists
@@ -8,7 +8,7 @@ future_certificates() {
   local name file ca
   # This is a shortcut for the usual case. certificate_dates reads all certificates at once, and its first column is the start of validity.
   [[ -n $(certificate_dates | awk -v now="$EPOCHSECONDS" '$1 > now') ]] || return 0
-  # Each line of KUBEADM_CERTIFICATES (keys/control-plane-keys.sh) has a certificate's name, its file, and its CA.
+  # Each line of KUBEADM_CERTIFICATES (control-plane/control-plane-keys.sh) has a certificate's name, its file, and its CA.
   while read -r name file ca; do
     if [[ -f $KUBEADM_PKI/$ca.key ]] && begins_after "/etc/kubernetes/$file" "$EPOCHSECONDS"; then echo "$name"; fi
   done <<<"$KUBEADM_CERTIFICATES"

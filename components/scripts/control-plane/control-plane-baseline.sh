@@ -3,7 +3,7 @@
 # With these copies, an update can also undo manual edits that have broken the API.
 # Uses cluster/cluster.sh (cluster_record, key_copies), control-plane/control-plane-files.sh (reads_changed_files).
 # Uses control-plane/static-pods.sh (add_wanted_files_to_rendered, replace_static_pods, static_pods, without_kubelet, works).
-# Uses keys/control-plane-keys.sh (is_as_installed), lib/baseline.sh (add_to_baseline, diff_from), lib/commands.sh (run_logged).
+# Uses control-plane/control-plane-keys.sh (is_as_installed), lib/baseline.sh (add_to_baseline, diff_from), lib/commands.sh (run_logged).
 # Uses lib/files.sh (set_access, write_file), lib/lib.sh (die, note), lib/wait.sh (wait_until).
 # Uses node/node-baseline.sh (add_settings_to_baseline, refresh_baseline_copies), node/node.sh (mode_of_copy).
 

@@ -3,7 +3,7 @@
 # `fault TEXT` sets FAULT and always fails, so `CHECK || fault TEXT || return 1` returns if the check fails.
 # Uses control-plane/static-pod-rollback.sh (failing_static_pod, last_error, wait_for_static_pods).
 # Uses control-plane/static-pods.sh (running_containers, static_pods, works), lib/wait.sh (wait_until).
-# Uses node/leases.sh (own_lease, wait_for_own_lease), node/node-smoke-test.sh (fault, kubelet_error).
+# Uses api/leases.sh (own_lease, wait_for_own_lease), node/node-smoke-test.sh (fault, kubelet_error).
 # Uses smoke-test/cluster-smoke-test.sh (await_hold_seconds, skip_pod_checks_if_refused, through_api_server).
 # Uses smoke-test/kubelet-smoke-test.sh (check_kubelets_answer), smoke-test/test-pods.sh (check_pods_are_placed, remove_probes).
 

@@ -4,8 +4,8 @@
 # Uses control-plane/join-control-plane.sh (is_complete_control_plane, return_to_etcd).
 # Uses control-plane/kubeadm-certificates.sh (renew_kubelet_certificate), control-plane/running-pods.sh (refuse_second_manifests).
 # Uses control-plane/static-pod-rollback.sh (failing_static_pod, replace_with_former_manifests, wait_for_static_pods).
-# Uses etcd/etcdctl.sh (can_restart, release_member), etcd/existing-etcd.sh (revive_with_new_etcd_ca), host/adoption.sh (was_adopted).
-# Uses host/hardened-files.sh (apply_or_undo_hardening), lib/commands.sh (run_logged), lib/lib.sh (die, note), lib/wait.sh (wait_until).
+# Uses etcd/etcdctl.sh (can_restart, release_member), control-plane/existing-etcd.sh (revive_with_new_etcd_ca), host/adoption.sh (was_adopted).
+# Uses node/hardened-files.sh (apply_or_undo_hardening), lib/commands.sh (run_logged), lib/lib.sh (die, note), lib/wait.sh (wait_until).
 # Uses network/pod-range.sh (follow_pod_range), node/kubelet.sh (kubelet_version), node/node-baseline.sh (undo_kubelet_edits).
 # Uses node/node.sh (is_set_up, joined_before, kube), node/update-node.sh (start_node, update_node).
 

@@ -3,7 +3,7 @@
 # Uses cluster/cluster-lock.sh (own_api_server), cluster/cluster.sh (login_user_kubeconfig).
 # Uses control-plane/certificate-dates.sh (future_certificates, kubelet_certificate_invalid, refuse_wrong_clock, stale_components).
 # Uses control-plane/static-pods.sh (end_containers), control-plane/user-pods.sh (restart_pods_older_than).
-# Uses keys/key-files.sh (trust_in_kubeconfigs), lib/commands.sh (run_logged), lib/files.sh (write_if_changed), lib/flush.sh (end_work).
+# Uses node/key-files.sh (trust_in_kubeconfigs), lib/commands.sh (run_logged), lib/files.sh (write_if_changed), lib/flush.sh (end_work).
 # Uses lib/lib.sh (as_number, die, note), lib/wait.sh (wait_until).
 
 API_SERVER_CERTIFICATE=/etc/kubernetes/pki/apiserver

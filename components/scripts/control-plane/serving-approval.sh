@@ -2,7 +2,7 @@
 # addresses that kubeadm-ha has recorded in the cluster for that node. The Node's own status does not count, because its kubelet writes it.
 # No request is denied, so that another approver can still approve it.
 # Uses cluster/cluster.sh (cluster_record), host/ipv6.sh (ipv6_digits), lib/lib.sh (not_checked, note, warn).
-# Uses lib/members.sh (recorded_address), lib/records.sh (pick), node/node.sh (kube), node/serving-requests.sh (waiting_requests).
+# Uses lib/members.sh (recorded_address), lib/records.sh (pick), node/node.sh (kube), api/serving-requests.sh (waiting_requests).
 
 # approves_kubelets: succeeds if the stack file asks kubeadm-ha to approve requests. prepare-node.sh then schedules the step
 # approve-kubelets, which leaves a file with its parameters in SCHEDULED.

@@ -1,7 +1,7 @@
 # Rolls back a failed change of a control plane node's static pods. Before an update replaces the manifests in MANIFESTS, it copies them to
 # the directory FORMER_MANIFESTS, together with the files that the pods read (USED_FILES). If the new pods fail, the copies are put back.
 # Uses control-plane/static-pods.sh (replace_static_pods, static_pods, without_kubelet, works).
-# Uses failover/failover-server.sh (point_controller_manager_here), lib/commands.sh (run_logged), lib/files.sh (write_file).
+# Uses control-plane/failover-server.sh (point_controller_manager_here), lib/commands.sh (run_logged), lib/files.sh (write_file).
 # Uses lib/flush.sh (end_work, flush_to_disk), lib/lib.sh (die, note), lib/versions.sh (later_minor), lib/wait.sh (wait_until).
 # Uses node/node-baseline.sh (refresh_baseline_copies).
 

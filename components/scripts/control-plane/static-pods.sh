@@ -1,7 +1,7 @@
 # Stops, starts and replaces chosen static pods of kubeadm on a control plane node, such as etcd. The node's other pods keep running.
 # ADDRESS is this host's address, and STATE is kubeadm-ha's data directory on the host.
 # Uses control-plane/control-plane-files.sh (install_files), control-plane/running-pods.sh (refuse_second_manifests).
-# Uses etcd/etcdctl.sh (serves), failover/failover-server.sh (end_cut_off_controller_manager, stand_in_for_kubelet).
+# Uses etcd/etcdctl.sh (serves), control-plane/failover-server.sh (end_cut_off_controller_manager, stand_in_for_kubelet).
 # Uses lib/commands.sh (run_logged), lib/lib.sh (die), lib/wait.sh (wait_until), node/node.sh (api_answers).
 # Uses node/restart-kubelet.sh (start_kubelet).
 

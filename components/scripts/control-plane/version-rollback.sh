@@ -11,7 +11,7 @@
 # Uses control-plane/static-pod-rollback.sh (failing_static_pod, wait_for_static_pods).
 # Uses control-plane/static-pods.sh (add_wanted_files_to_rendered, replace_static_pods, static_pods, without_kubelet, works).
 # Uses etcd/voters.sh (can_lose_voters, correct_checkpoint, refuse_lost_voters).
-# Uses failover/failover-server.sh (point_controller_manager_here), lib/files.sh (write_file), lib/flush.sh (end_work).
+# Uses control-plane/failover-server.sh (point_controller_manager_here), lib/files.sh (write_file), lib/flush.sh (end_work).
 # Uses lib/lib.sh (die, note), lib/versions.sh (later_minor), lib/wait.sh (wait_until), lib/words.sh (in_one_line).
 # Uses node/kubelet.sh (kubelet_version), node/node.sh (is_set_up, joined_before, kube).
 # Uses node/rejoin.sh (rejoin_control_plane, replace_kubelet_in_place), os/debian.sh (has_downloads).

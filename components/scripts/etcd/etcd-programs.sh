@@ -1,6 +1,6 @@
 # Installs etcd, etcdctl and etcdutl on a control plane node during its preparation, so that steps can use them outside etcd's container.
 # They go into LIBRARY, which is /usr/local/lib/kubeadm-ha.
-# Uses backup/snapshots.sh (can_restore), host/image-files.sh (unpack_from_image), host/images.sh (fetch_image).
+# Uses etcd/snapshots.sh (can_restore), containerd/image-files.sh (unpack_from_image), containerd/images.sh (fetch_image).
 # Uses lib/commands.sh (run_logged, run_or_die), node/node.sh (kubeadm_images).
 
 # The temporary directory into which an image of etcd is unpacked.

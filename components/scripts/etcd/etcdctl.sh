@@ -6,7 +6,7 @@
 # The step provides HOST_NAME and ADDRESS of this host, and ETCD_HOSTS: a line `NAME ADDRESS` for each host that may have a member.
 # `pick LAYOUT COLUMNS CONDITION...` prints columns of the matching lines of a list. The layout `host` names the columns of ETCD_HOSTS, and
 # `etcd` those of etcd_members. `among` keeps the lines that have one of some words in a column, and `except` drops them (lib/records.sh).
-# Uses backup/snapshots.sh (snapshot_before), etcd/voters.sh (correct_checkpoint, refuse_lost_voters), lib/commands.sh (attempt).
+# Uses etcd/snapshots.sh (snapshot_before), etcd/voters.sh (correct_checkpoint, refuse_lost_voters), lib/commands.sh (attempt).
 # Uses lib/lib.sh (die, note), lib/ports.sh (tcp_open), lib/records.sh (among, except, pick), lib/wait.sh (wait_until).
 
 ETCD_DATA=/var/lib/etcd

@@ -1,6 +1,6 @@
 # Writes the objects in the cluster that say which credentials and CAs are valid. That is needed after a change of keys, and after a
 # restore, which brings earlier objects back.
-# Uses keys/client-authorities.sh (publish_client_authorities), keys/key-files.sh (trusting), lib/commands.sh (run_logged).
+# Uses keys/client-authorities.sh (publish_client_authorities), node/key-files.sh (trusting), lib/commands.sh (run_logged).
 # Uses lib/lib.sh (as_number, die), node/node.sh (kube).
 
 # grant_access NUMBER BINDING: applies the role binding for the stack's kubeconfig. Its certificate names a numbered group, such as

@@ -1,5 +1,5 @@
 # Pulumi sends this program to a host that has left the stack. It starts the teardown that is installed on the host, because that one
-# matches the release that prepared the host. The parameters are those of host/steps/teardown.sh.
+# matches the release that prepared the host. The parameters are those of steps/host/teardown.sh.
 # shellcheck disable=SC2153
 set -euo pipefail
 

@@ -1,7 +1,7 @@
 # Adds the kubelet's files to the baseline `update`: the record of what the last update or join has written (lib/baseline.sh).
 # write_file records a file by itself, but kubeadm writes most of the kubelet's files, so they are recorded here.
 # The baseline also keeps copies of the files, with which the next update undoes manual edits.
-# Uses host/hardened-files.sh (add_hardened_files_to_baseline), lib/baseline.sh (add_text_to_baseline, add_to_baseline).
+# Uses node/hardened-files.sh (add_hardened_files_to_baseline), lib/baseline.sh (add_text_to_baseline, add_to_baseline).
 # Uses lib/files.sh (is_ours, set_access, write_file), lib/lib.sh (note), node/node-rollback.sh (save_former_node_files).
 
 # This directory has copies of the files with which the last update or join has succeeded, each under its whole path.

@@ -1,7 +1,7 @@
 # Functions with which update-node.sh rolls back a failed update of a node. Before the update, they copy the working settings of the kubelet
 # and containerd, and in an upgrade also the kubelet's binary. If the node then fails its smoke test, they put the copies back.
 # The word "former" in a name refers to these copies.
-# Uses host/containerd-service.sh (allows_open_files), lib/commands.sh (run_logged), lib/files.sh (write_if_changed).
+# Uses containerd/containerd-service.sh (allows_open_files), lib/commands.sh (run_logged), lib/files.sh (write_if_changed).
 # Uses lib/flush.sh (end_work).
 
 # This directory has the copies of the settings. STATE is /var/lib/kubeadm-ha, and LIBRARY is /usr/local/lib/kubeadm-ha.

@@ -4,10 +4,10 @@
 #
 # Callers run remember_pods before the change, and then check_restarted_kubelet and smoke_test_node. In names, "probe" and "new pod" both
 # mean the test pod. A node's "room" is the number of pods that it can have. `kube` is kubectl.
-# Uses host/containerd-version.sh (toml_settings), lib/commands.sh (run_logged), lib/files.sh (is_ours, write_if_changed).
+# Uses containerd/containerd-version.sh (toml_settings), lib/commands.sh (run_logged), lib/files.sh (is_ours, write_if_changed).
 # Uses lib/lib.sh (as_number, not_checked, note), lib/ports.sh (is_silent), lib/records.sh (among, pick), lib/wait.sh (wait_until).
-# Uses node/leases.sh (node_ready, own_lease, wait_for_own_lease), node/node.sh (kube), node/serving-requests.sh (pending_certificate_hint).
-# Uses smoke-test/test-objects.sh (probe_labels, probe_pod, refusal_in), turns/turn-record.sh (read_turn).
+# Uses api/leases.sh (node_ready, own_lease, wait_for_own_lease), node/node.sh (kube), api/serving-requests.sh (pending_certificate_hint).
+# Uses api/test-objects.sh (probe_labels, probe_pod, refusal_in), turns/turn-record.sh (read_turn).
 
 NODE_PROBE=kubeadm-ha-probe
 NODE_PROBE_FILE=/etc/kubernetes/manifests/$NODE_PROBE.yaml

@@ -2,8 +2,8 @@
 # A teardown must end even if a mount or a process hangs. So each part runs as `within SECONDS LEFTOVER COMMAND`. If the time runs out,
 # `within` sets TIMED_OUT, and adds the text LEFTOVER to LEFTOVERS, the list that tells the user what stays. An empty text adds nothing.
 # `attempt` runs a command, and only notes a failure. The caller removes the directories in FOLDERS at the end, if they are empty.
-# Uses host/adoption.sh (was_adopted), host/hardened-files.sh (unharden_files), host/ipv6.sh (restore_ipv6).
-# Uses host/registry-files.sh (remove_registry_files), host/shutdown-delay.sh (remove_shutdown_delay).
+# Uses host/adoption.sh (was_adopted), node/hardened-files.sh (unharden_files), host/ipv6.sh (restore_ipv6).
+# Uses containerd/registry-files.sh (remove_registry_files), node/shutdown-delay.sh (remove_shutdown_delay).
 # Uses host/teardown-folders.sh (empty_in_time, has_mounts_below, mounts_below, unmount_below), host/teardown-limits.sh (within).
 # Uses lib/commands.sh (attempt), lib/files.sh (return_original), network/pod-networks.sh (remove_network).
 # Uses node/node.sh (run_kubeadm_reset), os/packages.sh (installed_by_us), turns/served-ports.sh (open_served_ports).
@@ -84,7 +84,7 @@ remove_node_settings() {
   return_original "$KUBELET_ARGUMENTS_FILE"
   rm -f "${NETWORK_FILES[@]}" /run/xtables.lock /etc/modules-load.d/kubeadm-ha.conf "$SYSCTLS" "$TMPFILES" \
     "$NODE_MODULES_FILE" "$NODE_SYSCTLS_FILE"
-  # A link is ours (host/node-network.sh). A regular file belongs to systemd-resolved.
+  # A link is ours (node/node-network.sh). A regular file belongs to systemd-resolved.
   if [[ -L $RESOLV_CONF ]]; then rm -f "$RESOLV_CONF"; fi
   # Swap is only turned on again if we have turned it off.
   if [[ -f $STATE/swap-masked ]]; then

@@ -6,14 +6,14 @@
 # - containerd_change_is_pending is only about the package: it succeeds while the node has yet to switch to CONTAINERD_PACKAGE.
 # - A check that fails leaves its reason in FAULT. `fault TEXT` sets that variable, and fails.
 # - `DRAFT=''` before a command keeps the file that the command writes out of this step's baseline (lib/baseline.sh).
-# Uses endpoint/servers.sh (server_in, set_server).
-# Uses host/containerd-package.sh (containerd_change_is_pending, end_containerd_change, install_downloaded_containerd).
-# Uses host/containerd-package.sh (resume_containerd_change), host/containerd-service.sh (limit_open_files).
-# Uses host/containerd.sh (has_cri, has_loaded_containers, restart_containerd), lib/commands.sh (run_logged).
+# Uses node/servers.sh (server_in, set_server).
+# Uses containerd/containerd-package.sh (containerd_change_is_pending, end_containerd_change, install_downloaded_containerd).
+# Uses containerd/containerd-package.sh (resume_containerd_change), containerd/containerd-service.sh (limit_open_files).
+# Uses containerd/containerd.sh (has_cri, has_loaded_containers, restart_containerd), lib/commands.sh (run_logged).
 # Uses lib/files.sh (write_if_changed), lib/flush.sh (end_work), lib/lib.sh (die, note), lib/versions.sh (later_minor).
 # Uses lib/wait.sh (wait_until).
 # Uses node/kubelet.sh (annotate_cri_socket, delete_checkpoints, has_other_packages, install_kubelet, kubelet_version).
-# Uses node/kubelet.sh (remove_old_kubelet_flag, write_kubelet_arguments), node/leases.sh (renew_own_lease).
+# Uses node/kubelet.sh (remove_old_kubelet_flag, write_kubelet_arguments), api/leases.sh (renew_own_lease).
 # Uses node/node-baseline.sh (add_kubelet_to_baseline, refresh_baseline_copies).
 # Uses node/node-rollback.sh (delete_former_node_files, differs_from_former, restore_former_node_files, run_installed_kubelet).
 # Uses node/node-rollback.sh (save_former_kubelet, save_former_node_files).

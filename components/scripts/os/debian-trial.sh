@@ -1,7 +1,7 @@
 # Tries out what apt would get from a package source, without changing the host: all that apt writes goes into a temporary directory. The
 # step read-route uses this for `kubeadm-ha plan --live`. This file is sent along with that step, and is not installed on the hosts.
 # APT_SOURCE is the `deb` line of the stack's package mirror, and APT_KEY is the mirror's key. Both are empty without a mirror.
-# Uses host/containerd-package.sh (present_containerd), os/debian-repositories.sh (apt_docker_repository, apt_write_sources).
+# Uses containerd/containerd-package.sh (present_containerd), os/debian-repositories.sh (apt_docker_repository, apt_write_sources).
 # Uses os/debian.sh (missing_packages).
 
 # download_trial_lists DIRECTORY ENTRIES [own]: downloads the package lists of ENTRIES, which are lines `deb …`. With `own` it adds the

@@ -2,7 +2,7 @@
 # A function examine_* succeeds silently if it finds no fault. Otherwise it calls `report_cause PART CODE TEXT [ERROR]`, which prints the
 # finding and always fails. So `CHECK || report_cause … || return` leaves the function at the first fault.
 # service_finding reports a service that does not work, and fails in the same way.
-# Uses host/containerd-service.sh (containerd_root), host/host-readings.sh (keepalived_in_fault), lib/lib.sh (as_number, owner).
+# Uses containerd/containerd-service.sh (containerd_root), host/host-readings.sh (keepalived_in_fault), lib/lib.sh (as_number, owner).
 # Uses repair/findings.sh (report_cause, service_finding, service_log, service_state), roster/standing-down.sh (watched_services).
 
 # This file lists the remedies that a repair has begun and not ended, one a line. It exists from the beginning of a repair to its end.

@@ -2,7 +2,7 @@
 # examine_* succeeds silently, or reports a fault with `report_cause PART CODE TEXT [ERROR]` and fails. report_cause prints one line, and
 # always returns 1, so `report_cause … || return` ends the function. service_finding does the same for a service that does not work.
 # service_state prints `runs`, `stopped` or `fails`.
-# Uses host/containerd-service.sh (containerd_root), host/containerd.sh (has_cri), lib/dates.sh (epoch_seconds).
+# Uses containerd/containerd-service.sh (containerd_root), containerd/containerd.sh (has_cri), lib/dates.sh (epoch_seconds).
 # Uses repair/findings.sh (best_error_line, report_cause, service_finding, service_log, service_state).
 
 # bbolt, the database of containerd and etcd, reports a damaged file with these words.

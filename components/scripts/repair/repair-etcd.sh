@@ -4,7 +4,7 @@
 # That is only safe while the other members' data are right, which guard_etcd checks first.
 # ADDRESS and ROLE are this host's. MEMBERS has a line `NAME ADDRESS` for each host with an etcd member. A member "serves" if it answers a
 # read that needs quorum.
-# Uses backup/snapshots.sh (member_revision), control-plane/join-control-plane.sh (return_to_etcd).
+# Uses etcd/snapshots.sh (member_revision), control-plane/join-control-plane.sh (return_to_etcd).
 # Uses control-plane/static-pods.sh (stop_stacked_etcd), etcd/etcd-member.sh (stop_external_etcd).
 # Uses etcd/etcdctl.sh (etcd_members, etcdctl_at, find_healthy_member, hand_over_leadership, host_of, leads, majority_without, member_ids).
 # Uses etcd/etcdctl.sh (own_membership, serves), lib/commands.sh (attempt, run_logged), lib/lib.sh (die), lib/ports.sh (tcp_open).

@@ -3,14 +3,14 @@
 # the paths to DIRECTORY/kubeadm-ha-aside/TIME/.
 # Uses control-plane/certificate-dates.sh (refuse_wrong_clock), control-plane/join-control-plane.sh (mark_control_plane).
 # Uses control-plane/kubeadm-certificates.sh (restart_with_renewed_certificates), control-plane/kubeadm-upgrade.sh (use_own_api_server).
-# Uses failover/failover-server.sh (return_to_chosen_server), keys/key-files.sh (trust_in_kubeconfigs).
-# Uses keys/kubelet-certificates.sh (use_rotated_certificate), lib/commands.sh (run_logged), lib/files.sh (write_file, write_if_changed).
+# Uses control-plane/failover-server.sh (return_to_chosen_server), node/key-files.sh (trust_in_kubeconfigs).
+# Uses node/kubelet-certificates.sh (use_rotated_certificate), lib/commands.sh (run_logged), lib/files.sh (write_file, write_if_changed).
 # Uses lib/flush.sh (end_work), lib/lib.sh (die, note), lib/wait.sh (wait_until), network/pod-range.sh (follow_pod_range).
 # Uses node/node.sh (api_answers, embedded, kube), node/patches.sh (write_patches).
 # Uses node/rejoin.sh (rejoin_control_plane, rejoin_worker, use_join_credential), repair/aside.sh (put_aside, refuse_mounts).
 # Uses repair/diagnose-control-plane.sh (broken_certificates).
 # Uses repair/diagnose-node.sh (credential_problem, damaged_checkpoints, lacks_kubelet_files, own_node_conditions).
-# Uses repair/findings.sh (best_error_line, service_log), repair/steps/repair.sh (restart_service).
+# Uses repair/findings.sh (best_error_line, service_log), steps/repair/repair.sh (restart_service).
 
 # repair_checkpoints: puts the kubelet's damaged state files aside, so that it starts without them.
 repair_checkpoints() {

@@ -8,7 +8,7 @@
 # ANSWER. Both always fail, so `COMMAND || fail_check ... || return 1` returns whenever COMMAND fails.
 # Uses lib/lib.sh (as_number), lib/records.sh (among, pick), lib/wait.sh (wait_until), node/node-smoke-test.sh (pod_process).
 # Uses node/node.sh (kube), smoke-test/cluster-smoke-test.sh (all_pass, fail_check, fail_with_write_error).
-# Uses smoke-test/test-objects.sh (probe_labels), smoke-test/test-pods.sh (probes_are), smoke-test/user-policies.sh (skip_check).
+# Uses api/test-objects.sh (probe_labels), smoke-test/test-pods.sh (probes_are), smoke-test/user-policies.sh (skip_check).
 
 # dns_service: prints the Service of the cluster's DNS as JSON, if kube-system has one. kubeadm puts it at DNS_ADDRESS, but other installers
 # choose another address and name. The kubelets' setting clusterDNS is no help, because it may be the address of a cache on the node.

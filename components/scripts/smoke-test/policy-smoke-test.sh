@@ -3,7 +3,7 @@
 # the same traffic works without the policy. `fail_check` records a fault and fails, and `skip_check` records a warning.
 # Uses lib/commands.sh (attempt), lib/records.sh (except, pick), node/node.sh (kube).
 # Uses smoke-test/cluster-smoke-test.sh (all_pass, fail_check, fail_with_write_error).
-# Uses smoke-test/network-smoke-test.sh (pings, resolves, running_probes), smoke-test/test-objects.sh (probe_labels).
+# Uses smoke-test/network-smoke-test.sh (pings, resolves, running_probes), api/test-objects.sh (probe_labels).
 # Uses smoke-test/user-policies.sh (policies_with, skip_check).
 
 # check_policy_is_enforced NAMES: runs the check for these nodes. Traffic from this host to the other nodes' test pods tests their ingress

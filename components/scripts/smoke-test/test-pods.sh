@@ -9,7 +9,7 @@
 # Uses lib/commands.sh (attempt), lib/lib.sh (warn), lib/records.sh (among, except, pick), lib/wait.sh (wait_until).
 # Uses node/node-smoke-test.sh (sandbox_image), node/node.sh (kube).
 # Uses smoke-test/cluster-smoke-test.sh (drop_down_nodes, fail_check, fail_with_write_error, kube_at_tested_server).
-# Uses smoke-test/test-objects.sh (probe_daemon, probe_pod, refusal_in), smoke-test/user-policies.sh (admission_fault, failed_creation).
+# Uses api/test-objects.sh (probe_daemon, probe_pod, refusal_in), smoke-test/user-policies.sh (admission_fault, failed_creation).
 
 # shellcheck disable=SC2153 # test-objects.sh sets PROBE.
 # The nodes that have no room for a test pod.

@@ -3,7 +3,7 @@
 # volumes, owners (Deployments, StatefulSets and DaemonSets) and budgets (PodDisruptionBudgets).
 # The API sends a list in pages. Each page is reduced to the needed fields at once, because a large cluster's pods take a hundred megabytes.
 # shellcheck disable=SC2016 # These variables are jq's.
-# Uses node/api-requests.sh (api_get).
+# Uses api/api-requests.sh (api_get).
 
 declare -gA SURVEY=()
 

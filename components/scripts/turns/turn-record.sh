@@ -10,7 +10,7 @@
 #   emergency    true if a restart has skipped the checks of the applications; the smoke test then accepts that the kubelet ends pods
 #   undrainable  only for a restart: the applications that an unplanned drain would interrupt, or that would block it
 # A kubelet can write its Node's annotations, so no field may reach the shell unchecked.
-# Uses lib/lib.sh (die), lib/wait.sh (awaiting), lib/words.sh (last_error_line), node/api-requests.sh (api_get, patch_node).
+# Uses lib/lib.sh (die), lib/wait.sh (awaiting), lib/words.sh (last_error_line), api/api-requests.sh (api_get, patch_node).
 # Uses turns/served-ports.sh (open_served_ports).
 TURN=kubeadm-ha/turn
 

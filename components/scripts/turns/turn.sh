@@ -10,7 +10,7 @@
 # shellcheck disable=SC2016 # These variables are jq's.
 # Uses cluster/cluster.sh (cluster_record), host/maintenance.sh (json_list), lib/commands.sh (attempt, cannot_check).
 # Uses lib/lib.sh (as_number, die, note, warn), lib/wait.sh (awaiting, wait_until, waited), lib/words.sh (first_lines, in_one_line).
-# Uses node/leases.sh (can_end_pods, readiness_of), node/node.sh (kube), turns/drain.sh (await_detached_volumes, drain_advice, evict_pods).
+# Uses api/leases.sh (can_end_pods, readiness_of), node/node.sh (kube), turns/drain.sh (await_detached_volumes, drain_advice, evict_pods).
 # Uses turns/survey.sh (ask_survey, survey), turns/turn-record.sh (change_turn, close_turn, patch_turn, read_turn, return_node).
 # Uses turns/user-commands.sh (parse_user_commands, run_user_commands).
 

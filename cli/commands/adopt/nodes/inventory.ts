@@ -5,7 +5,7 @@ import type { FoundNode } from "../foundCluster";
 
 /**
  * The kinds of facts that a node reports. Each is a line `KIND VALUE`, such as "package kubeadm", "cgroup v1" or "driver systemd". The
- * function `facts` in components/scripts/inspection/steps/read-node.sh shows what each kind means.
+ * function `facts` in components/scripts/steps/inspection/read-node.sh shows what each kind means.
  */
 type Fact =
   | ("package" | "program" | "unit" | "kill-mode" | "swap" | "cgroup")
@@ -24,7 +24,7 @@ export interface Inventory {
 
 /**
  * The files that hold the settings `kernelModules` and `sysctls`, if a stack has managed the node before.
- * components/scripts/host/node-needs.sh writes them.
+ * components/scripts/node/node-needs.sh writes them.
  */
 export const filesOfNeeds = {
   kernelModules: "/etc/modules-load.d/kubeadm-ha-nodes.conf",

@@ -28,7 +28,7 @@ const fixedArguments: Readonly<Record<string, RegExp>> = {
 
 /**
  * The arguments that identify a node. For each of them, the takeover keeps the value in kubeadm's file. If that file has none, the takeover
- * adds the host's address or name there (components/scripts/host/adopted-node.sh). A value in the user's file is not carried over.
+ * adds the host's address or name there (components/scripts/node/adopted-node.sh). A value in the user's file is not carried over.
  */
 const identityArguments = ["node-ip", "hostname-override"];
 /** The arguments that a stack file expresses through other settings. */

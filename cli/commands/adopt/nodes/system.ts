@@ -7,7 +7,7 @@ import type { Finding } from "../description";
 import { loss, findingIfAny, note, obstacle } from "../findings";
 import { filesOfNeeds, linesOf, type Inventory } from "./inventory";
 
-/** What the step `prepare` changes on every node (components/scripts/host/steps/prepare-node.sh). */
+/** What the step `prepare` changes on every node (components/scripts/steps/host/prepare-node.sh). */
 export const preparationRemarks: readonly Finding[] = [
   note(
     "each node gets kubeadm-ha's scripts, timers and systemd drop-ins, and packages that they need, such as jq; kubeadm, kubelet and kubectl are put on hold",

@@ -1,0 +1,15 @@
+# Puts the node NODE back into service after `kubeadm-ha convert` has changed it, once it and all API servers are ready. That ends the
+# node's turn (turns/turn.sh). The step runs on a control plane node.
+# KIND is the kind of turn, such as `drain`. end_turn reads RULES, which say in JSON what a turn may do to the user's applications.
+# Uses conversion/conversion.sh (await_api_servers), lib/lib.sh (die), lib/wait.sh (wait_until), api/leases.sh (node_ready).
+# Uses turns/turn.sh (end_turn).
+: "${HOST_NAME:?}" "${NODE:?}" "${KIND:?}" "${API_SERVERS:?}" "${RULES:=}"
+# `kube` uses the administrator's kubeconfig here, and long waits are shown to the user.
+# shellcheck disable=SC2034 # The shared scripts read them.
+ADMIN_CONF=/etc/kubernetes/admin.conf SHOWS_PROGRESS=yes
+
+main() {
+  await_api_servers "$API_SERVERS"
+  wait_until 120 "$NODE to be Ready" node_ready "$NODE" || die "$NODE is not Ready" "see \`kubectl describe node $NODE\`, then $RUN_AGAIN"
+  end_turn "$NODE" "$KIND"
+}

@@ -1,0 +1,46 @@
+# shellcheck disable=SC2034 # etcdctl.sh uses ETCD_HOSTS
+# Takes the place of init-etcd when a running external etcd is adopted. It takes a snapshot, and writes our record into etcd: the keys
+# kubeadm-ha/cluster, with the cluster id, and kubeadm-ha/members, which check-etcd-members fills later. It never starts or stops a member;
+# join-etcd takes each member over. MEMBERS has a line `NAME ADDRESS` for each wanted member.
+# Uses etcd/snapshots.sh (snapshot_before_takeover).
+# Uses etcd/etcd-member.sh (die_without_majority, member_id, refuse_alarms, refuse_another_etcd, write_etcd_record).
+# Uses etcd/etcdctl.sh (etcd_members, etcd_record, find_healthy_member, peer_urls), host/adoptee.sh (is_former_id), lib/lib.sh (die, note).
+# Uses lib/records.sh (except, pick), lib/wait.sh (wait_until).
+: "${HOST_NAME:?}" "${ADDRESS:?}" "${CLUSTER_ID:?}" "${MEMBERS:?}"
+
+main() {
+  local id
+  if [[ -n $(member_id) ]]; then
+    note "already taken over: this host is a member"
+    return
+  fi
+  ETCD_HOSTS=$MEMBERS
+  wait_until 90 "etcd's quorum" find_healthy_member || die_without_majority
+  id=$(etcd_record cluster)
+  # is_former_id recognizes the record of kubeadm-ha 0.1.0. That record identifies machines in another way, and so is replaced.
+  if [[ -n $id ]] && ! is_former_id "$id"; then
+    refuse_another_etcd
+    note "already taken over: etcd has the record"
+    return
+  fi
+  refuse_alarms
+  refuse_other_members
+  snapshot_before_takeover
+  write_etcd_record members ""
+  # The cluster's id is written last, because it says that everything before it is done.
+  write_etcd_record cluster "$CLUSTER_ID"
+  note "taken over"
+}
+
+# refuse_other_members: ends the step if etcd has a learner, which later steps would remove, or a member that the stack file lacks.
+refuse_other_members() {
+  local members others
+  members=$(etcd_members)
+  # This selects the peer URLs of the members whose address is not in MEMBERS (`except`), and of the learners (`pick`).
+  others=$({
+    except etcd peer "$(pick host address <<<"$MEMBERS" | peer_urls)" <<<"$members"
+    pick etcd line learner=true <<<"$members"
+  } | pick etcd peer | sort -u | paste -sd ' ')
+  [[ -z $others ]] || die "etcd has learners, or members that are not in the stack file: $others; etcd was not changed" \
+    "remove them with \`etcdctl member remove\`, then $RUN_AGAIN"
+}

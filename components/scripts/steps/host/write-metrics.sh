@@ -1,0 +1,112 @@
+# shellcheck disable=SC2153 # ADDRESS is a parameter
+# Writes the Prometheus metrics that no exporter has. systemd runs this step every two minutes. The metrics say:
+# - what waits for `kubeadm-ha maintenance`, when this host's first certificate expires, and when etcd's newest backup was created;
+# - which nodes serve the forwarded ports, and which servers the guards have taken out of service;
+# - on a control plane node, the state of the cluster's own pods, and whether the nodes take pods and can be reached.
+# Uses etcd/snapshots.sh (backup_records, newest_record), cluster/readings.sh (read_nodes, read_system_pods, read_waiting_pods).
+# Uses guard/guards.sh (stopped_guards, taken_out), host/firewall.sh (firewall_is_missing).
+# Uses host/host-readings.sh (certificate_dates, first_authority, first_expiry), host/service-updates.sh (outdated_services).
+# Uses lib/files.sh (write_if_changed), lib/lib.sh (owner), load-balancer/forwarded-ports.sh (port_metrics).
+# Uses cluster/pod-paths.sh (read_pod_paths), os/debian-updates.sh (exempted_updates, reboot_needed).
+: "${HOST_NAME:?}" "${ADDRESS:?}"
+
+# The step does not take the host's lock, so that metrics are also written while another step runs. ETCDCTL_SECONDS and READ_SECONDS are the
+# time limits for requests to etcd and to the API.
+export WITHOUT_LOCK=yes ETCDCTL_SECONDS=5 READ_SECONDS=5
+
+main() {
+  # The host's exporter serves the files in the directory OWN_METRICS.
+  write_if_changed "$OWN_METRICS/kubeadm-ha.prom" 0644 "$(metrics)"
+  # The file's age shows whether this step still runs regularly.
+  touch "$OWN_METRICS/kubeadm-ha.prom"
+}
+
+metrics() {
+  local dates expiry notice newest
+  waiting_metrics
+  if [[ -f $FIREWALL_RULES ]]; then firewall_metrics; fi
+  # Only a load balancer has this program, and forwarded ports.
+  if [[ -x $LIBRARY/check-load-balancer ]]; then port_metrics; fi
+  # Only control plane nodes and load balancers have guards.sh.
+  if declare -F taken_out >/dev/null; then guard_metrics; fi
+  # `owner` prints the host's marker, whose last word is the role. The rest is for control plane nodes and etcd hosts.
+  if [[ $(owner) == *" "@(worker|load-balancer) ]]; then return 0; fi
+  dates=$(certificate_dates)
+  expiry=$(first_expiry <<<"$dates")
+  [[ -z $expiry ]] || gauge certificate_expiry "When the first certificate on this host expires." "$expiry"
+  read -r notice expiry <<<"$(first_authority <<<"$dates")"
+  if [[ -n $expiry ]]; then
+    gauge ca_notice "From when on a CA on this host should be extended." "$notice"
+    gauge ca_expiry "When that CA expires." "$expiry"
+  fi
+  # The file existing-etcd says that the user runs etcd, so there are no backups of ours. newest_record prints `TIME NAME`. Without any
+  # backup, the metric is 0.
+  if [[ ! -f $STATE/existing-etcd ]] && newest=$(backup_records "$ADDRESS" 2>>"$LOG" | newest_record); then
+    newest=${newest%% *}
+    gauge newest_backup "When the newest backup of etcd was created." "${newest:-0}"
+  fi
+  # The role comes from the marker, not from a parameter, because the timer may still run with the parameters of an earlier release.
+  if [[ $(owner) == *" control-plane" ]]; then
+    cat <(read_system_pods | pod_metrics) <(cat <(read_nodes) <(read_waiting_pods) <(read_pod_paths) | node_metrics)
+  fi
+}
+
+# waiting_metrics: prints how many updates, restarts and reboots wait for a maintenance. A number that cannot be read is left out.
+# exempted_updates lists the updates of the packages that automatic updates must leave alone, and gives apt 60 seconds.
+waiting_metrics() {
+  local name=kubeadm_ha_waiting_for_maintenance found reboot=0
+  printf '# HELP %s How many updates, restarts of services and reboots wait for kubeadm-ha maintenance.\n# TYPE %s gauge\n' $name $name
+  if found=$(exempted_updates 60); then printf '%s{what="updates"} %d\n' $name "$(wc -w <<<"$found")"; fi
+  if found=$(outdated_services); then printf '%s{what="restarts"} %d\n' $name "$(wc -w <<<"$found")"; fi
+  if reboot_needed; then reboot=1; fi
+  printf '%s{what="reboot"} %d\n' $name $reboot
+}
+
+firewall_metrics() {
+  local name=kubeadm_ha_firewall_loaded loaded=1
+  if firewall_is_missing; then loaded=0; fi
+  printf '# HELP %s Whether the rules of the firewall are loaded.\n# TYPE %s gauge\n%s %d\n' $name $name $name $loaded
+}
+
+# guard_metrics: prints a series for each server that is taken out, and for each guard that has stopped.
+guard_metrics() {
+  local name=kubeadm_ha_server_taken_out
+  printf '# HELP %s A guard on this host has taken this server out.\n# TYPE %s gauge\n' $name $name
+  taken_out | sed -nE 's/^([a-z]+) ([A-Za-z0-9.-]+) ([a-z-]+)$/'$name'{guard="\1",server="\2",reason="\3"} 1/p'
+  name=kubeadm_ha_guard_stopped
+  printf '# HELP %s This guard is installed, and does not run.\n# TYPE %s gauge\n' $name $name
+  stopped_guards | sed -nE 's/^[a-z]+$/'$name'{guard="&"} 1/p'
+}
+
+# pod_metrics: turns the JSON of read_system_pods into two metrics for each pod: readiness and restarts.
+pod_metrics() {
+  jq -r '.pods | values | map(.labels = "{pod=\"\(.name)\",app=\"\(.app)\",node=\"\(.node // "")\"}") |
+    "# HELP kubeadm_ha_pod_ready Whether a pod of the control plane, DNS or the network is ready.\n# TYPE kubeadm_ha_pod_ready gauge",
+    (.[] | "kubeadm_ha_pod_ready\(.labels) \(if .ready then 1 else 0 end)"),
+    "# HELP kubeadm_ha_pod_restarts_total How often it has restarted.\n# TYPE kubeadm_ha_pod_restarts_total counter",
+    (.[] | "kubeadm_ha_pod_restarts_total\(.labels) \(.restarts)")'
+}
+
+# node_metrics < READINGS: turns the JSON about nodes and pods into three metrics. A node that is not Ready is left out, because it has an
+# alert of its own.
+# - node_pressure has each node's conditions, such as DiskPressure.
+# - pods_reachable comes from `podsReached`, which says for each node whether this host reaches its pods.
+# - pods_without_node counts `unplacedPods`, which the scheduler cannot place. It is 0 unless a cordon or a taint (`closedBy`) closes every
+#   Ready node.
+node_metrics() {
+  jq -rs 'def gauge(name; help): "# HELP kubeadm_ha_\(name) \(help)\n# TYPE kubeadm_ha_\(name) gauge";
+    add | select(.nodes) | .podsReached as $reached | (.nodes | map(select(.ready))) as $ready |
+    gauge("node_pressure"; "Whether a node lacks disk space, memory or process ids."),
+    ($ready[] | ("DiskPressure", "MemoryPressure", "PIDPressure") as $condition
+      | "kubeadm_ha_node_pressure{node=\"\(.name)\",condition=\"\($condition)\"} \(if any(.pressure[]?; . == $condition) then 1 else 0 end)"),
+    gauge("pods_reachable"; "Whether this host reaches a node through the pod network."),
+    ($ready[].name | select($reached[.] != null) | "kubeadm_ha_pods_reachable{node=\"\(.)\"} \(if $reached[.] then 1 else 0 end)"),
+    gauge("pods_without_node"; "How many ordinary pods wait while no node accepts ordinary pods."),
+    (.unplacedPods | values | "kubeadm_ha_pods_without_node \(if all($ready[]; .closedBy) then length else 0 end)")'
+}
+
+# gauge NAME MEANING SECONDS: prints a metric whose value is a point in time.
+gauge() {
+  printf '# HELP kubeadm_ha_%s_timestamp_seconds %s\n# TYPE kubeadm_ha_%s_timestamp_seconds gauge\nkubeadm_ha_%s_timestamp_seconds %s\n' \
+    "$1" "$2" "$1" "$1" "$3"
+}
