@@ -117,7 +117,7 @@ export class ApiServer {
   async bash(text: string, step = "", parameters: Record<string, string> = {}): Promise<Outcome> {
     const { folder, programs } = this;
     const input = `${assignments({ HOST_NAME: "cp1", ...parameters })}
-      source ${folder}/load.sh ${folder} ${step}
+      source ${folder}/load.sh ${folder}; ${step && `source ${folder}/steps/${step}.sh`}
       PATH=${programs}:$PATH STATE=${folder} KUBECACHEDIR=${folder}/cache WITHOUT_LOCK=yes STEP=test
       ADMIN_CONF=$STATE/admin.conf ANSWER=$STATE/answer LOG=$STATE/log PRUNE_SECONDS=0 DELIVERY_FILE=$STATE/delivery
       logger() { :; }

@@ -37,6 +37,9 @@ export interface Syntax {
   Init?: Syntax;
   Cond?: Syntax;
   Post?: Syntax;
+  /** The descriptor of a redirection. */
+  N?: Syntax;
+  Patterns?: Syntax[];
 }
 
 export function syntaxOf(script: string): Syntax {
@@ -54,4 +57,38 @@ export function nodesIn(tree: object): Syntax[] {
   };
   visit(tree);
   return nodes;
+}
+
+/** A function, or the lines of a script outside its functions. */
+export interface Scope {
+  readonly script: string;
+  readonly name: string | undefined;
+  readonly statements: readonly Syntax[];
+  readonly nodes: readonly Syntax[];
+  /** The variables that it declares, each with the options of its declaration. */
+  readonly declared: Map<string, string>;
+  readonly textOf: (node: Syntax | undefined) => string;
+}
+
+/** The lines of a script outside its functions, and then each function. */
+export function scopesOf(script: string, text: string): Scope[] {
+  const bytes = Buffer.from(text);
+  const textOf = (node: Syntax | undefined): string =>
+    node === undefined ? "" : bytes.toString("utf8", node.Pos.Offset, node.End.Offset);
+  const scopeOf = (name: string | undefined, statements: readonly Syntax[]): Scope => {
+    const nodes = nodesIn(statements);
+    const declared = new Map<string, string>();
+    for (const { Args = [] } of nodes.filter(({ Type }) => Type === "DeclClause")) {
+      const options = Args.map(textOf).filter((word) => word.startsWith("-"));
+      for (const { Name } of Args) declared.set(textOf(Name), options.join(""));
+    }
+    return { script, name, statements, nodes, declared, textOf };
+  };
+  const { Stmts = [] } = syntaxOf(text);
+  const isFunction = ({ Cmd }: Syntax): boolean => Cmd?.Type === "FuncDecl";
+  const functions = Stmts.filter(isFunction).map(({ Cmd }) =>
+    scopeOf(textOf(Cmd?.Name), Cmd?.Body?.Cmd?.Stmts ?? nodesIn(Cmd?.Body ?? {}).slice(0, 1)),
+  );
+  const outside = Stmts.filter((statement) => !isFunction(statement));
+  return [scopeOf(undefined, outside), ...functions];
 }

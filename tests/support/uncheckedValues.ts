@@ -1,17 +1,7 @@
 // Finds the values that bash would evaluate although they may be any text. In arithmetic, in the subscript of an indexed array and as the
 // name of a variable, a text such as `x[$(command)]` runs the command. CONTRIBUTING.md has the rule, under "Text from others".
-import { nodesIn, syntaxOf, type Syntax } from "./shellSyntax";
-
-/** A function, or the lines of a script outside its functions. */
-interface Scope {
-  readonly script: string;
-  readonly name: string | undefined;
-  readonly statements: readonly Syntax[];
-  readonly nodes: readonly Syntax[];
-  /** The variables that it declares, each with the options of its declaration. */
-  readonly declared: Map<string, string>;
-  readonly textOf: (node: Syntax | undefined) => string;
-}
+import { operandsOf, targetsOf } from "./modules/variables";
+import { scopesOf, type Scope, type Syntax } from "./shellSyntax";
 
 /** An assignment of any kind. Without a value, the variable may get any text. */
 interface Write {
@@ -45,28 +35,6 @@ export function uncheckedValues(scripts: ReadonlyMap<string, string>): string[] 
   return [...new Set(findings)];
 }
 
-function scopesOf(script: string, text: string): Scope[] {
-  const bytes = Buffer.from(text);
-  const textOf = (node: Syntax | undefined): string =>
-    node === undefined ? "" : bytes.toString("utf8", node.Pos.Offset, node.End.Offset);
-  const scopeOf = (name: string | undefined, statements: readonly Syntax[]): Scope => {
-    const nodes = nodesIn(statements);
-    const declared = new Map<string, string>();
-    for (const { Args = [] } of nodes.filter(({ Type }) => Type === "DeclClause")) {
-      const options = Args.map(textOf).filter((word) => word.startsWith("-"));
-      for (const { Name } of Args) declared.set(textOf(Name), options.join(""));
-    }
-    return { script, name, statements, nodes, declared, textOf };
-  };
-  const { Stmts = [] } = syntaxOf(text);
-  const isFunction = ({ Cmd }: Syntax): boolean => Cmd?.Type === "FuncDecl";
-  const functions = Stmts.filter(isFunction).map(({ Cmd }) =>
-    scopeOf(textOf(Cmd?.Name), Cmd?.Body?.Cmd?.Stmts ?? nodesIn(Cmd?.Body ?? {}).slice(0, 1)),
-  );
-  const outside = Stmts.filter((statement) => !isFunction(statement));
-  return [scopeOf(undefined, outside), ...functions];
-}
-
 /** The expressions that a node gives to bash's arithmetic. */
 function evaluatedIn(node: Syntax, scope: Scope, numbers: Numbers): (Syntax | undefined)[] {
   if (node.Type === "ArithmExp" || node.Type === "ArithmCmd") return [node.X];
@@ -87,24 +55,6 @@ function evaluatedIn(node: Syntax, scope: Scope, numbers: Numbers): (Syntax | un
 /** A node's text from its operator on. The operators' numbers differ between shfmt's versions. */
 function operatorOf(node: Syntax, scope: Scope): string {
   return scope.textOf({ ...node, Pos: node.OpPos ?? node.Pos });
-}
-
-function operandsOf(expression: Syntax | undefined): Syntax[] {
-  if (expression === undefined) return [];
-  return expression.Parts ? [expression] : [expression.X, expression.Y].flatMap(operandsOf);
-}
-
-/** The words of a command that name the variables which it sets. */
-function targetsOf({ Type, Args = [] }: Syntax, scope: Scope): Syntax[] {
-  if (Type !== "CallExpr") return [];
-  const [command = "", ...words] = Args.map(scope.textOf);
-  if (command === "index_by_name") return Args.slice(1, 2);
-  if (command === "printf") return words[0] === "-v" ? Args.slice(2, 3) : [];
-  if (!/^(read|mapfile|readarray|getopts)$/.test(command)) return [];
-  const isOption = (at: number): boolean =>
-    words[at]?.startsWith("-") === true ||
-    (command === "read" ? /^-\w*[dnNptu]$/ : /^-\w*[dnOsu]$/).test(words[at - 1] ?? "");
-  return Args.slice(1).filter((_, at) => !isOption(at));
 }
 
 /** The places at which a value becomes the name of a variable, or at which later assignments become arithmetic. */
