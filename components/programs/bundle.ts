@@ -1,9 +1,7 @@
 // Joins the files of components/scripts into programs. A program is one self-contained text of bash, which Pulumi or a command sends to a
-// host over SSH. Most steps need no program, because the step `prepare` has installed their scripts on the host. Only `prepare` itself, and
-// the steps that must work on an unprepared host, bring a program. A "shared script" is a library of shell functions for several steps.
+// host over SSH. Most steps run from the scripts that the step `prepare` has installed instead. A step has a program if it must work on an
+// unprepared or damaged host, or with the scripts of any release.
 import { createHash } from "node:crypto";
-import { readdirSync, readFileSync } from "node:fs";
-import { basename, join } from "node:path";
 
 import type { Role } from "../../config/facts/topology";
 import type { HostAddress } from "../../config/schema/spec";
@@ -11,36 +9,14 @@ import { storedFormat } from "../state/format";
 import { steps, type PrepareStep, type Step } from "../steps/steps";
 import { assignments } from "../text/assignments";
 import { hostLines } from "../text/records";
-import { compact, withoutUsesLines } from "./compact";
-import { networkVariables } from "./networkVariables";
+import { compact } from "./compact";
 import { preflightText } from "./preflightText";
-import { scriptsOf } from "./sharedScripts";
+import { sharedScriptsOf, sharedScriptsOfStep, stepsOf } from "./roleScripts";
+import { scriptText, withImports } from "./scriptFiles";
+import { usedCode } from "./usedCode";
 
 /** The directory in which the step `prepare` installs the scripts on a host. `run STEP` in that directory starts a step. */
 export const scriptsPath = "/usr/local/lib/kubeadm-ha/scripts";
-
-/** The directory with everything that runs on hosts. */
-const scriptsDirectory = join(__dirname, "..", "scripts");
-
-/** Each script's path by its name. A host gets the scripts without our subdirectories, so no two scripts may have the same name. */
-const pathByName = new Map(
-  readdirSync(scriptsDirectory, { recursive: true, encoding: "utf8" })
-    .filter((path) => path.endsWith(".sh") || path.endsWith(".jq"))
-    .map((path) => [basename(path, ".sh"), join(scriptsDirectory, path)]),
-);
-
-/**
- * Returns the text of a script by its name without `.sh`. For the few scripts about pod networks, `networkVariables` appends arrays.
- * `NAME.jq` becomes a script that sets `JQ_NAME` to the file's text, because a program on standard input has no files on the host.
- */
-function scriptText(name: string): string {
-  const file = pathByName.get(basename(name));
-  if (file === undefined) throw new Error(`${scriptsDirectory} has no script ${basename(name)}`);
-  const text = readFileSync(file, "utf8");
-  if (!name.endsWith(".jq")) return withoutUsesLines(text) + networkVariables(name);
-  const variable = `JQ_${basename(name, ".jq").toUpperCase().replaceAll("-", "_")}`;
-  return assignments({ [variable]: text });
-}
 
 /**
  * Returns a line of bash that ends a program if a later release of kubeadm-ha has prepared the host. `storedFormat` is the version number
@@ -60,20 +36,29 @@ export function formatGuard(): string {
  * @param roles the host's roles. A control plane node may be a load balancer, too.
  */
 export function installedScripts(...roles: readonly Role[]): ReadonlyMap<string, string> {
-  const { shared, steps: stepScripts } = scriptsOf(roles);
+  const [shared, stepScripts] = [sharedScriptsOf(roles), stepsOf(roles)];
+  const loadOrder = [
+    loadLines("all", shared),
+    ...stepScripts.map((step) => loadLines(step, sharedScriptsOfStep(step))),
+  ];
   return new Map([
     ["run", scriptText("run")],
     ["check-format", `FORMAT=${storedFormat}\n${scriptText("check-format")}`],
     ["load.sh", scriptText("load")],
-    ["load-order", shared.map((name) => `shared/${name}.sh\n`).join("")],
+    ["load-order", loadOrder.join("")],
     ...shared.map((name) => [`shared/${name}.sh`, scriptText(name)] as const),
     ...stepScripts.map((name) => [`steps/${name}.sh`, scriptText(name)] as const),
   ]);
 }
 
+function loadLines(step: string, scripts: readonly string[]): string {
+  const rows = Map.groupBy(scripts, (_, index) => Math.floor(index / 20)).values();
+  return [...rows].map((names) => `${step} ${names.join(" ")}\n`).join("");
+}
+
 /** Returns the program that checks a host before anything is installed there. The program is tailored to these parameters of the step. */
 export function preflightProgram(parameters: object): string {
-  return `${formatGuard()}${compact(preflightText(scriptText, { ...parameters }))}run_step preflight\n`;
+  return `${formatGuard()}${compact(preflightText({ ...parameters }))}run_step preflight\n`;
 }
 
 function joinedScripts(names: readonly string[]): string {
@@ -87,54 +72,32 @@ function joinedWithFileStarts(names: readonly string[]): string {
   return names.map((name) => fileStart(name) + scriptText(name)).join("");
 }
 
-/** The shared scripts of the inspections, the steps that only read a host. */
-const inspectionScripts = [
-  "sections",
-  "services",
-  "log-files",
-  "etcd-service",
-  "settings-digest",
-  "containerd-version",
-  "drop-ins",
-];
+/** Returns the code of these scripts that `start` reaches. Pulumi's state keeps such a text, so it is as short as can be. */
+function shortCode(names: readonly string[], start: string): string {
+  return compact(usedCode(names.map(scriptText), start));
+}
 
 /**
- * Returns the program of a step that does not rely on installed scripts: some shared scripts, the step's own script, and the line that runs
- * the step. That line is the last one, so bash has read the whole program when the step begins.
- *
- * @param role whose shared scripts the program gets, if the step's definition has `program: "role"`.
+ * Returns the program of a step that does not rely on installed scripts: the scripts that it uses, its own, and the line that runs it. That
+ * line is the last one, so bash has read the whole program when the step begins.
  */
-export function programOf(step: Step, role: Role = "control-plane"): string {
-  // `program` is the kind of the step's program, and `needs` names further shared scripts (`StepDefinition` in steps/definition.ts).
-  const { program, needs = [] } = steps[step];
-  const withStepScripts = (...shared: readonly string[]): string[] => [...shared, ...needs, step];
+export function programOf(step: Step): string {
+  const scripts = (...base: readonly string[]): string[] => withImports(base, step);
   const runLine = `run_step ${step}\n`;
-  switch (program) {
-    case "role":
-      // The step gets all shared scripts of a role.
-      return (
-        formatGuard() + joinedWithFileStarts(withStepScripts(...scriptsOf([role]).shared)) + runLine
-      );
+  switch (steps[step].program) {
+    case "command":
+      return formatGuard() + joinedWithFileStarts(scripts("lib")) + runLine;
     case "inspection":
-      // The step only reads, and gets a few helpers.
-      return `${joinedScripts(withStepScripts(...inspectionScripts))}main; exit\n`;
-    case "conversion": {
-      // The step gets a control plane node's shared scripts, and those of `kubeadm-ha convert`.
-      const { shared } = scriptsOf(["control-plane"]);
-      return (
-        joinedWithFileStarts(withStepScripts(...shared, "services", "conversion", "layout")) +
-        runLine
-      );
-    }
+      return `${joinedScripts(scripts("sections"))}main; exit\n`;
+    case "conversion":
+      return joinedWithFileStarts(scripts("lib", "conversion")) + runLine;
     case "short":
-      // Pulumi's state keeps this program, so `compact` removes its comments and indentation.
-      return formatGuard() + compact(joinedScripts(withStepScripts())) + runLine;
+      return formatGuard() + shortCode(scripts("lib"), runLine) + runLine;
     case "lock":
-      // The step for the cluster's lock runs every few seconds. It does without `run_step`, which would write to the journal each time.
-      return `${joinedScripts(withStepScripts())}main </dev/null; exit\n`;
+      return `${joinedScripts(scripts("lib"))}main </dev/null; exit\n`;
     case "stream":
-      // Data may follow this program on standard input. With the `exit` in its last line, bash never takes the data for commands.
-      return `${formatGuard()}${joinedWithFileStarts(withStepScripts())}run_step ${step}; exit\n`;
+      // With the `exit` in its last line, bash never takes the data for commands.
+      return `${formatGuard()}${joinedWithFileStarts(scripts("lib"))}run_step ${step}; exit\n`;
     case undefined:
       throw new Error(`the step ${step} brings no program`);
   }
@@ -149,7 +112,7 @@ export function preparationProgram(step: PrepareStep, ...roles: readonly Role[])
   );
   return [
     formatGuard(),
-    scriptText("launch/install"),
+    scriptText("install"),
     ...texts,
     `source "$NEW_SCRIPTS/load.sh" "$NEW_SCRIPTS" ${step}\n`,
     `run_step ${step}\n`,
@@ -188,8 +151,9 @@ export function uploadRunner(): string {
  *   so a host may have them although no teardown is installed yet.
  */
 export function teardownProgram(hasRegistries = false): string {
-  const registries = `${scriptText("files")}${scriptText("registry-files")}undo_early_registries\n`;
-  return formatGuard() + compact((hasRegistries ? registries : "") + scriptText("begin-teardown"));
+  const undo = "undo_early_registries\n";
+  const registries = hasRegistries ? shortCode(withImports(["registry-files"]), undo) + undo : "";
+  return formatGuard() + registries + compact(scriptText("begin-teardown"));
 }
 
 /**
@@ -213,17 +177,17 @@ export function guardProgram(
 ): string {
   // The servers are sorted, because a changed text restarts the guard, and another order in the stack file must not do that.
   const SERVERS = hostLines(servers.toSorted((a, b) => a.name.localeCompare(b.name, "en")));
-  return `${executable([program, "close-connections"], { ...settings, SERVERS })}main\n`;
+  return `${executable(program, { ...settings, SERVERS })}main\n`;
 }
 
 /** Returns the executable file with which keepalived checks a load balancer. */
 export function checkProgram(settings: Readonly<Record<string, string>>): string {
-  return `${executable(["check-load-balancer", "check-link"], settings)}main "$@"\n`;
+  return `${executable("check-load-balancer", settings)}main "$@"\n`;
 }
 
-function executable(names: readonly string[], settings: Readonly<Record<string, string>>): string {
+function executable(script: string, settings: Readonly<Record<string, string>>): string {
   const header = "#!/bin/bash\n# Written by kubeadm-ha.\n";
-  return header + assignments(settings) + compact(joinedScripts(names));
+  return header + assignments(settings) + compact(joinedScripts(withImports([], script)));
 }
 
 /** Returns the program that sets or removes a host's claim, the file that keeps a teardown from erasing a host that the stack still has. */

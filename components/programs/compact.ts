@@ -18,5 +18,5 @@ export function compact(program: string): string {
  * paths only exist in the repository. The lines are left empty, so that line numbers stay true.
  */
 export function withoutUsesLines(script: string): string {
-  return script.replace(/^# Uses [\w/-]+\.sh \(.*$/gm, "");
+  return script.replace(/^# (Uses [\w/-]+\.(sh|jq) \(.*|Reads the parameters [\w, ]+\.)$/gm, "");
 }

@@ -2,7 +2,6 @@
 // with the parameters as shell assignments. Both the Command resources of `pulumi up` and the CLI use these functions.
 // The field `program` in a step's definition says how its script reaches the host. Without that field, the step runs from the scripts that
 // are installed there. With it, the step's program, which is its script with the functions that it uses, is sent on standard input.
-import type { Role } from "../../config/facts/topology";
 import { steps, writtenValues, type Step, type Values } from "../steps/steps";
 import { assignments, shellQuote } from "../text/assignments";
 import { formatGuard, programOf, scriptsPath } from "./bundle";
@@ -59,12 +58,11 @@ export function stepCall<S extends Step>(
   // in every release the installed script `run` evaluates its whole input as bash code.
   if (program === undefined)
     return { command: installedStep(step, host.user), input: parameters + formatGuard() };
-  // With `program: "role"`, the text has all scripts of the host's role. Bash is slow with such a long text, except in the locale C.
-  const locale = program === "role" ? "LC_ALL=C\n" : "";
-  const text = programOf(step, (values as { ROLE?: Role }).ROLE);
+  // Bash is slow with a long text, except in the locale C.
+  const locale = program === "command" ? "LC_ALL=C\n" : "";
   return {
     command: standardInputStep(step, host.user),
-    input: (isMarked ? markBeginning : "") + locale + parameters + text,
+    input: (isMarked ? markBeginning : "") + locale + parameters + programOf(step),
   };
 }
 

@@ -1,9 +1,4 @@
-// Defines the steps that back etcd up and restore it. definition.ts describes the fields of a definition. In short:
-// - `roles` are the hosts that get the script installed. With `program`, the step is sent along, and needs no installed script.
-// - `parameters` are the script's variables. An empty `optional()` value is left out, and an empty `ifGiven()` value is passed.
-// - No script reads a value in `runsAgainFor`: its change only makes the step run again.
-// - `resources` are the endings of the step's names in Pulumi, and `isLong` raises its time limit to an hour.
-// The groups from common.ts, such as `...etcdMember`, are parameters that several steps share. `ADDRESS` is the host's own address.
+// Defines the steps that back etcd up and restore it.
 import type { EtcdTopology } from "../../config/schema/spec";
 import {
   credentialAccess,
@@ -69,7 +64,7 @@ export const backupSteps = defineSteps({
   },
   /** Lists the objects that a restore would lose or revert. */
   "preview-restore": {
-    program: "role",
+    program: "command",
     parameters: {
       ROLE: required<"etcd" | "control-plane">(),
       ...members,
@@ -83,7 +78,7 @@ export const backupSteps = defineSteps({
    */
   "inspect-etcd-data": {
     roles: etcdMembers,
-    program: "role",
+    program: "command",
     isLong: true,
     /** With `WITH_SNAPSHOT`, the host's newest snapshot is listed even if its member has newer data. */
     parameters: { ADDRESS: required(), WITH_SNAPSHOT: optional<"yes">() },

@@ -1,13 +1,4 @@
-// Defines the steps that concern the whole cluster. definition.ts describes the fields of a definition. In short:
-// - `roles` are the hosts that get the script installed. With `program`, the step is sent along, and needs no installed script.
-//   `needs` names the shared scripts that are sent with it.
-// - `parameters` are the script's variables. No script reads a value in `runsAgainFor`: its change only makes the step run again.
-// - `harmless`, `readByPlan` and `restarts` say what a changed parameter does: nothing restarts, the plan works out the effect, or the
-//   named service restarts.
-// - `resources` are the endings of the step's names in Pulumi, and `isLong` raises its time limit to an hour.
-// - `isRepeatedWith` names what the step changes, such as "the cluster". If a failed run has left that half changed, the step runs again.
-// The groups from common.ts, such as `...existingEtcd`, are parameters that several steps share.
-// Most `…Lines` functions that the comments name are in components/text/records.ts.
+// Defines the steps that concern the whole cluster. Most `…Lines` functions that the comments name are in components/text/records.ts.
 import type { CniSpec, EtcdTopology } from "../../config/schema/spec";
 import {
   credentialAccess,
@@ -105,10 +96,9 @@ export const clusterSteps = defineSteps({
       REMOVES_JOINERS: required<"yes">(),
     },
   },
-  /** Checks what a rollback would lose. It does not wait for `prepare` to install scripts, so it is sent with the scripts in `needs`. */
+  /** Checks what a rollback would lose. It does not wait for `prepare` to install scripts. */
   "check-rollback": {
     program: "short",
-    needs: ["lib", "commands", "wait", "words", "versions", "node"],
     resources: ["rollback-check"],
     /** All lists are separated by spaces. */
     parameters: {
@@ -131,7 +121,7 @@ export const clusterSteps = defineSteps({
   /** Gives the Nodes their labels and taints, and drains and removes the nodes that have left the stack file. */
   "reconcile-members": {
     roles: controlPlanes,
-    program: "role",
+    program: "command",
     isLong: true,
     parameters: {
       ETCD_TOPOLOGY: required<EtcdTopology>(),
@@ -161,16 +151,6 @@ export const clusterSteps = defineSteps({
   /** Takes or gives up the lock that allows only one disruptive operation at a time. */
   "lock-cluster": {
     program: "lock",
-    needs: [
-      "lib",
-      "words",
-      "lock",
-      "maintenance",
-      "turn-record",
-      "cluster-lock",
-      "records",
-      "etcdctl",
-    ],
     parameters: {
       /**
        * `take` takes or renews the lock, and `end` releases it. `leave` releases it for an operation that is unfinished, and `look` prints
@@ -237,7 +217,7 @@ export const clusterSteps = defineSteps({
   },
   /** Compares the cluster's objects with their manifests. Its output may contain secrets. */
   "compare-objects": {
-    program: "role",
+    program: "command",
     parameters: {
       /** A list in JSON that may contain secrets. Each entry has a `manager`, a `manifest` or an `addon`, and perhaps a `namespace`. */
       APPLIED_MANIFESTS: required(),

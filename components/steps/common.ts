@@ -1,8 +1,4 @@
-// Lists of roles and groups of parameters that the definitions of several steps share. A parameter is a variable that a step's script gets.
-// It is `required` or `optional`. A wrapper around that (definition.ts) tells the plan what a change of the parameter means:
-// - `harmless`: the change needs no line in the plan.
-// - `readByPlan`: the plan's own code looks at the value, and describes the change.
-// - `restarts(service, why, ...)`: the change restarts that service, and `why` names the cause in the plan.
+// Lists of roles and groups of parameters that the definitions of several steps share.
 import type { Role } from "../../config/facts/topology";
 import { harmless, optional, readByPlan, required, restarts } from "./definition";
 

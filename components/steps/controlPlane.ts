@@ -1,13 +1,4 @@
-// Defines the steps that only control plane nodes run. definition.ts explains the fields of a step in full. In short:
-// - `parameters` are the variables of the step's script. `harmless` marks one whose change restarts nothing, and `readByPlan` one whose
-//   change the plan examines. Spreads such as `...patches` add shared parameters from common.ts.
-// - `runsAgainFor` has values that no script reads. A change of one makes the step run again. For example, `JOINED_AS` is the Node's UID,
-//   which changes when the node joins anew.
-// - `resources` are the endings of the step's names in Pulumi, such as `static-pods` in `cluster-cp1-static-pods`. By default,
-//   the ending is the step's name.
-// - `turns` are the endings under which the step runs inside the node's turn.
-// - `isLong` allows the step an hour. `isStartedOnHost` means that systemd starts the step, and not a run.
-// - `isRepeatedWith: "its host"` repeats the step after an unfinished run that was to change its host.
+// Defines the steps that only control plane nodes run.
 import type { ReplacementPhase } from "../../config/constants/keys";
 import type { EtcdTopology } from "../../config/schema/spec";
 import { afterRestore, controlPlanes, existingEtcd, keysStage, newTokens, patches } from "./common";

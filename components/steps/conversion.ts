@@ -1,6 +1,5 @@
 // Defines the steps of `kubeadm-ha convert`. That command brings a cluster that another tool has built, such as kubespray, into kubeadm's
-// usual layout, so that a stack can take it over. A step is a script that runs on a host, and `parameters` are the script's variables.
-// A `required` parameter is always passed, but may be empty. `isLong` gives a step an hour in place of 15 minutes.
+// usual layout, so that a stack can take it over.
 import type { Role } from "../../config/facts/topology";
 import { turnRules } from "./common";
 import { defineSteps, required } from "./definition";

@@ -95,20 +95,17 @@ export interface StepDefinition {
   /** The roles of the hosts on which `prepare` installs the script. Default: none, for a step that is sent with its {@link program}. */
   readonly roles?: readonly Role[];
   /**
-   * Lets the step's script be sent on standard input, together with shared scripts. That bundle is the step's "program". It does not depend
-   * on the scripts that the host has installed. If the step also has {@link roles}, a run prefers the installed script.
-   * The value says which shared scripts are sent:
+   * Lets the step's script be sent on standard input, with the scripts that it uses. That "program" does not depend on what the host has
+   * installed. If the step also has {@link roles}, a run prefers the installed script. The value is the kind of the program:
    *
-   * - `role`: the shared scripts of the host's role.
-   * - `inspection`: a few helpers for reading.
-   * - `conversion`: the shared scripts of a control plane, and those of `kubeadm-ha convert`.
-   * - `short`: only the scripts in {@link needs}, without comments, because Pulumi's state keeps the program.
-   * - `lock`: only the scripts in {@link needs}. This is for a step that runs every few seconds, so it writes nothing to the journal.
-   * - `stream`: only the scripts in {@link needs}. Data may follow the program on standard input, so the step's time limit is a week.
+   * - `command`: the usual kind, which a command sends.
+   * - `inspection`: it only reads, goes on after an error, and also works on a host that is not ours.
+   * - `conversion`: it changes a node of another installer.
+   * - `short`: it has no comments and no unused code, because Pulumi's state keeps it.
+   * - `lock`: it runs every few seconds, so it writes nothing to the journal.
+   * - `stream`: data may follow it on standard input, so its time limit is a week.
    */
-  readonly program?: "role" | "inspection" | "conversion" | "short" | "lock" | "stream";
-  /** Further scripts of that program, in the order in which they are loaded. */
-  readonly needs?: readonly string[];
+  readonly program?: "command" | "inspection" | "conversion" | "short" | "lock" | "stream";
   /** systemd or another program on the host starts the installed script. So the sudo rule for the SSH user need not allow this step. */
   readonly isStartedOnHost?: true;
   /** The step may take an hour instead of 15 minutes: it downloads, drains, handles a database, or waits for the user's objects. */

@@ -1,6 +1,4 @@
-// Defines the steps that move a running cluster to another API endpoint. A step is a script that runs on a host, and `parameters` are the
-// script's variables. No script reads a value in `runsAgainFor`: its change only makes Pulumi run the step again, and later runs can read
-// it from the state. definition.ts explains the other fields.
+// Defines the steps that move a running cluster to another API endpoint.
 import { afterRestore, controlPlanes, nodes } from "./common";
 import { defineSteps, optional, required } from "./definition";
 

@@ -1,8 +1,4 @@
-// Defines the steps for etcd. definition.ts explains all fields. In short:
-// - `roles` says on which hosts the step's script is installed, and `resources` has the endings of the step's names in Pulumi.
-// - `parameters` are the variables of the script. No script reads a value in `runsAgainFor`: its change only makes the step run again.
-// - `harmless` marks a parameter whose change needs no line in the plan. For a `readByPlan` parameter, the plan's own code writes the line.
-// The shared groups of roles (`etcdHosts`, `etcdMembers`) and of parameters (`etcdMember`, `afterRestore`, …) are in common.ts.
+// Defines the steps for etcd.
 import {
   afterRestore,
   controlPlanes,
@@ -145,7 +141,7 @@ export const etcdSteps = defineSteps({
    * because the script that kubeadm-ha 1.1.0 has installed would defragment all members at each call.
    */
   "defragment-etcd": {
-    program: "role",
+    program: "command",
     isLong: true,
     disturbs: true,
     parameters: {
@@ -159,7 +155,7 @@ export const etcdSteps = defineSteps({
   },
   /** Keeps a control plane node's API server away from one member of an external etcd while that member is defragmented. */
   "hold-etcd-member": {
-    program: "role",
+    program: "command",
     parameters: {
       ACTION: required<"hold" | "release">(),
       /** The member's host, as the stack file has it. */

@@ -1,12 +1,4 @@
-// Defines the steps that check, prepare and erase hosts. definition.ts explains a step's definition in full. In short:
-// - `parameters` are the variables of the step's script. A `required` one is always given, and an `optional` one only if it is not empty.
-// - `harmless` and `restarts` tell the plan whether a change of that parameter restarts a service.
-// - `runsAgainFor` has values that no script reads. Their change only makes the step run again.
-// - `resources` are the endings of the step's names in Pulumi, such as `prepare` in `cluster-w1-prepare`.
-// - `roles` are the hosts on which the script is installed. A step with `program` is sent with each call instead, together with the shared
-//   scripts in `needs`.
-// - `isStartedOnHost` means that another program on the host starts the installed script, so the SSH user's sudo rule need not allow it.
-// - `...adoptee` adds the parameter `ADOPT`, the digest by which a step recognizes a host that is to be taken over.
+// Defines the steps that check, prepare and erase hosts.
 import type { Role } from "../../config/facts/topology";
 import {
   adoptee,
@@ -122,7 +114,6 @@ export const hostSteps = defineSteps({
   /** Tries the CAs and logins of the setting `registries` from a node. */
   "check-registries": {
     program: "short",
-    needs: ["lib", "proxy", "registry-client"],
     resources: ["registry-check"],
     parameters: {
       /**
@@ -139,10 +130,6 @@ export const hostSteps = defineSteps({
   /** Writes the files of the setting `registries` on a node, before its preparation. */
   "configure-registries": {
     program: "short",
-    needs:
-      "lib commands lock baseline files flush etcd-service settings-digest adoptee prepare-base registry-files".split(
-        " ",
-      ),
     resources: ["registries"],
     hasBaseline: true,
     /** `FILES` has a line for each file: its path, its mode, and its text in Base64. */
@@ -234,7 +221,6 @@ export const hostSteps = defineSteps({
   /** Prints the cluster's Nodes with their addresses, before the firewall first loads. It does not wait for `prepare` to install scripts. */
   "list-node-addresses": {
     program: "short",
-    needs: ["lib", "commands", "wait", "words", "node"],
     resources: ["firewall-check"],
     /** `API_SERVER` is this node's own API server, as `address:port`. */
     parameters: { API_SERVER: required() },

@@ -1,6 +1,4 @@
 // Defines the steps with which the CLI inspects a host. Their scripts are in components/scripts/steps/inspection/.
-// `parameters` are a script's variables. A `required()` parameter is always passed, even if it is empty. `ADDRESS` is the host's own
-// address. `needs` names further scripts whose functions the step calls.
 import { defineSteps, required } from "./definition";
 
 /** With this `program`, a step is sent to the host with a few shared scripts. So it also works on a host that no run has prepared. */
@@ -15,7 +13,7 @@ export const inspectionSteps = defineSteps({
   /** Prints what the Kubernetes API has at a path. */
   "read-object": { program, parameters: { API_PATH: required() } },
   /** Asks the API, in a dry run, whether it would create the smoke test's pods with this image. */
-  "try-test-pods": { program, needs: ["test-objects"], parameters: { IMAGE: required() } },
+  "try-test-pods": { program, parameters: { IMAGE: required() } },
   /** Prints the members of a stacked etcd in JSON, for `kubeadm-ha adopt`. */
   "list-stacked-members": { program, parameters: { ADDRESS: required() } },
   /** Prints a digest of the host's settings. `kubeadm-ha adopt` stores it, so that the takeover notices a change that was made since. */
@@ -55,7 +53,7 @@ export const inspectionSteps = defineSteps({
   /** Prints the certificates that kubeadm has issued on a control plane node, without private keys. */
   "read-certificates": { program, parameters: {} },
   /** Prints the host's etcd service as it runs, for `kubeadm-ha adopt`. */
-  "read-etcd-service": { program, needs: ["debian"], parameters: {} },
+  "read-etcd-service": { program, parameters: {} },
   /** Asks the user's etcd for its members. */
   "ask-etcd": {
     program,
@@ -84,7 +82,7 @@ export const inspectionSteps = defineSteps({
   /** Prints what `kubeadm-ha support` collects of the cluster's objects. */
   "describe-cluster": { program, parameters: { ADDRESS: required() } },
   /** Prints how the kubelet and containerd run, and how they were installed. */
-  "read-node": { program, needs: ["dates", "debian"], parameters: {} },
+  "read-node": { program, parameters: {} },
   /** Tries the files in /etc/containerd/conf.d with the configuration that a run would write for containerd 1 or 2. */
   "try-drop-ins": {
     program,

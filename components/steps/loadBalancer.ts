@@ -1,9 +1,4 @@
-// Defines the steps for the load balancers in front of the API servers. A step is a script that runs on a host, and `parameters` are the
-// script's variables. Three wrappers tell the plan what a change of a parameter means:
-// - `harmless`: the change needs no line of its own in the plan;
-// - `readByPlan`: the plan's own code looks at the value;
-// - `restarts(SERVICE, REASON, ...)`: the plan says that the service is reloaded, and gives this reason.
-// definition.ts explains the other fields.
+// Defines the steps for the load balancers in front of the API servers.
 import type { ManagedLoadBalancerSpec } from "../../config/schema/spec";
 import { droppedKeys, loadBalancers } from "./common";
 import {
@@ -64,7 +59,6 @@ export const loadBalancerSteps = defineSteps({
    */
   "leave-load-balancer": {
     program: "short",
-    needs: ["lib", "commands", "wait", "lock", "flush", "ports"],
     parameters: {
       CLUSTER_ID: required(),
       VIRTUAL_IP: required(),

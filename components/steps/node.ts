@@ -1,10 +1,4 @@
-// Defines the steps that Kubernetes nodes run. A definition has these fields, among others (see definition.ts):
-// - `parameters`: the variables of the step's script.
-// - `runsAgainFor`: values that no script reads. A change of such a value only makes the step run again.
-// - `resources`: the endings of the step's names in Pulumi, such as `join` in `cluster-w1-join`.
-// - `turns`: the endings under which the step runs in a node's turn.
-// Three wrappers tell the plan what a changed value does. With `harmless` it needs no line in the plan, with `readByPlan` the plan's own
-// code looks at the value, and with `restarts` it restarts a service. The groups that are spread in, such as `patches`, are in common.ts.
+// Defines the steps that Kubernetes nodes run.
 import type { Role } from "../../config/facts/topology";
 import type { EtcdTopology } from "../../config/schema/spec";
 import {

@@ -1,9 +1,4 @@
-// Defines the steps with which the CLI operates a running cluster. A step is a script that runs on a host. Its fields (definition.ts) are:
-// - `parameters`: the script's variables. A `required()` one is always passed, but may be empty.
-// - `roles`: the script is installed on the hosts with these roles.
-// - `program`: the script is sent with each call. With "role", the shared scripts of the host's role come along, and those in `needs`.
-// - `isLong`: the step may take an hour instead of 15 minutes.
-// - `disturbs`: the step disturbs the host, so the CLI first confirms that it still holds the cluster's lock.
+// Defines the steps with which the CLI operates a running cluster.
 import type { Role } from "../../config/facts/topology";
 import { adoptee, controlPlanes, everyHost, existingEtcd, servedPorts } from "./common";
 import { defineSteps, optional, required } from "./definition";
@@ -134,8 +129,7 @@ export const operationSteps = defineSteps({
    * For this step, a host of any role gets the shared scripts of a control plane node.
    */
   "read-route": {
-    program: "role",
-    needs: ["debian-trial"],
+    program: "command",
     parameters: {
       QUESTION: required<"host" | "packages" | "http" | "images" | "apis">(),
       /** The things that the question is about, such as packages, URLs or images, one per line. They may contain logins of registries. */
@@ -151,8 +145,7 @@ export const operationSteps = defineSteps({
   },
   /** Hands a host over to plain kubeadm, for `kubeadm-ha release`. The script's header explains each action. */
   "hand-over": {
-    program: "role",
-    needs: ["hand-over-files", "hand-over-records"],
+    program: "command",
     parameters: {
       ...adoptee,
       ADDRESS: required(),

@@ -1,5 +1,4 @@
-// Defines the steps of `kubeadm-ha repair`. A step is a script that runs on a host, and `parameters` are the script's variables.
-// A `required` parameter is always passed, but may be empty. definition.ts explains the other fields.
+// Defines the steps of `kubeadm-ha repair`.
 import type { Role } from "../../config/facts/topology";
 import { patches } from "./common";
 import { defineSteps, optional, required } from "./definition";
@@ -12,25 +11,14 @@ const host = {
   MEMBERS: required(),
 };
 
-/** The shared scripts with the diagnosis, by their file names without `.sh`. */
-const diagnosisScripts = [
-  "findings",
-  "diagnose-host",
-  "binaries",
-  "diagnose-node",
-  "diagnose-control-plane",
-  "diagnose-etcd",
-];
-
 /**
  * The steps for a damaged host. They do not use the scripts that are installed there, which may be damaged too, or be from an earlier
- * release. Each step is sent along with the shared scripts of the host's role (`program`), and with the scripts in `needs`.
+ * release.
  */
 export const repairSteps = defineSteps({
   /** Finds out why a part of the host, such as the kubelet or etcd, does not work. It changes nothing. */
   diagnose: {
-    program: "role",
-    needs: diagnosisScripts,
+    program: "command",
     parameters: {
       ...host,
       /** The time on the user's machine, in seconds since 1970. */
@@ -46,8 +34,7 @@ export const repairSteps = defineSteps({
    * directory, whose path the step prints. Because of `disturbs`, the CLI first checks that it still holds the cluster's lock.
    */
   repair: {
-    program: "role",
-    needs: [...diagnosisScripts, "aside", "repair-containerd", "repair-kubelet", "repair-etcd"],
+    program: "command",
     isLong: true,
     disturbs: true,
     parameters: {

@@ -1,4 +1,4 @@
-// Defines the steps with which a machine stands down if the cluster has gone on without it. definition.ts describes the fields.
+// Defines the steps with which a machine stands down if the cluster has gone on without it.
 import { allButWorkers, controlPlanes } from "./common";
 import { defineSteps, optional, required } from "./definition";
 

@@ -1,6 +1,5 @@
 // Defines the steps around a node's turn: the time in which the node is out of service. `begin-turn` checks that the applications can do
-// without the node, and drains it if necessary. `end-turn` returns the node to service. A step is a script that runs on a host, and
-// `parameters` are the script's variables. definition.ts explains the other fields.
+// without the node, and drains it if necessary. `end-turn` returns the node to service.
 import { controlPlanes, turnRules, userCommands } from "./common";
 import { defineSteps, optional, required } from "./definition";
 
@@ -29,7 +28,7 @@ const turn = {
 /** What `begin-turn` and `end-turn` have in common: they run on a control plane node, need no installed scripts, and may take an hour. */
 const turnStep = {
   roles: controlPlanes,
-  program: "role",
+  program: "command",
   isLong: true,
   /** No script reads this number. Each planned turn gets a new one, so that Pulumi runs both steps again. */
   runsAgainFor: { TURN_NUMBER: required() },
@@ -60,5 +59,5 @@ export const turnSteps = defineSteps({
     parameters: { ...turn, TURN_BEGUN: required<"yes" | "no">(), AFTER_NODE: optional() },
   },
   /** Predicts what turns would do to the applications, and changes nothing. `QUESTION` lists the planned turns in JSON (`TurnQuestion`). */
-  "preview-turns": { program: "role", parameters: { ...turnRules, QUESTION: required() } },
+  "preview-turns": { program: "command", parameters: { ...turnRules, QUESTION: required() } },
 });

@@ -1,5 +1,4 @@
-// Defines the steps that list local volumes and move them between nodes. A step is a script that runs on a host, and `parameters` are the
-// script's variables. definition.ts explains the other fields.
+// Defines the steps that list local volumes and move them between nodes.
 import { controlPlanes, turnRules } from "./common";
 import { defineSteps, optional, required } from "./definition";
 
@@ -45,9 +44,7 @@ export const volumeSteps = defineSteps({
   },
   /** Works on the volumes' directories on one node. */
   "volume-directories": {
-    // A `stream` program has only the scripts in `needs`, and a volume's data can follow it on standard input.
     program: "stream",
-    needs: ["lib", "wait", "words", "lock", "flush", "local-volumes", "volume-archive"],
     disturbs: true,
     parameters: {
       ACTION: required<DirectoryAction>(),

@@ -1,6 +1,6 @@
 // Says where a host keeps the log of each component. `kubeadm-ha logs` and `kubeadm-ha support` read the logs from there.
 import { networkDaemons } from "../../../components/network/daemons";
-import { scriptsOf } from "../../../components/programs/sharedScripts";
+import { stepsOf } from "../../../components/programs/roleScripts";
 import { loadBalancerServices } from "../../../components/render/hosts/monitoring";
 import { hasApiGuard, hasNodeGuard } from "../../../config/facts/guards";
 import {
@@ -71,6 +71,6 @@ export function logsOf(role: Role, spec: Spec): ReadonlyMap<string, LogSource> {
 export function stepLogsOf(role: Role, spec: Spec): ReadonlyMap<string, LogSource> {
   const hasLoadBalancer = loadBalancerOfRole(role, spec) !== undefined;
   // A control plane node that runs a load balancer has the steps of both roles.
-  const { steps } = scriptsOf(hasLoadBalancer ? [role, "load-balancer"] : [role]);
+  const steps = stepsOf(hasLoadBalancer ? [role, "load-balancer"] : [role]);
   return new Map(steps.map((step) => [step, { files: [`/var/log/kubeadm-ha/${step}.log`] }]));
 }

@@ -5,7 +5,8 @@
 #   new one. Otherwise it just gets its mark, because it was only renamed, or was applied by an earlier release of kubeadm-ha.
 # - The manifests are kept for `kubeadm-ha drift`, and may have secrets. An argument PACKED is a manifest after gzip and base64.
 # A function that writes the record leaves the reason of a failure in the file $ANSWER, where until_written reads it.
-# Uses addons/manifests.sh (censor_secret_errors), lib/commands.sh (run_logged), lib/lib.sh (die), node/node.sh (kube).
+# Uses addons/manifests.sh (APPLY_SECONDS, TRANSIENT_ERRORS, censor_secret_errors), api/kube.sh (kube).
+# Uses lib/commands.sh (ETCD_IS_FULL, RUN_AGAIN, run_logged), lib/lib.sh (die), smoke-test/cluster-smoke-test.sh (ANSWER).
 
 # A run delivers its manifests to this file, from which apply-manifests reads them.
 DELIVERY_FILE=/run/kubeadm-ha/addons

@@ -1,5 +1,5 @@
 # Checks that the cluster has no rival of the built-in add-ons `ingress` and `localStorage`, before apply-manifests installs them.
-# Uses lib/lib.sh (die), node/node.sh (kube).
+# Uses addons/manifests.sh (OBJECT_FUNCTIONS), api/kube.sh (kube), lib/commands.sh (RUN_AGAIN), lib/lib.sh (die).
 
 # refuse_other_classes ADD-ON...: ends the step if somebody else's StorageClass or IngressClass is in the way of one of these add-ons. A
 # class that comes from the stack's own add-ons is ignored here, because the validation of the stack file has checked it.

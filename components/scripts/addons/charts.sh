@@ -9,10 +9,11 @@
 # with its namespace, and a restore of etcd rolls it back together with the objects.
 #
 # In this file, a takeover means that Helm has installed the release, and that kubeadm-ha now makes it its own (helm-release.sh).
-# Uses addons/helm-release.sh (helm_objects, helm_revisions, take_fields), addons/manifests.sh (apply_manifest, objects_in).
-# Uses addons/pod-security.sh (require_admitted_pods), addons/prune.sh (find_object, is_deleted, on_object).
-# Uses addons/uninstall.sh (uninstall_data), addons/workloads.sh (pause_unless, read_states, wait_for_workloads).
-# Uses lib/commands.sh (run_logged, run_or_die), lib/lib.sh (die, note), lib/wait.sh (wait_until), node/node.sh (kube).
+# Uses addons/helm-release.sh (TAKING_OVER, helm_objects, helm_revisions, take_fields).
+# Uses addons/manifests.sh (OBJECT_FUNCTIONS, apply_manifest, objects_in), addons/pod-security.sh (require_admitted_pods).
+# Uses addons/prune.sh (DATA_KINDS, find_object, is_deleted, on_object), addons/uninstall.sh (MOST_HOOK_BYTES, uninstall_data).
+# Uses addons/workloads.sh (pause_unless, read_states, wait_for_workloads), api/kube.sh (kube).
+# Uses lib/commands.sh (RUN_AGAIN, run_logged, run_or_die), lib/lib.sh (die, note), lib/wait.sh (wait_until).
 
 # A hook may run, and an add-on may take to get ready, for this long, unless the add-on says otherwise.
 TIMEOUT_SECONDS=300

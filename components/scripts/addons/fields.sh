@@ -1,7 +1,7 @@
 # Applies the objects of manifests for manifests.sh, and removes the fields that a manifest no longer has. Begin reading at apply_fields.
 # OBJECTS is JSON, one object a line. The usual way is server-side apply ("on the server"), in which the API server records which field
 # manager has set each field. Server-side apply refuses some objects that `kubectl apply` accepts. Those are applied "on the client".
-# Uses addons/manifests.sh (installed_objects), node/node.sh (kube).
+# Uses addons/manifests.sh (OBJECT_FUNCTIONS, installed_objects), api/kube.sh (kube).
 
 # After these errors of a server-side apply, a client-side apply is tried. The server refuses a list in which two items have the same key,
 # and a null in a custom resource. It also refuses a change that conflicts with a default: a Deployment cannot change to the strategy

@@ -4,9 +4,10 @@
 # Kubernetes records in an object's managedFields which "field manager" has set each field. Helm is one manager, and kubeadm-ha another.
 # In the arguments, ADDON is the add-on's JSON, WHAT names it in messages, and OWNER is the value of our annotation on its objects, such as
 # `addons`. OBJECTS are the chart's objects now, and HELMS-OBJECTS are the objects that Helm has installed, both as JSON lines.
-# Uses addons/charts.sh (has_secrets, placed_objects, release_objects, release_record), addons/fields.sh (field_manager).
-# Uses addons/manifests.sh (apply_manifest, censor_chart_errors, installed_objects, manifest_fails, objects_in, record_objects).
-# Uses lib/commands.sh (run_logged), lib/lib.sh (die, warn), node/node.sh (kube).
+# Uses addons/charts.sh (has_secrets, placed_objects, release_objects, release_record), addons/fields.sh (FIELD_FUNCTIONS, field_manager).
+# Uses addons/manifests.sh (OBJECT_FUNCTIONS, OWNER_ANNOTATION, apply_manifest, censor_chart_errors, installed_objects, manifest_fails).
+# Uses addons/manifests.sh (objects_in, record_objects), api/kube.sh (kube), lib/commands.sh (RUN_AGAIN, run_logged).
+# Uses lib/lib.sh (LOG, die, warn).
 
 # This placeholder marks an unfinished takeover, in two places:
 # - It is the objects' owner until end_takeover. No run prunes the objects of this owner.

@@ -11,9 +11,10 @@
 # - `httpChoices`: the annotations, by `key` and `value`, with which an Ingress with `tls` decides for itself about plain HTTP.
 # - `nginx`: only there if Traefik also serves the IngressClass of ingress-nginx. It has that `className`, and separate `annotations`.
 #   If `needsClass` is true, the IngressClass must exist already. Otherwise our add-on creates the class, with the given `controller`.
-# Uses addons/manifests.sh (apply_manifest), addons/workloads.sh (pause_unless), cluster/cluster.sh (nodes_down).
-# Uses cluster/readings.sh (read_lists), lib/commands.sh (run_logged), lib/lib.sh (die, warn), lib/wait.sh (wait_until).
-# Uses lib/words.sh (last_error_line), node/node.sh (kube).
+# Uses addons/ingress.jq (JQ_INGRESS), addons/manifests.sh (apply_manifest), addons/workloads.sh (pause_unless), api/kube.sh (kube).
+# Uses api/nodes.sh (nodes_down), api/read-lists.sh (read_lists), lib/commands.sh (RUN_AGAIN, run_logged), lib/lib.sh (die, warn).
+# Uses lib/wait.sh (wait_until), lib/words.sh (last_error_line).
+# Reads the parameters INGRESS_RULES.
 
 # This jq program takes one list of all Ingresses and IngressClasses, and gives a list of sentences about faults. An admission policy could
 # not replace it, because admission never looks at the objects that exist already. Its last line joins four checks:

@@ -3,8 +3,8 @@
 #   An annotation marks the objects that the owner has created, and only those may be pruned.
 # - OBJECTS are JSON, one a line. They may be Secrets, so they never become a program's argument, and never go into a file or a log.
 # - WHAT names the manifest in messages, as in "the add-on cert-manager".
-# Uses addons/fields.sh (apply_fields, field_manager), cluster/cluster.sh (cluster_record, write_cluster_record), lib/lib.sh (die, warn).
-# Uses lib/wait.sh (waited), node/node.sh (kube).
+# Uses addons/fields.sh (apply_fields, field_manager), api/cluster-record.sh (cluster_record, write_cluster_record), api/kube.sh (kube).
+# Uses lib/commands.sh (ETCD_IS_FULL, RUN_AGAIN), lib/lib.sh (LOG, die, warn), lib/wait.sh (waited).
 
 OWNER_ANNOTATION=kubeadm-ha/owner
 # A manifest may wait this long for a CRD or a webhook, whose pod may have to pull its image first.

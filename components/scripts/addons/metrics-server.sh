@@ -1,7 +1,7 @@
 # The checks of metrics-server in the step apply-manifests. Before the step applies the manifest, the cluster must have no other
 # metrics-server. Afterwards, ours must serve metrics.
-# Uses addons/manifests.sh (installed_objects), cluster/cluster.sh (node_states), lib/lib.sh (die, warn), lib/records.sh (except, pick).
-# Uses lib/wait.sh (wait_until), node/node.sh (kube).
+# Uses addons/manifests.sh (OBJECT_FUNCTIONS, installed_objects), api/kube.sh (kube), api/nodes.sh (node_states).
+# Uses lib/commands.sh (RUN_AGAIN), lib/lib.sh (LOG, die, warn), lib/records.sh (except, pick), lib/wait.sh (wait_until).
 
 METRICS_API=v1beta1.metrics.k8s.io
 # metrics-server's pods may take this long to pull their image, and to read the kubelets twice.

@@ -1,7 +1,8 @@
 # Finds an add-on's workloads that get no pod because Pod Security refuses their pods. The API server warns of violations, but that is not
 # enough: its warning names no object, and also comes if the namespace allows the pods. So a trial pod of each workload is created in a
 # dry run. An argument OBJECTS is a series of Kubernetes objects in JSON.
-# Uses lib/lib.sh (die, not_checked, warn), node/node.sh (kube).
+# Uses addons/manifests.sh (HAS_SECRETS, SAW_POD_SECURITY_WARNING), api/kube.sh (UNREADY, kube), lib/commands.sh (RUN_AGAIN).
+# Uses lib/lib.sh (LOG, die, not_checked, warn).
 
 ENFORCE_LABEL=pod-security.kubernetes.io/enforce
 

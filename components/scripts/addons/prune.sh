@@ -6,10 +6,11 @@
 # - An ENTRY is a line of the record, such as `Deployment apps shop web`: kind, API group, namespace and name, with `-` for none.
 # - A TITLE is how messages and MAY_DELETE name an object, such as `PersistentVolumeClaim/shop/data`.
 # - FOUND is a line of find_object, which describes the object as the cluster has it.
-# Uses addons/manifests.sh (installed_objects, object_lines, recorded_objects).
-# Uses addons/uninstall.sh (release_secrets_among, run_uninstall_hooks), cluster/cluster.sh (write_cluster_record).
-# Uses lib/commands.sh (run_or_die), lib/lib.sh (die, note, warn), lib/records.sh (among, except, pick), lib/wait.sh (wait_until).
-# Uses node/node.sh (kube).
+# Uses addons/manifests.sh (OBJECT_FUNCTIONS, OWNER_ANNOTATION, installed_objects, object_lines, recorded_objects).
+# Uses addons/uninstall.sh (release_secrets_among, run_uninstall_hooks), api/cluster-record.sh (write_cluster_record), api/kube.sh (kube).
+# Uses lib/commands.sh (RUN_AGAIN, run_or_die), lib/lib.sh (die, note, warn), lib/records.sh (among, except, pick).
+# Uses lib/wait.sh (wait_until), smoke-test/cluster-smoke-test.sh (ANSWER).
+# Reads the parameters MAY_DELETE.
 
 # Objects of these kinds take data with them. They go last, in this order, and only if MAY_DELETE names them.
 DATA_KINDS='PersistentVolumeClaim PersistentVolume CustomResourceDefinition Namespace'

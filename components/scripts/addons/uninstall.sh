@@ -2,8 +2,8 @@
 # the chart. So a chart with the setting `uninstallHooks` stores these hooks in advance in its "record": the Secret that stands for its
 # release (charts.sh), named RECORD_PREFIX plus the release's name. The record has the keys pre-delete and post-delete. Each key holds the
 # add-on as compressed JSON, with only the hooks of that event.
-# Uses addons/charts.sh (has_secrets, run_hooks, time_limit), addons/prune.sh (find_object), lib/commands.sh (run_logged), lib/lib.sh (die).
-# Uses node/node.sh (kube).
+# Uses addons/charts.sh (RECORD_PREFIX, has_secrets, run_hooks, time_limit), addons/prune.sh (find_object), api/kube.sh (kube).
+# Uses lib/commands.sh (run_logged), lib/lib.sh (die).
 
 # charts.sh refuses hooks that exceed this size. It is the 1 MiB that a Secret holds, in Base64, less some room for the release's revision.
 MOST_HOOK_BYTES=1390000

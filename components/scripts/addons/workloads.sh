@@ -1,7 +1,7 @@
 # Waits until the workloads of an add-on with `wait`, or a chart's hooks, are ready or have ended. No message quotes a log, an event or a
 # status, because these may have secrets. OBJECTS are JSON, one a line. WHAT names the add-on, as in "the add-on cert-manager".
-# Uses addons/ingress.sh (crashing_traefik, refuse_crashing_traefik), addons/pod-security.sh (require_admitted_pods).
-# Uses cluster/cluster.sh (nodes_down), lib/lib.sh (die), lib/wait.sh (wait_until), node/node.sh (kube).
+# Uses addons/ingress.sh (crashing_traefik, refuse_crashing_traefik), addons/pod-security.sh (require_admitted_pods), api/kube.sh (kube).
+# Uses api/nodes.sh (nodes_down), lib/commands.sh (RUN_AGAIN), lib/lib.sh (die), lib/wait.sh (wait_until).
 
 # wait_for_workloads WHAT OBJECTS SECONDS: ends the step unless the workloads get ready in time. A Job that is gone counts as ended.
 wait_for_workloads() {

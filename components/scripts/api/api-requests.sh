@@ -1,12 +1,12 @@
 # Sends requests to the API with curl, because starting kubectl takes several times as long as a whole request. That matters where a step
 # makes many requests: a node's turn (turns/turn.sh) makes twenty.
-# Uses node/node.sh (embedded, kube).
+# Uses api/kube.sh (ADMIN_CONF, embedded, kube), lib/lib.sh (PKI), lib/paths.sh (KUBELET_CERTIFICATE, KUBELET_CONF).
 
 # curl_api PATH CURL-OPTION...: sends a request with the kubeconfig that `kube` uses. curl gets the key through a pipe, or from the
 # kubelet's file.
 curl_api() {
-  # Only control plane nodes set ADMIN_CONF. A worker uses its kubelet's kubeconfig. The match below finds the server's URL.
-  local file=${ADMIN_CONF:-/etc/kubernetes/kubelet.conf} text request
+  # The match below finds the server's URL.
+  local file=${ADMIN_CONF:-$KUBELET_CONF} text request
   [[ -f $file ]] && text=$(<"$file") && [[ $text =~ \ server:\ ([^[:space:]]+) ]] || return 1
   # The API server would indent its answers for the user agent `curl`.
   request=(curl -q -gsf -A kubeadm-ha --cacert "$PKI/ca.crt" "${@:2}" "${BASH_REMATCH[1]}$1")

@@ -1,7 +1,7 @@
 # Finds out whether a node's kubelet runs. The Node's status is not enough, because it stays Ready for a while after the kubelet has died.
 # So these functions watch the kubelet renew its Lease. An argument LEASE is an earlier output of lease_of: `RENEWAL-TIME SECONDS`.
-# Uses lib/commands.sh (cannot_check), lib/lib.sh (as_number, die), lib/wait.sh (wait_until), api/api-requests.sh (quick_request).
-# Uses node/node.sh (kube).
+# Uses api/api-requests.sh (quick_request), api/kube.sh (kube), lib/commands.sh (RUN_AGAIN, cannot_check), lib/lib.sh (LOG, as_number, die).
+# Uses lib/wait.sh (wait_until).
 
 # lease_of NODE: prints when the node's kubelet last renewed its lease, and for how many seconds the lease holds. Without a lease it prints
 # nothing.

@@ -1,6 +1,6 @@
 # Reads the kubelets' requests for serving certificates (CertificateSigningRequests), which every node may do.
 # control-plane/serving-approval.sh approves them.
-# Uses node/node.sh (kube).
+# Uses api/kube.sh (kube), lib/lib.sh (LOG), lib/paths.sh (KUBELET_CONFIG_FILE).
 
 SIGNING_REQUESTS=/apis/certificates.k8s.io/v1/certificatesigningrequests
 SERVING_REQUESTS="$SIGNING_REQUESTS?fieldSelector=spec.signerName%3Dkubernetes.io/kubelet-serving"

@@ -1,9 +1,9 @@
 # shellcheck disable=SC2153 # lib.sh sets STATE
 # Finds out, before a restore, which copies of etcd's data this host has, whether they are intact, and how new they are. It changes no copy.
 # There are three kinds: the member's database, the databases that earlier restores have replaced and put aside, and snapshots.
-# Uses backup/restore.sh (databases_aside, has_space, has_whole_pages).
-# Uses etcd/snapshots.sh (can_restore, has_valid_checksum, snapshot_names, snapshot_revision).
-# Uses etcd/etcdctl.sh (etcdctl_at, has_data, serves), lib/lib.sh (as_number), lib/records.sh (pick), lib/wait.sh (wait_until).
+# Uses backup/restore.sh (RESTORED_FROM, databases_aside, has_space, has_whole_pages), etcd/etcdctl.sh (etcdctl_at, has_data, serves).
+# Uses etcd/snapshots.sh (SNAPSHOTS, can_restore, has_valid_checksum, snapshot_names, snapshot_revision), lib/lib.sh (STATE, as_number).
+# Uses lib/paths.sh (ETCD_DATA, ETCD_MEMBER), lib/records.sh (pick), lib/wait.sh (wait_until).
 
 MEMBER_DATABASE=$ETCD_DATA/member/snap/db
 # A running etcd locks its database, so a copy is checked in its place.

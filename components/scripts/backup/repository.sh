@@ -2,8 +2,9 @@
 # cluster, in one repository for all members. A copy's KIND is `etcd` for a snapshot, or `stack` for Pulumi's state and the stack file.
 # The caller has exported the settings with load_backup_settings: restic's own variables, and REPOSITORY_DAYS, the days to keep copies for.
 # `die PROBLEM FIX` ends the step, and STATE is /var/lib/kubeadm-ha.
-# Uses etcd/snapshots.sh (backup_warning), lib/commands.sh (run_or_die), lib/files.sh (write_if_changed), lib/lib.sh (die, note, owner).
-# Uses lib/proxy.sh (use_proxy), lib/records.sh (pick).
+# Uses backup/restore.sh (COPIES), etcd/snapshots.sh (backup_warning), lib/commands.sh (run_or_die), lib/files.sh (write_if_changed).
+# Uses lib/lib.sh (LOG, STATE, STEP, die, note, owner), lib/proxy.sh (use_proxy), lib/records.sh (pick).
+# Reads the parameters REPOSITORY_DAYS, RESTIC_REST_PASSWORD, RESTIC_REST_USERNAME, SFTP_PRIVATE_KEY.
 
 REPOSITORY_HELP="check backup.repository and the secret backupCredentials in the stack file, and that this host reaches the repository"
 # restic keeps its cache here, which can be deleted at any time.

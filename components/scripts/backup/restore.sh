@@ -1,11 +1,14 @@
 # What the steps of an etcd restore share: getting the snapshot, putting the old data aside, and unpacking the snapshot as a new cluster.
 # A snapshot is on this host, or in the "repository": the restic repository to which backups are copied (repository.sh).
 # ETCD_DATA is etcd's data directory, and MEMBER_DATABASE is the database file in it. STATE is kubeadm-ha's directory on the host.
-# Uses backup/repository.sh (cluster_id, has_repository, open_repository, read_copies, restic_to).
-# Uses etcd/snapshots.sh (can_restore, has_valid_checksum, load_backup_settings, oldest_first, snapshot_file, snapshot_names).
-# Uses etcd/snapshots.sh (snapshot_revision), etcd/etcdctl.sh (etcd_record, find_healthy_member).
-# Uses lib/commands.sh (cannot_check, run_logged, run_or_die), lib/files.sh (contains, write_if_changed), lib/flush.sh (mark_done).
-# Uses lib/lib.sh (as_number, die, note), lib/records.sh (pick), lib/wait.sh (wait_until).
+# Uses backup/etcd-data.sh (MEMBER_DATABASE).
+# Uses backup/repository.sh (REPOSITORY_HELP, cluster_id, has_repository, open_repository, read_copies, restic_to).
+# Uses etcd/etcdctl.sh (etcd_record, find_healthy_member).
+# Uses etcd/snapshots.sh (GET_ETCDUTL, can_restore, has_valid_checksum, load_backup_settings, oldest_first, snapshot_file, snapshot_names).
+# Uses etcd/snapshots.sh (snapshot_revision), lib/commands.sh (cannot_check, run_logged, run_or_die).
+# Uses lib/files.sh (contains, write_if_changed), lib/flush.sh (mark_done), lib/lib.sh (LIBRARY, LOG, STATE, as_number, die, note).
+# Uses lib/paths.sh (COMPLETE_DATA, ETCD_DATA, ETCD_MEMBER), lib/records.sh (pick), lib/wait.sh (wait_until).
+# Reads the parameters FROM, RESTORE.
 
 # The data that restores have replaced are kept here, in a directory for each restore. Only the teardown deletes them.
 REPLACED_DATA=$STATE/replaced-etcd-data

@@ -1,7 +1,7 @@
 # Keeps etcd's snapshot from before an upgrade to 1.MINOR, until the cluster runs a still later minor version. Old snapshots are normally
 # deleted as new ones are taken, so this one gets a hard link in the directory SNAPSHOTS/before-1.MINOR, which that rotation ignores.
 # The file `taken` there keeps a run that continues the upgrade from adding a snapshot of the half-upgraded cluster.
-# Uses etcd/snapshots.sh (snapshot_before), etcd/etcdctl.sh (etcd_record), lib/commands.sh (run_logged).
+# Uses etcd/etcdctl.sh (etcd_record), etcd/snapshots.sh (SNAPSHOTS, snapshot_before), lib/commands.sh (run_logged).
 # Uses lib/flush.sh (end_work, mark_done), lib/lib.sh (owner), lib/versions.sh (later_minor).
 
 # snapshot_before_version RUNNING: takes a snapshot before the cluster goes from the version RUNNING to KUBERNETES_VERSION.

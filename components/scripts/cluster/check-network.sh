@@ -1,8 +1,9 @@
 # The part of the step check-members that refuses a pod network other than the cluster's, and changes of Cilium that would break it. No node
 # works with two pod networks at once, and an earlier network leaves its interfaces and configuration on each node.
-# Uses addons/manifests.sh (recorded_objects), cluster/cluster.sh (cluster_record), lib/commands.sh (cannot_check), lib/lib.sh (die).
-# Uses lib/records.sh (pick), lib/versions.sh (minor_of), network/cilium.sh (cilium_daemon).
-# Uses network/pod-networks.sh (is_left_to_user, network_daemons), node/node.sh (kube).
+# Uses addons/manifests.sh (recorded_objects), api/cluster-record.sh (cluster_record), api/kube.sh (kube).
+# Uses lib/commands.sh (RUN_AGAIN, cannot_check), lib/lib.sh (LOG, die), lib/records.sh (pick), lib/versions.sh (minor_of).
+# Uses network/cilium.sh (cilium_daemon), network/pod-networks.sh (is_left_to_user, network_daemons).
+# Reads the parameters CILIUM_SETTINGS, NETWORK_PLUGIN, OTHER_NETWORKS.
 
 # check_network: runs all checks of this file. NETWORK_PLUGIN is the stack file's `network.cni.plugin`. The last check looks at the files in
 # /etc/cni/net.d. It is skipped for `manifest`, `chart` and `none`, because kubeadm-ha does not know which files such a network has.

@@ -2,7 +2,9 @@
 # this. Pod Security leaves running pods alone, so nobody would notice until such a pod has to be created again, perhaps in a drain.
 # After a restore, check-members runs once more with the parameter ONLY_POD_SECURITY, and only warns of such pods. That is needed because
 # the snapshot may be older than the labels with which the user has given namespaces another level.
-# Uses cluster/check-upgrade.sh (ignored, problem, read_kubeadm_configmap), lib/lib.sh (die, not_checked, warn), node/node.sh (kube).
+# Uses api/kube.sh (kube), cluster/check-upgrade.sh (ignored, problem), control-plane/control-plane-files.sh (USED_FILES).
+# Uses control-plane/kubeadm-upgrade.sh (read_kubeadm_configmap), lib/commands.sh (RUN_AGAIN), lib/lib.sh (die, not_checked, warn).
+# Reads the parameters EXEMPT_NAMESPACES, ONLY_POD_SECURITY.
 
 ENFORCING_LABEL=pod-security.kubernetes.io/enforce
 POD_SECURITY_HELP="make the pods meet the Pod Security Standard restricted, or give their namespace another level with\

@@ -3,11 +3,14 @@
 # `pick LAYOUT COLUMNS CONDITION...` prints the named columns of a list's matching lines. `among LAYOUT COLUMN WORDS` keeps the lines that
 # have one of the words in that column. MEMBERS lists the nodes of the stack file in the layout `member`. Its column `identity` is `-` for a
 # node in maintenance, so `identity!=-` selects the nodes that the run works on.
-# Uses etcd/snapshots.sh (snapshot_before), cluster/cluster.sh (find_stacked_etcd, node_states).
+# Uses api/kube.sh (api_answers, kube), api/nodes.sh (NO_VERSION, node_states, node_versions), containerd/images.sh (kubeadm_images).
+# Uses control-plane/kubeadm-upgrade.sh (kubeadm_configmap_version, read_kubeadm_configmap), control-plane/static-pods.sh (RENDERED).
 # Uses etcd/etcd-upgrade.sh (make_etcd_ready_for, release_before_upgrade).
-# Uses etcd/etcdctl.sh (etcd_members, etcdctl_at, host_of, serves, status_field), lib/commands.sh (cannot_check, run_logged).
-# Uses lib/lib.sh (as_number, die, not_checked, note), lib/records.sh (among, index_by_name, pick).
-# Uses lib/versions.sh (later_minor, lowest_etcd_before, minor_of, older), node/node.sh (api_answers, kube, kubeadm_images, node_versions).
+# Uses etcd/etcdctl.sh (etcd_members, etcdctl_at, host_of, serves, status_field), etcd/snapshots.sh (snapshot_before).
+# Uses etcd/stacked-etcd.sh (find_stacked_etcd), lib/commands.sh (RUN_AGAIN, cannot_check).
+# Uses lib/lib.sh (LOG, as_number, die, not_checked, note), lib/paths.sh (FORMER_MANIFESTS), lib/records.sh (among, index_by_name, pick).
+# Uses lib/versions.sh (later_minor, lowest_etcd_before, minor_of, older).
+# Reads the parameters IGNORED_CHECKS, MEMBERS, ROLLBACK_FROM.
 
 # check_upgrade: ends the step if the cluster cannot be upgraded to KUBERNETES_VERSION. MEMBERS must still be as the stack file has it.
 check_upgrade() {
@@ -114,23 +117,6 @@ etcd_release_in() {
 # in FORMER_MANIFESTS, and the wanted ones in RENDERED. The version in RENDERED tells an upgrade from an update that only changed settings.
 was_interrupted() {
   [[ -d $FORMER_MANIFESTS ]] && grep -qs "kube-apiserver:v$KUBERNETES_VERSION$" "$RENDERED/kube-apiserver.yaml"
-}
-
-# read_kubeadm_configmap: prints the ClusterConfiguration in kubeadm's ConfigMap, which each updated control plane node writes.
-read_kubeadm_configmap() {
-  kube -n kube-system get configmap kubeadm-config -o 'jsonpath={.data.ClusterConfiguration}'
-}
-
-kubeadm_configmap_version() {
-  read_kubeadm_configmap | sed -n 's/^kubernetesVersion: v//p'
-}
-
-# write_kubeadm_configmap VERSION: writes KUBEADM_CONFIG into kubeadm's ConfigMap, but with this version. Restores and rollbacks call this
-# while the API servers do not have the stack file's version yet.
-write_kubeadm_configmap() {
-  # shellcheck disable=SC2001 # a whole line
-  run_logged kubeadm init phase upload-config kubeadm --config /dev/stdin --kubeconfig "$ADMIN_CONF" \
-    <<<"$(sed "s/^kubernetesVersion: .*/kubernetesVersion: v$1/" <<<"$KUBEADM_CONFIG")"
 }
 
 # ignored CHECK: succeeds if kubernetes.ignorePreflightErrors names the check.

@@ -1,15 +1,10 @@
 # The cluster's lock, which admits one disruptive operation at a time (docs/develop/design.md#the-clusters-lock). The lock is the Lease
 # kube-system/kubeadm-ha. These functions also run on control plane nodes that no stack has prepared, so they use only kubectl and kubeadm's
 # own credential. They read JSON without jq. HOLDER is the text that identifies a caller in the Lease.
-# Uses lib/lib.sh (as_number), lib/words.sh (last_error_line).
+# Uses api/kube.sh (own_api_server), lib/lib.sh (as_number), lib/words.sh (last_error_line).
 
 LEASES=/apis/coordination.k8s.io/v1/namespaces/kube-system/leases
 LEASE_CREDENTIAL=/etc/kubernetes/admin.conf
-
-# own_api_server: prints the URL of this host's API server, with the address from its static pod's manifest.
-own_api_server() {
-  sed -n 's|.*--advertise-address=\([0-9.]*\).*|https://\1:6443|p' /etc/kubernetes/manifests/kube-apiserver.yaml 2>/dev/null
-}
 
 # ask_own_api ARGUMENTS...: runs kubectl against this host's API server, and prints the answer or the error. The cluster's endpoint is not
 # used, because the operation that has the lock may be changing the endpoint.

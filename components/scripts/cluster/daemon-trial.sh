@@ -2,11 +2,11 @@
 # a DaemonSet out from node to node as soon as a pod has started, even if that pod breaks the network.
 # An argument OBJECTS has Kubernetes objects in JSON, a line each. HAS_SECRETS is `yes` if they come from a chart with secret values.
 # `fault TEXT` stores the text in FAULT, and fails. `pick daemon-pod COLUMNS CONDITION` selects from the lines of daemon_pods_on_this_node.
-# Uses addons/fields.sh (apply_fields), addons/manifests.sh (censor_chart_errors, manifest_fails, parse_manifest).
-# Uses lib/commands.sh (attempt, run_logged), lib/files.sh (write_if_changed), lib/lib.sh (die, not_checked, note), lib/records.sh (pick).
-# Uses lib/wait.sh (wait_until), node/node-smoke-test.sh (fault), node/node.sh (kube).
-# Uses smoke-test/cluster-smoke-test.sh (await_hold_seconds, smoke_test_cluster), smoke-test/test-pods.sh (remove_probes).
-# Uses smoke-test/user-policies.sh (skipped_checks, warn_of_skipped_checks).
+# Uses addons/fields.sh (apply_fields), addons/manifests.sh (HAS_SECRETS, censor_chart_errors, manifest_fails, parse_manifest).
+# Uses api/kube.sh (kube), lib/commands.sh (RUN_AGAIN, attempt, run_logged), lib/fault.sh (FAULT, fault), lib/files.sh (write_if_changed).
+# Uses lib/lib.sh (LOG, STATE, die, not_checked, note), lib/records.sh (JQ_COLUMNS, pick), lib/wait.sh (wait_until).
+# Uses smoke-test/cluster-smoke-test.sh (ANSWER, CHECK_SECONDS, await_hold_seconds, smoke_test_cluster).
+# Uses smoke-test/test-pods.sh (remove_probes), smoke-test/user-policies.sh (SKIPPED_CHECKS, skipped_checks, warn_of_skipped_checks).
 
 # try_on_this_node NAME SETTING MANIFEST: runs the trial if the manifest changes existing DaemonSets or their ConfigMaps. The other nodes
 # keep their pods until the caller applies the manifest. If this node does not work, the previous settings are put back, and the step ends.

@@ -2,7 +2,10 @@
 # needs. The kept files stay where they are, because running services have some of these paths in their settings.
 # Our directories are $STATE (/var/lib/kubeadm-ha) with the certificates in $PKI, $LIBRARY (/usr/local/lib/kubeadm-ha) with the scripts in
 # $SCRIPTS, and $LOG_DIRECTORY (/var/log/kubeadm-ha).
-# Uses lib/commands.sh (attempt, run_logged), lib/files.sh (write_if_changed), lib/lib.sh (as_number).
+# Uses containerd/containerd-service.sh (CONTAINERD_UNIT), host/adoption.sh (BEFORE_ADOPTION), host/monitoring.sh (OWN_METRICS).
+# Uses lib/commands.sh (attempt, run_logged), lib/files.sh (write_if_changed).
+# Uses lib/lib.sh (LIBRARY, LOG, LOG_DIRECTORY, MARKER, PKI, SCRIPTS, STATE, as_number), lib/paths.sh (SYSCTLS), lib/schedule.sh (UNITS).
+# Uses node/hardened-files.sh (CNI_MODES), node/inotify.sh (INOTIFY_LIMITS), node/kubelet.sh (KUBELET_MOUNTS).
 # Uses os/debian-repositories.sh (publish_repositories), os/debian-updates.sh (allow_automatic_updates).
 
 # leave_host: makes the host independent of our scripts, and then deletes the scripts, the state and the logs.

@@ -1,7 +1,9 @@
 # Removes kubeadm-ha's own objects, annotations and etcd keys from a cluster, for `kubeadm-ha release`. That command (the step hand-over)
 # leaves a running cluster that no stack manages any more. `die PROBLEM FIX` ends the step, and RUN_AGAIN advises to repeat the command.
-# Uses cluster/cluster.sh (recorded_id), etcd/etcdctl.sh (etcdctl_at), host/adoption.sh (was_adopted).
-# Uses steps/host/hand-over.sh (is_released), lib/commands.sh (cannot_check, run_logged, run_or_die), lib/lib.sh (die), node/node.sh (kube).
+# Uses addons/applied-addons.sh (ADDON_LABEL), addons/manifests.sh (OWNER_ANNOTATION), api/cluster-record.sh (recorded_id).
+# Uses api/kube.sh (ADMIN_CONF, kube), api/test-objects.sh (PROBE), etcd/etcdctl.sh (etcdctl_at), host/adoption.sh (was_adopted).
+# Uses lib/commands.sh (RUN_AGAIN, cannot_check, run_logged, run_or_die), lib/lib.sh (LIBRARY, PKI, die, owner).
+# Uses roster/roster.sh (ROSTER_NAME), turns/turn-record.sh (TURN_OF_NODE).
 
 # `kube` (kubectl) uses this kubeconfig. It is kubeadm's own, so it still works after an interrupted release has removed ours.
 ADMIN_CONF=/etc/kubernetes/admin.conf
@@ -69,4 +71,9 @@ remove_etcd_records() {
   [[ -x $LIBRARY/etcdctl && -f $PKI/etcd/client.key ]] || return 0
   run_or_die "etcd does not delete the keys of kubeadm-ha" "see that the member on this host runs and that etcd has quorum, then $RUN_AGAIN" \
     etcdctl_at "$ADDRESS" del kubeadm-ha/ --prefix
+}
+
+# is_released: succeeds if the action `mark` has run here. `owner` prints `CLUSTER NAME ROLE` from the host's marker.
+is_released() {
+  [[ $(owner) == "released-$CLUSTER_ID $HOST_NAME $ROLE" ]]
 }

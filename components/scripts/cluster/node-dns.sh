@@ -4,7 +4,9 @@
 # shellcheck disable=SC2016 # These variables are jq's.
 # CLIENT_ENVIRONMENT has lines NAME=VALUE, the environment variables that kube-proxy and CoreDNS get as clients of the API. It is empty
 # without `failover: fast`. NODE_DNS is not empty if each node also gets its own CoreDNS pod.
-# Uses lib/commands.sh (run_logged), lib/lib.sh (die, warn), node/node.sh (kube), smoke-test/network-smoke-test.sh (dns_service).
+# Uses api/kube.sh (kube), lib/commands.sh (RUN_AGAIN, run_logged), lib/lib.sh (die, warn), smoke-test/network-smoke-test.sh (dns_service).
+# Uses turns/selectors.jq (JQ_SELECTORS).
+# Reads the parameters CLIENT_ENVIRONMENT, NODE_DNS.
 
 NODE_DNS_NAME=coredns-on-node
 NODE_DNS_LABEL=kubeadm-ha/dns

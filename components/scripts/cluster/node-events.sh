@@ -1,5 +1,5 @@
 # Reads for `kubeadm-ha status` what the cluster's events say about the past of its nodes (cli/commands/status/facts.ts).
-# Uses cluster/readings.sh (read_lists).
+# Uses api/read-lists.sh (read_lists).
 
 # read_silences: prints when Kubernetes has marked a node as not Ready because it did not hear from the kubelet. A kubelet that restarts or
 # shuts down writes such an event itself, which does not count. One event stands for its repetitions, too. A kubelet can forge events.

@@ -2,7 +2,8 @@
 # It does not ping real pods, because a node may have none, and a NetworkPolicy may forbid the packets. Instead it pings an address that
 # the pod network gives each node itself. flannel with VXLAN and Cilium have such addresses.
 # Files on this host tell which pod network runs. A Node's annotations would not do, because those of an earlier network stay there.
-# Uses cluster/readings.sh (read_lists).
+# Uses api/read-lists.sh (read_lists), lib/lib.sh (LOG), lib/records.sh (JQ_COLUMNS).
+# Reads the parameters READ_SECONDS.
 
 runs_flannel() {
   [[ -f /run/flannel/subnet.env || -e /sys/class/net/flannel.1 ]]

@@ -1,27 +1,17 @@
 # Moves a node between the two packages of containerd: the distribution's `containerd` and Docker's `containerd.io`, which cannot be
 # installed side by side. The preparation only downloads the wanted package. The node's update installs it, and goes back if the node fails.
 # CONTAINERD_PACKAGE is the wanted package. FAULT is a global variable with the reason why the last check or installation has failed.
-# Uses containerd/containerd-version.sh (containerd_version), containerd/containerd.sh (restart_containerd).
-# Uses lib/baseline.sh (add_to_baseline, drop_from_baseline), lib/commands.sh (error_lines, run_logged, unmask).
-# Uses lib/files.sh (write_if_changed), lib/flush.sh (end_work, flush_to_disk), lib/lib.sh (die), lib/versions.sh (older).
-# Uses node/node-smoke-test.sh (fault), node/node.sh (joined_before).
+# Uses containerd/containerd-version.sh (CONTAINERD_TOML, containerd_version), containerd/containerd.sh (restart_containerd).
+# Uses host/membership.sh (joined_before), lib/baseline.sh (add_to_baseline, drop_from_baseline, without_baseline).
+# Uses lib/commands.sh (RUN_AGAIN, error_lines, run_logged, unmask), lib/fault.sh (FAULT, fault), lib/files.sh (write_if_changed).
+# Uses lib/flush.sh (end_work, flush_to_disk), lib/lib.sh (LOG, STATE, die), lib/paths.sh (FORMER_NODE_FILES), lib/versions.sh (older).
 # Uses os/debian.sh (download_replacement, downloaded_names, missing_packages, packages_replaced_by, purge_removed, replace_with_downloads).
+# Uses os/packages.sh (OUR_PACKAGES, present_containerd).
+# Reads the parameters CONTAINERD_PACKAGE, LOWEST_CONTAINERD.
 
 # prepare-node downloads the wanted package into the subdirectory new/, and the packages that it replaces into former/, for a rollback.
 # When both downloads are complete, it creates the file for-<package> here. That file exists until the change has ended.
 RUNTIME_DOWNLOADS=$STATE/containerd-packages
-
-# present_containerd: prints the name of the installed package of containerd, or the name of the wanted package if neither is installed.
-present_containerd() {
-  local name
-  for name in "$CONTAINERD_PACKAGE" containerd containerd.io; do
-    if [[ -z $(missing_packages "$name") ]]; then
-      printf '%s' "$name"
-      return
-    fi
-  done
-  printf '%s' "$CONTAINERD_PACKAGE"
-}
 
 # prepare_containerd_change PRESENT-PACKAGE: downloads the wanted package, unless it is the present one. A node that has not joined yet
 # runs no pods, so the package is installed there at once.
@@ -72,10 +62,9 @@ install_downloaded_containerd() {
   fi
   # apt has removed the replaced package, but has not purged it. A purge disables containerd's service, and may delete its configuration. So
   # that nobody does that by accident later, the package is purged now, and then the configuration and the service are restored.
-  # DRAFT='' keeps write_if_changed from adding the file to this step's baseline.
   text=$(cat "$CONTAINERD_TOML" 2>>"$LOG") || true
   purge_removed containerd containerd.io
-  [[ -z $text ]] || DRAFT='' write_if_changed "$CONTAINERD_TOML" 0644 "$text"
+  [[ -z $text ]] || without_baseline write_if_changed "$CONTAINERD_TOML" 0644 "$text"
   unmask containerd.service
   run_logged systemctl enable containerd
 }

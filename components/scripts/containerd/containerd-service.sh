@@ -1,6 +1,8 @@
 # Writes our drop-ins for containerd's systemd unit when a node is prepared or updated. Reloading systemd is slow, so the caller does that
 # once for all drop-ins.
-# Uses containerd/containerd-version.sh (toml_lines), lib/files.sh (write_file, write_if_changed), lib/lib.sh (as_number).
+# Uses containerd/containerd-version.sh (CONTAINERD_TOML, DROP_INS, toml_lines), lib/files.sh (write_file, write_if_changed).
+# Uses lib/lib.sh (SCRIPTS, STATE, as_number).
+# Reads the parameters OPEN_FILES.
 
 CONTAINERD_UNIT=/etc/systemd/system/containerd.service.d
 # The limit of open files has its own drop-in, because a node that has joined only gets a new limit in its update (update-node.sh).

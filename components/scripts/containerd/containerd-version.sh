@@ -1,6 +1,7 @@
 # Keeps config.toml in the format version (2, 3 or 4) that the installed containerd needs. A system update may install another containerd,
 # so containerd's service runs follow_containerd_version before each start, without our other scripts. containerd starts even if that fails.
 # We switch between prepared copies, because `containerd config migrate` would write out every default, and merge the drop-ins.
+# Reads the parameters CONTAINERD_2_CONFIG, CONTAINERD_CONFIG.
 
 CONTAINERD_TOML=/etc/containerd/config.toml
 DROP_INS=/etc/containerd/conf.d

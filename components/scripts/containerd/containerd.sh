@@ -5,18 +5,19 @@
 # is needed. So each directory in CONFIG_VERSIONS keeps one configuration in all three, as 2.toml, 3.toml and 4.toml.
 # There are two kinds of drop-ins: containerd's own in the directory DROP_INS, and those of its systemd unit.
 # Uses containerd/containerd-service.sh (configure_containerd_service, configure_containerd_start, limit_open_files).
-# Uses containerd/containerd-version.sh (config_in_version, config_version, toml_keys, toml_settings, versions_of).
-# Uses containerd/drop-ins.sh (drop_in_problem), containerd/registry-files.sh (is_our_registry_file).
-# Uses lib/baseline.sh (add_service_to_baseline, add_text_to_baseline, add_to_baseline), lib/commands.sh (run_logged, unmask).
-# Uses lib/files.sh (is_ours, keep_original, write_file, write_if_changed), lib/flush.sh (end_work), lib/lib.sh (die).
-# Uses lib/wait.sh (wait_until), node/node-smoke-test.sh (containerd_error), node/node.sh (joined_before, kubeadm_images).
+# Uses containerd/containerd-version.sh (CONFIG_VERSIONS, CONTAINERD_TOML, DROP_INS, config_in_version, config_version, toml_keys).
+# Uses containerd/containerd-version.sh (toml_settings, versions_of), containerd/drop-ins.sh (drop_in_problem).
+# Uses containerd/images.sh (kubeadm_images), containerd/registry-files.sh (CERTS_D, is_our_registry_file).
+# Uses host/membership.sh (joined_before), host/service-errors.sh (containerd_error).
+# Uses lib/baseline.sh (add_service_to_baseline, add_text_to_baseline, add_to_baseline, without_baseline).
+# Uses lib/commands.sh (RUN_AGAIN, run_logged, unmask), lib/files.sh (is_ours, keep_original, write_file, write_if_changed).
+# Uses lib/flush.sh (end_work), lib/lib.sh (LOG, STATE, die), lib/paths.sh (OUR_KEYS), lib/wait.sh (wait_until).
+# Reads the parameters ADOPT, CONTAINERD_2_CONFIG, CONTAINERD_CONFIG, REGISTRY_MIRROR, SANDBOX_IMAGE.
 
 # This file has the last configuration that worked, until containerd runs with the new one.
 FORMER_CONFIG=$STATE/containerd-former.toml
 # On a node that has joined, a new configuration waits in this file until the node's update (update-node.sh).
 WANTED_CONTAINERD_TOML=$STATE/containerd-wanted.toml
-# This file lists the TOML keys that we have written. Only these may be dropped when the stack file no longer has them.
-OUR_KEYS=$STATE/containerd-keys
 
 # write_registry_mirror: writes the default hosts.toml for `mirror.images`, or removes it when that setting is gone. The setting
 # `registries` can write the same file, which then stays (is_our_registry_file).
@@ -64,8 +65,8 @@ configure_containerd() {
   # This drop-in makes containerd wait for its disk, and needs no restart.
   configure_containerd_start
   # limit_open_files succeeds if it has changed the drop-in with the limit. A node that has joined only gets a new limit in its update.
-  # The drop-in belongs to the update's baseline, so DRAFT='' keeps it out of this step's baseline.
-  if ! joined_before && DRAFT='' limit_open_files; then must_restart=yes; fi
+  # The drop-in belongs to the update's baseline, and not to this step's.
+  if ! joined_before && without_baseline limit_open_files; then must_restart=yes; fi
   # configure_containerd_service sets the HTTP proxy, and also succeeds if that is a change. A node that is being adopted (ADOPT) is not
   # restarted for it if a new configuration waits, because the node's update will restart containerd anyway.
   if configure_containerd_service && [[ -z ${ADOPT:-} || ! -f $WANTED_CONTAINERD_TOML ]]; then must_restart=yes; fi

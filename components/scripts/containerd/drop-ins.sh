@@ -1,6 +1,6 @@
 # Checks that the drop-ins that the user or other programs have put into /etc/containerd/conf.d do not undo our settings. The preparation,
 # `kubeadm-ha status` and `kubeadm-ha drift` use this.
-# Uses containerd/containerd-version.sh (containerd_version, toml_keys, toml_lines).
+# Uses containerd/containerd-version.sh (CONTAINERD_TOML, DROP_INS, containerd_version, toml_keys, toml_lines).
 
 # drop_in_problem CONFIG-TEXT: prints what is wrong with the drop-ins, or nothing. It compares containerd's effective settings with and
 # without them. containerd 1.x replaces a plugin's whole section with a drop-in's section, and 2.x merges single settings.

@@ -1,7 +1,9 @@
 # Pulls a node's images during its preparation. That saves time: all hosts are prepared at once, but control plane nodes join one by one.
 # Uses containerd/containerd-service.sh (containerd_root), containerd/containerd-version.sh (containerd_version).
-# Uses containerd/registry-client.sh (ask_registry, token_in_answer, token_service), containerd/registry-files.sh (is_our_registry_file).
-# Uses lib/commands.sh (run_or_die), lib/flush.sh (flush_to_disk), node/node.sh (kubeadm_images).
+# Uses containerd/registry-client.sh (ask_registry, token_in_answer, token_service).
+# Uses containerd/registry-files.sh (CERTS_D, KUBELET_LOGINS, is_our_registry_file), lib/baseline.sh (BASELINES).
+# Uses lib/commands.sh (RUN_AGAIN, run_or_die), lib/flush.sh (flush_to_disk), lib/lib.sh (LOG), os/debian.sh (MIRROR_ADVICE).
+# Reads the parameters IMAGES, KUBEADM_CONFIG, KUBEADM_IMAGES, REGISTRY_MIRROR, SANDBOX_IMAGE.
 
 # pull_images: pulls each wanted image that containerd does not have yet.
 pull_images() {
@@ -76,4 +78,18 @@ wanted_images() {
   kubeadm_images | grep -E "/($KUBEADM_IMAGES):"
   [[ -z ${SANDBOX_IMAGE:-} ]] || printf '%s\n' "$SANDBOX_IMAGE"
   [[ -z $IMAGES ]] || printf '%s\n' "$IMAGES"
+}
+
+# kubeadm_images: prints the images that kubeadm needs for KUBEADM_CONFIG. LISTED_IMAGES is the cache that remember_images fills.
+kubeadm_images() {
+  if [[ -n ${LISTED_IMAGES:-} ]]; then
+    printf '%s\n' "$LISTED_IMAGES"
+  else
+    kubeadm config images list --config /dev/stdin <<<"$KUBEADM_CONFIG" 2>>"$LOG"
+  fi
+}
+
+# remember_images: caches the answer of kubeadm_images. The step must change neither kubeadm nor KUBEADM_CONFIG afterwards.
+remember_images() {
+  LISTED_IMAGES=$(kubeadm_images) || LISTED_IMAGES=''
 }

@@ -1,6 +1,7 @@
 # Reads the dates of a control plane node's certificates, and checks that this host's clock is good enough to renew them.
-# Uses node/servers.sh (server_in), host/host-readings.sh (certificate_dates), control-plane/control-plane-keys.sh (certificate_in).
-# Uses lib/dates.sh (epoch_seconds), lib/lib.sh (as_number, die), lib/schedule.sh (clock_state), node/node.sh (kubelet_certificate_expired).
+# Uses control-plane/control-plane-keys.sh (KUBEADM_CERTIFICATES, certificate_in), host/host-readings.sh (certificate_dates).
+# Uses lib/dates.sh (epoch_seconds), lib/lib.sh (LOG, as_number, die), lib/paths.sh (KUBEADM_PKI, KUBELET_CERTIFICATE).
+# Uses lib/schedule.sh (clock_state), node/key-files.sh (kubelet_certificate_expired), node/servers.sh (server_in).
 
 # future_certificates: prints kubeadm's names for the certificates that are not valid yet. kubeadm cannot tell, because it only lists
 # expiry dates. A certificate is left out if this host lacks its CA's key, and so cannot renew it.

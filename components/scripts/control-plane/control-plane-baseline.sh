@@ -1,11 +1,12 @@
 # Adds a control plane node's static pods, the files that they read, and the cluster's keys to the baseline of the step `update`. A baseline
 # (lib/baseline.sh) records what a step has written, for `kubeadm-ha drift`, and keeps copies of some files below BASELINE_COPIES.
 # With these copies, an update can also undo manual edits that have broken the API.
-# Uses cluster/cluster.sh (cluster_record, key_copies), control-plane/control-plane-files.sh (reads_changed_files).
-# Uses control-plane/static-pods.sh (add_wanted_files_to_rendered, replace_static_pods, static_pods, without_kubelet, works).
-# Uses control-plane/control-plane-keys.sh (is_as_installed), lib/baseline.sh (add_to_baseline, diff_from), lib/commands.sh (run_logged).
-# Uses lib/files.sh (set_access, write_file), lib/lib.sh (die, note), lib/wait.sh (wait_until).
-# Uses node/node-baseline.sh (add_settings_to_baseline, refresh_baseline_copies), node/node.sh (mode_of_copy).
+# Uses api/cluster-record.sh (cluster_record), control-plane/control-plane-files.sh (USED_FILES, WANTED_FILES, reads_changed_files).
+# Uses control-plane/control-plane-keys.sh (is_as_installed, key_copies).
+# Uses control-plane/static-pods.sh (RENDERED, add_wanted_files_to_rendered, replace_static_pods, static_pods, without_kubelet, works).
+# Uses lib/baseline.sh (add_to_baseline, diff_from, without_baseline), lib/commands.sh (run_logged), lib/files.sh (set_access, write_file).
+# Uses lib/lib.sh (die, note), lib/paths.sh (MANIFESTS, STOPPED_MANIFESTS), lib/wait.sh (wait_until), node/key-files.sh (mode_of_copy).
+# Uses node/node-baseline.sh (BASELINE_COPIES, add_settings_to_baseline, refresh_baseline_copies).
 
 # This directory has the baseline's copies of the manifests.
 BASELINE_MANIFESTS=$BASELINE_COPIES$MANIFESTS
@@ -25,8 +26,8 @@ add_control_plane_to_baseline() {
   # Each key has an original in our directory, and a copy in kubeadm's. The copy is written again, unless somebody has changed the original.
   while read -r original copy; do
     if is_as_installed "$original"; then
-      # DRAFT is the baseline that is being written. It is emptied for this call, so that only the entry `copy` below records the file.
-      DRAFT='' write_file "$copy" "$(mode_of_copy "$copy")" <"$original" || true
+      # Only the entry `copy` below records the file.
+      without_baseline write_file "$copy" "$(mode_of_copy "$copy")" <"$original" || true
     fi
     add_to_baseline copy "$copy" "$original"
   done < <(key_copies)

@@ -1,6 +1,6 @@
 # Some arguments of the API server, the controller manager and the scheduler point to a file, such as an audit policy. This script installs
 # those files. The components only read them when they start, so a changed file calls for a restart.
-# Uses lib/commands.sh (run_logged).
+# Uses lib/commands.sh (run_logged), lib/lib.sh (LOG, STATE).
 
 # This directory has the files as the stack file wants them.
 WANTED_FILES=$STATE/files

@@ -1,7 +1,9 @@
 # Gives a running control plane node new keys during its update. The step `certificates` has put the new keys into kubeadm-ha's directory
 # (/var/lib/kubeadm-ha/pki). These functions copy them into kubeadm's directory (KUBEADM_PKI), which has the keys in use.
-# Uses cluster/cluster.sh (key_copies), node/key-files.sh (is_signed_by, trust_in_kubeconfigs), lib/baseline.sh (digest_of).
-# Uses lib/files.sh (write_file), lib/lib.sh (note), node/node.sh (embedded, mode_of_copy).
+# Uses api/kube.sh (embedded), control-plane/control-plane-files.sh (WANTED_FILES, install_files).
+# Uses control-plane/kubeadm-certificates.sh (RENEWING_FILE), lib/baseline.sh (BASELINES, digest_of, without_baseline).
+# Uses lib/files.sh (write_file), lib/lib.sh (PKI, STATE, note), lib/paths.sh (KUBEADM_PKI).
+# Uses node/key-files.sh (SIGNER_CERTIFICATE, is_signed_by, mode_of_copy, trust_in_kubeconfigs).
 
 # This file names the static pods that have not read the new keys yet, a line each. The update restarts them.
 NEW_KEYS=$STATE/new-keys
@@ -41,8 +43,8 @@ install_keys() {
     # The restart is noted before the key changes, so that an interruption cannot lose it.
     readers_of "$copy" >>"$NEW_KEYS"
     sync -d "$NEW_KEYS"
-    # An empty DRAFT keeps the file out of the step's baseline. write_file returns 1 if the file already had this text.
-    DRAFT='' write_file "$copy" "$(mode_of_copy "$copy")" <"$original" || true
+    # write_file returns 1 if the file already had this text.
+    without_baseline write_file "$copy" "$(mode_of_copy "$copy")" <"$original" || true
   done < <(key_copies)
 }
 
@@ -72,4 +74,29 @@ certificates_of_other_cas() {
 # certificate_in FILE: prints the client certificate of a kubeconfig, or else the file itself.
 certificate_in() {
   if [[ $1 == *.conf ]]; then embedded certificate "$1"; else cat "$1"; fi
+}
+
+# install_pki: copies the cluster's CAs and keys from PKI to kubeadm's directory. It also installs the files that the settings of the
+# control plane's components name, which wait in the directory WANTED_FILES.
+install_pki() {
+  local original copy
+  mkdir -p /etc/kubernetes/pki/etcd
+  install_files "$WANTED_FILES"
+  while read -r original copy; do install -m "$(mode_of_copy "$copy")" "$original" "$copy"; done < <(key_copies)
+}
+
+# key_copies: prints a line `SOURCE DESTINATION` for each key and certificate that install_pki copies.
+key_copies() {
+  local file
+  for file in ca.crt ca.key front-proxy-ca.crt front-proxy-ca.key sa.key sa.pub etcd/ca.crt; do
+    echo "$PKI/$file /etc/kubernetes/pki/$file"
+  done
+  # During a rotation of the CA, ca.crt has two certificates. Only then does signer.crt exist, with the one for the controller manager.
+  [[ ! -f $PKI/signer.crt ]] || echo "$PKI/signer.crt $SIGNER_CERTIFICATE"
+  if [[ $ETCD_TOPOLOGY == stacked ]]; then
+    echo "$PKI/etcd/ca.key /etc/kubernetes/pki/etcd/ca.key"
+  else
+    # The node lacks the key of etcd's CA, so kubeadm cannot issue the API server's client certificate for etcd, and gets ours.
+    for file in crt key; do echo "$PKI/etcd/client.$file /etc/kubernetes/pki/apiserver-etcd-client.$file"; done
+  fi
 }

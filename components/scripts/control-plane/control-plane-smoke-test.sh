@@ -1,11 +1,13 @@
 # The smoke test of a control plane node whose static pods an update has replaced. The pods must serve and stay up, and the cluster must be
 # able to create and place (schedule) a pod through this API server. A failed check sets FAILED to the component, and FAULT to its error.
 # `fault TEXT` sets FAULT and always fails, so `CHECK || fault TEXT || return 1` returns if the check fails.
+# Uses api/leases.sh (own_lease, wait_for_own_lease), control-plane/failover-server.sh (CHOSEN_SERVER_FILE).
 # Uses control-plane/static-pod-rollback.sh (failing_static_pod, last_error, wait_for_static_pods).
-# Uses control-plane/static-pods.sh (running_containers, static_pods, works), lib/wait.sh (wait_until).
-# Uses api/leases.sh (own_lease, wait_for_own_lease), node/node-smoke-test.sh (fault, kubelet_error).
-# Uses smoke-test/cluster-smoke-test.sh (await_hold_seconds, skip_pod_checks_if_refused, through_api_server).
+# Uses control-plane/static-pods.sh (running_containers, static_pods, works), host/service-errors.sh (kubelet_error).
+# Uses lib/fault.sh (FAULT, fault), lib/paths.sh (KUBELET_CONF), lib/wait.sh (wait_until).
+# Uses smoke-test/cluster-smoke-test.sh (CHECK_SECONDS, await_hold_seconds, skip_pod_checks_if_refused, through_api_server).
 # Uses smoke-test/kubelet-smoke-test.sh (check_kubelets_answer), smoke-test/test-pods.sh (check_pods_are_placed, remove_probes).
+# Uses smoke-test/user-policies.sh (REFUSAL).
 
 # Whether the cluster created and placed a pod before the change. If not, the smoke test does not demand it afterwards: the change may be a
 # repair, and one repaired control plane node may not be enough.

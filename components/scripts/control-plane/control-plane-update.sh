@@ -1,13 +1,16 @@
 # The parts that a control plane node's update (steps/update-control-plane.sh) and its rollback (version-rollback.sh) share.
-# Uses cluster/cluster.sh (cluster_record, find_stacked_etcd, key_copies, other_control_planes).
-# Uses control-plane/control-plane-baseline.sh (undo_manifest_edits).
+# Uses api/cluster-record.sh (cluster_record, other_control_planes), api/kube.sh (ADMIN_CONF, kube).
+# Uses control-plane/control-plane-baseline.sh (undo_manifest_edits), control-plane/control-plane-keys.sh (key_copies).
+# Uses control-plane/existing-etcd.sh (revive_with_new_etcd_ca).
 # Uses control-plane/join-control-plane.sh (is_complete_control_plane, return_to_etcd).
-# Uses control-plane/kubeadm-certificates.sh (renew_kubelet_certificate), control-plane/running-pods.sh (refuse_second_manifests).
+# Uses control-plane/kubeadm-certificates.sh (renew_kubelet_certificate), control-plane/render-static-pods.sh (SETTINGS_FILE).
+# Uses control-plane/running-pods.sh (refuse_second_manifests).
 # Uses control-plane/static-pod-rollback.sh (failing_static_pod, replace_with_former_manifests, wait_for_static_pods).
-# Uses etcd/etcdctl.sh (can_restart, release_member), control-plane/existing-etcd.sh (revive_with_new_etcd_ca), host/adoption.sh (was_adopted).
-# Uses node/hardened-files.sh (apply_or_undo_hardening), lib/commands.sh (run_logged), lib/lib.sh (die, note), lib/wait.sh (wait_until).
-# Uses network/pod-range.sh (follow_pod_range), node/kubelet.sh (kubelet_version), node/node-baseline.sh (undo_kubelet_edits).
-# Uses node/node.sh (is_set_up, joined_before, kube), node/update-node.sh (start_node, update_node).
+# Uses etcd/etcdctl.sh (can_restart, release_member), etcd/stacked-etcd.sh (find_stacked_etcd), host/adoption.sh (was_adopted).
+# Uses host/membership.sh (is_set_up, joined_before), lib/commands.sh (run_logged), lib/lib.sh (die, note).
+# Uses lib/paths.sh (FORMER_MANIFESTS, JOIN_CONF), lib/wait.sh (wait_until), network/pod-range.sh (follow_pod_range).
+# Uses node/hardened-files.sh (apply_or_undo_hardening), node/kubelet.sh (kubelet_version), node/node-baseline.sh (undo_kubelet_edits).
+# Uses node/update-node.sh (start_node, update_node).
 
 # repair_before_change: makes sure that the kubelet runs, that the API answers, and that this node is a member of stacked etcd.
 # It sets HOST_HAS_JOINED to `no` if the host has yet to join, and the caller then has nothing to do. This is a variable and no exit code,

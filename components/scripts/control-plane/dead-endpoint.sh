@@ -1,8 +1,9 @@
 # Lets a control plane node's kubelet start its static pods although the load balancer leads nowhere, as after a power failure of the site
 # or in a restore. After a boot, the kubelet asks the API for its Node before each attempt to mount a volume, and only a refused connection
 # fails at once (docs/develop/design.md#failover).
-# Uses control-plane/static-pods.sh (running_containers), node/servers.sh (server_in), lib/ports.sh (has_address).
-# Uses lib/wait.sh (wait_until), node/node.sh (api_answers).
+# Uses api/kube.sh (api_answers), control-plane/static-pods.sh (running_containers), lib/lib.sh (PKI, SCRIPTS).
+# Uses lib/paths.sh (KUBEADM_PKI, KUBELET_CONF, MANIFESTS), lib/ports.sh (has_address), lib/wait.sh (wait_until).
+# Uses node/servers.sh (server_in).
 
 DEAD_ENDPOINT_TABLE=kubeadm-ha-dead-endpoint
 DEAD_ENDPOINT_SECONDS=30

@@ -1,7 +1,7 @@
 # Introduces the generated key for Secrets in two phases, because no API server may write with the key before all can read with it. A
 # running API server first gets an EncryptionConfiguration (components/render/kubernetes/encryption.ts) with the provider `identity` in
 # front, so that it still writes plain text. The step `encrypt` later removes that line, which it finds by the comment ONLY_READING.
-# Uses lib/lib.sh (die), node/node.sh (is_set_up).
+# Uses control-plane/control-plane-files.sh (USED_FILES, WANTED_FILES), host/membership.sh (is_set_up), lib/lib.sh (die).
 
 ENCRYPTION_FILE=kubeadm-ha-encryption.yaml
 ONLY_READING='# until all API servers have the key'

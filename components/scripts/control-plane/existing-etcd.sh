@@ -2,9 +2,11 @@
 # ETCD_ENDPOINTS, its URLs separated by spaces, and ETCD_PREFIX, below which the API servers keep their keys.
 # The client files for etcd exist twice: the stack's copy is in $PKI/etcd (ca.crt, client.crt, client.key), where etcdctl_at reads them, and
 # the API server's copy is in /etc/kubernetes/pki. $STATE is /var/lib/kubeadm-ha, and $LOG is the step's log file.
-# Uses etcd/snapshots.sh (has_valid_checksum, refuse_full_disk), control-plane/static-pods.sh (end_containers, without_kubelet, works).
-# Uses etcd/etcdctl.sh (etcdctl_at), lib/files.sh (contains, write_file, write_if_changed), lib/flush.sh (end_work).
-# Uses lib/lib.sh (die, note, warn), lib/wait.sh (wait_until), node/node.sh (mode_of_copy).
+# Uses control-plane/static-pods.sh (end_containers, without_kubelet, works), etcd/etcdctl.sh (etcdctl_at).
+# Uses etcd/snapshots.sh (SNAPSHOTS, has_valid_checksum, refuse_full_disk), lib/baseline.sh (without_baseline), lib/commands.sh (RUN_AGAIN).
+# Uses lib/files.sh (contains, write_file, write_if_changed), lib/flush.sh (end_work), lib/lib.sh (LOG, PKI, STATE, die, note, warn).
+# Uses lib/paths.sh (MANIFESTS), lib/wait.sh (wait_until), node/key-files.sh (mode_of_copy).
+# Reads the parameters ETCD_ENDPOINTS, ETCD_PREFIX.
 
 # This file exists from a change of etcd's CAs until the API server has restarted. The API server only reads the CAs when it starts.
 NEW_ETCD_CA=$STATE/new-etcd-ca
@@ -28,10 +30,10 @@ try_etcd_access() {
   # The endpoints are sorted into `accepting` and `failing` by the new credentials. `lost` has the failing ones that accept the old ones.
   local trial=$STATE/etcd-trial url accepting=() failing=() lost=() error=''
   install -d -m 0700 "$trial" "$trial/etcd"
-  # The new files go into a trial directory, and `PKI=$trial` makes etcdctl use them. DRAFT='' keeps a file out of the step's baseline.
-  DRAFT='' write_if_changed "$trial/etcd/ca.crt" 0600 "$1"
-  DRAFT='' write_if_changed "$trial/etcd/client.crt" 0600 "$2"
-  DRAFT='' write_if_changed "$trial/etcd/client.key" 0600 "$3"
+  # The new files go into a trial directory, and `PKI=$trial` makes etcdctl use them.
+  without_baseline write_if_changed "$trial/etcd/ca.crt" 0600 "$1"
+  without_baseline write_if_changed "$trial/etcd/client.crt" 0600 "$2"
+  without_baseline write_if_changed "$trial/etcd/client.key" 0600 "$3"
   for url in ${ETCD_ENDPOINTS:?}; do
     if PKI=$trial accepts_our_client "$url"; then
       accepting+=("$url")
@@ -68,9 +70,9 @@ use_etcd_access() {
   # write_file returns 1 if the file already has the text, hence `|| true`.
   if ! cmp -s "$PKI/etcd/ca.crt" "$folder/etcd/ca.crt"; then
     : >"$NEW_ETCD_CA"
-    DRAFT='' write_file "$folder/etcd/ca.crt" "$(mode_of_copy "$folder/etcd/ca.crt")" <"$PKI/etcd/ca.crt" || true
+    without_baseline write_file "$folder/etcd/ca.crt" "$(mode_of_copy "$folder/etcd/ca.crt")" <"$PKI/etcd/ca.crt" || true
   fi
-  for part in key crt; do DRAFT='' write_file "$folder/apiserver-etcd-client.$part" 0600 <"$PKI/etcd/client.$part" || true; done
+  for part in key crt; do without_baseline write_file "$folder/apiserver-etcd-client.$part" 0600 <"$PKI/etcd/client.$part" || true; done
 }
 
 # revive_with_new_etcd_ca: restarts the API server if etcd's CAs have changed and the server is not ready. With the old CAs it may have lost

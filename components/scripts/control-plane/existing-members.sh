@@ -2,8 +2,9 @@
 # That matters if its members run on the stack's hosts, as with kubespray. This file only reads from etcd.
 # The members are taken from etcd's own list, because ETCD_ENDPOINTS may name only some of them, or a load balancer.
 # A "voter" is a member that is not a learner. A member "serves" if it answers a read (first_key_at). ADDRESSES are separated by spaces.
-# Uses etcd/etcdctl.sh (etcd_members, host_of), control-plane/existing-etcd.sh (find_existing_member, first_key_at, last_etcd_error).
-# Uses lib/lib.sh (die), lib/ports.sh (has_address), lib/records.sh (pick), lib/wait.sh (wait_until).
+# Uses control-plane/existing-etcd.sh (find_existing_member, first_key_at, last_etcd_error), etcd/etcdctl.sh (etcd_members, host_of).
+# Uses lib/commands.sh (RUN_AGAIN), lib/lib.sh (LOG, die), lib/ports.sh (has_address), lib/records.sh (pick), lib/wait.sh (wait_until).
+# Reads the parameters ETCD_ENDPOINTS.
 
 # existing_voters: prints a line `NAME CLIENT-URL PEER-HOST` for each voter, and fails if no member serves.
 existing_voters() {

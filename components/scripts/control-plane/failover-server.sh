@@ -2,9 +2,11 @@
 # `failover: fast`. Normally that is the load balancer, so both keep working when their node's API server fails. But Kubernetes does not
 # allow them to use an API server of an older minor version, to which the load balancer may lead during an upgrade or a rollback. They then
 # use their node's own API server instead (docs/develop/design.md#failover).
-# Uses control-plane/static-pods.sh (end_containers, replace_static_pods, running_containers).
-# Uses node/servers.sh (server_in, set_server, trusted_api_answers), lib/files.sh (contains, write_if_changed).
-# Uses lib/versions.sh (minor_of), lib/wait.sh (wait_until), api/leases.sh (renew_own_lease), node/node.sh (kube).
+# Uses api/kube.sh (kube), api/leases.sh (renew_own_lease), api/nodes.sh (VERSION_OF_NODE).
+# Uses control-plane/static-pods.sh (RENDERED, end_containers, replace_static_pods, running_containers), lib/baseline.sh (without_baseline).
+# Uses lib/files.sh (contains, write_if_changed), lib/lib.sh (STATE), lib/paths.sh (KUBELET_CONF), lib/versions.sh (minor_of).
+# Uses lib/wait.sh (wait_until), node/servers.sh (server_in, set_server, trusted_api_answers).
+# Reads the parameters FAILOVER_SERVER.
 
 # This file exists while the node has `failover: fast`. It has the `host:port` that was last chosen.
 CHOSEN_SERVER_FILE=$STATE/failover-server
@@ -14,11 +16,11 @@ CHOSEN_SERVER_FILE=$STATE/failover-server
 # A Node has its kubelet's version, and that is enough, because a kubelet is never newer than its node's API server.
 allowed_server() {
   local has_older_node
-  # VERSION_OF_NODE defines jq's `kubelet_version`. A version that cannot be read counts as older.
+  # VERSION_OF_NODE defines jq's `node_version`. A version that cannot be read counts as older.
   has_older_node=$(kube get nodes -l node-role.kubernetes.io/control-plane -o json |
     jq -r --arg own "$HOST_NAME" --arg names "${2:-}" --argjson minor "$(minor_of "$KUBERNETES_VERSION")" "$VERSION_OF_NODE"'
       def is_compared: .metadata.name | . != $own and ($names == "" or IN($names | splits(" ")));
-      def kubelet_minor: first(kubelet_version | split(".")[1] | tonumber?) // 0;
+      def kubelet_minor: first(node_version | split(".")[1] | tonumber?) // 0;
       any(.items[] | select(is_compared); kubelet_minor < $minor)') || return 1
   if [[ $has_older_node == false ]]; then printf %s "$1"; else printf %s "$ADDRESS:6443"; fi
 }
@@ -38,8 +40,7 @@ uses_server() {
 }
 
 record_server() {
-  # An empty DRAFT, here and below, keeps the file out of the step's baseline (lib/baseline.sh).
-  DRAFT='' write_if_changed "$CHOSEN_SERVER_FILE" 0600 "$1"
+  without_baseline write_if_changed "$CHOSEN_SERVER_FILE" 0600 "$1"
 }
 
 # replace_pods_and_set_server SERVER NAME...: gives these static pods their new manifests from the directory RENDERED, while the caller
@@ -48,8 +49,8 @@ record_server() {
 replace_pods_and_set_server() {
   if [[ -n $1 ]]; then
     record_server "$1"
-    DRAFT='' set_server /etc/kubernetes/controller-manager.conf "$1"
-    [[ $1 == "$ADDRESS:6443" ]] || DRAFT='' set_server "$KUBELET_CONF" "$1"
+    without_baseline set_server /etc/kubernetes/controller-manager.conf "$1"
+    [[ $1 == "$ADDRESS:6443" ]] || without_baseline set_server "$KUBELET_CONF" "$1"
   fi
   replace_static_pods "$RENDERED" "${@:2}"
 }
@@ -58,7 +59,7 @@ replace_pods_and_set_server() {
 # version. In a rollback the kubelets go back first, so only the controller managers have to move.
 point_controller_manager_here() {
   if [[ ! -f $CHOSEN_SERVER_FILE ]] || contains "$CHOSEN_SERVER_FILE" "$ADDRESS:6443"; then return 0; fi
-  DRAFT='' set_server /etc/kubernetes/controller-manager.conf "$ADDRESS:6443"
+  without_baseline set_server /etc/kubernetes/controller-manager.conf "$ADDRESS:6443"
   end_containers kube-controller-manager
   record_server "$ADDRESS:6443"
 }
@@ -67,7 +68,7 @@ point_controller_manager_here() {
 # kubeconfig was pointed at this node's own API server, as kubeadm does.
 return_to_chosen_server() {
   [[ -f $CHOSEN_SERVER_FILE && $1 == @(kubelet|controller-manager) ]] || return 0
-  DRAFT='' set_server "/etc/kubernetes/$1.conf" "$(<"$CHOSEN_SERVER_FILE")"
+  without_baseline set_server "/etc/kubernetes/$1.conf" "$(<"$CHOSEN_SERVER_FILE")"
 }
 
 # end_cut_off_controller_manager: ends the controller manager if this node's API server has ended, and no other one answers at the chosen

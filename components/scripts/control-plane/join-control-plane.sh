@@ -1,14 +1,23 @@
 # shellcheck disable=SC2153 # ADDRESS is a parameter of join.sh
 # The parts of the step `join` that only concern control plane nodes. They also let a node join stacked etcd again after it has lost its
 # etcd member. A new etcd member begins as a learner, which does not vote, and is promoted when it has all data.
-# Uses backup/restore.sh (put_data_aside).
-# Uses cluster/cluster.sh (cluster_record, find_stacked_etcd, mark_node_dedicated, other_control_planes, require_api_server).
+# Uses api/cluster-record.sh (cluster_record, other_control_planes), api/kube.sh (api_answers, kube, require_api_server).
+# Uses backup/restore.sh (put_data_aside), containerd/images.sh (kubeadm_images).
+# Uses control-plane/control-plane-baseline.sh (BASELINE_MANIFESTS).
 # Uses control-plane/static-pods.sh (end_containers, start_static_pods, stop_stacked_etcd, without_kubelet).
 # Uses etcd/etcdctl.sh (etcd_members, etcdctl_at, host_of, initial_cluster, learner_started, member_ids, own_membership, promote).
-# Uses etcd/etcdctl.sh (remove_members_at, serves), host/adoption.sh (was_adopted), lib/commands.sh (run_logged, run_or_die).
-# Uses lib/lib.sh (die, note), lib/ports.sh (tcp_open), lib/records.sh (pick), lib/wait.sh (wait_until).
-# Uses network/pod-range.sh (follow_pod_range), node/kubelet.sh (kubelet_version).
-# Uses node/node.sh (api_answers, is_set_up, joined_before, kube, kubeadm_images).
+# Uses etcd/etcdctl.sh (remove_members_at, serves), etcd/stacked-etcd.sh (find_stacked_etcd), host/adoption.sh (was_adopted).
+# Uses host/membership.sh (is_set_up, joined_before), lib/baseline.sh (BASELINES), lib/commands.sh (RUN_AGAIN, run_logged, run_or_die).
+# Uses lib/lib.sh (LOG, die, note), lib/paths.sh (COMPLETE_DATA, STOPPED_MANIFESTS), lib/ports.sh (tcp_open), lib/records.sh (pick).
+# Uses lib/wait.sh (wait_until), network/pod-range.sh (follow_pod_range), node/kubelet.sh (kubelet_version).
+
+# Callers add this advice to their error if a control plane node does not reach the endpoint.
+HAIRPIN_ADVICE="a control plane must also reach itself through the load balancer: AWS's Network Load Balancer needs client IP\
+ preservation off for that, Azure's internal and Google Cloud's passthrough load balancers cannot do it (kubeadm-ha/docs/start/topologies.md)"
+# kubeadm sets this taint and this label on control plane nodes. The taint keeps users' pods away, and the label keeps away the load
+# balancers of Services, such as MetalLB or a cloud's.
+CONTROL_PLANE_TAINT="node-role.kubernetes.io/control-plane:NoSchedule"
+EXCLUDING_LABEL="node.kubernetes.io/exclude-from-external-load-balancers"
 
 # is_complete_control_plane: succeeds if this host's API server is ready, and its stacked etcd member votes. That tells whether an
 # interrupted join had already done all its work.
@@ -155,4 +164,10 @@ join_etcd_again() {
   start_static_pods etcd
   wait_until 180 "the etcd member to start" learner_started "$id" || die "the etcd member does not start" \
     "see /var/log/pods/kube-system_etcd-$HOST_NAME*"
+}
+
+# mark_node_dedicated NODE: gives the Node that taint and that label.
+mark_node_dedicated() {
+  run_logged kube taint node "$1" --overwrite "$CONTROL_PLANE_TAINT"
+  run_logged kube label node "$1" --overwrite "$EXCLUDING_LABEL="
 }

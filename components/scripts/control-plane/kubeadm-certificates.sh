@@ -1,10 +1,12 @@
 # Renews the certificates that kubeadm has issued on a control plane node, and restarts the components that need it. The API server and etcd
 # reload their certificates while they run. The update and the weekly step `renew-certificates` use these functions.
-# Uses cluster/cluster-lock.sh (own_api_server), cluster/cluster.sh (login_user_kubeconfig).
+# Uses api/kube.sh (own_api_server).
 # Uses control-plane/certificate-dates.sh (future_certificates, kubelet_certificate_invalid, refuse_wrong_clock, stale_components).
-# Uses control-plane/static-pods.sh (end_containers), control-plane/user-pods.sh (restart_pods_older_than).
-# Uses node/key-files.sh (trust_in_kubeconfigs), lib/commands.sh (run_logged), lib/files.sh (write_if_changed), lib/flush.sh (end_work).
-# Uses lib/lib.sh (as_number, die, note), lib/wait.sh (wait_until).
+# Uses control-plane/login-kubeconfig.sh (KUBECONFIG_USER_FILE, login_user_kubeconfig), control-plane/static-pods.sh (end_containers).
+# Uses control-plane/user-pods.sh (restart_pods_older_than), lib/commands.sh (RUN_AGAIN, run_logged), lib/files.sh (write_if_changed).
+# Uses lib/flush.sh (end_work), lib/lib.sh (LOG, STATE, as_number, die, note), lib/paths.sh (KUBELET_CERTIFICATE, MANIFESTS).
+# Uses lib/wait.sh (wait_until), node/key-files.sh (SIGNER_CERTIFICATE, trust_in_kubeconfigs).
+# Reads the parameters CERTIFICATE_NAMES.
 
 API_SERVER_CERTIFICATE=/etc/kubernetes/pki/apiserver
 # New certificates are issued in this directory. It is on the same file system, so that a rename replaces the old file as a whole.

@@ -1,5 +1,8 @@
 # Lets kubeadm render the manifests of the static pods into a directory of ours, for an update or a rollback. Nothing that runs is changed.
-# Uses lib/commands.sh (run_or_die), lib/files.sh (write_if_changed), lib/lib.sh (note), node/patches.sh (write_patches).
+# Uses control-plane/control-plane-baseline.sh (BASELINE_MANIFESTS), control-plane/static-pods.sh (RENDERED).
+# Uses lib/commands.sh (RUN_AGAIN, run_or_die), lib/files.sh (write_if_changed), lib/lib.sh (STATE, note), lib/paths.sh (MANIFESTS).
+# Uses node/patches.sh (write_patches).
+# Reads the parameters KUBEADM_CONFIG, OWN_CONFIG, PATCHES, VERIFY_KUBELETS.
 
 # This file has kubeadm's configuration while the step runs. STATE is kubeadm-ha's directory on the host.
 SETTINGS_FILE=$STATE/kubeadm-settings.yaml

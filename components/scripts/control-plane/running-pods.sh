@@ -1,7 +1,8 @@
 # Checks that a control plane node runs its static pods as their manifests say. The kubelet reads every file in the manifests' directory
 # whose name does not begin with a dot. If two files define the same pod, such as etcd.yaml and etcd.yaml.bak, the kubelet may run either.
 # Uses addons/manifests.sh (parse_manifest), control-plane/static-pods.sh (running_containers, static_pods).
-# Uses control-plane/user-pods.sh (parts_in, pods_in), lib/lib.sh (die), lib/wait.sh (wait_until).
+# Uses control-plane/user-pods.sh (PRESENT_PODS, WANTED_PODS, parts_in, pods_in), lib/commands.sh (RUN_AGAIN), lib/lib.sh (STATE, die).
+# Uses lib/paths.sh (MANIFESTS, STOPPED_MANIFESTS), lib/wait.sh (wait_until).
 
 # pod_in FILE: prints the manifest as JSON, and fails for a file that is no manifest. kubectl's errors are hidden: they may quote a secret.
 pod_in() {

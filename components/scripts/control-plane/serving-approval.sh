@@ -1,8 +1,9 @@
 # Approves the kubelets' requests for serving certificates (CertificateSigningRequests). A request may only ask for the name and the
 # addresses that kubeadm-ha has recorded in the cluster for that node. The Node's own status does not count, because its kubelet writes it.
 # No request is denied, so that another approver can still approve it.
-# Uses cluster/cluster.sh (cluster_record), host/ipv6.sh (ipv6_digits), lib/lib.sh (not_checked, note, warn).
-# Uses lib/members.sh (recorded_address), lib/records.sh (pick), node/node.sh (kube), api/serving-requests.sh (waiting_requests).
+# Uses api/cluster-record.sh (cluster_record), api/kube.sh (kube).
+# Uses api/serving-requests.sh (OBJECTION_KEY, SIGNING_REQUESTS, waiting_requests), host/ipv6.sh (ipv6_digits).
+# Uses lib/lib.sh (LOG, not_checked, note, warn), lib/members.sh (recorded_address), lib/records.sh (pick), lib/schedule.sh (SCHEDULED).
 
 # approves_kubelets: succeeds if the stack file asks kubeadm-ha to approve requests. prepare-node.sh then schedules the step
 # approve-kubelets, which leaves a file with its parameters in SCHEDULED.

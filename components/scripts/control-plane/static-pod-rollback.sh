@@ -1,8 +1,10 @@
 # Rolls back a failed change of a control plane node's static pods. Before an update replaces the manifests in MANIFESTS, it copies them to
 # the directory FORMER_MANIFESTS, together with the files that the pods read (USED_FILES). If the new pods fail, the copies are put back.
-# Uses control-plane/static-pods.sh (replace_static_pods, static_pods, without_kubelet, works).
-# Uses control-plane/failover-server.sh (point_controller_manager_here), lib/commands.sh (run_logged), lib/files.sh (write_file).
-# Uses lib/flush.sh (end_work, flush_to_disk), lib/lib.sh (die, note), lib/versions.sh (later_minor), lib/wait.sh (wait_until).
+# Uses control-plane/control-plane-files.sh (USED_FILES).
+# Uses control-plane/failover-server.sh (CHOSEN_SERVER_FILE, point_controller_manager_here).
+# Uses control-plane/static-pods.sh (replace_static_pods, static_pods, without_kubelet, works), lib/commands.sh (RUN_AGAIN, run_logged).
+# Uses lib/files.sh (write_file), lib/flush.sh (end_work, flush_to_disk), lib/lib.sh (LOG, die, note).
+# Uses lib/paths.sh (FORMER_MANIFESTS, MANIFESTS), lib/versions.sh (later_minor), lib/wait.sh (wait_until).
 # Uses node/node-baseline.sh (refresh_baseline_copies).
 
 # save_former_manifests NAME...: copies the manifests of these pods, and USED_FILES. Copies from an interrupted run are not overwritten,

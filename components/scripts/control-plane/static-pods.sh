@@ -1,15 +1,12 @@
 # Stops, starts and replaces chosen static pods of kubeadm on a control plane node, such as etcd. The node's other pods keep running.
 # ADDRESS is this host's address, and STATE is kubeadm-ha's data directory on the host.
-# Uses control-plane/control-plane-files.sh (install_files), control-plane/running-pods.sh (refuse_second_manifests).
-# Uses etcd/etcdctl.sh (serves), control-plane/failover-server.sh (end_cut_off_controller_manager, stand_in_for_kubelet).
-# Uses lib/commands.sh (run_logged), lib/lib.sh (die), lib/wait.sh (wait_until), node/node.sh (api_answers).
+# Uses api/kube.sh (api_answers), control-plane/control-plane-files.sh (WANTED_FILES, install_files).
+# Uses control-plane/failover-server.sh (CHOSEN_SERVER_FILE, end_cut_off_controller_manager, stand_in_for_kubelet).
+# Uses control-plane/running-pods.sh (refuse_second_manifests), etcd/etcdctl.sh (serves), lib/commands.sh (RUN_AGAIN, run_logged).
+# Uses lib/lib.sh (LOG, STATE, die), lib/paths.sh (MANIFESTS, STOPPED_MANIFESTS), lib/wait.sh (wait_until).
 # Uses node/restart-kubelet.sh (start_kubelet).
+# Reads the parameters FAILOVER_SERVER.
 
-MANIFESTS=/etc/kubernetes/manifests
-# The manifests of stopped static pods are kept here, so they also stay stopped after a reboot.
-STOPPED_MANIFESTS=$STATE/stopped-manifests
-# While an update replaces static pods, this directory has the last manifests that worked.
-FORMER_MANIFESTS=$STATE/former-manifests
 # An update renders the new manifests into this directory. They stay there until their pods work.
 RENDERED=$STATE/rendered-manifests
 

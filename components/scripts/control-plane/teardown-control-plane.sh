@@ -1,6 +1,8 @@
 # The part of the teardown that only concerns control plane nodes. node/teardown-node.sh removes what every node has.
-# Uses cluster/cluster.sh (is_of_this_cluster), control-plane/user-pods.sh (end_all_user_pods, remove_user_pods).
-# Uses guard/guards.sh (remove_guard), host/adoption.sh (was_adopted), host/teardown-limits.sh (within), lib/lib.sh (note).
+# Uses control-plane/login-kubeconfig.sh (KUBECONFIG_USER_FILE, is_of_this_cluster).
+# Uses control-plane/user-pods.sh (end_all_user_pods, remove_user_pods), guard/guards.sh (remove_guard), host/adoption.sh (was_adopted).
+# Uses host/teardown-limits.sh (within), lib/lib.sh (LOG, PKI, note).
+# Reads the parameters LOGIN_USER.
 
 # clean_control_plane: gives each part a time limit. The text after the limit names what is left behind if the time runs out.
 clean_control_plane() {

@@ -2,10 +2,11 @@
 # or the API's endpoint. A pod such as kube-vip may serve that endpoint, and the last functions let it do so during `kubeadm init`.
 # The file WANTED_PODS lists each pod's files and containers as the stack file wants them, and PRESENT_PODS those that may be on this host.
 # `parts_in LIST file NAMES` prints the paths of the named pods' files from such a list, and `parts_in LIST container NAMES` the containers.
-# Uses control-plane/static-pods.sh (running_containers, without_kubelet).
-# Uses control-plane/user-pods.sh (copy_below, install_user_pods, parts_in, pods_in, put_pod_file, replace_user_pods).
-# Uses lib/commands.sh (run_logged), lib/files.sh (write_if_changed), lib/flush.sh (end_work, flush_to_disk), lib/lib.sh (die, note).
-# Uses lib/wait.sh (wait_until), node/node.sh (api_answers, kube).
+# Uses api/kube.sh (api_answers, kube), control-plane/static-pods.sh (running_containers, without_kubelet).
+# Uses control-plane/user-pods.sh (PRESENT_PODS, USER_PODS, WANTED_PODS, copy_below, install_user_pods, parts_in, pods_in, put_pod_file).
+# Uses control-plane/user-pods.sh (replace_user_pods), lib/commands.sh (RUN_AGAIN, run_logged), lib/fault.sh (FAULT).
+# Uses lib/files.sh (write_if_changed), lib/flush.sh (end_work, flush_to_disk), lib/lib.sh (LOG, die, note), lib/wait.sh (wait_until).
+# Reads the parameters ENDPOINT.
 
 # While pods change, this directory keeps what a rollback needs:
 #   names   the pods that change

@@ -3,9 +3,10 @@
 # The stack file must name that address. It is not derived from the endpoint, which could resolve to a host's own address.
 # An argument NAMES has pods' names, separated by spaces or line breaks. MANIFESTS is /etc/kubernetes/manifests.
 # `without_kubelet COMMAND...` stops the kubelet while the command runs, so that nothing restarts the containers.
-# Uses cluster/cluster.sh (cluster_record), control-plane/static-pods.sh (end_containers, running_containers, without_kubelet).
-# Uses lib/baseline.sh (access_of), lib/commands.sh (attempt, run_logged, run_or_die), lib/files.sh (set_access, write_if_changed).
-# Uses lib/lib.sh (note), lib/ports.sh (has_address), lib/wait.sh (wait_until).
+# Uses api/cluster-record.sh (cluster_record), control-plane/static-pods.sh (end_containers, running_containers, without_kubelet).
+# Uses host/teardown-folders.sh (FOLDERS), lib/baseline.sh (access_of), lib/commands.sh (RUN_AGAIN, attempt, run_logged, run_or_die).
+# Uses lib/files.sh (set_access, write_if_changed), lib/lib.sh (STATE, note), lib/paths.sh (MANIFESTS), lib/ports.sh (has_address).
+# Uses lib/wait.sh (wait_until).
 
 USER_PODS=$STATE/static-pods
 # This file lists the pods that the stack file wants. A pod has a line for each of its parts, and the second word is the part's kind:

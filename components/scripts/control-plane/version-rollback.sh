@@ -3,18 +3,22 @@
 # - ROLLBACK=in-turns calls roll_back_kubelet in a running cluster. Kubelets go back first, because none may be newer than an API server.
 # - ROLLBACK=in-place calls roll_back_in_place during the restore of a snapshot, while there is no API.
 # KUBERNETES_VERSION is the older version. render_manifests lets kubeadm write the static pods of that version into the directory RENDERED.
-# Uses cluster/check-upgrade.sh (kubeadm_configmap_version, write_kubeadm_configmap), cluster/cluster.sh (find_stacked_etcd).
+# Uses api/kube.sh (kube), control-plane/control-plane-baseline.sh (BASELINE_MANIFESTS).
 # Uses control-plane/control-plane-update.sh (keep_present_baseline, repair_before_change, update_node_and_kubelet_configmap).
-# Uses control-plane/control-plane-update.sh (upload_configmap), control-plane/kubeadm-certificates.sh (issue_component_certificate).
-# Uses control-plane/render-static-pods.sh (delete_rendered_files, render_manifests).
+# Uses control-plane/control-plane-update.sh (upload_configmap), control-plane/failover-server.sh (point_controller_manager_here).
+# Uses control-plane/kubeadm-certificates.sh (issue_component_certificate).
+# Uses control-plane/kubeadm-upgrade.sh (kubeadm_configmap_version, write_kubeadm_configmap).
+# Uses control-plane/render-static-pods.sh (SETTINGS_FILE, delete_rendered_files, render_manifests).
 # Uses control-plane/running-pods.sh (refuse_second_manifests).
 # Uses control-plane/static-pod-rollback.sh (failing_static_pod, wait_for_static_pods).
-# Uses control-plane/static-pods.sh (add_wanted_files_to_rendered, replace_static_pods, static_pods, without_kubelet, works).
-# Uses etcd/voters.sh (can_lose_voters, correct_checkpoint, refuse_lost_voters).
-# Uses control-plane/failover-server.sh (point_controller_manager_here), lib/files.sh (write_file), lib/flush.sh (end_work).
-# Uses lib/lib.sh (die, note), lib/versions.sh (later_minor), lib/wait.sh (wait_until), lib/words.sh (in_one_line).
-# Uses node/kubelet.sh (kubelet_version), node/node.sh (is_set_up, joined_before, kube).
-# Uses node/rejoin.sh (rejoin_control_plane, replace_kubelet_in_place), os/debian.sh (has_downloads).
+# Uses control-plane/static-pods.sh (RENDERED, add_wanted_files_to_rendered, replace_static_pods, static_pods, without_kubelet, works).
+# Uses etcd/stacked-etcd.sh (find_stacked_etcd), etcd/voters.sh (can_lose_voters, correct_checkpoint, refuse_lost_voters).
+# Uses host/membership.sh (is_set_up, joined_before), lib/commands.sh (RUN_AGAIN), lib/files.sh (write_file), lib/flush.sh (end_work).
+# Uses lib/lib.sh (LOG, die, note), lib/paths.sh (FORMER_MANIFESTS, KUBEADM_PKI, MANIFESTS, STOPPED_MANIFESTS).
+# Uses lib/versions.sh (later_minor), lib/wait.sh (wait_until), lib/words.sh (in_one_line).
+# Uses node/kubelet.sh (KUBELET_PACKAGES, kubelet_version), node/rejoin.sh (rejoin_control_plane, replace_kubelet_in_place).
+# Uses os/debian.sh (has_downloads).
+# Reads the parameters KUBEADM_CONFIG, OWN_CONFIG.
 
 # roll_back_kubelet: takes only the kubelet back, and leaves the static pods to the normal update. It also rewrites the ConfigMaps
 # kubeadm-config and kubelet-config in the form that the older kubeadm can read, because the workers go back next.

@@ -1,8 +1,9 @@
 # `kubeadm-ha convert` gives a node of another installer, such as kubespray, apt packages and kubeadm's usual paths. These functions find
 # out what has to be converted, and change nothing. A program or a systemd unit is called loose if no package has installed it.
 # KEYS_FOLDER is the directory in which the other installer keeps the cluster's keys.
-# Uses conversion/conversion.sh (with_usual_keys), containerd/containerd-version.sh (containerd_version).
-# Uses inspection/services.sh (command_of, property), os/debian.sh (package_of).
+# Uses containerd/containerd-version.sh (containerd_version), conversion/conversion.sh (with_usual_keys).
+# Uses inspection/services.sh (command_of, property), lib/paths.sh (MANIFESTS), os/debian.sh (package_of).
+# Reads the parameters KEYS_FOLDER.
 
 # parts_to_convert: prints `containerd`, `kubernetes` and `keys`, each on a line if the node needs that conversion.
 parts_to_convert() {

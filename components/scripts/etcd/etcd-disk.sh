@@ -1,6 +1,7 @@
 # Measures for `kubeadm-ha status` how long this host's etcd member waits for its disk (cli/commands/status/facts.ts).
 # etcd's own figures count, because a test file may be faster than etcd's log. They are sums since etcd's start, so the present is the
 # difference of two readings.
+# Uses lib/lib.sh (LOG, PKI), lib/paths.sh (ETCD_DATA).
 
 # read_etcd_disk ADDRESS SECONDS: reports the disk if each flush of etcd's log now takes over 32 ms, and whether processors are free.
 read_etcd_disk() {

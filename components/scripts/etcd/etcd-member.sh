@@ -3,11 +3,12 @@
 # etcdctl.sh has the functions that also suit a stacked etcd. Its find_healthy_member searches the hosts in ETCD_HOSTS, and sets
 # HEALTHY_MEMBER to the address that later requests go to.
 # Uses etcd/etcdctl.sh (etcd_members, etcd_record, etcdctl_at, find_healthy_member, has_data, recorded_etcd_members).
-# Uses etcd/former-etcd.sh (refuse_former_etcd), lib/commands.sh (cannot_check, run_logged, run_or_die), lib/files.sh (write_if_changed).
-# Uses lib/lib.sh (die), lib/members.sh (refuse_unknown_members), lib/records.sh (pick), lib/reload.sh (need_reload, write_unit).
+# Uses etcd/former-etcd.sh (refuse_former_etcd), lib/commands.sh (ETCD_IS_FULL, RUN_AGAIN, cannot_check, run_logged, run_or_die).
+# Uses lib/files.sh (write_if_changed), lib/lib.sh (LOG, PKI, STATE, die), lib/members.sh (refuse_unknown_members).
+# Uses lib/paths.sh (ETCD_DATA, ETCD_MEMBER, ETCD_PKI), lib/records.sh (pick), lib/reload.sh (need_reload, write_unit).
 # Uses lib/wait.sh (wait_until).
+# Reads the parameters ETCD_ENVIRONMENT, ETCD_UNIT, ETCD_VERSION, MEMBERS.
 
-ETCD_PKI=/etc/etcd/pki
 ETCD_SETTINGS=/etc/etcd/etcd.env
 ETCD_SERVICE=/etc/systemd/system/etcd.service
 # The settings in this file override ETCD_SETTINGS for exactly one start. Only an initialization and a join write it (start_once).

@@ -1,7 +1,7 @@
 # Installs etcd, etcdctl and etcdutl on a control plane node during its preparation, so that steps can use them outside etcd's container.
 # They go into LIBRARY, which is /usr/local/lib/kubeadm-ha.
-# Uses etcd/snapshots.sh (can_restore), containerd/image-files.sh (unpack_from_image), containerd/images.sh (fetch_image).
-# Uses lib/commands.sh (run_logged, run_or_die), node/node.sh (kubeadm_images).
+# Uses containerd/image-files.sh (unpack_from_image), containerd/images.sh (fetch_image, kubeadm_images), etcd/snapshots.sh (can_restore).
+# Uses lib/commands.sh (run_logged, run_or_die), lib/lib.sh (LIBRARY, LOG, STATE), lib/paths.sh (STOPPED_MANIFESTS).
 
 # The temporary directory into which an image of etcd is unpacked.
 ETCD_IMAGE=$STATE/etcd-image

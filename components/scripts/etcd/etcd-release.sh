@@ -1,6 +1,7 @@
 # Downloads a release of etcd to a host of an external etcd, verifies its checksum, and installs it in /opt/etcd/vVERSION.
 # The step prepare-etcd gives ETCD_VERSION, the base URL ETCD_SOURCE, and the archives' checksums SHA256_AMD64 and SHA256_ARM64.
-# Uses lib/commands.sh (run_logged, run_or_die), lib/lib.sh (die, note).
+# Uses lib/commands.sh (RUN_AGAIN, run_logged, run_or_die), lib/lib.sh (LOG, die, note).
+# Reads the parameters ETCD_SOURCE, ETCD_VERSION, SHA256_AMD64, SHA256_ARM64.
 
 RELEASES=/opt/etcd
 

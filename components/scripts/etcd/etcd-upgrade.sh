@@ -1,9 +1,10 @@
 # Prepares a stacked or an external etcd for its next minor version, before the first member is upgraded.
 # A checkpoint is raft's own snapshot (member/snap/*.snap), from which a starting member replays its log. It is not a backup.
 # HEALTHY_MEMBER is the address of a working member, which the caller has chosen.
-# Uses etcd/etcdctl.sh (etcd_members, etcd_metric, etcdctl_at, host_of, serves, status_field).
-# Uses lib/lib.sh (as_number, die, not_checked, note), lib/ports.sh (tcp_open), lib/records.sh (pick), lib/versions.sh (older).
+# Uses etcd/etcdctl.sh (etcd_members, etcd_metric, etcdctl_at, host_of, serves, status_field), lib/commands.sh (RUN_AGAIN).
+# Uses lib/lib.sh (LOG, PKI, as_number, die, not_checked, note), lib/ports.sh (tcp_open), lib/records.sh (pick), lib/versions.sh (older).
 # Uses lib/wait.sh (wait_until, waited).
+# Reads the parameters INTERMEDIATE_ETCD.
 
 # running_versions: prints the versions of the members that answer, the oldest first.
 running_versions() {

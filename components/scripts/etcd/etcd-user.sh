@@ -1,5 +1,5 @@
 # Creates and removes the user etcd. An external etcd runs as this user, which in the hardened profile also owns a stacked etcd's directory.
-# Uses lib/commands.sh (attempt, run_logged), lib/files.sh (write_if_changed).
+# Uses lib/commands.sh (attempt, run_logged), lib/files.sh (write_if_changed), lib/lib.sh (STATE).
 
 # create_etcd_user: creates the user if it is missing. A file records that first, because only a user that we have created is removed again.
 create_etcd_user() {

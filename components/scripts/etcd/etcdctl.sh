@@ -6,14 +6,10 @@
 # The step provides HOST_NAME and ADDRESS of this host, and ETCD_HOSTS: a line `NAME ADDRESS` for each host that may have a member.
 # `pick LAYOUT COLUMNS CONDITION...` prints columns of the matching lines of a list. The layout `host` names the columns of ETCD_HOSTS, and
 # `etcd` those of etcd_members. `among` keeps the lines that have one of some words in a column, and `except` drops them (lib/records.sh).
-# Uses etcd/snapshots.sh (snapshot_before), etcd/voters.sh (correct_checkpoint, refuse_lost_voters), lib/commands.sh (attempt).
-# Uses lib/lib.sh (die, note), lib/ports.sh (tcp_open), lib/records.sh (among, except, pick), lib/wait.sh (wait_until).
-
-ETCD_DATA=/var/lib/etcd
-# This marker says that a stacked member has joined. Data alone do not prove that, because etcd may create useless data on a new disk.
-COMPLETE_DATA=$ETCD_DATA/member/complete
-# On a host of an external etcd, this file says whose data the host holds: the cluster's id and the member's id.
-ETCD_MEMBER=$STATE/etcd-member
+# Uses etcd/snapshots.sh (snapshot_before), etcd/voters.sh (correct_checkpoint, refuse_lost_voters), lib/commands.sh (RUN_AGAIN, attempt).
+# Uses lib/lib.sh (LIBRARY, LOG, PKI, die, note), lib/paths.sh (ETCD_DATA), lib/ports.sh (tcp_open), lib/records.sh (among, except, pick).
+# Uses lib/wait.sh (wait_until).
+# Reads the parameters READ_SECONDS.
 
 # has_data: succeeds if the member has a write-ahead log. Directories prove nothing, because even an etcd that fails to start creates them.
 has_data() {

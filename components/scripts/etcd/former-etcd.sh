@@ -2,8 +2,10 @@
 # The step prepare-etcd calls remember_former_etcd. The step join-etcd calls save_former_files and replace_former_files, and then
 # forget_former_etcd, or return_former_files after a failure. Each function can run again after an interruption anywhere in this file
 # (docs/develop/design.md#taking-over-an-external-etcd). UNITS is /etc/systemd/system, and ETCD_DATA is our data directory, /var/lib/etcd.
-# Uses etcd/etcd-member.sh (configure_member, install_certificates), inspection/etcd-service.sh (etcd_data_folder, find_etcd_service).
-# Uses lib/commands.sh (cannot_check, run_logged), lib/files.sh (write_if_changed), lib/flush.sh (flush_to_disk), lib/lib.sh (die).
+# Uses etcd/etcd-member.sh (ETCD_SETTINGS, configure_member, install_certificates), host/adoption.sh (BEFORE_ADOPTION).
+# Uses inspection/etcd-service.sh (etcd_data_folder, find_etcd_service), lib/commands.sh (RUN_AGAIN, cannot_check, run_logged).
+# Uses lib/files.sh (write_if_changed), lib/flush.sh (flush_to_disk), lib/lib.sh (LOG, STATE, die), lib/paths.sh (ETCD_DATA, ETCD_PKI).
+# Uses lib/schedule.sh (UNITS).
 
 # This directory exists until the member runs as our service. It contains:
 # - service: one line with the user's unit, the owner of the data, and the data directory.

@@ -1,8 +1,9 @@
 # Creates, verifies and rotates the snapshots of etcd on this host, for backups and before risky changes. A snapshot's name has the time,
 # the host and etcd's revision, as in 20260105T030000Z-cp1-r4711.db. STATE is kubeadm-ha's data directory on the host, and LIBRARY has its
 # programs, such as etcdutl.
-# Uses etcd/etcdctl.sh (etcdctl_at, status_field), host/adoption.sh (was_adopted), lib/commands.sh (run_logged, run_or_die).
-# Uses lib/lib.sh (as_number, die, note, warn).
+# Uses etcd/etcdctl.sh (etcdctl_at, status_field), host/adoption.sh (BEFORE_ADOPTION, was_adopted).
+# Uses lib/commands.sh (run_logged, run_or_die), lib/lib.sh (LIBRARY, LOG, STATE, STEP, as_number, die, note, warn).
+# Reads the parameters SNAPSHOTS_KEPT, SNAPSHOTS_MIB.
 
 SNAPSHOTS=$STATE/snapshots
 # This file has the backups' settings, and is missing if backups are disabled. It has passwords, so the steps for certificates install it.

@@ -2,9 +2,9 @@
 # save a checkpoint that lacks a voter. After its next start, the member ignores that voter for good, although `member list` shows it
 # (docs/develop/design.md#lost-voters). Each planned stop of a member checks for lost voters first, and `kubeadm-ha status` reports them.
 # "The member" is the one on this host, at ADDRESS.
-# Uses etcd/etcd-upgrade.sh (reach_first_checkpoint, write_empty_entries).
-# Uses etcd/etcdctl.sh (etcd_members, etcdctl_at, host_of, status_field), lib/commands.sh (cannot_check), lib/lib.sh (die, note).
-# Uses lib/records.sh (pick), lib/wait.sh (wait_until, waited).
+# Uses etcd/checkpoint.jq (JQ_CHECKPOINT), etcd/etcd-upgrade.sh (reach_first_checkpoint, write_empty_entries).
+# Uses etcd/etcdctl.sh (etcd_members, etcdctl_at, host_of, status_field), lib/commands.sh (RUN_AGAIN, cannot_check).
+# Uses lib/lib.sh (LOG, die, note), lib/paths.sh (ETCD_DATA), lib/records.sh (pick), lib/wait.sh (wait_until, waited).
 
 # correct_checkpoint: makes the member save a new checkpoint if its newest one has wrong voters. That helps because a running member knows
 # the right voters, unless it has started from a wrong checkpoint. If it takes too long, this gives up silently, and lost_voters still finds

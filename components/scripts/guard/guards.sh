@@ -5,7 +5,7 @@
 # - `nodes` watches the nodes behind a load balancer's forwarded ports (node-guard.sh).
 # LIBRARY is the directory of kubeadm-ha's programs, and UNITS that of systemd's units.
 # Uses lib/baseline.sh (add_service_to_baseline), lib/commands.sh (attempt, run_logged, unmask), lib/files.sh (write_file).
-# Uses lib/reload.sh (need_reload, reload_if_needed, write_unit).
+# Uses lib/lib.sh (LIBRARY), lib/reload.sh (need_reload, reload_if_needed, write_unit), lib/schedule.sh (UNITS).
 
 GUARDS=(etcd api nodes)
 # Other scripts write `NAME SECONDS` into this file. The guard `etcd` then blocks the member NAME until the host's uptime reaches SECONDS.

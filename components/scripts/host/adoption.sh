@@ -1,7 +1,9 @@
 # Takes over a host of a running cluster, at the start of its preparation. Nothing restarts here: the host's update does that later, for
 # one host at a time.
 # Uses host/adoptee.sh (has_first_format), host/first-format.sh (convert_first_format), host/hosts-file.sh (disown_hosts_entries).
-# Uses lib/commands.sh (run_logged), lib/files.sh (write_if_changed), lib/lib.sh (note, owner).
+# Uses lib/commands.sh (run_logged), lib/files.sh (write_if_changed), lib/lib.sh (STATE, note, owner).
+# Uses lib/paths.sh (COMPLETE_DATA, JOINED_FILE, MANIFESTS).
+# Reads the parameters HOSTS_ENTRIES.
 
 # This directory keeps the host's previous configuration. It exists on every host that was taken over.
 BEFORE_ADOPTION=$STATE/before-adoption

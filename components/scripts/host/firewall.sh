@@ -1,6 +1,6 @@
 # Names the files that the step configure-firewall writes for the setting `firewall`. The functions here remove the firewall, for the
 # preparation and the teardown, and check that its rules are loaded, for `kubeadm-ha status` and the host's metrics.
-# Uses host/nftables.sh (drops_packets, unload_table), lib/commands.sh (attempt), lib/lib.sh (note).
+# Uses host/nftables.sh (drops_packets, unload_table), lib/baseline.sh (BASELINES), lib/commands.sh (attempt), lib/lib.sh (note).
 
 FIREWALL_TABLE='inet kubeadm-ha-firewall'
 FIREWALL_RULES=/etc/kubeadm-ha-firewall.nft

@@ -1,6 +1,7 @@
 # Converts a host's files from format 1, the layout of kubeadm-ha 0.1.0 (commit 07d14c2), to the present layout. This runs once, while such
 # a host is taken over like any other adopted host (adoption.sh).
-# Uses host/adoptee.sh (is_former_id), lib/files.sh (write_if_changed), lib/lib.sh (note).
+# Uses host/adoptee.sh (is_former_id), lib/baseline.sh (without_baseline), lib/files.sh (write_if_changed).
+# Uses lib/lib.sh (LIBRARY, PKI, STATE, note), lib/paths.sh (ETCD_MEMBER, ETCD_PKI, OUR_KEYS, SYSCTLS).
 
 # The health check of format 1. keepalived goes on running this script until it gets its new configuration.
 FORMER_CHECK=$LIBRARY/check-balancer
@@ -46,8 +47,7 @@ convert_etcd_member() {
   local cluster id
   [[ -f $ETCD_MEMBER ]] || return 0
   read -r cluster id <"$ETCD_MEMBER"
-  # DRAFT='' keeps the file out of the step's baseline.
-  if is_former_id "$cluster"; then DRAFT='' write_if_changed "$ETCD_MEMBER" 0600 "$CLUSTER_ID $id"; fi
+  if is_former_id "$cluster"; then without_baseline write_if_changed "$ETCD_MEMBER" 0600 "$CLUSTER_ID $id"; fi
 }
 
 # remove_former_check: deletes the old health check once keepalived's configuration no longer names it.

@@ -1,8 +1,9 @@
 # Brings back what a flush of the packet filter, such as `nft flush ruleset`, has removed. A timer runs restore_tables on every host, and
 # on nodes also restore_network_rules (network/flushed-network.sh). It runs often, so it loads few scripts, and logs only what it restores.
 # It does not take the host's lock, which a step may hold for minutes.
+# Uses host/firewall.sh (FIREWALL_RULES, FIREWALL_SERVICE, FIREWALL_TABLE), host/monitoring.sh (METRICS_RULES_FILE).
 # Uses host/nftables.sh (drop_in_for, drops_packets), lib/baseline.sh (add_service_to_baseline), lib/commands.sh (run_logged).
-# Uses lib/files.sh (write_if_changed).
+# Uses lib/files.sh (write_if_changed), lib/lib.sh (SCRIPTS, STATE), lib/schedule.sh (UNITS).
 
 # schedule_restore_of_rules ROLE: installs the timer. `unschedule restore-rules` removes it.
 schedule_restore_of_rules() {

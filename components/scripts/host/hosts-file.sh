@@ -1,5 +1,5 @@
 # Keeps the names of `network.hostsEntries` in a marked block of /etc/hosts. The preparation writes the block, and the teardown removes it.
-# Uses lib/baseline.sh (add_text_to_baseline, add_to_baseline).
+# Uses lib/baseline.sh (add_text_to_baseline, add_to_baseline), os/debian.sh (HOSTS_TEMPLATE).
 
 # write_hosts_entries TEXT: keeps the lines in one marked block. An empty text removes the block.
 write_hosts_entries() {

@@ -1,5 +1,5 @@
 # Installs kubeadm-ha's scripts on a host, at the start of its preparation. launch/install.sh has unpacked them into NEW_SCRIPTS.
-# Uses lib/flush.sh (flush_to_disk).
+# Uses lib/flush.sh (flush_to_disk), lib/lib.sh (LIBRARY, LOG, SCRIPTS).
 
 # install_scripts: replaces the whole directory, so that an interruption leaves no mixture, and no file of an earlier release stays.
 install_scripts() {

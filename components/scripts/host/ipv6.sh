@@ -1,8 +1,9 @@
 # Turns IPv6 forwarding on when a node of a dual-stack cluster is prepared, and restores the previous settings at its teardown.
 # IPV6_ADDRESS is the node's IPv6 address, or empty without dual stack. The sysctl accept_ra says whether the kernel accepts router
 # advertisements on an interface: 0 is never, 1 is only while it does not forward, and 2 is always.
-# Uses host/adoption.sh (was_adopted), lib/baseline.sh (add_to_baseline), lib/commands.sh (attempt, run_logged).
-# Uses lib/files.sh (write_if_changed).
+# Uses host/adoption.sh (was_adopted), lib/baseline.sh (add_to_baseline, without_baseline), lib/commands.sh (attempt, run_logged).
+# Uses lib/files.sh (write_if_changed), lib/lib.sh (LOG, STATE).
+# Reads the parameters IPV6_ADDRESS.
 
 IPV6_SYSCTLS=/etc/sysctl.d/99-zz-kubeadm-ha-ipv6.conf
 # This file has the values that the sysctls had before forward_ipv6, as `key=value` lines, in the order in which they are restored.
@@ -14,8 +15,8 @@ IPV6_ORIGINALS=$STATE/ipv6-originals
 forward_ipv6() {
   local key settings=()
   if [[ -z $IPV6_ADDRESS ]] || was_adopted; then return 0; fi
-  # The previous values are saved only once. DRAFT='' keeps their file out of the baseline that this step records.
-  [[ -f $IPV6_ORIGINALS ]] || DRAFT='' write_if_changed "$IPV6_ORIGINALS" 0600 "$(ipv6_originals)"
+  # The previous values are saved only once.
+  [[ -f $IPV6_ORIGINALS ]] || without_baseline write_if_changed "$IPV6_ORIGINALS" 0600 "$(ipv6_originals)"
   for key in $(grep -o '^.*\.accept_ra' "$IPV6_ORIGINALS" || true); do
     # An interface is skipped if it is gone. It is also skipped if accept_ra is 0 by now, because a program handles its advertisements.
     if [[ $(sysctl -n "$key" 2>>"$LOG" || true) == [12] ]]; then settings+=("$key=2"); fi

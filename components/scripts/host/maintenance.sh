@@ -1,5 +1,6 @@
 # Tells how far `kubeadm-ha maintenance` has come on this host, and whether a step is running. The maintenance steps, `status` and `drift`
 # use these files and functions.
+# Uses lib/lib.sh (STATE).
 
 RUN_MAINTENANCE_AGAIN="run \`kubeadm-ha maintenance\` again"
 

@@ -1,7 +1,7 @@
 # Keeps systemd-networkd from deleting what the cluster has set up. At each start, networkd deletes the addresses, routes and routing rules
 # that it does not know. A reload does the same if netplan has rewritten its files, which netplan does at every `systemctl daemon-reload`.
 # The step `prepare` runs on all hosts at once, so it must never reload networkd.
-# Uses lib/commands.sh (run_or_die), lib/files.sh (write_file), lib/lib.sh (note), lib/wait.sh (wait_until).
+# Uses lib/commands.sh (RUN_AGAIN, run_or_die), lib/files.sh (write_file), lib/lib.sh (LOG, note), lib/wait.sh (wait_until).
 
 # This file's name sorts first, because the first file that matches an interface decides.
 NETWORKD_SETTINGS=/etc/systemd/network/00-kubeadm-ha.network

@@ -1,5 +1,5 @@
 # Keeps an nftables table of ours loaded beside the host's own rules. The firewall and the monitoring use this.
-# Uses lib/commands.sh (attempt), lib/reload.sh (write_unit).
+# Uses lib/commands.sh (attempt), lib/lib.sh (LOG), lib/reload.sh (write_unit).
 
 NFTABLES_DROP_INS=/etc/systemd/system/nftables.service.d
 

@@ -1,11 +1,12 @@
 # The first part of every host's preparation: it marks the host as this cluster's, and makes it ready to install packages.
 # MARKER is the file that names the host's cluster, name and role. A teardown only erases a host whose marker matches. STATE is kubeadm-ha's
 # data directory on the host.
-# Uses host/adoptee.sh (advice_for_changed_host, has_changed_since_adopt, is_adoptee), host/adoption.sh (adopt_host).
-# Uses host/firewall.sh (remove_firewall), host/flushed-rules.sh (schedule_restore_of_rules), host/hosts-file.sh (write_hosts_entries).
+# Uses host/adoptee.sh (is_adoptee, refuse_another_owner), host/adoption.sh (adopt_host), host/firewall.sh (remove_firewall).
+# Uses host/flushed-rules.sh (schedule_restore_of_rules), host/hosts-file.sh (write_hosts_entries).
 # Uses host/install-scripts.sh (install_scripts), host/service-updates.sh (reserve_service_updates).
-# Uses lib/baseline.sh (add_to_baseline, digest_of), lib/flush.sh (mark_done), lib/lib.sh (die, owner), lib/proxy.sh (use_proxy).
-# Uses lib/wait.sh (waited), os/debian-repositories.sh (trust_mirror).
+# Uses lib/baseline.sh (add_to_baseline, digest_of), lib/flush.sh (mark_done), lib/lib.sh (LOG, MARKER, SCRIPTS, STATE).
+# Uses lib/paths.sh (USERS_ETCD), lib/proxy.sh (use_proxy), lib/wait.sh (waited), os/debian-repositories.sh (trust_mirror).
+# Reads the parameters EXISTING_ETCD, HAS_FIREWALL, HOSTS_ENTRIES, SERVICE_UPDATES.
 
 prepare_base() {
   # The functions called here read these parameters of the step; components/steps/host.ts describes them.
@@ -36,20 +37,6 @@ role=$ROLE"
   schedule_restore_of_rules "$ROLE"
   use_proxy
   trust_mirror
-}
-
-# refuse_another_owner: ends the step if the host belongs to another cluster, has another name or role, or was released.
-refuse_another_owner() {
-  local owner
-  # is_adoptee only succeeds if the host has no owner, and its settings are as `kubeadm-ha adopt` has read them.
-  if is_adoptee; then return; fi
-  ! has_changed_since_adopt || die "its settings have changed since \`kubeadm-ha adopt\` read them" "$(advice_for_changed_host)"
-  # `owner` prints `CLUSTER NAME ROLE` from the marker, or nothing. `kubeadm-ha release` puts `released-` in front of the cluster's id.
-  owner=$(owner)
-  [[ $owner != released-* ]] || die "this host was released to plain kubeadm" \
-    "give up its stack, and take the cluster over again with \`kubeadm-ha adopt\` (kubeadm-ha/docs/operate/releasing.md)"
-  [[ -z $owner || $owner == "$CLUSTER_ID $HOST_NAME $ROLE" ]] || die "this machine already has an owner: $owner" \
-    "correct this entry; if the machine is only a copy of that host, reinstall the copy, and keep that host's entry"
 }
 
 # wait_for_cloud_init: waits for the end of a machine's first boot. SSH already answers while cloud-init still installs packages and writes

@@ -1,9 +1,10 @@
 # shellcheck disable=SC2034,SC2153 # steps use what seems unused here, and SERVICES is a parameter
 # Keeps automatic updates away from the cluster's services on this host, so that only `kubeadm-ha maintenance` updates and restarts them.
 # It also finds the updates and restarts that are waiting for that command.
-# Uses host/networkd.sh (main_pid_of, networkd_is_outdated, restart_networkd), lib/commands.sh (run_or_die).
-# Uses lib/files.sh (write_if_changed), lib/lib.sh (die, note).
+# Uses host/maintenance.sh (RUN_MAINTENANCE_AGAIN), host/networkd.sh (main_pid_of, networkd_is_outdated, restart_networkd).
+# Uses lib/commands.sh (RUN_AGAIN, run_or_die), lib/files.sh (write_if_changed), lib/lib.sh (STATE, die, note).
 # Uses os/debian-updates.sh (allow_automatic_updates, exempt_from_automatic_updates, exempted_updates).
+# Reads the parameters SERVICES.
 
 # This file lists the cluster's services, one a line, in the order in which they are restarted.
 CLUSTER_SERVICES=$STATE/services

@@ -1,6 +1,6 @@
 # Gives each part of a teardown or of a reset a time limit, because a part may hang, for example at a dead mount. What a part could not
 # remove in time is a "leftover". The leftovers are collected, and reported at the end.
-# Uses lib/lib.sh (as_number, die, note).
+# Uses host/teardown-folders.sh (FOLDERS), lib/lib.sh (as_number, die, note).
 
 # This list describes each thing that could not be removed.
 LEFTOVERS=()

@@ -2,6 +2,7 @@
 # works. `kubeadm-ha release` and the reset of a node read this list. Hosts keep these files across releases, so never rename one.
 # $STATE is /var/lib/kubeadm-ha. Its other files are in docs/develop/architecture.md#files-on-a-host. A test demands that each file is
 # listed here or there.
+# Uses host/maintenance.sh (RUN_MAINTENANCE_AGAIN), lib/lib.sh (STATE).
 
 # Each line has these columns:
 # - FILE: the marker's path, which may be a glob, and is in $STATE unless it begins with a slash;

@@ -3,6 +3,7 @@
 
 # shellcheck disable=SC2034 # The steps use it.
 STATE_FOLDER=/var/lib/kubeadm-ha
+set +Eeuo pipefail
 export LC_ALL=C SYSTEMD_PAGER='' SYSTEMD_COLORS=0
 # The cluster cannot be reached through an HTTP proxy.
 unset {http,https,all}_proxy {HTTP,HTTPS,ALL}_PROXY

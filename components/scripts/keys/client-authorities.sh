@@ -1,7 +1,8 @@
 # Updates the ConfigMap from which aggregated API servers, such as metrics-server, get the CAs of their clients. kube-apiserver adds its
 # CAs to the ConfigMap, but only removes expired ones. So after a rotation, the old CA would stay trusted. These functions patch the
 # ConfigMap and never delete it, because admission (a webhook or a policy) could keep it from being created again.
-# Uses lib/lib.sh (die), lib/wait.sh (wait_until), node/node.sh (kube), api/test-objects.sh (refusal_in).
+# Uses api/kube.sh (kube), api/test-objects.sh (ADMISSION_REFUSES, refusal_in), lib/commands.sh (RUN_AGAIN), lib/lib.sh (LOG, PKI, die).
+# Uses lib/paths.sh (MANIFESTS), lib/wait.sh (wait_until), smoke-test/cluster-smoke-test.sh (ANSWER).
 
 CLIENT_AUTHORITIES=extension-apiserver-authentication
 

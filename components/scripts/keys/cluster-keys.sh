@@ -1,7 +1,7 @@
 # Writes the objects in the cluster that say which credentials and CAs are valid. That is needed after a change of keys, and after a
 # restore, which brings earlier objects back.
-# Uses keys/client-authorities.sh (publish_client_authorities), node/key-files.sh (trusting), lib/commands.sh (run_logged).
-# Uses lib/lib.sh (as_number, die), node/node.sh (kube).
+# Uses api/kube.sh (kube), keys/client-authorities.sh (publish_client_authorities), lib/commands.sh (RUN_AGAIN, run_logged).
+# Uses lib/lib.sh (PKI, as_number, die), node/key-files.sh (trusting).
 
 # grant_access NUMBER BINDING: applies the role binding for the stack's kubeconfig. Its certificate names a numbered group, such as
 # kubeadm-ha:admins:2, and NUMBER is the setting `keys.credentials`. The binding only names the group with this number, so raising it

@@ -1,6 +1,7 @@
 # Part of a restore. A snapshot may be older than a change of keys, and then has role bindings for revoked credentials, and ConfigMaps with
 # earlier CAs. This file deletes those objects from etcd's restored data. Kubernetes or the restore creates them again.
-# Uses backup/restore.sh (disarm_former_alarm), lib/commands.sh (run_logged), lib/lib.sh (die, note), lib/wait.sh (wait_until).
+# Uses backup/restore.sh (disarm_former_alarm), lib/commands.sh (run_logged), lib/lib.sh (LIBRARY, LOG, die, note).
+# Uses lib/paths.sh (ETCD_DATA), lib/wait.sh (wait_until).
 
 # The objects must be gone before any API server starts: kubelets start the snapshot's pods at once, and a pod only reads its CAs when it
 # starts. So they are deleted through a temporary, private etcd. It has its sockets in this directory, which only root can enter.

@@ -1,6 +1,6 @@
-# Loads the shared scripts of this host in the order of components/programs/sharedScripts.ts, and then the step's own script.
+# Loads a step's script, after the shared scripts that it uses. Without a step, it loads all shared scripts of this host. The file
+# load-order has lines `STEP SCRIPT...`, also for the step `all` (components/programs/bundle.ts).
 # usage: source load.sh SCRIPTS-DIRECTORY [STEP]
-for file in $(<"$1/load-order") ${2:+"steps/$2.sh"}; do
-  # shellcheck source=/dev/null
-  source "$1/$file"
-done
+# shellcheck disable=SC1090
+for script in $(sed -n "s/^${2:-all} //p" "$1/load-order"); do source "$1/shared/$script.sh"; done
+[[ -z ${2:-} ]] || source "$1/steps/$2.sh"

@@ -1,10 +1,11 @@
 # Records a baseline: the files, services and other things that a step has put on this host. `kubeadm-ha drift` compares the host with it.
 # A step with `hasBaseline` in its definition gets the baseline's name as the parameter BASELINE, and collects a draft while it works. When
 # the step succeeds, the draft replaces the whole baseline of that name. So drift no longer expects a file that the step no longer writes.
+# Uses lib/lib.sh (PKI, STATE).
 
 # Each baseline is a directory. Its file `list` has the columns kind, name and value, separated by tabs, and `texts/` has copies of files.
 BASELINES=$STATE/baselines
-# The directory of the draft, or empty while there is no draft. `DRAFT='' write_file …` keeps a file out of the baseline.
+# The directory of the draft, or empty while there is no draft.
 DRAFT=''
 
 begin_baseline() {
@@ -14,7 +15,13 @@ begin_baseline() {
   : >"$DRAFT/list"
 }
 
-# add_to_baseline KIND NAME [VALUE]: adds an entry to the draft. Each kind has a function compare_KIND in steps/drift.sh. A `file` needs no
+# without_baseline COMMAND...: runs the command, and keeps what it writes out of the draft, so that `kubeadm-ha drift` ignores it.
+without_baseline() {
+  local DRAFT=''
+  "$@"
+}
+
+# add_to_baseline KIND NAME [VALUE]: adds an entry to the draft. Each kind has a function compare_KIND in steps/host/drift.sh. A `file` needs no
 # VALUE: save_baseline fills it in at the end of the step.
 add_to_baseline() {
   [[ -z $DRAFT ]] || printf '%s\t%s\t%s\n' "$1" "$2" "${3:-}" >>"$DRAFT/list"

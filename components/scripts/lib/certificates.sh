@@ -1,5 +1,5 @@
 # Helpers for the steps that install keys and certificates on nodes and etcd hosts.
-# Uses lib/dates.sh (epoch_seconds), lib/files.sh (write_if_changed), lib/lib.sh (as_number, die), lib/wait.sh (wait_until).
+# Uses lib/dates.sh (epoch_seconds), lib/files.sh (write_if_changed), lib/lib.sh (STATE, as_number, die), lib/wait.sh (wait_until).
 
 # This file lists the CAs that an external etcd had before Pulumi's state was lost and rebuilt.
 REPLACED_ETCD_CAS=$STATE/replaced-etcd-cas

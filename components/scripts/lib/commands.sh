@@ -1,11 +1,24 @@
 # Runs commands with their output in the step's log (the file LOG), and turns their failures into messages for the user.
 # A message says what is wrong, and then gives a fix: what the user should do. `die WHAT FIX` prints both, and ends the step.
-# Uses lib/lib.sh (die, note), os/debian-repositories.sh (package_advice).
+# Uses lib/lib.sh (LOG, die, note).
 
-# Most fixes end with these words. When a kubeadm-ha command runs the step instead of Pulumi, it sets RUN_AGAIN to name that command.
+# Exception for RUN_AGAIN: most fixes end with these words, and a step that a command runs instead of Pulumi names that command here.
 RUN_AGAIN=${RUN_AGAIN:-"run \`pulumi up\` again"}
 ETCD_IS_FULL="etcd is out of space (alarm NOSPACE): follow \"No space left\" in kubeadm-ha/docs/operate/etcd.md (delete what fills it,\
  and run \`kubeadm-ha etcd defragment\`), then $RUN_AGAIN"
+# These patterns say how an error of the package manager begins, and which of its lines explain nothing.
+PACKAGE_ERROR='E: |dpkg: error'
+PACKAGE_NOISE='^ +- (SHA|MD5|Filesize)'
+CAUSE_FINDER=finds_no_cause
+
+# find_causes_with FUNCTION: lets this function read the output of a command that has failed. What it prints becomes the first fix.
+find_causes_with() {
+  CAUSE_FINDER=$1
+}
+
+finds_no_cause() {
+  cat >/dev/null
+}
 
 # repair_advice HOST...: prints the fix for hosts that `pulumi up` cannot bring back by itself, such as
 # "run `kubeadm-ha repair cp1`, `kubeadm-ha repair cp2`, then run `pulumi up` again".
@@ -48,8 +61,7 @@ run_or_die() {
   said=$(tail -n "+$((lines + 1))" "$LOG" | error_lines | cut -c 1-400 | sed 's/^/    /')
   # Any command that writes to the API fails if etcd is full. The caller's fix would not help then.
   if [[ $said =~ "database space exceeded"|NOSPACE ]]; then advice=$ETCD_IS_FULL; fi
-  # package_advice prints a cause if it recognizes an error of the package manager.
-  cause=$(tail -n "+$((lines + 1))" "$LOG" | package_advice)
+  cause=$(tail -n "+$((lines + 1))" "$LOG" | "$CAUSE_FINDER")
   [[ -z $cause ]] || advice="$cause${advice:+. If that was not the reason: $advice}"
   die "$what:
 $said" "${advice:+$advice; }the whole output is in $LOG on the host"

@@ -1,7 +1,7 @@
 # Flushes what a step and its programs have written, so that a power failure cannot undo it. kubeadm, the kubelet and containerd leave their
 # files in the page cache. A marker is a file that tells the next run whether some work is done. It must never reach the disk before that
 # work, so markers only change after a flush.
-# Uses lib/files.sh (write_file), lib/lib.sh (die).
+# Uses lib/commands.sh (RUN_AGAIN), lib/files.sh (write_file), lib/lib.sh (LIBRARY, STATE, die).
 
 # Each of these directories may have its own disk. A plain `sync` would also wait for the pods' volumes, and for a dead NFS server. With
 # this list, only a volume that shares a file system with one of the directories can delay a step.

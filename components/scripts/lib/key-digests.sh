@@ -1,6 +1,6 @@
 # Recognizes keys by the SHA-256 of their public key, as components/plan/keys/keyDigests.ts does. So a host can refuse a key that a rotation
 # has dropped.
-# Uses lib/files.sh (write_if_changed), lib/lib.sh (die).
+# Uses lib/files.sh (write_if_changed), lib/lib.sh (STATE, die).
 
 # This file has the digests of the keys that rotations have dropped, a line each.
 DROPPED_KEYS_FILE=$STATE/dropped-keys

@@ -1,6 +1,7 @@
 # The base of every step: how a step runs, logs and fails. A step is a script that Pulumi, a kubeadm-ha command or a timer runs as root on a
 # host. The script names its parameters (: "${NAME:?}") and defines `main`, which run_step calls.
-# Uses lib/baseline.sh (begin_baseline, save_baseline), lib/flush.sh (flush_to_disk), lib/lock.sh (take_lock).
+# Uses lib/baseline.sh (begin_baseline, save_baseline), lib/lock.sh (take_lock).
+# Reads the parameters BASELINE, FILE_STARTS.
 
 set -Eeuo pipefail
 
@@ -10,28 +11,51 @@ LIBRARY=/usr/local/lib/kubeadm-ha
 SCRIPTS=$LIBRARY/scripts
 LOG_DIRECTORY=/var/log/kubeadm-ha
 # take_lock points LOG at the step's log file. A step without the lock has no log.
+# Exception for LOG: nearly every command writes to it, and a step that deletes its log must close it first.
 LOG=/dev/null
 # This file says which cluster owns the host, and under which name and role.
 MARKER=$STATE/marker
 PKI=$STATE/pki
 export LC_ALL=C
+# Steps talk to the cluster, which an HTTP proxy cannot reach. On some systems sudo passes on the proxy of /etc/environment.
+unset {http,https,all,no}_proxy {HTTP,HTTPS,ALL,NO}_PROXY
 
-# run_step STEP: runs the step's function main. Unless WITHOUT_LOCK is `yes`, it first calls take_lock. That takes the host's lock, opens
-# the step's log, and sets FLUSH_AT_END, so that the step only succeeds once its work is on the disk.
+# Exception for HOST_NAME: it, ADDRESS, ROLE and CLUSTER_ID say which host this is, and so have one value for all that runs here.
+# Exception for ADDRESS: see HOST_NAME.
+# Exception for ROLE: see HOST_NAME.
+# Exception for CLUSTER_ID: see HOST_NAME.
+# Exception for KUBERNETES_VERSION: it and ETCD_TOPOLOGY say what kind of cluster this is, which nearly every part of a node must know.
+# Exception for ETCD_TOPOLOGY: see KUBERNETES_VERSION.
+# Exception for STEP: every message names the step that runs.
+STEP=${STEP:-step}
+# Exception for WITHOUT_LOCK: a step that sets it to `yes` need not bring lock.sh.
+WITHOUT_LOCK=${WITHOUT_LOCK:-no}
+# Exception for AFTER_FAILURE: a step names its own function here, which `die` runs last.
+AFTER_FAILURE=''
+AT_END=:
+# ctr 2 would repeat its deprecation warnings at every call, where they hide its errors.
+export CONTAINERD_SUPPRESS_DEPRECATION_WARNINGS=true
+
+# run_step STEP: runs the step's function main. Unless WITHOUT_LOCK is `yes`, it first takes the host's lock, and opens the step's log.
 # A step with the parameter BASELINE also records what it writes, under that name, for `kubeadm-ha drift` (baseline.sh).
 run_step() {
   STEP=$1
   trap 'unexpected "$LINENO" "$BASH_COMMAND"' ERR
   trap 'die "stopped: it reached its time limit, or somebody ended it"' TERM INT HUP
   umask 022
-  [[ ${WITHOUT_LOCK:-no} == yes ]] || take_lock
+  [[ $WITHOUT_LOCK == yes ]] || take_lock
   note "begin"
   [[ -z ${BASELINE:-} ]] || begin_baseline
   # Bash may be reading this script from standard input, so main must not consume that input.
   main </dev/null
   [[ -z ${BASELINE:-} ]] || save_baseline "$BASELINE"
-  [[ ${FLUSH_AT_END:-no} == no ]] || flush_to_disk
+  "$AT_END"
   note "end"
+}
+
+# at_end FUNCTION: chooses what runs after a main that has succeeded, in place of an earlier choice. `:` does nothing.
+at_end() {
+  AT_END=$1
 }
 
 # print_text TEXT: safely prints a message that may quote the cluster, another program or a user's command. Control characters become `?`,
@@ -53,7 +77,7 @@ as_number() {
     printf '%s' "${BASH_REMATCH[1]}"
   else
     text=${text:0:80}
-    print_text "${HOST_NAME:-this host}: ${STEP:-step}: expected a whole number, but got: ${text//$'\n'/ }" >&2
+    print_text "${HOST_NAME:-this host}: $STEP: expected a whole number, but got: ${text//$'\n'/ }" >&2
     printf '?'
     return 1
   fi
@@ -77,24 +101,24 @@ not_checked() {
 }
 
 # die WHAT [FIX]: ends the step with a message that names the host. The message also names any full file system, whatever has failed,
-# because a program that cannot write often cannot say so either. If AFTER_FAILURE names a function, that function runs last.
+# because a program that cannot write often cannot say so either.
 die() {
   trap - ERR TERM INT HUP
   local full
   full=$(full_file_systems)
   {
-    print_text "${HOST_NAME:-$(uname -n)}: ${STEP:-step}: $1"
+    print_text "${HOST_NAME:-$(uname -n)}: $STEP: $1"
     [[ -z $full ]] || printf '  no space left on device: %s\n' "${full//$'\n'/, }"
     # A program may also run out of space on a file system that is not quite full.
     if [[ -n $full || $1 == *"o space left on device"* ]]; then
       print_text "  fix: make room there, then try again${2:+. If that was not the reason: $2}"
     else
-      print_text "  fix: ${2:-see $LOG_DIRECTORY/${STEP:-step}.log and journalctl -t kubeadm-ha on the host, then try again}"
+      print_text "  fix: ${2:-see $LOG_DIRECTORY/$STEP.log and journalctl -t kubeadm-ha on the host, then try again}"
     fi
   } >&2
-  logger --size 16KiB -t kubeadm-ha -- "${STEP:-step}: failed: $1" || true
+  logger --size 16KiB -t kubeadm-ha -- "$STEP: failed: $1" || true
   # A `die` in a subshell only ends that subshell, so only the step's own process runs AFTER_FAILURE.
-  [[ -z ${AFTER_FAILURE:-} || $BASHPID != "$$" ]] || "$AFTER_FAILURE" >>"$LOG" 2>&1 || true
+  [[ -z $AFTER_FAILURE || $BASHPID != "$$" ]] || "$AFTER_FAILURE" >>"$LOG" 2>&1 || true
   exit 1
 }
 

@@ -4,6 +4,7 @@
 # The helpers of records.sh work on such lists, and their argument `member` selects the column names above. `pick member name` prints one
 # column. `among member name WORDS` keeps the lines whose name is one of the words, and `except` drops those lines.
 # Uses lib/lib.sh (die), lib/records.sh (among, except, index_by_name, pick).
+# Reads the parameters MEMBERS.
 
 # Other scripts advise switching a replaced machine off, and append this text. A machine also looks replaced after a mere change of its
 # identity, such as a new /etc/machine-id. If the user switched such a machine off, the next run would fail.

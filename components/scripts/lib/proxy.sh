@@ -1,7 +1,5 @@
-# Keeps the host's HTTP proxy away from the steps, except for their downloads.
-
-# Steps talk to the cluster, which an HTTP proxy cannot reach. On some systems sudo passes on the proxy of /etc/environment.
-unset {http,https,all,no}_proxy {HTTP,HTTPS,ALL,NO}_PROXY
+# Lets a step's downloads use the host's HTTP proxy, which lib.sh keeps away from everything else.
+# Reads the parameters PROXY_EXCEPTIONS.
 
 # use_proxy: lets the package manager, curl and containerd use the proxy of /etc/environment. The parameter PROXY_EXCEPTIONS lists what they
 # reach directly, such as `localhost,10.244.0.0/16`. The variables are set in lowercase, because some programs know no others.

@@ -1,6 +1,6 @@
 # Remembers that a service must load its files again, also across an interrupted run. Each reminder is an empty file below /run, because
 # after a boot the services use the current files anyway.
-# Uses lib/commands.sh (run_logged), lib/files.sh (write_file).
+# Uses lib/commands.sh (run_logged), lib/files.sh (write_file), lib/lib.sh (PKI).
 RELOAD_NEEDED=/run/kubeadm-ha/reload-needed
 
 # need_reload SERVICE...: writes a reminder for each service. Call it before the change, so that an interruption cannot lose the reload.

@@ -1,5 +1,9 @@
 # Waits for a condition with a time limit, and reports long waits.
-# Uses lib/lib.sh (as_number, note, print_text).
+# Uses lib/lib.sh (LOG, as_number, note, print_text).
+
+SHOWS_PROGRESS=''
+# The last text of `awaiting`, which is not repeated, and its time. -7 allows the first text after three seconds.
+AWAITED='' AWAITED_AT=-7
 
 # wait_until SECONDS WHAT COMMAND...: repeats the command until it succeeds, and fails when the time is up. WHAT names the wait in the log.
 wait_until() {
@@ -18,11 +22,15 @@ waited() {
   ((seconds < 2)) || note "waited $seconds s for $2"
 }
 
-# awaiting TEXT: tells the user what the step waits for, if SHOWS_PROGRESS is set: on standard error, and at most every ten seconds. It
+# show_progress: turns `awaiting` on.
+show_progress() {
+  SHOWS_PROGRESS=yes
+}
+
+# awaiting TEXT: tells the user what the step waits for, after show_progress: on standard error, and at most every ten seconds. It
 # prints in a subshell, so that writing to a broken SSH connection only ends that subshell, and not the step.
 awaiting() {
-  # AWAITED is the last text, which is not repeated, and AWAITED_AT its time. The default of -7 allows the first text after three seconds.
-  [[ -n ${SHOWS_PROGRESS:-} && $1 != "${AWAITED:-}" ]] && ((SECONDS >= ${AWAITED_AT:--7} + 10)) || return 0
+  [[ -n $SHOWS_PROGRESS && $1 != "$AWAITED" ]] && ((SECONDS >= AWAITED_AT + 10)) || return 0
   AWAITED=$1 AWAITED_AT=$SECONDS
   (print_text "waiting for ${1:0:600}" >&2) || true
 }

@@ -1,6 +1,7 @@
 # The part of keepalived's check that keeps the virtual IP away from a link that loses packets (docs/develop/design.md#the-virtual-ip).
 # Each second, a round of pings goes to the other load balancers and the API servers' hosts. A load balancer with a clean link offers to
 # take over by a datagram to OFFER_PORT.
+# Reads the parameters OFFER_PORT.
 : "${OFFER_PORT:=}"
 
 # The file has one line: the verdict, the last five rounds that showed anything (`x` with loss, `o` clean), and the uptime at the last loss.

@@ -2,7 +2,7 @@
 # API server, because there is none before the cluster is initialized. It is a program of its own, without the shared scripts.
 # `checkProgram` in bundle.ts puts the settings in front of it. The service KIND answers HEALTH_REQUEST at HEALTH_PORT, and serves the API
 # at PORT. PEERS has the addresses of the other load balancers. Without them, nobody can take VIRTUAL_IP, and the network is not checked.
-# Uses load-balancer/check-link.sh (check_link, has_good_link, is_own_address).
+# Uses load-balancer/check-link.sh (LINK_VERDICT, check_link, has_good_link, is_own_address).
 : "${KIND:?}" "${HEALTH_PORT:?}" "${HEALTH_REQUEST?}" "${PEERS:=}" "${ADDRESS:=}" "${VIRTUAL_IP:=}"
 : "${PORT:=}" "${API_SERVERS:=}" "${PINGED:=}"
 

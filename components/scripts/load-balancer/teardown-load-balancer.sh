@@ -1,8 +1,8 @@
 # Removes HAProxy or nginx, keepalived and their files from a host. The teardown does that, and so does the preparation of a control plane
 # node that is no longer a load balancer.
 # STATE, PKI, BASELINES and LIBRARY are kubeadm-ha's directories on the host. `attempt` runs a command, and continues if it fails.
-# Uses guard/guards.sh (remove_guard), lib/commands.sh (attempt), lib/files.sh (return_original), lib/lib.sh (note).
-# Uses os/packages.sh (installed_by_us).
+# Uses guard/guards.sh (remove_guard), host/teardown-folders.sh (FOLDERS), lib/baseline.sh (BASELINES), lib/commands.sh (attempt).
+# Uses lib/files.sh (return_original), lib/lib.sh (LIBRARY, PKI, STATE, note), os/packages.sh (installed_by_us).
 
 # On a control plane node, this file says that this stack has set up the load balancer. A cluster that was released from a stack and adopted
 # again lacks the file, and its load balancer counts as the user's.

@@ -1,5 +1,6 @@
 # Starts keepalived safely, and finds out which machine has the virtual IP, for the steps that configure and verify a load balancer.
 # Uses lib/commands.sh (run_logged), lib/ports.sh (has_address, tcp_open), lib/wait.sh (wait_until).
+# Reads the parameters PORT, TAKEOVER_SECONDS, VIRTUAL_IP, VRRP_HOSTS.
 
 # start_keepalived: starts keepalived. It fails, and stops keepalived again, if this host takes the virtual IP from another load balancer.
 # That happens when this host does not receive the other's VRRP packets.

@@ -1,5 +1,5 @@
 # Reads the state of the Cilium that `network.cni.plugin: cilium` installs, and waits for its agents.
-# Uses lib/lib.sh (as_number), lib/wait.sh (wait_until), node/node.sh (kube).
+# Uses api/kube.sh (kube), lib/lib.sh (as_number), lib/wait.sh (wait_until).
 
 # cilium_daemon: prints the DaemonSet of Cilium's agents in JSON, or nothing if there is none.
 cilium_daemon() {

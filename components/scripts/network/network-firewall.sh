@@ -2,7 +2,8 @@
 # name. The arrays NETWORK_* (pod-networks.sh) have the names that the known pod networks use.
 # Two simpler ways are not safe. Saving, filtering and restoring all rules could change the rules of other programs, because iptables may
 # misread what another version has written. And a pod network's own cleanup needs its image, which may be gone or replaced by another.
-# Uses lib/commands.sh (attempt), network/pod-networks.sh (any_of).
+# Uses lib/commands.sh (attempt), lib/lib.sh (LOG).
+# Uses network/pod-networks.sh (NETWORK_CHAIN_PREFIXES, NETWORK_COMMENT_PREFIXES, NETWORK_SET_PREFIXES, NETWORK_TABLES, any_of).
 
 # remove_chains: cleans every table of both back ends of iptables. Pods bring their own iptables, which may have chosen another back end
 # than the host's.

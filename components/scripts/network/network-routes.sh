@@ -1,7 +1,7 @@
 # Removes the routes and routing rules that flannel, Cilium or Calico leave behind, when a node is reset or torn down. Routes that disappear
 # with their interfaces need no work here. A pod network is recognized by its directory in /run, which lasts until a reboot, as its routes
 # do. Without that directory, routes that look the same belong to the host, and stay. An argument FAMILY is -4 or -6.
-# Uses lib/commands.sh (attempt).
+# Uses lib/commands.sh (attempt), lib/lib.sh (LOG).
 
 remove_routes() {
   local family

@@ -1,8 +1,8 @@
 # Moves a node's pods to the pod range (podCIDR) of its Node object, with flannel. The two can differ after a restore of etcd: a snapshot
 # from before the node last joined gives the Node an earlier range. flannel's bridge, cni0, would keep the host's range, and no pod would
 # start. Cilium needs no such help, because its agent replaces its address by itself.
-# Uses host/ipv6.sh (ipv6_digits), lib/commands.sh (attempt, run_logged), lib/lib.sh (as_number, note), lib/wait.sh (wait_until).
-# Uses node/node.sh (kube).
+# Uses api/kube.sh (kube), host/ipv6.sh (ipv6_digits), lib/commands.sh (attempt, run_logged), lib/lib.sh (LOG, as_number, note).
+# Uses lib/wait.sh (wait_until).
 
 FLANNEL_CNI_FILE=/etc/cni/net.d/10-flannel.conflist
 # flannel writes this file when it starts, and each new pod gets its range from there.

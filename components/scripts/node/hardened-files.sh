@@ -1,8 +1,9 @@
 # Gives a node's files the strict modes and owners of `profile: hardened`, and undoes that when the profile is gone. The files are the
 # kubelet's systemd units, the pod network's settings in /etc/cni/net.d, and the data directory of a stacked etcd (ETCD_DATA).
 # Uses etcd/etcd-user.sh (create_etcd_user, remove_etcd_user), lib/baseline.sh (add_service_to_baseline, add_to_baseline).
-# Uses lib/commands.sh (attempt, run_logged), lib/files.sh (write_file).
-# Uses os/debian.sh (forget_mode, has_overridden_mode, override_mode, unit_files_of).
+# Uses lib/commands.sh (attempt, run_logged), lib/files.sh (write_file), lib/lib.sh (MARKER, STATE), lib/paths.sh (ETCD_DATA, USERS_ETCD).
+# Uses lib/schedule.sh (UNITS), os/debian.sh (forget_mode, has_overridden_mode, override_mode, unit_files_of).
+# Reads the parameters PROFILE.
 
 # This is the name of the two systemd units that watch_cni_files installs.
 CNI_MODES=kubeadm-ha-cni-modes

@@ -1,7 +1,7 @@
 # Gives a node's kernel what Kubernetes needs, during the step `prepare`: modules, sysctls, and no swap.
 # `add_to_baseline KIND NAME [VALUE]` records each of these, so that `kubeadm-ha drift` can report later changes.
-# Uses node/inotify.sh (raise_inotify_limits), lib/baseline.sh (add_to_baseline), lib/commands.sh (attempt, run_logged, run_or_die).
-# Uses lib/files.sh (write_if_changed), lib/lib.sh (as_number, die).
+# Uses lib/baseline.sh (add_to_baseline), lib/commands.sh (attempt, run_logged, run_or_die), lib/files.sh (write_if_changed).
+# Uses lib/lib.sh (LOG, STATE, as_number, die), lib/paths.sh (SYSCTLS), node/inotify.sh (INOTIFY_LIMITS, raise_inotify_limits).
 
 MODULES=(overlay br_netfilter)
 

@@ -1,9 +1,8 @@
 # Reads and edits the files on a node that contain the cluster's CAs. While a CA is rotated, such a file has two certificates, and the first
 # belongs to the CA that signs (docs/develop/design.md#replacing-keys).
-# Uses lib/files.sh (contains, write_if_changed).
+# Uses lib/baseline.sh (without_baseline), lib/files.sh (contains, write_if_changed), lib/lib.sh (LOG, PKI, STATE).
+# Uses lib/paths.sh (KUBEADM_PKI, KUBELET_CERTIFICATE, KUBELET_CONF, USERS_ETCD).
 
-KUBEADM_PKI=/etc/kubernetes/pki
-KUBELET_CONF=/etc/kubernetes/kubelet.conf
 # This file says that the kubelet has not read its new CAs or its new certificate yet.
 KUBELET_RESTART=$STATE/kubelet-restart
 # While there are two Kubernetes CAs, the controller manager signs with this file, which has only the first.
@@ -29,7 +28,16 @@ trust_in_kubeconfigs() {
     text=$(trusting "$KUBEADM_PKI/ca.crt" <"$file")
     if contains "$file" "$text"; then continue; fi
     [[ $file != "$KUBELET_CONF" ]] || : >"$KUBELET_RESTART"
-    # An empty DRAFT keeps the file out of the step's baseline (lib/baseline.sh).
-    DRAFT='' write_if_changed "$file" 0600 "$text"
+    without_baseline write_if_changed "$file" 0600 "$text"
   done
+}
+
+kubelet_certificate_expired() {
+  [[ -f $KUBELET_CERTIFICATE ]] && ! openssl x509 -noout -checkend 0 -in "$KUBELET_CERTIFICATE" >>"$LOG" 2>&1
+}
+
+# mode_of_copy PATH: prints the file mode for a key or a certificate that is copied to kubeadm's directory. Only root may read these files,
+# except for the CA certificate of an etcd that the user runs: a member on this host may read it from there.
+mode_of_copy() {
+  if [[ $1 == */pki/etcd/ca.crt && -f $USERS_ETCD ]]; then echo 644; else echo 600; fi
 }

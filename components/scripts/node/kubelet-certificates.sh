@@ -1,9 +1,12 @@
 # Gives a node's kubelet the cluster's new CA and new certificates during a rotation, once all control plane nodes have the new keys. A
 # kubelet would not do that by itself: it only renews a certificate that is about to expire, whichever CA has signed it.
 # PKI is kubeadm-ha's directory, which already has the new CA. KUBEADM_PKI is /etc/kubernetes/pki, where the kubelet reads the CA.
-# Uses node/key-files.sh (is_signed_by, trust_in_kubeconfigs), lib/files.sh (contains, write_file, write_if_changed).
-# Uses lib/flush.sh (end_work, mark_done), lib/lib.sh (die, note), lib/wait.sh (wait_until), node/node.sh (kube).
-# Uses node/restart-kubelet.sh (remember_access, restart_with_new_access), api/serving-requests.sh (pending_certificate_hint).
+# Uses api/kube.sh (ADMIN_CONF, kube), api/serving-requests.sh (SIGNING_REQUESTS, pending_certificate_hint).
+# Uses lib/baseline.sh (without_baseline), lib/commands.sh (RUN_AGAIN), lib/files.sh (contains, write_file, write_if_changed).
+# Uses lib/flush.sh (end_work, mark_done), lib/lib.sh (PKI, STATE, die, note).
+# Uses lib/paths.sh (KUBEADM_PKI, KUBELET_CERTIFICATE, KUBELET_CONF, KUBELET_CONFIG_FILE), lib/wait.sh (wait_until).
+# Uses node/key-files.sh (KUBELET_RESTART, is_signed_by, trust_in_kubeconfigs).
+# Uses node/restart-kubelet.sh (remember_access, restart_with_new_access).
 
 KUBELET_SERVING_CERTIFICATE=/var/lib/kubelet/pki/kubelet-server-current.pem
 # This file says that the kubelet has to get a new serving certificate.
@@ -18,8 +21,8 @@ follow_kubelet_keys() {
   remember_access
   if [[ -n $1 ]] && ! contains "$TOKENS_STAGE" "$1"; then mark_kubelet_for_restart; fi
   cmp -s "$PKI/ca.crt" "$KUBEADM_PKI/ca.crt" || mark_kubelet_for_restart
-  # DRAFT='', here and below, keeps a file out of the step's baseline, so `kubeadm-ha drift` ignores it. write_file returns 1 for no change.
-  DRAFT='' write_file "$KUBEADM_PKI/ca.crt" "$(stat -c %a "$KUBEADM_PKI/ca.crt")" <"$PKI/ca.crt" || true
+  # write_file returns 1 for no change.
+  without_baseline write_file "$KUBEADM_PKI/ca.crt" "$(stat -c %a "$KUBEADM_PKI/ca.crt")" <"$PKI/ca.crt" || true
   # This writes the trusted CAs into kubeadm's kubeconfigs.
   trust_in_kubeconfigs
   if [[ ! -f $KUBELET_CERTIFICATE ]] || ! is_signed_by "$PKI/ca.crt" <"$KUBELET_CERTIFICATE"; then
@@ -58,7 +61,7 @@ request_client_certificate() {
     "remove your own cluster-signing arguments of the controller manager, then $RUN_AGAIN"
   # Like the kubelet, this writes the certificate and its key into a file named by the date, and then replaces the link atomically.
   printf -v file '%s/kubelet-client-%(%F-%H-%M-%S)T.pem' "${KUBELET_CERTIFICATE%/*}" -1
-  DRAFT='' write_if_changed "$file" 0600 "$certificate"$'\n'"$key"
+  without_baseline write_if_changed "$file" 0600 "$certificate"$'\n'"$key"
   ln -sfn "$file" "$KUBELET_CERTIFICATE.new"
   mv -Tf "$KUBELET_CERTIFICATE.new" "$KUBELET_CERTIFICATE"
 }
@@ -75,7 +78,7 @@ use_rotated_certificate() {
   text=$(sed -E "s,^( *client-(certificate|key))-data: .*,\1: $KUBELET_CERTIFICATE," "$KUBELET_CONF")
   if contains "$KUBELET_CONF" "$text"; then return 0; fi
   mark_kubelet_for_restart
-  DRAFT='' write_if_changed "$KUBELET_CONF" 0600 "$text"
+  without_baseline write_if_changed "$KUBELET_CONF" 0600 "$text"
 }
 
 # forget_serving_certificate: deletes a serving certificate that another CA has signed, so that the kubelet requests a new one when it

@@ -1,12 +1,16 @@
 # Installs the kubelet's packages and writes its arguments, for updates and joins. KUBERNETES_VERSION is the wanted version of the kubelet.
 # CLUSTER_VERSION is only set for a worker whose kubelet is held at an older version than the cluster's.
-# Uses lib/commands.sh (repair_advice, run_logged), lib/files.sh (is_ours, keep_original, write_if_changed), lib/lib.sh (die).
-# Uses lib/versions.sh (minor_of, older), node/node.sh (kube).
-# Uses os/debian.sh (has_downloads, hold_packages, install_downloads, missing_packages).
+# Uses api/kube.sh (kube), lib/commands.sh (repair_advice, run_logged), lib/files.sh (is_ours, keep_original, write_if_changed).
+# Uses lib/lib.sh (STATE, die), lib/versions.sh (minor_of, older).
+# Uses os/debian.sh (KUBELET_ARGUMENTS_FILE, has_downloads, hold_packages, install_downloads, missing_packages).
+# Reads the parameters CLIENT_ENVIRONMENT, CLUSTER_VERSION, KUBELET_ARGUMENTS.
 
-KUBELET_CONFIG_FILE=/var/lib/kubelet/config.yaml
 # The kubelet's unit reads kubeadm's arguments from here, and the user's from KUBELET_ARGUMENTS_FILE.
 KUBEADM_FLAGS_FILE=/var/lib/kubelet/kubeadm-flags.env
+# This directory has the packages that prepare-node has downloaded for the upgrade of the kubelet.
+KUBELET_PACKAGES=$STATE/kubelet-packages
+# This drop-in makes the kubelet wait until its data directories are mounted.
+KUBELET_MOUNTS=/etc/systemd/system/kubelet.service.d/kubeadm-ha.conf
 
 # write_kubelet_arguments: writes the kubelet's extra arguments and its environment to /etc/default/kubelet.
 write_kubelet_arguments() {

@@ -1,8 +1,10 @@
 # Adds the kubelet's files to the baseline `update`: the record of what the last update or join has written (lib/baseline.sh).
 # write_file records a file by itself, but kubeadm writes most of the kubelet's files, so they are recorded here.
 # The baseline also keeps copies of the files, with which the next update undoes manual edits.
-# Uses node/hardened-files.sh (add_hardened_files_to_baseline), lib/baseline.sh (add_text_to_baseline, add_to_baseline).
-# Uses lib/files.sh (is_ours, set_access, write_file), lib/lib.sh (note), node/node-rollback.sh (save_former_node_files).
+# Uses containerd/containerd-service.sh (CONTAINERD_LIMITS).
+# Uses lib/baseline.sh (BASELINES, add_text_to_baseline, add_to_baseline, without_baseline), lib/files.sh (is_ours, set_access, write_file).
+# Uses lib/lib.sh (note), lib/paths.sh (FORMER_NODE_FILES, KUBELET_CONFIG_FILE), node/hardened-files.sh (add_hardened_files_to_baseline).
+# Uses node/node-rollback.sh (save_former_node_files), os/debian.sh (KUBELET_ARGUMENTS_FILE).
 
 # This directory has copies of the files with which the last update or join has succeeded, each under its whole path.
 BASELINE_COPIES=$BASELINES/update/texts
@@ -58,6 +60,6 @@ undo_kubelet_edits() {
   note "undoing manual changes of ${edited[*]}"
   # This saves the edited files in FORMER_NODE_FILES. update_node later sees that the files differ from those, and restarts the kubelet.
   save_former_node_files
-  # DRAFT='' keeps write_file from adding the file to the new baseline. add_kubelet_to_baseline adds it later.
-  for file in "${edited[@]}"; do DRAFT='' write_file "$file" 0600 <"$BASELINE_COPIES$file" || true; done
+  # add_kubelet_to_baseline adds the file to the new baseline later.
+  for file in "${edited[@]}"; do without_baseline write_file "$file" 0600 <"$BASELINE_COPIES$file" || true; done
 }

@@ -1,8 +1,9 @@
 # Gives a node, during its preparation, the packages, kernel modules and sysctls that the user has listed in `nodes` or in the node's pool.
 # NODE_PACKAGES and NODE_MODULES have names, separated by spaces. NODE_SYSCTLS has a line `NAME=VALUE` for each sysctl.
 # `add_to_baseline` records each of them, so that `kubeadm-ha drift` notices a later change.
-# Uses node/kernel.sh (feature_present, read_sysctl), lib/baseline.sh (add_to_baseline), lib/commands.sh (run_or_die).
-# Uses lib/files.sh (write_if_changed), lib/lib.sh (die), os/debian.sh (install_by_exact_names, missing_packages).
+# Uses lib/baseline.sh (add_to_baseline), lib/commands.sh (RUN_AGAIN, run_or_die), lib/files.sh (write_if_changed), lib/lib.sh (LOG, die).
+# Uses node/kernel.sh (feature_present, read_sysctl), os/debian.sh (install_by_exact_names, missing_packages).
+# Reads the parameters NODE_MODULES, NODE_PACKAGES, NODE_SYSCTLS.
 
 NODE_MODULES_FILE=/etc/modules-load.d/kubeadm-ha-nodes.conf
 # A boot reads the files in sysctl.d in the order of their names. This file must follow our own 99-zz-kubeadm-ha.conf, which turns IP

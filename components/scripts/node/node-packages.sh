@@ -1,10 +1,11 @@
 # Installs the packages of Kubernetes and containerd when a node is prepared.
 # A worker is "held back" if its pool in the stack file keeps it at an older version than the cluster. kubeadm supports kubelets that are up
 # to three minor versions older.
-# Uses containerd/containerd-package.sh (prepare_containerd_change, present_containerd, refuse_old_containerd), lib/baseline.sh (add_to_baseline).
-# Uses node/node.sh (joined_before), os/debian-repositories.sh (add_repositories).
+# Uses containerd/containerd-package.sh (prepare_containerd_change, refuse_old_containerd), host/membership.sh (joined_before).
+# Uses lib/baseline.sh (add_to_baseline), node/kubelet.sh (KUBELET_PACKAGES), os/debian-repositories.sh (add_repositories).
 # Uses os/debian.sh (download_packages, has_downloads, hold_packages, keep_dependencies, missing_packages, unhold_packages).
-# Uses os/packages.sh (install_without_start).
+# Uses os/packages.sh (install_without_start, present_containerd).
+# Reads the parameters CLUSTER_VERSION, CONTAINERD_PACKAGE, KUBERNETES_REPOSITORY, NODE_PACKAGES, PACKAGES, SERVICES.
 
 KUBERNETES_PACKAGES=(kubelet kubeadm kubectl)
 # The CNI plugins come from the repository of Kubernetes too, but have versions of their own. They are installed with the parameter

@@ -1,11 +1,10 @@
 # Functions with which update-node.sh rolls back a failed update of a node. Before the update, they copy the working settings of the kubelet
 # and containerd, and in an upgrade also the kubelet's binary. If the node then fails its smoke test, they put the copies back.
 # The word "former" in a name refers to these copies.
-# Uses containerd/containerd-service.sh (allows_open_files), lib/commands.sh (run_logged), lib/files.sh (write_if_changed).
-# Uses lib/flush.sh (end_work).
+# Uses containerd/containerd-service.sh (CONTAINERD_LIMITS, allows_open_files), containerd/containerd-version.sh (CONTAINERD_TOML).
+# Uses lib/commands.sh (run_logged), lib/files.sh (write_if_changed), lib/flush.sh (end_work), lib/lib.sh (LIBRARY).
+# Uses lib/paths.sh (FORMER_NODE_FILES, KUBELET_CONFIG_FILE), node/kubelet.sh (KUBEADM_FLAGS_FILE), os/debian.sh (KUBELET_ARGUMENTS_FILE).
 
-# This directory has the copies of the settings. STATE is /var/lib/kubeadm-ha, and LIBRARY is /usr/local/lib/kubeadm-ha.
-FORMER_NODE_FILES=$STATE/former-kubelet
 # The binary is copied because apt cannot install the old package again: each minor version has its own repository.
 FORMER_KUBELET=$LIBRARY/former-kubelet/kubelet
 # After a failed upgrade, this drop-in makes systemd run the former kubelet instead of the installed one.

@@ -4,10 +4,13 @@
 #
 # Callers run remember_pods before the change, and then check_restarted_kubelet and smoke_test_node. In names, "probe" and "new pod" both
 # mean the test pod. A node's "room" is the number of pods that it can have. `kube` is kubectl.
-# Uses containerd/containerd-version.sh (toml_settings), lib/commands.sh (run_logged), lib/files.sh (is_ours, write_if_changed).
-# Uses lib/lib.sh (as_number, not_checked, note), lib/ports.sh (is_silent), lib/records.sh (among, pick), lib/wait.sh (wait_until).
-# Uses api/leases.sh (node_ready, own_lease, wait_for_own_lease), node/node.sh (kube), api/serving-requests.sh (pending_certificate_hint).
-# Uses api/test-objects.sh (probe_labels, probe_pod, refusal_in), turns/turn-record.sh (read_turn).
+# Uses api/kube.sh (ADMIN_CONF, kube), api/leases.sh (node_ready, own_lease, wait_for_own_lease).
+# Uses api/serving-requests.sh (pending_certificate_hint).
+# Uses api/test-objects.sh (ADMISSION_REFUSES, LIMIT_RANGE_REFUSES, PROBE, probe_labels, probe_pod, refusal_in).
+# Uses containerd/containerd-version.sh (CONTAINERD_TOML, toml_settings), containerd/containerd.sh (WANTED_CONTAINERD_TOML).
+# Uses host/service-errors.sh (kubelet_error), lib/commands.sh (run_logged), lib/fault.sh (fault), lib/files.sh (is_ours, write_if_changed).
+# Uses lib/lib.sh (LOG, as_number, not_checked, note), lib/ports.sh (is_silent), lib/records.sh (among, pick), lib/wait.sh (wait_until).
+# Uses os/debian.sh (KUBELET_ARGUMENTS_FILE), turns/turn-record.sh (read_turn).
 
 NODE_PROBE=kubeadm-ha-probe
 NODE_PROBE_FILE=/etc/kubernetes/manifests/$NODE_PROBE.yaml
@@ -19,16 +22,9 @@ STAYS_UP_SECONDS=25
 TEST_POD_SECONDS=15
 # Errors in the journal only count from the start of this step on. The time is in seconds since 1970.
 printf -v WATCHED_SINCE '%(%s)T' -1
-FAULT=''
 # remember_pods sets these two variables before the change.
 PODS_BEFORE=''
 WAS_FULL=no
-
-# fault TEXT: sets FAULT and fails, so that a check can end with `|| fault "…" || return 1`.
-fault() {
-  FAULT=$1
-  return 1
-}
 
 # remember_pods: notes the node's pods before a change, so that the smoke test does not blame the change for pods that had already failed.
 remember_pods() {
@@ -278,25 +274,4 @@ is_full() {
 bad_conditions() {
   kube get node "$HOST_NAME" -o 'jsonpath={range .status.conditions[*]}{.type}={.status} ({.message}){"\n"}{end}' |
     sed -nE '/^(Ready=(False|Unknown)|(Memory|Disk|PID)Pressure=True)/p'
-}
-
-# kubelet_error [ABOUT]: prints why the kubelet has ended, or else its last error. An error that contains ABOUT counts like such a reason.
-kubelet_error() {
-  # klog begins an error with E and the date, as in E0104, and a fatal error with F.
-  last_line kubelet "${1:+^E.*$1|}command failed|Failed to start |^panic|^F[0-9]{4} " '^E[0-9]{4} '
-}
-
-containerd_error() {
-  last_line containerd '^containerd: |^panic|failed to load plugin.*cri' 'level=(error|fatal)'
-}
-
-# last_line SERVICE PATTERN...: prints the last line of its journal that matches, for the first pattern that matches any.
-last_line() {
-  local journal pattern line
-  journal=$(journalctl -u "$1" --since "@$WATCHED_SINCE" -n 2000 -o cat --no-pager 2>>"$LOG") || true
-  for pattern in "${@:2}"; do
-    line=$(grep -E "$pattern" <<<"$journal" | tail -n 1 | cut -c 1-500) || true
-    [[ -z $line ]] || break
-  done
-  printf '%s' "${line:-it has reported no error}"
 }

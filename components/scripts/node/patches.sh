@@ -1,5 +1,6 @@
 # Writes the files for kubeadm's `--patches`: the patches of the static pods, and this node's own settings of the kubelet. The cluster
 # stores no patches, so every step that lets kubeadm write the patched files gets them as a parameter.
+# Uses lib/lib.sh (STATE).
 
 # This path is also in kubeadm's configuration (components/render/kubernetes/ownSettings.ts).
 PATCHES_FOLDER=$STATE/patches

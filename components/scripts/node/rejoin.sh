@@ -1,9 +1,10 @@
 # Sets a joined node's kubelet up again, for a repair or a rollback. Unlike `kubeadm reset` and a new join, these functions leave the
 # containers and their volumes alone.
-# Uses lib/commands.sh (error_lines, run_logged), lib/files.sh (write_file, write_if_changed), lib/flush.sh (end_work), lib/lib.sh (die).
-# Uses lib/wait.sh (wait_until), node/kubelet.sh (delete_checkpoints, write_kubelet_arguments).
-# Uses node/node-baseline.sh (refresh_baseline_copies), node/node-rollback.sh (delete_former_node_files, run_installed_kubelet).
-# Uses os/debian.sh (has_downloads, hold_packages, install_downloads).
+# Uses lib/commands.sh (RUN_AGAIN, error_lines, run_logged), lib/files.sh (write_file, write_if_changed), lib/flush.sh (end_work).
+# Uses lib/lib.sh (LOG, PKI, STATE, die), lib/paths.sh (JOIN_CONF, KUBEADM_PKI, KUBELET_CONFIG_FILE), lib/wait.sh (wait_until).
+# Uses node/kubelet.sh (KUBELET_PACKAGES, delete_checkpoints, write_kubelet_arguments), node/node-baseline.sh (refresh_baseline_copies).
+# Uses node/node-rollback.sh (delete_former_node_files, run_installed_kubelet).
+# Uses os/debian.sh (KUBELET_ARGUMENTS_FILE, has_downloads, hold_packages, install_downloads).
 
 # use_join_credential KUBECONFIG: puts a worker's join credential where kubeadm reads it, until the step ends, however it ends. kubeadm
 # leaves a copy for the kubelet, which needs none once it has its own certificate.

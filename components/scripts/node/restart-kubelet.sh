@@ -1,6 +1,7 @@
 # Restarts the kubelet of a node that has joined, and rolls the change back if the kubelet does not work with it. Every step that restarts a
 # kubelet uses this file. Containers keep running. Pods that the new kubelet would reject were moved away earlier, by turns/turn.sh.
-# Uses lib/commands.sh (run_logged), lib/files.sh (write_if_changed), lib/flush.sh (end_work), lib/lib.sh (die, note).
+# Uses lib/baseline.sh (without_baseline), lib/commands.sh (RUN_AGAIN, run_logged), lib/fault.sh (FAULT), lib/files.sh (write_if_changed).
+# Uses lib/flush.sh (end_work), lib/lib.sh (LOG, die, note), lib/paths.sh (KUBEADM_PKI, KUBELET_CONF), node/key-files.sh (KUBELET_RESTART).
 # Uses node/node-smoke-test.sh (check_restarted_kubelet, remember_pods), turns/turn-record.sh (return_this_node).
 
 # This is how many seconds a restarted kubelet needs to admit its pods again, and to probe them.
@@ -53,7 +54,6 @@ restart_with_new_access() {
 }
 
 restore_previous_access() {
-  # `DRAFT=''` keeps these rolled-back files out of the baseline that this step is collecting (lib/baseline.sh).
-  DRAFT='' write_if_changed "$KUBELET_CONF" 0600 "$FORMER_KUBECONFIG"
-  [[ -z $FORMER_CAS ]] || DRAFT='' write_if_changed "$KUBEADM_PKI/ca.crt" "$(stat -c %a "$KUBEADM_PKI/ca.crt")" "$FORMER_CAS"
+  without_baseline write_if_changed "$KUBELET_CONF" 0600 "$FORMER_KUBECONFIG"
+  [[ -z $FORMER_CAS ]] || without_baseline write_if_changed "$KUBEADM_PKI/ca.crt" "$(stat -c %a "$KUBEADM_PKI/ca.crt")" "$FORMER_CAS"
 }

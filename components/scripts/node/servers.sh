@@ -1,8 +1,9 @@
 # Reads and changes the `server` in a node's kubeconfigs. That is needed when the cluster moves to a new endpoint, or when the setting
 # `failover` changes which API server the node's components use. The CAs and credentials in the kubeconfigs stay as they are.
-# Uses lib/files.sh (write_if_changed), lib/flush.sh (end_work).
-# Uses node/node.sh (api_answers, is_set_up, joined_before, kubelet_certificate_expired).
+# Uses api/kube.sh (api_answers), host/membership.sh (is_set_up, joined_before), lib/files.sh (write_if_changed), lib/flush.sh (end_work).
+# Uses lib/lib.sh (PKI, STATE), lib/paths.sh (KUBELET_CONF), node/key-files.sh (kubelet_certificate_expired).
 # Uses node/restart-kubelet.sh (remember_access, restart_with_new_access, start_kubelet).
+# Reads the parameters ENDPOINT.
 
 # This file names the components whose kubeconfig has got another server, until they have been restarted.
 MOVING_FILE=$STATE/moving-to-endpoint

@@ -1,7 +1,7 @@
 # Lets the kubelet delay a shutdown for as long as it needs to end the pods. systemd-logind limits such a delay with InhibitDelayMaxSec.
 # The kubelet raises that limit in 99-kubelet.conf, but the file whose name sorts last wins, and the file of unattended-upgrades sets only
 # 30 seconds. So we write a file that sorts after both.
-# Uses lib/commands.sh (attempt), lib/files.sh (write_file), lib/lib.sh (die).
+# Uses lib/commands.sh (RUN_AGAIN, attempt), lib/files.sh (write_file), lib/lib.sh (LOG, die).
 
 SHUTDOWN_DELAY=/etc/systemd/logind.conf.d/zz-kubeadm-ha.conf
 KUBELET_SHUTDOWN_DELAY=/etc/systemd/logind.conf.d/99-kubelet.conf

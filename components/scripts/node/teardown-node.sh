@@ -2,11 +2,16 @@
 # A teardown must end even if a mount or a process hangs. So each part runs as `within SECONDS LEFTOVER COMMAND`. If the time runs out,
 # `within` sets TIMED_OUT, and adds the text LEFTOVER to LEFTOVERS, the list that tells the user what stays. An empty text adds nothing.
 # `attempt` runs a command, and only notes a failure. The caller removes the directories in FOLDERS at the end, if they are empty.
-# Uses host/adoption.sh (was_adopted), node/hardened-files.sh (unharden_files), host/ipv6.sh (restore_ipv6).
-# Uses containerd/registry-files.sh (remove_registry_files), node/shutdown-delay.sh (remove_shutdown_delay).
-# Uses host/teardown-folders.sh (empty_in_time, has_mounts_below, mounts_below, unmount_below), host/teardown-limits.sh (within).
-# Uses lib/commands.sh (attempt), lib/files.sh (return_original), network/pod-networks.sh (remove_network).
-# Uses node/node.sh (run_kubeadm_reset), os/packages.sh (installed_by_us), turns/served-ports.sh (open_served_ports).
+# Uses containerd/containerd-service.sh (CONTAINERD_UNIT), containerd/registry-files.sh (CERTS_D, remove_registry_files).
+# Uses host/adoption.sh (was_adopted), host/ipv6.sh (restore_ipv6).
+# Uses host/teardown-folders.sh (FOLDERS, empty_in_time, has_mounts_below, mounts_below, unmount_below).
+# Uses host/teardown-limits.sh (LEFTOVERS, within), lib/commands.sh (attempt), lib/files.sh (return_original).
+# Uses lib/lib.sh (LOG, MARKER, STATE), lib/paths.sh (SYSCTLS, USERS_ETCD).
+# Uses network/pod-networks.sh (NETWORK_FILES, NETWORK_FOLDERS, remove_network), node/hardened-files.sh (unharden_files).
+# Uses node/kubelet.sh (KUBELET_MOUNTS), node/node-needs.sh (NODE_MODULES_FILE, NODE_SYSCTLS_FILE).
+# Uses node/node-network.sh (RESOLV_CONF, TMPFILES), node/node-rollback.sh (FORMER_KUBELET_UNIT), node/reset.sh (run_kubeadm_reset).
+# Uses node/shutdown-delay.sh (KUBELET_SHUTDOWN_DELAY, remove_shutdown_delay), os/debian.sh (KUBELET_ARGUMENTS_FILE).
+# Uses os/packages.sh (installed_by_us), turns/served-ports.sh (open_served_ports).
 
 clean_node() {
   local ours=(/etc/kubernetes /var/lib/{kubelet,cni/results} /var/log/{pods,containers})

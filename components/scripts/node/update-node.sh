@@ -5,21 +5,25 @@
 # - The step `prepare` has already downloaded new packages, and has put a new configuration of containerd into WANTED_CONTAINERD_TOML.
 # - containerd_change_is_pending is only about the package: it succeeds while the node has yet to switch to CONTAINERD_PACKAGE.
 # - A check that fails leaves its reason in FAULT. `fault TEXT` sets that variable, and fails.
-# - `DRAFT=''` before a command keeps the file that the command writes out of this step's baseline (lib/baseline.sh).
-# Uses node/servers.sh (server_in, set_server).
-# Uses containerd/containerd-package.sh (containerd_change_is_pending, end_containerd_change, install_downloaded_containerd).
-# Uses containerd/containerd-package.sh (resume_containerd_change), containerd/containerd-service.sh (limit_open_files).
-# Uses containerd/containerd.sh (has_cri, has_loaded_containers, restart_containerd), lib/commands.sh (run_logged).
-# Uses lib/files.sh (write_if_changed), lib/flush.sh (end_work), lib/lib.sh (die, note), lib/versions.sh (later_minor).
+# Uses api/leases.sh (renew_own_lease).
+# Uses containerd/containerd-package.sh (RUNTIME_DOWNLOADS, containerd_change_is_pending, end_containerd_change).
+# Uses containerd/containerd-package.sh (install_downloaded_containerd, resume_containerd_change).
+# Uses containerd/containerd-service.sh (CONTAINERD_LIMITS, limit_open_files), containerd/containerd-version.sh (CONTAINERD_TOML).
+# Uses containerd/containerd.sh (WANTED_CONTAINERD_TOML, has_cri, has_loaded_containers, restart_containerd).
+# Uses host/service-errors.sh (containerd_error), lib/baseline.sh (without_baseline), lib/commands.sh (RUN_AGAIN, run_logged).
+# Uses lib/fault.sh (FAULT, fault), lib/files.sh (write_if_changed), lib/flush.sh (end_work), lib/lib.sh (die, note).
+# Uses lib/paths.sh (FORMER_MANIFESTS, FORMER_NODE_FILES, KUBELET_CONF, KUBELET_CONFIG_FILE), lib/versions.sh (later_minor).
 # Uses lib/wait.sh (wait_until).
-# Uses node/kubelet.sh (annotate_cri_socket, delete_checkpoints, has_other_packages, install_kubelet, kubelet_version).
-# Uses node/kubelet.sh (remove_old_kubelet_flag, write_kubelet_arguments), api/leases.sh (renew_own_lease).
+# Uses node/kubelet.sh (KUBELET_PACKAGES, annotate_cri_socket, delete_checkpoints, has_other_packages, install_kubelet, kubelet_version).
+# Uses node/kubelet.sh (remove_old_kubelet_flag, write_kubelet_arguments).
 # Uses node/node-baseline.sh (add_kubelet_to_baseline, refresh_baseline_copies).
-# Uses node/node-rollback.sh (delete_former_node_files, differs_from_former, restore_former_node_files, run_installed_kubelet).
-# Uses node/node-rollback.sh (save_former_kubelet, save_former_node_files).
-# Uses node/node-smoke-test.sh (containerd_error, fault, smoke_test_node), node/patches.sh (has_kubelet_patch).
-# Uses node/restart-kubelet.sh (change_kubelet, restart_kubelet), turns/drain.sh (drain_this_node, is_drained).
-# Uses turns/served-ports.sh (close_served_ports, open_served_ports), turns/turn-record.sh (patch_turn, return_this_node).
+# Uses node/node-rollback.sh (FORMER_KUBELET_UNIT, delete_former_node_files, differs_from_former, restore_former_node_files).
+# Uses node/node-rollback.sh (run_installed_kubelet, save_former_kubelet, save_former_node_files).
+# Uses node/node-smoke-test.sh (TEST_POD_SECONDS, WATCHED_SINCE, smoke_test_node), node/patches.sh (PATCHES_FOLDER, has_kubelet_patch).
+# Uses node/restart-kubelet.sh (change_kubelet, restart_kubelet), node/servers.sh (server_in, set_server).
+# Uses os/debian.sh (KUBELET_ARGUMENTS_FILE), turns/drain.sh (drain_this_node, is_drained).
+# Uses turns/served-ports.sh (close_served_ports, open_served_ports), turns/turn-record.sh (RETURNED_FILTER, patch_turn, return_this_node).
+# Reads the parameters CLIENT_ENVIRONMENT, CONTAINERD_PACKAGE.
 
 # In these checkpoints, the kubelet's CPU and memory managers remember what they have given to containers. The kubelet refuses to start if
 # its settings no longer fit them, and then logs an error that matches CHECKPOINT_ERROR.
@@ -95,7 +99,7 @@ write_node_settings() {
   # limit_open_files succeeds if it has changed containerd's drop-in.
   if limit_open_files || [[ $INTERRUPTED == yes ]]; then run_logged systemctl daemon-reload; fi
   # containerd's configuration belongs to the baseline of the step `prepare`, and so stays out of this step's baseline.
-  [[ ! -f $WANTED_CONTAINERD_TOML ]] || DRAFT='' write_if_changed "$CONTAINERD_TOML" 0644 "$(<"$WANTED_CONTAINERD_TOML")"
+  [[ ! -f $WANTED_CONTAINERD_TOML ]] || without_baseline write_if_changed "$CONTAINERD_TOML" 0644 "$(<"$WANTED_CONTAINERD_TOML")"
   annotate_cri_socket
   if [[ $UPGRADE == yes ]]; then
     # The phase `preflight` is skipped because it would create a Job, and `control-plane` because our own steps do its work. The phase
@@ -105,7 +109,7 @@ write_node_settings() {
     # API server. So with `failover: fast`, which sets CLIENT_ENVIRONMENT, the kubelet's server is saved here and put back afterwards.
     [[ -z $CLIENT_ENVIRONMENT ]] || server=$(server_in "$KUBELET_CONF")
     run_logged kubeadm upgrade node --skip-phases="$skipped" "${patches[@]}"
-    [[ -z $CLIENT_ENVIRONMENT ]] || DRAFT='' set_server "$KUBELET_CONF" "$server"
+    [[ -z $CLIENT_ENVIRONMENT ]] || without_baseline set_server "$KUBELET_CONF" "$server"
     remove_old_kubelet_flag
     # systemd is to start the package's kubelet from now on, and not the copy of the previous one.
     run_installed_kubelet

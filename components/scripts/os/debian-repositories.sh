@@ -3,7 +3,10 @@
 # APT_SOURCE is the mirror's line `deb …`, or empty without a mirror. OUR_APT_ENTRIES collects our list's lines, and apt_write_sources
 # writes them to OUR_APT_DIRECTORY. debian.sh defines these two, and the other constants, such as KEYRINGS and the advice USE_MIRROR.
 # shellcheck disable=SC2153 # debian.sh sets OUR_APT_DIRECTORY.
-# Uses lib/files.sh (write_if_changed), lib/lib.sh (die, note), lib/proxy.sh (use_proxy), os/debian.sh (install_packages, missing_packages).
+# Uses lib/commands.sh (RUN_AGAIN), lib/files.sh (write_if_changed), lib/lib.sh (STEP, die, note), lib/proxy.sh (use_proxy).
+# Uses os/debian.sh (APT_OF_KUBERNETES, APT_OUTDATED_KEY, APT_UPSTREAM, CONTAINERD_SOURCE, KEYRINGS, OUR_APT_DIRECTORY, OUR_APT_ENTRIES).
+# Uses os/debian.sh (USE_MIRROR, install_packages, missing_packages).
+# Reads the parameters APT_KEY, APT_SOURCE, CONTAINERD_PACKAGE, ID, KUBELET_REPOSITORY, KUBERNETES_REPOSITORY, VERSION_CODENAME.
 
 # trust_mirror: installs the mirror's key, if the stack has a mirror.
 trust_mirror() {

@@ -1,8 +1,9 @@
 # Tries out what apt would get from a package source, without changing the host: all that apt writes goes into a temporary directory. The
 # step read-route uses this for `kubeadm-ha plan --live`. This file is sent along with that step, and is not installed on the hosts.
 # APT_SOURCE is the `deb` line of the stack's package mirror, and APT_KEY is the mirror's key. Both are empty without a mirror.
-# Uses containerd/containerd-package.sh (present_containerd), os/debian-repositories.sh (apt_docker_repository, apt_write_sources).
-# Uses os/debian.sh (missing_packages).
+# Uses os/debian-repositories.sh (apt_docker_repository, apt_write_sources), os/debian.sh (missing_packages).
+# Uses os/packages.sh (present_containerd).
+# Reads the parameters APT_KEY, APT_SOURCE, CONTAINERD_PACKAGE.
 
 # download_trial_lists DIRECTORY ENTRIES [own]: downloads the package lists of ENTRIES, which are lines `deb …`. With `own` it adds the
 # host's own sources, as the step `prepare` does. It prints each of apt's errors as a line `source MESSAGE`. It sets APT_TRIAL to the

@@ -1,8 +1,8 @@
 # System updates on Debian and Ubuntu. The step `prepare` exempts the cluster's services from automatic updates (unattended-upgrades) and
 # from automatic restarts (needrestart). `kubeadm-ha maintenance` finds and installs the updates instead, on one host at a time.
-# Uses lib/commands.sh (attempt, run_or_die), lib/files.sh (write_if_changed), lib/lib.sh (as_number), lib/proxy.sh (use_proxy).
-# Uses os/debian-dpkg.sh (dpkg_finish, dpkg_interrupted, dpkg_reinstall_half_unpacked, dpkg_unfinished).
-# Uses os/debian-repositories.sh (apt_host_has_source, containerd_source), os/debian.sh (apt_retry).
+# Uses lib/commands.sh (RUN_AGAIN, attempt, run_or_die), lib/files.sh (write_if_changed), lib/lib.sh (LOG, as_number).
+# Uses lib/proxy.sh (use_proxy), os/debian-dpkg.sh (dpkg_finish, dpkg_interrupted, dpkg_reinstall_half_unpacked, dpkg_unfinished).
+# Uses os/debian-repositories.sh (apt_host_has_source, containerd_source), os/debian.sh (APT_GET, CONTAINERD_SOURCE, apt_retry).
 
 # These two files have the exemptions. They are written even if unattended-upgrades or needrestart is only installed later.
 # Their names sort last, so that an earlier file that sets the whole list of exemptions cannot drop our entries.

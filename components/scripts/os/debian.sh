@@ -4,9 +4,10 @@
 # A package is given as NAME, or as NAME=VERSION with the version of its program, such as kubelet=1.37.2.
 # The step's parameter APT_SOURCE is the stack's mirror as a line `deb [OPTIONS] URL …`. It is empty if the stack has no mirror.
 # OUR_PACKAGES is the file that lists the packages that our steps have installed. The teardown removes them.
-# Uses lib/commands.sh (attempt, run_logged, run_or_die), lib/lib.sh (die, note).
+# Uses lib/commands.sh (RUN_AGAIN, attempt, find_causes_with, run_logged, run_or_die), lib/lib.sh (LOG, STATE, die, note).
 # Uses os/debian-dpkg.sh (dpkg_finish, dpkg_interrupted, dpkg_packages_in, dpkg_reinstall_half_unpacked, dpkg_resume_from, dpkg_unfinished).
-# Uses os/debian-repositories.sh (apt_write_sources).
+# Uses os/debian-repositories.sh (apt_write_sources, package_advice), os/packages.sh (OUR_PACKAGES).
+# Reads the parameters APT_SOURCE.
 
 # The kubelet's unit reads the user's arguments from this file.
 KUBELET_ARGUMENTS_FILE=/etc/default/kubelet
@@ -15,12 +16,9 @@ HOSTS_TEMPLATE=/etc/cloud/templates/hosts.debian.tmpl
 # These texts go into the advice for a host that cannot reach a repository.
 USE_MIRROR="set mirror.apt"
 MIRROR_ADVICE="; \`kubeadm-ha plan --live\` lists all that the mirror lacks"
-# error_lines picks the lines of a failed command's output that explain the failure. These regular expressions tell it how an error of the
-# package manager begins, and which lines explain nothing.
-PACKAGE_ERROR='E: |dpkg: error'
-PACKAGE_NOISE='^ +- (SHA|MD5|Filesize)'
 
 # needrestart would restart the kubelet after each installation.
+find_causes_with package_advice
 export DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1
 
 KEYRINGS=/etc/apt/keyrings

@@ -1,5 +1,7 @@
 # The handling of packages that is the same on every family of Linux. The family's own file, debian.sh, does the installing.
-# Uses lib/baseline.sh (add_to_baseline), lib/commands.sh (run_logged), os/debian.sh (install_packages, missing_packages).
+# Uses lib/baseline.sh (add_to_baseline), lib/commands.sh (run_logged), lib/lib.sh (STATE).
+# Uses os/debian.sh (install_packages, missing_packages).
+# Reads the parameters CONTAINERD_PACKAGE.
 
 # This file lists the packages that our steps have installed, one a line. The teardown removes them.
 OUR_PACKAGES=$STATE/packages
@@ -20,4 +22,16 @@ install_without_start() {
   install_packages "${@:2}"
   for package in "${@:2}"; do add_to_baseline package "${package%%=*}"; done
   [[ -z $1 ]] || run_logged systemctl unmask --runtime "${services[@]}"
+}
+
+# present_containerd: prints the name of the installed package of containerd, or the name of the wanted package if neither is installed.
+present_containerd() {
+  local name
+  for name in "$CONTAINERD_PACKAGE" containerd containerd.io; do
+    if [[ -z $(missing_packages "$name") ]]; then
+      printf '%s' "$name"
+      return
+    fi
+  done
+  printf '%s' "$CONTAINERD_PACKAGE"
 }

@@ -1,5 +1,5 @@
 # The part of the preflight that looks on a new node for files of another installer, such as kubespray. `kubeadm reset` leaves them behind.
-# Uses steps/host/preflight.sh (finding).
+# Uses preflight/preflight-findings.sh (finding).
 
 # check_former_installer: reports the leftovers with the commands that remove them. Programs in /usr/local/bin and units in
 # /etc/systemd/system would hide those of our packages. Cilium's init containers cannot write to /opt/cni/bin unless root owns it.

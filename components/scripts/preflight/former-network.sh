@@ -1,6 +1,6 @@
 # The part of the preflight that looks on a new node for the pod network of a previous cluster. Its interfaces would hold addresses and
 # ports, and its rules would drop or redirect packets. components/programs/networkVariables.ts appends the variables FORMER_* to this file.
-# Uses steps/host/preflight.sh (finding).
+# Uses preflight/preflight-findings.sh (finding).
 
 # check_former_network: reports a few examples of what is left: up to three interfaces (FORMER_LINKS), a file for each pattern of
 # FORMER_PATHS, and one iptables chain (FORMER_CHAINS). These are in `found`, and a reboot removes them. `configured` has the network's

@@ -2,7 +2,7 @@
 # The check has two rounds. First, each host's preflight prints the output of `identities` and `routes`. The Pulumi program compares these,
 # and passes each possible conflict to a second preflight, as a line `KIND VALUE OTHER-HOST` of the parameter SUSPECTED.
 # KIND is `peer`, with an address as VALUE, or one of the identities `machine-id`, `product_uuid` and `hostname`.
-# Uses steps/host/preflight.sh (finding, is_prepared_or_adoptee, warn_later), lib/lib.sh (warn).
+# Uses lib/lib.sh (MARKER, warn), preflight/preflight-findings.sh (finding, is_prepared_or_adoptee, warn_later).
 
 # check_suspected < SUSPECTED: reports each suspected conflict that still exists: an identity that a clone shares, or a missing route to a
 # peer. A virtual IP that no host has yet counts as a peer. `finding` records a problem, which makes the preflight fail.

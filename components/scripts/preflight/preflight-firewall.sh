@@ -1,7 +1,8 @@
 # shellcheck disable=SC2153 # ADDRESS is a parameter
 # The part of the preflight that concerns firewalls. It detects a firewall that the host has of its own, and checks that kubeadm-ha's
 # firewall (the setting `firewall`) would admit this host on the other hosts.
-# Uses preflight/preflight-routes.sh (report_detour), steps/host/preflight.sh (finding), lib/lib.sh (not_checked).
+# Uses lib/lib.sh (MARKER, not_checked), preflight/preflight-findings.sh (finding), preflight/preflight-routes.sh (report_detour).
+# Reads the parameters FIREWALL_PEERS, POD_SUBNET, TRUSTED_NETWORKS.
 
 # report_firewall: prints `firewall KIND` if a new host, which has no marker yet, has a firewall of its own. KIND is `ufw`, `firewalld`, or
 # `rules` for plain rules of nftables or iptables. This is no error, because the firewall may already allow the cluster's ports. The Pulumi

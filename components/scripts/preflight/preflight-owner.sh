@@ -1,8 +1,10 @@
 # shellcheck disable=SC2153 # ROLE is a parameter of preflight.sh
 # The part of the preflight that finds out who uses the machine: another Kubernetes, another cluster of ours, or another entry of this stack.
 # Nothing on a disk tells a node from its copy, or a cluster in use from a forgotten one. So each fix names the case in which it is harmless.
-# Uses host/adoptee.sh (advice_for_changed_host, has_changed_since_adopt, is_adoptee), preflight/former-installer.sh (check_former_installer).
-# Uses preflight/former-network.sh (check_former_network), steps/host/preflight.sh (finding, refuse_as_taken), lib/lib.sh (owner).
+# Uses host/adoptee.sh (advice_for_changed_host, has_changed_since_adopt, is_adoptee), lib/lib.sh (MARKER, STATE, owner).
+# Uses preflight/former-installer.sh (check_former_installer), preflight/former-network.sh (check_former_network).
+# Uses preflight/preflight-findings.sh (fail_with_findings, finding, is_prepared_or_adoptee).
+# Reads the parameters POD_FILES, PORTS.
 
 # check_owner: ends the preflight if the machine has another owner, and otherwise reports what a former one has left on a new host.
 check_owner() {
@@ -81,4 +83,24 @@ has_files() {
   local found=''
   [[ ! -e $1 ]] || found=$(find "$1/" "${@:2}" 2>/dev/null) || finding "not checked: what is in $1; make it readable"
   [[ -n $found ]]
+}
+
+# refuse_as_taken TEXT: ends the preflight of a machine that has another owner. Most later checks are left out, because their fixes would
+# take that owner's node apart, or put its settings into this stack file.
+refuse_as_taken() {
+  finding "$1"
+  check_ports
+  fail_with_findings
+}
+
+# check_ports: reports the role's ports that are in use on a new host.
+check_ports() {
+  local port listening program
+  ! is_prepared_or_adoptee || return 0
+  for port in $PORTS; do
+    listening=$(ss -Hltnp "sport = :$port")
+    [[ -n $listening ]] || continue
+    program=$(sed -nE 's/.*users:\(\("([^"]+)",pid=([0-9]+),.*/: \1, process \2/p' <<<"$listening" | head -n 1)
+    finding "already has a program that listens on port $port$program"
+  done
 }

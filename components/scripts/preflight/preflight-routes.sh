@@ -1,5 +1,5 @@
 # The part of the preflight that looks for routes, in all routing tables, which collide with the host's own network or with the cluster's.
-# Uses preflight/peers.sh (own_interface), steps/host/preflight.sh (finding, is_prepared_or_adoptee), lib/lib.sh (as_number).
+# Uses lib/lib.sh (as_number), preflight/peers.sh (own_interface), preflight/preflight-findings.sh (finding, is_prepared_or_adoptee).
 
 # report_hidden_network ADDRESS: reports a new host whose packets to the network of its address take a detour. Fails otherwise.
 report_hidden_network() {

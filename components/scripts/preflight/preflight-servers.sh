@@ -1,6 +1,7 @@
 # shellcheck disable=SC2153 # ADDRESS is a parameter of preflight.sh
 # The part of the preflight for the hosts whose address others depend on: control plane nodes, etcd hosts and load balancers.
-# Uses steps/host/preflight.sh (finding), lib/lib.sh (warn).
+# Uses lib/lib.sh (MARKER, STATE, warn), preflight/preflight-findings.sh (finding).
+# Reads the parameters ENDPOINT, ENDPOINT_MOVES, VIRTUAL_IP.
 
 # check_virtual_ip INTERFACE: reports if the virtual IP is not in a network that is directly attached to the interface.
 check_virtual_ip() {

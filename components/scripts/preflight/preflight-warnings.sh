@@ -1,8 +1,9 @@
 # The preflight's warnings about routes, name servers, the clock and containerd. Each of these may be intended, so none refuses the host.
 # `warn PROBLEM FIX` prints a warning. An adoptee is a host that is being taken over. The variables in capitals are parameters of the step
 # `preflight`, except for MARKER, the file that says to which cluster the host belongs.
-# Uses preflight/peers.sh (in_container), preflight/preflight-routes.sh (colliding_route, diverting_route).
-# Uses steps/host/preflight.sh (is_prepared_or_adoptee), lib/lib.sh (not_checked, warn), os/debian.sh (is_as_packaged).
+# Uses lib/lib.sh (MARKER, not_checked, warn), os/debian.sh (is_as_packaged), preflight/peers.sh (in_container).
+# Uses preflight/preflight-findings.sh (is_prepared_or_adoptee), preflight/preflight-routes.sh (colliding_route, diverting_route).
+# Reads the parameters CONTAINERD_PACKAGE, POD_RESOLV_CONF, POD_SUBNET, SERVICE_SUBNET.
 
 # warn_of_networks: warns if the pod or Service network hides a network that this host has a route to. This is only a warning, because an
 # existing cluster cannot change its networks.

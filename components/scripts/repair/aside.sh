@@ -1,6 +1,6 @@
 # Puts damaged files aside for `kubeadm-ha repair`, instead of deleting them. They are renamed into a directory on their own file system,
 # so a repair needs no space for a copy, and `mv` brings them back. A rename also works on a disk that cannot read the files any more.
-# Uses lib/commands.sh (run_logged), lib/lib.sh (die, note), repair/diagnose-host.sh (used_directories).
+# Uses lib/commands.sh (RUN_AGAIN, run_logged), lib/lib.sh (die, note), repair/diagnose-host.sh (used_directories).
 
 # The files go to DIRECTORY/kubeadm-ha-aside/TIME/, with one time for the whole step.
 ASIDE='kubeadm-ha-aside'

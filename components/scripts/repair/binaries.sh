@@ -1,7 +1,9 @@
 # Finds corrupt binaries of the cluster's packages for the step diagnose, and restores them from their packages for the step repair.
-# Uses lib/commands.sh (run_logged), lib/flush.sh (flush_to_disk), lib/proxy.sh (use_proxy), os/debian-repositories.sh (add_repositories).
+# Uses host/service-updates.sh (CLUSTER_SERVICES), lib/commands.sh (run_logged), lib/flush.sh (flush_to_disk), lib/lib.sh (LOG, STATE).
+# Uses lib/proxy.sh (use_proxy), os/debian-repositories.sh (add_repositories).
 # Uses os/debian.sh (differs_from_package, package_of, unpack_installed_version), repair/aside.sh (put_aside).
 # Uses repair/findings.sh (report_cause, service_state).
+# Reads the parameters KUBERNETES_REPOSITORY.
 
 # damaged_binaries: prints a line `NAME FILE` for each binary that fails and differs from its package. A binary that works may differ,
 # because its owner may have patched it.

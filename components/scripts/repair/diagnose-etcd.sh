@@ -2,10 +2,12 @@
 # `control-plane` for a stacked member, which is a static pod. MEMBERS lists all hosts with a member, and ADDRESS is this host's address.
 # Each function examine_* succeeds silently, or reports a fault and fails. `report_cause PART CODE TEXT [ERROR]` prints the report, and
 # always fails. service_finding and static_pod_finding look for the cause themselves, and report it in the same way.
-# Uses control-plane/static-pods.sh (running_containers), etcd/etcd-release.sh (release_works).
+# Uses control-plane/static-pods.sh (running_containers), etcd/etcd-release.sh (RELEASES, release_works).
 # Uses etcd/etcdctl.sh (etcd_members, etcdctl_at, find_healthy_member, has_data, member_ids, own_membership, serves).
-# Uses lib/ports.sh (tcp_open), repair/diagnose-control-plane.sh (static_pod_finding), repair/diagnose-node.sh (certificate_problem).
+# Uses lib/lib.sh (LIBRARY, LOG), lib/paths.sh (COMPLETE_DATA, ETCD_PKI), lib/ports.sh (tcp_open).
+# Uses repair/diagnose-control-plane.sh (static_pod_finding), repair/diagnose-node.sh (certificate_problem).
 # Uses repair/findings.sh (best_error_line, pod_log, report_cause, service_finding, service_log, service_state).
+# Reads the parameters MEMBERS.
 
 # etcd logs these words if it cannot start with its data. A member whose VM was reset to an older snapshot panics (`tocommit`).
 DAMAGED_MEMBER='^panic: |^unexpected fault address|"level":"panic"|wal: |walpb: |snap: |crc mismatch|invalid database|checksum error'

@@ -2,8 +2,11 @@
 # A function examine_* succeeds silently if it finds no fault. Otherwise it calls `report_cause PART CODE TEXT [ERROR]`, which prints the
 # finding and always fails. So `CHECK || report_cause … || return` leaves the function at the first fault.
 # service_finding reports a service that does not work, and fails in the same way.
-# Uses containerd/containerd-service.sh (containerd_root), host/host-readings.sh (keepalived_in_fault), lib/lib.sh (as_number, owner).
-# Uses repair/findings.sh (report_cause, service_finding, service_log, service_state), roster/standing-down.sh (watched_services).
+# Uses containerd/containerd-service.sh (containerd_root), host/host-readings.sh (keepalived_in_fault), host/maintenance.sh (REBOOTING).
+# Uses host/service-updates.sh (CLUSTER_SERVICES), lib/lib.sh (LIBRARY, LOG, MARKER, STATE, as_number, owner), lib/lock.sh (HOST_LOCK).
+# Uses lib/paths.sh (ETCD_DATA), repair/findings.sh (report_cause, service_finding, service_log, service_state).
+# Uses roster/roster.sh (STOOD_DOWN), roster/standing-down.sh (watched_services).
+# Reads the parameters MEMBERS, NOW.
 
 # This file lists the remedies that a repair has begun and not ended, one a line. It exists from the beginning of a repair to its end.
 REPAIR=$STATE/repair
@@ -21,7 +24,7 @@ examine_machine() {
   # This timer exists while `kubeadm-ha drill` has caused a fault here on purpose.
   if systemctl is-active -q kubeadm-ha-end-drill.timer; then report_cause host busy "a drill is under way" || return; fi
   # A step holds the file LOCK while it changes the host.
-  [[ ! -e $LOCK ]] || flock --nonblock --shared "$LOCK" true || report_cause host busy "a step is changing this host"
+  [[ ! -e $HOST_LOCK ]] || flock --nonblock --shared "$HOST_LOCK" true || report_cause host busy "a step is changing this host"
 }
 
 # examine_standing: reports a host that has stood down. Its services are stopped, and its etcd member has outdated data.

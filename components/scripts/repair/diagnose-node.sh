@@ -3,6 +3,8 @@
 # always returns 1, so `report_cause … || return` ends the function. service_finding does the same for a service that does not work.
 # service_state prints `runs`, `stopped` or `fails`.
 # Uses containerd/containerd-service.sh (containerd_root), containerd/containerd.sh (has_cri), lib/dates.sh (epoch_seconds).
+# Uses lib/lib.sh (LOG), lib/paths.sh (KUBEADM_PKI, KUBELET_CERTIFICATE, KUBELET_CONF, KUBELET_CONFIG_FILE).
+# Uses node/kubelet.sh (KUBEADM_FLAGS_FILE), node/node-baseline.sh (BASELINE_COPIES).
 # Uses repair/findings.sh (best_error_line, report_cause, service_finding, service_log, service_state).
 
 # bbolt, the database of containerd and etcd, reports a damaged file with these words.

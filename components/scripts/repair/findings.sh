@@ -1,6 +1,6 @@
 # Helpers with which the step `diagnose` reports a failing part of a host, such as containerd or etcd. Each report quotes the last error
 # from the part's own log, which helps the user even if none of our checks knows the cause.
-# Uses lib/lib.sh (as_number, print_text).
+# Uses lib/lib.sh (LOG, as_number, print_text).
 
 # report_cause PART CODE TEXT [ERROR]: prints its arguments as one line, separated by tabs. It always returns 1, so that the caller stops
 # before it examines the parts that depend on this part. cli/commands/status/diagnosis.ts explains the codes, such as `stopped` and `down`.

@@ -2,10 +2,11 @@
 # pods' volumes stay, because they are in the kubelet's directory and elsewhere. The old store is not deleted, but "put aside": it is moved
 # into a subdirectory, whose name is in ASIDE.
 # ADDRESS is this host's address, and MEMBERS lists the etcd members. The functions for etcd send their requests to HEALTHY_MEMBER.
-# Uses etcd/etcdctl.sh (can_restart, member_ids, release_member, serves), containerd/containerd-service.sh (containerd_root).
-# Uses containerd/containerd.sh (restart_containerd), host/teardown-folders.sh (unmount_below), lib/commands.sh (attempt, run_logged).
-# Uses lib/flush.sh (flush_to_disk), lib/lib.sh (as_number, die, note, warn), lib/wait.sh (wait_until).
-# Uses network/pod-networks.sh (remove_network), repair/aside.sh (put_aside, refuse_mounts).
+# Uses containerd/containerd-service.sh (containerd_root), containerd/containerd.sh (restart_containerd).
+# Uses etcd/etcdctl.sh (can_restart, member_ids, release_member, serves), host/teardown-folders.sh (unmount_below).
+# Uses lib/commands.sh (RUN_AGAIN, attempt, run_logged), lib/flush.sh (flush_to_disk), lib/lib.sh (LOG, as_number, die, note, warn).
+# Uses lib/wait.sh (wait_until), network/pod-networks.sh (remove_network), repair/aside.sh (ASIDE, put_aside, refuse_mounts).
+# Reads the parameters MEMBERS, ONLY_CHECK.
 
 # guard_containerd: ends the step if the remedy is not safe. The node's etcd member ends with the other containers, so etcd must keep its
 # quorum without it.

@@ -4,12 +4,14 @@
 # That is only safe while the other members' data are right, which guard_etcd checks first.
 # ADDRESS and ROLE are this host's. MEMBERS has a line `NAME ADDRESS` for each host with an etcd member. A member "serves" if it answers a
 # read that needs quorum.
-# Uses etcd/snapshots.sh (member_revision), control-plane/join-control-plane.sh (return_to_etcd).
-# Uses control-plane/static-pods.sh (stop_stacked_etcd), etcd/etcd-member.sh (stop_external_etcd).
+# Uses control-plane/join-control-plane.sh (return_to_etcd), control-plane/static-pods.sh (stop_stacked_etcd).
+# Uses etcd/etcd-member.sh (stop_external_etcd).
 # Uses etcd/etcdctl.sh (etcd_members, etcdctl_at, find_healthy_member, hand_over_leadership, host_of, leads, majority_without, member_ids).
-# Uses etcd/etcdctl.sh (own_membership, serves), lib/commands.sh (attempt, run_logged), lib/lib.sh (die), lib/ports.sh (tcp_open).
-# Uses lib/records.sh (pick), lib/wait.sh (wait_until), repair/aside.sh (put_aside, refuse_mounts).
+# Uses etcd/etcdctl.sh (own_membership, serves), etcd/snapshots.sh (member_revision), lib/commands.sh (RUN_AGAIN, attempt, run_logged).
+# Uses lib/lib.sh (die), lib/paths.sh (COMPLETE_DATA, ETCD_DATA, MANIFESTS, STOPPED_MANIFESTS), lib/ports.sh (tcp_open).
+# Uses lib/records.sh (pick), lib/wait.sh (wait_until), node/node-baseline.sh (BASELINE_COPIES), repair/aside.sh (put_aside, refuse_mounts).
 # Uses repair/diagnose-etcd.sh (is_reported_corrupt).
+# Reads the parameters MEMBERS.
 
 # guard_etcd: ends the step unless the other members have quorum without this one, and agree on their data.
 guard_etcd() {

@@ -1,16 +1,21 @@
 # The remedies of `kubeadm-ha repair` for the kubelet's files, the node's place in the cluster, and a control plane node's certificates.
 # /var/lib/kubelet/pods, with the pods' volumes, is never touched. No damaged file is deleted either: `put_aside DIRECTORY PATH...` moves
 # the paths to DIRECTORY/kubeadm-ha-aside/TIME/.
-# Uses control-plane/certificate-dates.sh (refuse_wrong_clock), control-plane/join-control-plane.sh (mark_control_plane).
-# Uses control-plane/kubeadm-certificates.sh (restart_with_renewed_certificates), control-plane/kubeadm-upgrade.sh (use_own_api_server).
-# Uses control-plane/failover-server.sh (return_to_chosen_server), node/key-files.sh (trust_in_kubeconfigs).
-# Uses node/kubelet-certificates.sh (use_rotated_certificate), lib/commands.sh (run_logged), lib/files.sh (write_file, write_if_changed).
-# Uses lib/flush.sh (end_work), lib/lib.sh (die, note), lib/wait.sh (wait_until), network/pod-range.sh (follow_pod_range).
-# Uses node/node.sh (api_answers, embedded, kube), node/patches.sh (write_patches).
-# Uses node/rejoin.sh (rejoin_control_plane, rejoin_worker, use_join_credential), repair/aside.sh (put_aside, refuse_mounts).
+# Uses api/kube.sh (api_answers, embedded, kube), control-plane/certificate-dates.sh (refuse_wrong_clock).
+# Uses control-plane/failover-server.sh (return_to_chosen_server), control-plane/join-control-plane.sh (mark_control_plane).
+# Uses control-plane/kubeadm-certificates.sh (RENEWING_FILE, restart_with_renewed_certificates).
+# Uses control-plane/kubeadm-upgrade.sh (use_own_api_server), lib/commands.sh (RUN_AGAIN, attempt, run_logged, unmask).
+# Uses lib/files.sh (write_file, write_if_changed), lib/flush.sh (end_work), lib/lib.sh (die, note).
+# Uses lib/paths.sh (JOIN_CONF, KUBELET_CERTIFICATE, KUBELET_CONF, KUBELET_CONFIG_FILE), lib/wait.sh (wait_until).
+# Uses network/pod-networks.sh (INSTALLS_CNI), network/pod-range.sh (follow_pod_range).
+# Uses node/key-files.sh (KUBELET_RESTART, SIGNER_CERTIFICATE, trust_in_kubeconfigs).
+# Uses node/kubelet-certificates.sh (use_rotated_certificate), node/kubelet.sh (KUBEADM_FLAGS_FILE).
+# Uses node/node-baseline.sh (BASELINE_COPIES), node/patches.sh (write_patches).
+# Uses node/rejoin.sh (rejoin_control_plane, rejoin_worker, use_join_credential), repair/aside.sh (ASIDE_TIME, put_aside, refuse_mounts).
 # Uses repair/diagnose-control-plane.sh (broken_certificates).
 # Uses repair/diagnose-node.sh (credential_problem, damaged_checkpoints, lacks_kubelet_files, own_node_conditions).
-# Uses repair/findings.sh (best_error_line, service_log), steps/repair/repair.sh (restart_service).
+# Uses repair/findings.sh (best_error_line, service_log).
+# Reads the parameters JOIN_CONFIG, JOIN_KUBECONFIG, KUBEADM_CONFIG, PATCHES.
 
 # repair_checkpoints: puts the kubelet's damaged state files aside, so that it starts without them.
 repair_checkpoints() {
@@ -132,4 +137,13 @@ repair_certificates() {
 issue_again() {
   note "issuing $2 again"
   run_logged kubeadm init phase "$1" "$2" --config /dev/stdin <<<"$KUBEADM_CONFIG"
+}
+
+# restart_service NAME: unmasks and restarts the service. It does not wait for etcd, whose service is only ready once etcd has quorum.
+restart_service() {
+  unmask "$1.service"
+  attempt systemctl reset-failed "$1"
+  # SIGCONT wakes a frozen process, which would otherwise only end at its unit's time limit.
+  attempt systemctl kill --kill-who=main --signal=CONT "$1"
+  if [[ $1 == etcd ]]; then attempt systemctl restart --no-block etcd; else attempt systemctl restart "$1"; fi
 }

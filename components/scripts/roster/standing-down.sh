@@ -1,5 +1,6 @@
 # Takes back a host that has stood down, and removes the units with which a host follows the roster (roster.sh).
-# Uses lib/commands.sh (attempt, run_or_die), lib/flush.sh (end_work), lib/lib.sh (note).
+# Uses lib/commands.sh (RUN_AGAIN, attempt, run_or_die), lib/flush.sh (end_work), lib/lib.sh (LOG, note), lib/schedule.sh (UNITS).
+# Uses roster/roster.sh (ROSTER_ANSWERS, SERVICES_STOPPED, STOOD_DOWN).
 
 # The first unit runs at the boot, before the host's services, and the second at each tick of its timer. They are two, because a service
 # that restarts would wait for a running unit that is ordered before it.

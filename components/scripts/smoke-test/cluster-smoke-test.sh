@@ -5,13 +5,15 @@
 # - A NetworkPolicy is enforced, where the pod network does that (policy-smoke-test.sh).
 # A check that fails sets FAULT to the reason, and FIX to what the user should do. A check is skipped if one of the user's policies prevents
 # it: a NetworkPolicy, or admission control that refuses the test's objects (user-policies.sh). An argument NAMES lists nodes, one a line.
-# Uses cluster/cluster.sh (nodes_down), lib/lib.sh (as_number, die, note), lib/records.sh (except), lib/wait.sh (wait_until).
-# Uses node/node-smoke-test.sh (fault), node/node.sh (api_answers, kube), smoke-test/ipv6-smoke-test.sh (check_dual_stack).
-# Uses smoke-test/kubelet-smoke-test.sh (check_kubelets_answer).
+# Uses api/kube.sh (api_answers, kube), api/nodes.sh (nodes_down), lib/commands.sh (ETCD_IS_FULL), lib/fault.sh (FAULT, fault).
+# Uses lib/lib.sh (as_number, die, note), lib/records.sh (except), lib/wait.sh (wait_until).
+# Uses smoke-test/ipv6-smoke-test.sh (check_dual_stack), smoke-test/kubelet-smoke-test.sh (check_kubelets_answer).
 # Uses smoke-test/network-smoke-test.sh (check_cluster_dns, check_pods_answer_pings, check_service_from_nodes, create_probe_service).
 # Uses smoke-test/network-smoke-test.sh (find_own_probe), smoke-test/policy-smoke-test.sh (check_policy_is_enforced).
 # Uses smoke-test/test-pods.sh (check_pods_are_placed, check_pods_start, remove_probes).
-# Uses smoke-test/user-policies.sh (admission_fault, check_or_skip_if_blocked, let_probes_through, skip_check).
+# Uses smoke-test/user-policies.sh (EXEMPT_PROBES, REFUSAL, REFUSAL_FIX, SKIPPED_CHECKS, admission_fault, check_or_skip_if_blocked).
+# Uses smoke-test/user-policies.sh (let_probes_through, skip_check).
+# Reads the parameters DUAL_STACK, ENDPOINT, POD_NETWORK.
 
 # How many seconds each wait of a check may take. The limit allows for the election of a new leader, which takes up to 20 s, and for the
 # pause before a crashed component starts again.

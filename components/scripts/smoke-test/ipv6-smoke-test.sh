@@ -1,9 +1,10 @@
 # The part of the cluster's smoke test (cluster-smoke-test.sh) that checks IPv6 in a cluster with dual stack. It follows the checks of
 # network-smoke-test.sh, and uses the same test pods and Service, which are called probes in names. An argument NAMES has the names of
 # nodes, a line each. `fail_check TEXT FIX` keeps both texts for the report, and fails without ending the step.
-# Uses lib/lib.sh (die), lib/records.sh (among, except, pick), lib/wait.sh (wait_until), node/node.sh (kube).
-# Uses smoke-test/cluster-smoke-test.sh (fail_check, kube_at_tested_server).
+# Uses api/kube.sh (kube), lib/commands.sh (RUN_AGAIN), lib/lib.sh (die), lib/records.sh (among, except, pick), lib/wait.sh (wait_until).
+# Uses smoke-test/cluster-smoke-test.sh (CHECK_SECONDS, fail_check, kube_at_tested_server).
 # Uses smoke-test/network-smoke-test.sh (reach_probes, running_probes), smoke-test/user-policies.sh (check_or_skip_if_blocked, skip_check).
+# Reads the parameters DNS_DOMAIN.
 
 # verify_ipv6_nodes NAMES: ends the step unless each Node has an IPv6 address. A kubelet only reports the address while its host has it.
 verify_ipv6_nodes() {

@@ -6,9 +6,12 @@
 # - `among test-pod node 'w1 w2' <<<"$PROBES"` prints the whole lines of the test pods on w1 and w2.
 # `fail_check TEXT FIX` sets FAULT and FIX for the caller's message, and fail_with_write_error sets them from kubectl's error in the file
 # ANSWER. Both always fail, so `COMMAND || fail_check ... || return 1` returns whenever COMMAND fails.
-# Uses lib/lib.sh (as_number), lib/records.sh (among, pick), lib/wait.sh (wait_until), node/node-smoke-test.sh (pod_process).
-# Uses node/node.sh (kube), smoke-test/cluster-smoke-test.sh (all_pass, fail_check, fail_with_write_error).
-# Uses api/test-objects.sh (probe_labels), smoke-test/test-pods.sh (probes_are), smoke-test/user-policies.sh (skip_check).
+# Uses api/kube.sh (kube), api/test-objects.sh (PROBE, probe_labels), lib/fault.sh (FAULT), lib/lib.sh (LOG, as_number).
+# Uses lib/records.sh (among, pick), lib/wait.sh (wait_until), network/pod-networks.sh (NETWORK_DAEMONS, NETWORK_POD_LISTS).
+# Uses node/node-smoke-test.sh (pod_process).
+# Uses smoke-test/cluster-smoke-test.sh (ANSWER, CHECK_SECONDS, all_pass, fail_check, fail_with_write_error).
+# Uses smoke-test/test-pods.sh (probes_are), smoke-test/user-policies.sh (REFUSAL, REFUSAL_FIX, skip_check).
+# Reads the parameters DNS_ADDRESS, DNS_DOMAIN, DUAL_STACK, POD_NETWORK_HELP.
 
 # dns_service: prints the Service of the cluster's DNS as JSON, if kube-system has one. kubeadm puts it at DNS_ADDRESS, but other installers
 # choose another address and name. The kubelets' setting clusterDNS is no help, because it may be the address of a cache on the node.

@@ -1,10 +1,11 @@
 # The part of the cluster's smoke test (cluster-smoke-test.sh) that checks that the pod network enforces NetworkPolicy. A test policy first
 # cuts the test pods ("probes") off, and is then changed to let everything through. This runs after network-smoke-test.sh has shown that
 # the same traffic works without the policy. `fail_check` records a fault and fails, and `skip_check` records a warning.
-# Uses lib/commands.sh (attempt), lib/records.sh (except, pick), node/node.sh (kube).
-# Uses smoke-test/cluster-smoke-test.sh (all_pass, fail_check, fail_with_write_error).
-# Uses smoke-test/network-smoke-test.sh (pings, resolves, running_probes), api/test-objects.sh (probe_labels).
-# Uses smoke-test/user-policies.sh (policies_with, skip_check).
+# Uses api/kube.sh (kube), api/test-objects.sh (PROBE, probe_labels), lib/commands.sh (attempt), lib/fault.sh (FAULT), lib/lib.sh (LOG).
+# Uses lib/records.sh (except, pick), smoke-test/cluster-smoke-test.sh (ANSWER, all_pass, fail_check, fail_with_write_error).
+# Uses smoke-test/network-smoke-test.sh (pings, resolves, running_probes).
+# Uses smoke-test/user-policies.sh (REFUSAL, REFUSAL_FIX, SKIPPED_CHECKS, policies_with, skip_check).
+# Reads the parameters DNS_ADDRESS.
 
 # check_policy_is_enforced NAMES: runs the check for these nodes. Traffic from this host to the other nodes' test pods tests their ingress
 # rules. A DNS query from this node's test pod tests the egress rules.

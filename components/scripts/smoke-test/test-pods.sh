@@ -6,10 +6,11 @@
 # - REFUSAL: the reason that admission (a webhook, a quota or another policy) has given for refusing the test pods; otherwise empty.
 # - PROBES: the table of the test pods (see read_probes). `pick`, `among` and `except` filter such tables by column (lib/records.sh).
 # - STILL_FAILING: the nodes that have not passed the present check yet, one per line.
-# Uses lib/commands.sh (attempt), lib/lib.sh (warn), lib/records.sh (among, except, pick), lib/wait.sh (wait_until).
-# Uses node/node-smoke-test.sh (sandbox_image), node/node.sh (kube).
-# Uses smoke-test/cluster-smoke-test.sh (drop_down_nodes, fail_check, fail_with_write_error, kube_at_tested_server).
-# Uses api/test-objects.sh (probe_daemon, probe_pod, refusal_in), smoke-test/user-policies.sh (admission_fault, failed_creation).
+# Uses api/kube.sh (kube), api/test-objects.sh (ADMISSION_REFUSES, PROBE, PROBE_SIZES, probe_daemon, probe_pod, refusal_in).
+# Uses lib/commands.sh (attempt), lib/lib.sh (LOG, warn), lib/records.sh (JQ_COLUMNS, among, except, pick), lib/wait.sh (wait_until).
+# Uses node/node-smoke-test.sh (sandbox_image).
+# Uses smoke-test/cluster-smoke-test.sh (ANSWER, CHECK_SECONDS, drop_down_nodes, fail_check, fail_with_write_error, kube_at_tested_server).
+# Uses smoke-test/user-policies.sh (REFUSAL, admission_fault, failed_creation).
 
 # shellcheck disable=SC2153 # test-objects.sh sets PROBE.
 # The nodes that have no room for a test pod.

@@ -3,8 +3,9 @@
 # may be what corrects the policy.
 # In names, a probe is a test pod. PROBE is the name in the labels of all test objects, and PROBE_RUN identifies the current test. A check
 # that fails leaves its message in FAULT, and the advice in FIX.
-# Uses lib/lib.sh (not_checked, note), network/pod-networks.sh (network_daemons), node/node.sh (kube).
-# Uses smoke-test/policy-smoke-test.sh (apply_probe_policy), api/test-objects.sh (probe_labels, refusal_in).
+# Uses addons/manifests.sh (OBJECT_FUNCTIONS), api/kube.sh (kube), api/test-objects.sh (PROBE, probe_labels, refusal_in).
+# Uses lib/fault.sh (FAULT), lib/lib.sh (LOG, not_checked, note), network/pod-networks.sh (network_daemons).
+# Uses smoke-test/cluster-smoke-test.sh (FIX), smoke-test/policy-smoke-test.sh (apply_probe_policy).
 
 # The warning and the fix for each check that was left out, by the check's name in the stack's output `health`, such as `dns`.
 declare -gA SKIPPED_CHECKS=() SKIPPED_CHECK_FIXES=()

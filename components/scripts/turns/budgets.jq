@@ -1,5 +1,6 @@
 # Predicts which evictions the PodDisruptionBudgets would refuse for ever, so that a node's drain is refused before it begins
-# (judgement.jq). $cluster and the pods are those of survey.jq. These functions need selectors.jq, placement.jq and health.jq.
+# (judgement.jq). $cluster and the pods are those of survey.jq.
+# Needs selectors.jq, placement.jq, health.jq.
 
 # These functions take a pod. The API asks no budget for a Pending pod.
 def budgets: . as $pod | $cluster.budgets[.namespace][]? | select(.selector | selects($pod.labels // {}));

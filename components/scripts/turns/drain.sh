@@ -1,8 +1,10 @@
 # Drains a node by evicting its pods. `kubectl drain` is not used: it cannot hold a pod back, and gives up at some refusals. With a
 # kubelet's credential, it also fails when a pod has gone. `kube` runs kubectl as the administrator, or on a worker as the kubelet.
-# Uses lib/commands.sh (cannot_check), lib/lib.sh (die, note), lib/wait.sh (awaiting, wait_until).
-# Uses lib/words.sh (first_lines, in_one_line, last_error_line), api/api-requests.sh (api_get), api/leases.sh (can_end_pods).
-# Uses node/node-smoke-test.sh (fault), node/node.sh (kube), turns/turn-record.sh (cordon_node, read_turn, return_this_node).
+# Uses api/api-requests.sh (api_get), api/kube.sh (kube), api/leases.sh (can_end_pods), lib/commands.sh (RUN_AGAIN, cannot_check).
+# Uses lib/fault.sh (FAULT, fault), lib/lib.sh (LOG, die, note), lib/wait.sh (awaiting, wait_until).
+# Uses lib/words.sh (first_lines, in_one_line, last_error_line), turns/selectors.jq (JQ_SELECTORS).
+# Uses turns/turn-record.sh (cordon_node, read_turn, return_this_node).
+# Reads the parameters CALLER, DRAIN_SECONDS.
 
 # The setting from which DRAIN_SECONDS comes, for messages.
 DRAIN_SETTING=kubernetes.rollout.drainSeconds

@@ -24,6 +24,7 @@
 #   evicts        once the drain has begun: the UIDs of the pods that the drain awaits
 #   first         once the drain has begun: the applications whose budgets allowed no eviction then
 #   unguarded     once the drain has begun: the applications that the drain need not keep Ready
+# Needs selectors.jq, placement.jq, health.jq, budgets.jq.
 
 # A turn's record is an annotation of the Node, and its field `since` is when the turn began. These functions take a turn or its record.
 def is_drain: .kind == "drain" or .kind == "remove";

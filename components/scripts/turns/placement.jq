@@ -5,6 +5,7 @@
 # the `terms` of its node affinity, and its `volumes`, each with the `terms` of its own node affinity. `matches($node)` (selectors.jq)
 # takes such terms, and is true if any of them fits the node. jq's `values` drops a null. Unless a comment says otherwise, a function's
 # input is a pod.
+# Needs selectors.jq.
 
 # A pod is bound to its node if it belongs to a DaemonSet, or is a static pod.
 def is_node_bound: .role == "daemon" or .role == "static";

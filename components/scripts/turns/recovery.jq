@@ -1,6 +1,6 @@
 # Finds the applications that have not recovered yet after a node was out of service (its "turn", docs/develop/design.md#turns). The turn
-# records how many Ready pods each application had, and its end waits until `behind` finds none with fewer. These functions need
-# judgement.jq.
+# records how many Ready pods each application had, and its end waits until `behind` finds none with fewer.
+# Needs selectors.jq, placement.jq, health.jq, budgets.jq, judgement.jq.
 
 # Gives the counts that a turn records: {application's id: Ready pods in the whole cluster}, for each application with a Ready pod on the
 # node $name. A DaemonSet always counts 1. An unfinished turn may have pods down now, so a higher count in its record ($earlier) wins.

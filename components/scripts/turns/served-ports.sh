@@ -4,8 +4,9 @@
 #
 # SERVED_PORTS has a line `ADDRESS PORT PEER...` for each port. ADDRESS is this node's, so `${SERVED_PORTS%% *}` gives that address.
 # The peers are the addresses of some other nodes that serve the port.
-# Uses lib/commands.sh (attempt, run_logged), lib/files.sh (write_if_changed), lib/flush.sh (end_work), lib/lib.sh (note).
-# Uses lib/ports.sh (tcp_open), lib/wait.sh (wait_until).
+# Uses lib/baseline.sh (without_baseline), lib/commands.sh (attempt, run_logged), lib/files.sh (write_if_changed), lib/flush.sh (end_work).
+# Uses lib/lib.sh (STATE, note), lib/ports.sh (tcp_open), lib/wait.sh (wait_until).
+# Reads the parameters SERVED_PORTS.
 
 # Both files only exist while the ports are closed. The first has the rules. The second is a drop-in for the kubelet, which loads the rules
 # again after a reboot, before any pod starts. That way, no connection arrives before the node has passed its smoke test.
@@ -26,7 +27,7 @@ close_served_ports() {
     return
   fi
   note "refusing new connections to the ports ${ports//$'\n'/ }"
-  refuse_connections "$ports"
+  without_baseline refuse_connections "$ports"
   # The only other node with a port may have closed it at the same moment. This node then opens its ports again.
   if [[ $(ports_served_elsewhere) != "$ports" ]]; then
     open_served_ports
@@ -51,8 +52,7 @@ ports_served_elsewhere() {
 # refuse_connections PORTS: loads the rules that reset new connections. They match a connection's original destination, because a node port
 # or a host port is translated before they run.
 refuse_connections() {
-  # An empty DRAFT keeps these temporary files out of the step's baseline (lib/baseline.sh).
-  local hook chains='' DRAFT=''
+  local hook chains=''
   for hook in input forward output; do
     chains+="  chain $hook {
     type filter hook $hook priority filter - 10; policy accept;

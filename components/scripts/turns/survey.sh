@@ -3,7 +3,10 @@
 # volumes, owners (Deployments, StatefulSets and DaemonSets) and budgets (PodDisruptionBudgets).
 # The API sends a list in pages. Each page is reduced to the needed fields at once, because a large cluster's pods take a hundred megabytes.
 # shellcheck disable=SC2016 # These variables are jq's.
-# Uses api/api-requests.sh (api_get).
+# Uses api/api-requests.sh (api_get), api/test-objects.sh (PROBE), turns/budgets.jq (JQ_BUDGETS), turns/health.jq (JQ_HEALTH).
+# Uses turns/judgement.jq (JQ_JUDGEMENT), turns/placement.jq (JQ_PLACEMENT), turns/recovery.jq (JQ_RECOVERY).
+# Uses turns/selectors.jq (JQ_SELECTORS), turns/survey.jq (JQ_SURVEY), turns/turn-record.sh (TURN_OF_NODE).
+# Reads the parameters RULES.
 
 declare -gA SURVEY=()
 

@@ -10,8 +10,8 @@
 #   emergency    true if a restart has skipped the checks of the applications; the smoke test then accepts that the kubelet ends pods
 #   undrainable  only for a restart: the applications that an unplanned drain would interrupt, or that would block it
 # A kubelet can write its Node's annotations, so no field may reach the shell unchecked.
-# Uses lib/lib.sh (die), lib/wait.sh (awaiting), lib/words.sh (last_error_line), api/api-requests.sh (api_get, patch_node).
-# Uses turns/served-ports.sh (open_served_ports).
+# Uses api/api-requests.sh (api_get, patch_node), lib/commands.sh (RUN_AGAIN), lib/lib.sh (STATE, die), lib/wait.sh (awaiting).
+# Uses lib/words.sh (last_error_line), turns/served-ports.sh (open_served_ports).
 TURN=kubeadm-ha/turn
 
 # These jq definitions are put before a filter. `turn` takes a Node, and returns its record or null, without control characters.

@@ -8,11 +8,14 @@
 # An application is the pods of one owner, such as a Deployment. A turn's "record" is an annotation of the Node (turn-record.sh), which
 # outlives an interruption. judgement.jq makes the decisions: its function `judge` says what a turn does to each application.
 # shellcheck disable=SC2016 # These variables are jq's.
-# Uses cluster/cluster.sh (cluster_record), host/maintenance.sh (json_list), lib/commands.sh (attempt, cannot_check).
-# Uses lib/lib.sh (as_number, die, note, warn), lib/wait.sh (awaiting, wait_until, waited), lib/words.sh (first_lines, in_one_line).
-# Uses api/leases.sh (can_end_pods, readiness_of), node/node.sh (kube), turns/drain.sh (await_detached_volumes, drain_advice, evict_pods).
-# Uses turns/survey.sh (ask_survey, survey), turns/turn-record.sh (change_turn, close_turn, patch_turn, read_turn, return_node).
+# Uses api/cluster-record.sh (cluster_record), api/kube.sh (kube), api/leases.sh (can_end_pods, readiness_of).
+# Uses host/maintenance.sh (json_list), lib/commands.sh (RUN_AGAIN, attempt, cannot_check), lib/fault.sh (FAULT).
+# Uses lib/lib.sh (LOG, as_number, die, note, warn), lib/lock.sh (take_over_lock, use_lock).
+# Uses lib/wait.sh (awaiting, show_progress, wait_until, waited), lib/words.sh (first_lines, in_one_line).
+# Uses turns/drain.sh (await_detached_volumes, drain_advice, evict_pods), turns/survey.sh (ask_survey, survey).
+# Uses turns/turn-record.sh (RETURNED_FILTER, change_turn, close_turn, patch_turn, read_turn, return_node).
 # Uses turns/user-commands.sh (parse_user_commands, run_user_commands).
+# Reads the parameters AFTER_NODE, BEFORE_NODE, CALLER, DRAIN_SECONDS, KUBELET, REBOOTS, RULES.
 
 # This lock makes sure that turns which begin at the same time are checked one after the other.
 TURNS_LOCK=/run/kubeadm-ha/turns-lock
@@ -299,7 +302,10 @@ wanted_replicas() {
 }
 
 # use_lock_of_node NODE: makes the step take a lock for this node instead of the host's lock, so that it can run beside the steps for other
-# nodes. TAKE_OVER ends an earlier holder of that lock, which has lost its caller. SHOWS_PROGRESS prints what the step waits for.
+# nodes. An earlier holder of that lock has lost its caller.
 use_lock_of_node() {
-  LOCK=/run/kubeadm-ha/turn-$1-lock TAKE_OVER=yes SHOWS_PROGRESS=yes RUN_AGAIN="run \`$CALLER\` again"
+  use_lock "turn-$1"
+  take_over_lock
+  show_progress
+  RUN_AGAIN="run \`$CALLER\` again"
 }

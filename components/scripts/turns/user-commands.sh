@@ -4,7 +4,8 @@
 #   SETTING   beforeNode or afterNode, for messages
 #   NODE      the name of the node that has its turn
 #   KIND      what the turn does: restart, drain, remove or pods; the user's script gets it as DISTURBANCE
-# Uses lib/lib.sh (as_number, die, note), lib/wait.sh (awaiting), lib/words.sh (in_one_line).
+# Uses api/kube.sh (ADMIN_CONF), lib/commands.sh (RUN_AGAIN), lib/lib.sh (as_number, die, note), lib/wait.sh (awaiting).
+# Uses lib/words.sh (in_one_line).
 
 # parse_user_commands COMMANDS SETTING NODE: ends the step if bash cannot parse one of the commands. config/checks/rules/hooks.ts does the
 # same earlier, but the machine that runs Pulumi may have an old bash, or none.

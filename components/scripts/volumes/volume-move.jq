@@ -10,6 +10,7 @@
 # - `role`: "task" for a pod that runs only once, such as a Job's.
 # - `wants`: the pod's node selectors, tolerations and volumes. A volume's `terms` are its node affinity.
 # - `neighbors`: the required anti-affinities (`avoids`), affinities (`joins`), topology spreads (`spreads`) and host ports (`ports`).
+# Needs selectors.jq, placement.jq, health.jq, budgets.jq, judgement.jq.
 
 # Gives the pods that use one of these claims, each named as `namespace/name`.
 def pods_using($claims): [$cluster.onNode[][] | select(any("\(.namespace)/\(.claims[])"; IN($claims[])))];

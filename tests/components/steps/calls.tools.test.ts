@@ -1,72 +1,25 @@
-import { preflightProgram, programOf } from "../../../components/programs/bundle";
-import { withoutUsesLines } from "../../../components/programs/compact";
-import { scriptsOf } from "../../../components/programs/sharedScripts";
-import type { Role } from "../../../config/facts/topology";
-import { parseShell, usesLines, withUsesLines } from "../../support/shellCalls";
-import { scriptNames, scriptPath, scriptText, writeScript } from "../../support/stepContracts";
+import { preflightProgram, programOf, teardownProgram } from "../../../components/programs/bundle";
+import { withoutComments } from "../../../components/programs/compact";
+import { sharedScriptsOf, sharedScriptsOfStep } from "../../../components/programs/roleScripts";
+import { withImports } from "../../../components/programs/scriptFiles";
+import { everyHost } from "../../../components/steps/common";
+import { stepNames, steps } from "../../../components/steps/steps";
+import { isRead } from "../../support/modules/modules";
+import { readModules } from "../../support/modules/repository";
+import { readScript } from "../../support/modules/script";
+import { scriptNames, scriptPath, scriptText } from "../../support/stepContracts";
 
+const modules = readModules();
+const scriptOf = (name: string) => modules.scripts.find(({ path }) => path === scriptPath(name))!;
+const isShell = (name: string): boolean => !name.endsWith(".jq");
 const names = scriptNames("shared", "steps");
-const parsed = new Map(names.map((name) => [name, parseShell(scriptText(name))]));
 const definedIn = (files: readonly string[]): string[] =>
-  files.flatMap((name) => parsed.get(name)?.defines ?? []);
+  files.filter(isShell).flatMap((name) => scriptOf(name).defines);
 const ours = new Set(definedIn(names));
 const twice = (all: readonly string[]): string[] => all.filter((one, i) => all.indexOf(one) !== i);
 
-/** A file's calls of the project's functions that none of the loaded files defines. */
-function undefinedCalls(file: string, loaded: readonly string[]): string[] {
-  // run_step calls the step's main, which is the one call up into a step.
-  const known = new Set([...definedIn([...loaded, file]), "main"]);
-  const calls = parsed.get(file)?.calls ?? [];
-  return calls
-    .filter((name) => ours.has(name) && !known.has(name))
-    .map((name) => `${file}: ${name}`);
-}
-
-describe("the `# Uses` lines below a script's header", () => {
-  const isUpdating = process.env["UPDATE_GOLDEN"] === "1" && process.env["CI"] !== "true";
-  const fileOf = new Map(names.flatMap((name) => definedIn([name]).map((fn) => [fn, name])));
-  // Every step has a main of its own.
-  fileOf.delete("main");
-
-  it("name the functions that it takes from other files (`npm run test:golden:update` writes them)", () => {
-    const outdated = names.filter((name) => {
-      const functionsByPath = new Map<string, string[]>();
-      for (const word of parsed.get(name)?.mayCall ?? []) {
-        const file = fileOf.get(word);
-        if (file === undefined || file === name) continue;
-        const path = scriptPath(file);
-        functionsByPath.set(path, [...(functionsByPath.get(path) ?? []), word]);
-      }
-      const wanted = withUsesLines(scriptText(name), usesLines(functionsByPath));
-      if (isUpdating && wanted !== scriptText(name)) writeScript(name, wanted);
-      return wanted !== scriptText(name);
-    });
-    expect(outdated).toEqual([]);
-  });
-});
-
-it.each(["inotify", "flushed-network", "roster"])(
-  "%s, which a service loads alone, calls no other file's function",
-  (name) => expect(undefinedCalls(name, [])).toEqual([]),
-);
-
-const hosts: Role[][] = [
-  ["load-balancer"],
-  ["etcd"],
-  ["control-plane"],
-  ["control-plane", "load-balancer"],
-  ["worker"],
-];
-
-/** These steps call some functions only on hosts of certain roles, so it is enough that one role with the step has each function. */
-const branchOnRole = [
-  ...["prepare-node", "join", "teardown", "write-metrics", "observe", "begin-drill"],
-  ...["begin-maintenance", "verify-host", "end-maintenance", "stop-etcd", "drift"],
-  ...["trust-etcd-ca", "certificates-reissued", "use-endpoint"],
-  ...["inspect-etcd-data", "fetch-snapshot", "watch-roster", "stand-down"],
-];
-const sharedWith = (step: string): string[] =>
-  hosts.map(scriptsOf).flatMap(({ shared, steps }) => (steps.includes(step) ? shared : []));
+/** run_step only calls these for a step with the lock. */
+const ofTheLock = ["take_lock", "begin_baseline", "save_baseline"];
 
 it("no two scripts have the same name, because hosts have no folders by subject", () => {
   expect(twice(scriptNames())).toEqual([]);
@@ -76,107 +29,77 @@ it("no function but a step's main is defined twice, so a name has one meaning", 
   expect(twice(definedIn(names)).filter((name) => name !== "main")).toEqual([]);
 });
 
-describe.each(hosts.map((roles) => [roles]))("on a host that is %j", (roles) => {
-  const { shared, steps } = scriptsOf(roles);
-
-  it("shared files call only shared functions that the host has", () => {
-    expect(shared.flatMap((file) => undefinedCalls(file, shared))).toEqual([]);
-  });
-
-  it("a step calls only its own and shared functions", () => {
-    const loadedFor = (step: string) => (branchOnRole.includes(step) ? sharedWith(step) : shared);
-    expect(steps.flatMap((step) => undefinedCalls(step, loadedFor(step)))).toEqual([]);
-  });
-
-  it("no step meets a function twice", () => {
-    expect([...new Set(steps.flatMap((step) => twice(definedIn([...shared, step]))))]).toEqual([]);
-  });
-});
-
-it.each([
-  { ADOPT: "d1", IPV6_ADDRESS: "2001:db8::1", LOWEST_CONTAINERD: "2.0" },
-  { ADOPT: "d1", ROLE: "worker", KERNEL_NEEDS: "", SUSPECTED: "", REACH: "", VIRTUAL_IP: "" },
-])("a preflight with %j brings every function that it calls, once", (parameters) => {
-  const { defines, calls } = parseShell(preflightProgram(parameters));
-  // run_step takes no lock, writes no baseline and flushes nothing for a preflight.
-  const unused = ["take_lock", "begin_baseline", "save_baseline", "flush_to_disk"];
-  expect(calls.filter((name) => ours.has(name) && !defines.includes(name))).toEqual(unused);
-  expect(twice(defines)).toEqual([]);
-});
-
-it.each([
-  ["check-registries", ["take_lock", "begin_baseline", "save_baseline", "flush_to_disk"]],
-  // Of prepare-base.sh it only runs refuse_another_owner, and of lock.sh nothing that waits.
-  [
-    "configure-registries",
-    [
-      "package_advice",
-      "wait_until",
-      "install_scripts",
-      "adopt_host",
-      "write_hosts_entries",
-      "reserve_service_updates",
-      "remove_firewall",
-      "schedule_restore_of_rules",
-      "use_proxy",
-      "trust_mirror",
-      "waited",
-    ],
-  ],
-] as const)("%s brings every function that it calls", (step, unused) => {
-  const { defines, calls } = parseShell(programOf(step));
-  expect(calls.filter((name) => ours.has(name) && !defines.includes(name))).toEqual(unused);
-});
-
-it("a release brings a control plane every function that it calls", () => {
-  const { defines, calls } = parseShell(programOf("hand-over"));
-  expect(calls.filter((name) => ours.has(name) && !defines.includes(name))).toEqual([]);
-});
-
-it("the questions about downloads bring every function that they call, once", () => {
-  const { defines, calls } = parseShell(programOf("read-route"));
-  expect(calls.filter((name) => ours.has(name) && !defines.includes(name))).toEqual([]);
-  expect(twice(defines)).toEqual([]);
-});
-
-it("the comparison of objects brings every function that it calls, once", () => {
-  const { defines, calls } = parseShell(programOf("compare-objects"));
-  expect(calls.filter((name) => ours.has(name) && !defines.includes(name))).toEqual([]);
-  expect(twice(defines)).toEqual([]);
-});
-
-it.each(["begin-turn", "end-turn", "preview-turns"] as const)(
-  "a command brings %s every function that it calls",
-  (step) => {
-    const program = programOf(step);
-    const brought = names.filter((name) => program.includes(withoutUsesLines(scriptText(name))));
-    expect(brought).toContain(step);
-    expect(brought.flatMap((file) => undefinedCalls(file, brought))).toEqual([]);
-  },
+it.each(["inotify", "flushed-network", "roster"])(
+  "%s, which a service loads alone, uses no other file",
+  (name) => expect(withImports([name])).toEqual([name]),
 );
 
+it("every shared script is installed, or part of a program", () => {
+  const programs = ["guard", "node-guard", "check-load-balancer", "registry-files"];
+  const used = [
+    ...sharedScriptsOf(everyHost),
+    ...stepNames.flatMap(sharedScriptsOfStep),
+    ...withImports(programs),
+  ];
+  expect(scriptNames("shared").filter((name) => !used.includes(name))).toEqual([]);
+});
+
+describe.each(stepNames.filter((step) => step !== "claim"))("%s", (step) => {
+  const loaded = withImports(["lib"], step);
+
+  it("loads each function that one of its scripts names, even in a string", () => {
+    const words = loaded.filter(isShell).flatMap((name) => wordsOf(name));
+    const known = new Set([...definedIn(loaded), ...(steps[step].hasBaseline ? [] : ofTheLock)]);
+    expect([...new Set(words)].filter((word) => !known.has(word))).toEqual([]);
+  });
+
+  it("loads a variable's file before those that use it outside their functions", () => {
+    const paths = loaded.filter(isShell).map(scriptPath);
+    const early = loaded.filter(isShell).flatMap((name, index) =>
+      scriptOf(name)
+        .variables.filter(({ inside }) => inside === undefined)
+        .filter((use) => paths.indexOf(modules.ownerOf(use.name) ?? "") > index)
+        .map((use) => `${name}: ${use.name}`),
+    );
+    expect(early).toEqual([]);
+  });
+});
+
+const wordsByScript = new Map<string, string[]>();
+
+/** The names of our functions in a script's code. A name without an underscore may be any word, and services load their own scripts. */
+function wordsOf(name: string): string[] {
+  return wordsByScript.getOrInsertComputed(name, () =>
+    withoutComments(scriptText(name))
+      .replace(/^.*(\$SCRIPTS\/shared\/| # ).*$/gm, "")
+      .split(/[^\w$.-]+/)
+      .filter((word) => word.includes("_") && ours.has(word))
+      .filter((word) => !new RegExp(`(local .*|def )\\b${word}\\b`).test(scriptText(name))),
+  );
+}
+
 it.each([
-  "read-layout",
-  "stage-conversion",
-  "begin-conversion-turn",
-  "convert-node",
-  "end-conversion-turn",
-  "convert-endpoint",
-  "convert-records",
-] as const)("%s brings every function that it calls", (step) => {
-  const program = programOf(step);
-  const brought = names.filter((name) => program.includes(withoutUsesLines(scriptText(name))));
-  expect(brought).toContain(step);
-  expect(brought.flatMap((file) => undefinedCalls(file, brought))).toEqual([]);
+  ["a preflight", preflightProgram({ ADOPT: "d1", IPV6_ADDRESS: "::1", LOWEST_CONTAINERD: "2.0" })],
+  ["a worker's preflight", preflightProgram({ ROLE: "worker", KERNEL_NEEDS: "", VIRTUAL_IP: "" })],
+  ["a teardown", teardownProgram(true)],
+  ...stepNames.flatMap((step) =>
+    steps[step].program === "short" ? [[step, programOf(step)]] : [],
+  ),
+])("the short program of %s has every function and variable that it uses, once", (_, program) => {
+  const { defines, calls, variables } = readScript("program", program);
+  const known = new Set([...defines, ...ofTheLock]);
+  expect(calls.filter((name) => ours.has(name) && !known.has(name))).toEqual([]);
+  expect(twice(defines)).toEqual([]);
+  const set = new Set(variables.flatMap((use) => (isRead(use) ? [] : use.name)));
+  const lacking = variables.filter(({ name }) => modules.ownerOf(name) && !set.has(name));
+  expect(lacking.map(({ name }) => name)).toEqual([]);
 });
 
 it("only the files of Debian in os/ run apt or dpkg", () => {
-  const ofDebian = ({ calls }: { calls: string[] }) =>
-    calls.some((name) => /^(apt|dpkg)([-_]|$)/.test(name));
-  expect(
-    [...parsed]
-      .filter(([, file]) => ofDebian(file))
-      .map(([name]) => name)
-      .sort(),
-  ).toEqual(["debian", "debian-dpkg", "debian-repositories", "debian-trial", "debian-updates"]);
+  const ofDebian = modules.scripts.filter(({ calls }) =>
+    calls.some((name) => /^(apt|dpkg)([-_]|$)/.test(name)),
+  );
+  expect(ofDebian.map(({ path }) => path).filter((path) => !path.startsWith("os/debian"))).toEqual(
+    [],
+  );
 });

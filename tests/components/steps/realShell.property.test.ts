@@ -45,7 +45,10 @@ beforeAll(() => {
   for (const folder of ["shared", "steps"]) mkdirSync(join(scripts, folder));
   writeFileSync(join(scripts, "run"), scriptText("run"), { mode: 0o755 });
   writeFileSync(join(scripts, "load.sh"), scriptText("load"));
-  writeFileSync(join(scripts, "load-order"), "shared/lib.sh\n");
+  writeFileSync(
+    join(scripts, "load-order"),
+    [...typed.keys()].map((step) => `${step} lib\n`).join(""),
+  );
   writeFileSync(join(scripts, "sudo"), sudo, { mode: 0o755 });
   writeFileSync(join(scripts, "shared", "lib.sh"), "run_step() { main </dev/null; }\n");
   for (const [step, names] of typed) {

@@ -105,7 +105,7 @@ describe("a release that was interrupted before it has marked the hosts", () => 
         ...{ HOST_NAME: host, ADDRESS: pair.addressOf(host), ROLE: role, CLUSTER_ID: id },
         ...{ ACTION: "hold", APT_SOURCE: "", KUBERNETES_REPOSITORY: "" },
       });
-      await pair.outputOf(host, "bash -s", parameters + programOf("hand-over", role));
+      await pair.outputOf(host, "bash -s", parameters + programOf("hand-over"));
     }
     expect(await pair.failingDestroy()).toContain("/var/lib/kubeadm-ha/claim");
     await expectNoRestart();

@@ -118,7 +118,7 @@ describe("the preparation", () => {
     expect(host.prepare({ ADOPT, ADDRESS, CLUSTER_ID: "c0" })).toEqual(succeeded);
     for (const ACTION of ["hold", "mark", "clean-host"]) {
       const release = { ...former, ADDRESS, ACTION, APT_SOURCE: "", KUBERNETES_REPOSITORY: "" };
-      expect(bash(release, programOf("hand-over", "worker"))).toEqual(succeeded);
+      expect(bash(release, programOf("hand-over"))).toEqual(succeeded);
     }
     const now = { ADOPT: digestOf(host), ADDRESS };
     expect(host.prepare({ ...now, CLUSTER_ID: "c0" }).stderr).toContain("was released");

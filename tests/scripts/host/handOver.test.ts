@@ -79,7 +79,7 @@ function handOver(ACTION: Parameters["ACTION"], more: Partial<Parameters> = {}):
   const source = { APT_SOURCE: "", KUBERNETES_REPOSITORY: repository };
   return bash(
     { ...own(), ADDRESS: "10.0.0.1", ACTION, ...source, ...more },
-    programOf("hand-over", role),
+    programOf("hand-over"),
   );
 }
 

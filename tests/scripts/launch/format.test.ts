@@ -43,7 +43,7 @@ describe("a host of a newer format", () => {
     ["the files of registries", ["bash", "-s"], programOf("configure-registries")],
     ["the release of its claim", ["bash", "-s", "release"], claimProgram()],
     ["a teardown", ["bash", "-s"], teardownProgram(true)],
-    ["a program that a command brings", ["bash", "-s"], programOf("hand-over", "worker")],
+    ["a program that a command brings", ["bash", "-s"], programOf("hand-over")],
     ["a command's installed step", [`${scriptsPath}/run`, "begin-maintenance"], formatGuard()],
   ])("refuses %s", (_, command, program) => {
     host.write("/var/lib/kubeadm-ha/claim", "");

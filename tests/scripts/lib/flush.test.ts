@@ -46,14 +46,11 @@ describe("a step", () => {
     expect(disk.flushes()).toEqual([disk.files()]);
   });
 
-  it.each(["WITHOUT_LOCK=yes", "LOCK=/run/kubeadm-ha/plan-lock"])(
-    "with %s flushes nothing",
-    (settings) => {
-      const [machine] = watched(new Sandbox());
-      expect(runStep(machine, settings, "true")).toEqual(succeeded);
-      expect(machine.calls("sync")).toEqual([]);
-    },
-  );
+  it.each(["WITHOUT_LOCK=yes", "use_lock plan"])("with %s flushes nothing", (settings) => {
+    const [machine] = watched(new Sandbox());
+    expect(runStep(machine, settings, "true")).toEqual(succeeded);
+    expect(machine.calls("sync")).toEqual([]);
+  });
 
   it("flushes each file system of its directories once, and no volume of a pod", () => {
     const [machine] = watched(new Sandbox());

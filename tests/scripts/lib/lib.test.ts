@@ -64,7 +64,7 @@ describe("run_step", () => {
       mkdir -p /run/kubeadm-ha
       setsid bash -c 'exec 9>>/run/kubeadm-ha/lock; flock 9; echo $$ >/run/kubeadm-ha/lock; touch /tmp/held; exec /usr/bin/sleep 50' 9>&- &
       until [[ -e /tmp/held ]]; do /usr/bin/sleep 0.02; done
-      TAKE_OVER=yes
+      take_over_lock
       ${step("echo mine")}`;
     expect(machine.bash(text)).toMatchObject({ code: 0, stdout: "mine\n" });
     // In the journal: the log still belongs to the old step.

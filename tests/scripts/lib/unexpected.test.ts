@@ -22,7 +22,7 @@ function errorOfProgram(step: Step, main: string): string {
     /^run_step \S+\n$(?![^])/m,
     (run) => `main() { ${main}; }\n${run}`,
   );
-  return machine.run(["bash", "-s"], parameters + program).stderr;
+  return machine.run(["bash", "-s"], `${parameters}ONLY_CHECK=yes\n${program}`).stderr;
 }
 
 it("an installed step names the file and the line", () => {
@@ -39,7 +39,7 @@ it.each([
   ["patches", "install", "write_patches '{}'", "install -d"],
 ])("a joined program names the line in %s.sh", (script, failing, main, command) => {
   machine.stub(failing, "exit 1");
-  const stderr = errorOfProgram("preview-turns", main);
+  const stderr = errorOfProgram("repair", main);
   expect(stderr).toContain(`failed at ${placeOf(script, command)}: ${command}`);
 });
 

@@ -161,7 +161,7 @@ it("a repair finds that a host has stood down, and takes it back", () => {
   tick(removed);
   const values = { HOST_NAME: "h1", ROLE: role, ADDRESS: "192.0.2.10", MEMBERS: "" };
   const run = (step: "diagnose" | "repair", more: object): Outcome =>
-    machine.run(["bash", "-s"], assignments({ ...values, ...more }) + programOf(step, role));
+    machine.run(["bash", "-s"], assignments({ ...values, ...more }) + programOf(step));
   machine.stub("findmnt");
   machine.extendStub("systemctl", "[[ $1 != is-active ]] || exit 3");
   expect(run("diagnose", { NOW: "0" }).stdout).toContain(

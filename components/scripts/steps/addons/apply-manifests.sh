@@ -14,13 +14,13 @@
 # - The record lists the objects that were applied, so that they can be pruned later. This step keeps two such lists, `addons` and
 #   `metrics-server`. Functions such as record_objects and prune_objects take the list's name as their first argument, OWNER.
 # - A takeover here means that a chart takes over a release which the user has installed with Helm.
-# Uses addons/applied-addons.sh (addon_marks, forget_other_manifests, store_manifest, unpacked, until_written, write_marks).
+# Uses addons/applied-addons.sh (DELIVERY_FILE, addon_marks, forget_other_manifests, store_manifest, unpacked, until_written, write_marks).
 # Uses addons/built-in-addons.sh (refuse_other_classes), addons/charts.sh (has_secrets, install_with, placed_objects, release_objects).
 # Uses addons/helm-release.sh (end_takeover), addons/ingress.sh (apply_ingress).
-# Uses addons/manifests.sh (apply_manifest, apply_part, installed_objects, object_lines, objects_in, record_objects, recorded_objects).
-# Uses addons/metrics-server.sh (refuse_other_metrics_server, require_metrics), addons/pod-security.sh (warn_of_refused_pods).
-# Uses addons/prune.sh (prune_objects, without_lines), cluster/cluster.sh (write_cluster_record), lib/commands.sh (attempt).
-# Uses lib/lib.sh (die), node/node.sh (kube).
+# Uses addons/manifests.sh (HAS_SECRETS, apply_manifest, apply_part, installed_objects, object_lines, objects_in, record_objects).
+# Uses addons/manifests.sh (recorded_objects), addons/metrics-server.sh (refuse_other_metrics_server, require_metrics).
+# Uses addons/pod-security.sh (warn_of_refused_pods), addons/prune.sh (prune_objects, without_lines).
+# Uses api/cluster-record.sh (write_cluster_record), api/kube.sh (kube), lib/commands.sh (RUN_AGAIN, attempt), lib/lib.sh (die).
 : "${HOST_NAME:?}" "${METRICS_SERVER?}" "${ADDONS:?}" "${MAY_DELETE?}" "${INGRESS_RULES:=}"
 
 # This is metrics-server's key among the marks. No add-on can have this name.

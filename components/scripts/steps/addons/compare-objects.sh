@@ -5,8 +5,9 @@
 # The step prints these lines, with a tab after the first word (cli/commands/drift/objectAnswer.ts):
 # - `unknown POSITION` for each item of the list whose manifest the cluster has lost;
 # - `object JSON`, the "answer" for one object. That line may have the values of a Secret, so it must never be shown or logged.
-# Uses addons/applied-addons.sh (stored_manifest), addons/manifests.sh (installed_objects, objects_in), lib/lib.sh (die).
-# Uses node/node.sh (kube).
+# Uses addons/applied-addons.sh (stored_manifest), addons/fields.sh (LAST_APPLIED, REFUSED_ON_SERVER).
+# Uses addons/manifests.sh (OBJECT_FUNCTIONS, OWNER_ANNOTATION, installed_objects, objects_in), api/kube.sh (kube).
+# Uses lib/lib.sh (WITHOUT_LOCK, die).
 : "${HOST_NAME:?}" "${APPLIED_MANIFESTS:?}"
 
 # The step changes nothing, so it does not take the host's lock. kube does not retry the errors that match FINAL_ERRORS.

@@ -1,7 +1,8 @@
 # Begins a move of Traefik: starts it on NODES, and leaves its present pods as they are. The load balancers switch after this step, and the
 # step apply-manifests then removes the pods of the former nodes (docs/develop/design.md#forwarded-ports).
-# Uses addons/applied-addons.sh (addon_marks, write_marks), addons/fields.sh (field_manager), addons/workloads.sh (pause_unless).
-# Uses lib/commands.sh (run_logged), lib/lib.sh (die), lib/wait.sh (wait_until), node/node.sh (kube).
+# Uses addons/applied-addons.sh (addon_marks, write_marks), addons/fields.sh (field_manager), addons/ingress.jq (JQ_INGRESS).
+# Uses addons/manifests.sh (OWNER_ANNOTATION), addons/workloads.sh (pause_unless), api/kube.sh (ADMIN_CONF, kube).
+# Uses lib/commands.sh (RUN_AGAIN, run_logged), lib/lib.sh (die), lib/wait.sh (wait_until).
 : "${HOST_NAME:?}" "${NODES:?}"
 
 # This is kubeadm's kubeconfig. Ours may already have a new endpoint, which only answers once the load balancers are configured.

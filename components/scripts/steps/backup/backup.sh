@@ -1,12 +1,12 @@
 # Creates a snapshot of etcd from the member on this host, and sends it to the backup repository if the stack has one. systemd runs it
 # (schedule-backups), and so does `kubeadm-ha backup`. Prints the snapshot's name.
-# Uses backup/repository.sh (forget_old_copies, has_repository, open_repository, send_to_repository).
-# Uses etcd/snapshots.sh (backup_warning, can_restore, create_snapshot, load_backup_settings), etcd/etcdctl.sh (etcdctl_at, serves).
-# Uses lib/lib.sh (die), lib/schedule.sh (await_synchronized_clock), lib/wait.sh (wait_until).
+# Uses backup/repository.sh (forget_old_copies, has_repository, open_repository, send_to_repository), etcd/etcdctl.sh (etcdctl_at, serves).
+# Uses etcd/snapshots.sh (BACKUP_WARNINGS, GET_ETCDUTL, SNAPSHOTS, backup_warning, can_restore, create_snapshot, load_backup_settings).
+# Uses lib/lib.sh (LOG, die), lib/lock.sh (use_lock), lib/schedule.sh (await_synchronized_clock), lib/wait.sh (wait_until).
 : "${HOST_NAME:?}" "${ADDRESS:?}"
 
 # A backup has its own lock, so that a long backup does not delay other steps.
-export LOCK=/run/kubeadm-ha/backup-lock
+use_lock backup
 
 main() {
   load_backup_settings || die "backups are disabled" "set backup.enabled: true in the stack file, and run \`pulumi up\`"

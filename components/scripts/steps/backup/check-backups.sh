@@ -1,8 +1,8 @@
 # shellcheck disable=SC2034 # etcdctl.sh uses what seems unused here
 # Warns if the newest backup of etcd is three times INTERVAL_HOURS old or older, and repeats the warnings of this host's last backup. It
 # runs after the cluster has passed its smoke test. MEMBERS has a line `NAME ADDRESS` for each host with an etcd member.
-# Uses etcd/snapshots.sh (backup_records, newest_record), backup/upgrade-snapshots.sh (clean_up_upgrade_snapshots).
-# Uses etcd/etcdctl.sh (find_healthy_member), lib/lib.sh (as_number, not_checked, warn).
+# Uses backup/upgrade-snapshots.sh (clean_up_upgrade_snapshots), etcd/etcdctl.sh (find_healthy_member).
+# Uses etcd/snapshots.sh (BACKUP_WARNINGS, backup_records, newest_record), lib/lib.sh (as_number, not_checked, warn).
 : "${HOST_NAME:?}" "${MEMBERS:?}" "${INTERVAL_HOURS:?}"
 
 main() {

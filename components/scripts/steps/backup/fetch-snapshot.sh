@@ -7,11 +7,12 @@
 # - EVEN_IF_HEALTHY is restore.evenIfHealthy, as `yes` or `no`.
 # - INSPECTED is what the step inspect-etcd-data has printed on the other hosts, in the format of FOUND below.
 # `pick LAYOUT COLUMNS CONDITION...` prints the named columns of the lines that meet the conditions. The column `line` is the whole line.
-# Uses backup/etcd-data.sh (inspect_etcd_data, member_databases, newest_etcd_data).
-# Uses backup/restore.sh (get_snapshot, highest_revision, is_restored, refuse_earlier_restore, require_etcdutl, require_space).
-# Uses backup/restore.sh (require_space_for_old_data, took_part), etcd/snapshots.sh (has_valid_checksum, member_revision).
-# Uses control-plane/running-pods.sh (refuse_second_manifests), lib/commands.sh (cannot_check), lib/files.sh (write_if_changed).
-# Uses lib/lib.sh (as_number, die, note, owner), lib/ports.sh (tcp_open), lib/records.sh (pick).
+# Uses backup/etcd-data.sh (MEMBER_DATABASE, inspect_etcd_data, member_databases, newest_etcd_data).
+# Uses backup/restore.sh (FETCHED_SNAPSHOT, HIGHEST_REVISION, OTHER_SNAPSHOT_ADVICE, RESTORED_DATA, get_snapshot, highest_revision).
+# Uses backup/restore.sh (is_restored, refuse_earlier_restore, require_etcdutl, require_space, require_space_for_old_data, took_part).
+# Uses control-plane/running-pods.sh (refuse_second_manifests), etcd/snapshots.sh (SNAPSHOTS, has_valid_checksum, member_revision).
+# Uses lib/commands.sh (RUN_AGAIN, cannot_check), lib/files.sh (write_if_changed), lib/lib.sh (LOG, STATE, as_number, die, note, owner).
+# Uses lib/paths.sh (ETCD_DATA), lib/ports.sh (tcp_open), lib/records.sh (pick).
 : "${HOST_NAME:?}" "${MEMBERS:?}" "${FROM:?}" "${RESTORE:?}" "${EVEN_IF_HEALTHY:?}" "${INSPECTED:=}"
 
 # The copies of etcd's data on all hosts, as lines `name from state revision` (the layout `etcd-data`). `name` is the host. `from` is the

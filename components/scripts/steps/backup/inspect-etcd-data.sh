@@ -1,7 +1,7 @@
 # Runs before a restore on every etcd member except the member that is restored. It prints a line `HOST FROM STATE REVISION` for each copy
 # of etcd's data on the host, so that fetch-snapshot can compare them with the restore's source. It changes nothing.
-# Uses backup/etcd-data.sh (inspect_etcd_data), etcd/snapshots.sh (can_restore), control-plane/running-pods.sh (refuse_second_manifests).
-# Uses lib/lib.sh (not_checked, owner), lib/records.sh (pick).
+# Uses backup/etcd-data.sh (inspect_etcd_data), control-plane/running-pods.sh (refuse_second_manifests).
+# Uses etcd/snapshots.sh (GET_ETCDUTL, can_restore), lib/lib.sh (STATE, not_checked, owner), lib/records.sh (pick).
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${WITH_SNAPSHOT:=}"
 
 main() {

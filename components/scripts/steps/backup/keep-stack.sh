@@ -1,11 +1,11 @@
 # Sends what only Pulumi has to the backup repository: the stack's state and the stack file, which have their secrets encrypted.
 # `kubeadm-ha backup` runs it, and so does `pulumi up`, without the stack file.
 # Uses backup/repository.sh (forget_old_copies, has_repository, open_repository, send_to_repository).
-# Uses etcd/snapshots.sh (load_backup_settings), lib/files.sh (write_if_changed), lib/lib.sh (die).
+# Uses etcd/snapshots.sh (load_backup_settings), lib/files.sh (write_if_changed), lib/lib.sh (die), lib/lock.sh (use_lock).
 : "${HOST_NAME:?}" "${STACK:?}" "${STATE_EXPORT:?}" "${STACK_FILE:=}"
 
 # The step takes the backups' lock instead of the host's, so that a slow repository does not delay other steps.
-export LOCK=/run/kubeadm-ha/backup-lock
+use_lock backup
 
 main() {
   local folder=/run/kubeadm-ha/stack name

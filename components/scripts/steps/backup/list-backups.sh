@@ -1,7 +1,7 @@
 # Prints the backups that this host can restore, for `kubeadm-ha backup list`: a line `PLACE NAME BYTES` for each, where PLACE is the host's
 # name or `repository`. For a snapshot that is kept from before an upgrade, the line ends with the minor version of that upgrade.
-# Uses backup/repository.sh (has_repository, open_repository, read_copies), etcd/snapshots.sh (load_backup_settings).
-# Uses lib/records.sh (pick).
+# Uses backup/repository.sh (has_repository, open_repository, read_copies), backup/restore.sh (COPIES).
+# Uses etcd/snapshots.sh (SNAPSHOTS, load_backup_settings), lib/lib.sh (WITHOUT_LOCK), lib/records.sh (pick).
 : "${HOST_NAME:?}"
 
 # The step only reads, so it does not take the host's lock.

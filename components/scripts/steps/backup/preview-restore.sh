@@ -2,8 +2,9 @@
 # Lists the objects that a restore of the snapshot FROM would lose or revert, and changes nothing. It reads only the keys in etcd, so it
 # needs no API server. It prints `snapshot NAME`, and then `created KEY` or `changed KEY` for each object that is newer than the snapshot.
 # For `latest`, a host without a snapshot prints nothing. MEMBERS has a line `NAME ADDRESS` for each host with an etcd member.
-# Uses backup/repository.sh (has_repository, open_repository, read_copies), backup/restore.sh (newest_snapshot).
-# Uses etcd/snapshots.sh (load_backup_settings, snapshot_revision), etcd/etcdctl.sh (etcdctl_at, find_healthy_member), lib/lib.sh (die).
+# Uses backup/etcd-data.sh (MEMBER_DATABASE), backup/repository.sh (has_repository, open_repository, read_copies).
+# Uses backup/restore.sh (newest_snapshot), etcd/etcdctl.sh (etcdctl_at, find_healthy_member).
+# Uses etcd/snapshots.sh (load_backup_settings, snapshot_revision), lib/lib.sh (WITHOUT_LOCK, die).
 : "${HOST_NAME:?}" "${ROLE:?}" "${MEMBERS:?}" "${FROM:?}"
 
 # The step only reads, so it does not take the host's lock.

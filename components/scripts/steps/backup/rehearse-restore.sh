@@ -1,12 +1,13 @@
 # Restores a backup into a second etcd beside the running one, counts the objects in it, and deletes it again. `kubeadm-ha backup` runs it.
 # Prints the snapshot's revision, and a line for each kind of object: count name. With ONLY_VOLUMES, it prints etcd's PersistentVolumes
 # as JSON instead, for `kubeadm-ha plan --live`. FROM is as restore.from.
-# Uses backup/etcd-data.sh (copy_open_database), backup/restore.sh (get_snapshot, require_etcdutl, require_space, unpack_snapshot).
-# Uses etcd/etcdctl.sh (etcdctl_at), lib/lib.sh (die), lib/wait.sh (wait_until).
+# Uses backup/etcd-data.sh (DATABASE_COPY, MEMBER_DATABASE, copy_open_database).
+# Uses backup/restore.sh (get_snapshot, require_etcdutl, require_space, unpack_snapshot), etcd/etcdctl.sh (etcdctl_at).
+# Uses lib/lib.sh (LIBRARY, LOG, PKI, STATE, die), lib/lock.sh (use_lock), lib/wait.sh (wait_until).
 : "${HOST_NAME:?}" "${FROM:?}" "${ONLY_VOLUMES:=}"
 
 # The step leaves the host's configuration alone, so it takes a lock of its own instead of the host's.
-export LOCK=/run/kubeadm-ha/rehearsal-lock
+use_lock rehearsal
 FOLDER=$STATE/rehearsal
 # A client needs etcd's client certificate to connect here, which only this host's root can read.
 CLIENT=127.0.0.1:12379 PEER=127.0.0.1:12380

@@ -4,15 +4,16 @@
 # MEMBERS has a line for each node of the stack file. Its column `identity` tells a machine from its replacement (lib/members.sh).
 # CREDENTIALS and ACCESS_RBAC describe the credentials that are valid today. CURRENT_CAS and CURRENT_PROXY_CAS are only given if the
 # cluster's keys have ever changed, and HAS_REVOKED if credentials were revoked.
-# Uses backup/restore.sh (disarm_former_alarm, put_data_aside, record_restore, replace_data, took_part).
-# Uses cluster/check-upgrade.sh (write_kubeadm_configmap).
-# Uses cluster/cluster.sh (cluster_record, install_pki, record_adopted_cluster, write_cluster_record).
-# Uses control-plane/kubeadm-upgrade.sh (update_kubeadm_rbac), control-plane/static-pods.sh (start_static_pods, stop_stacked_etcd).
-# Uses control-plane/user-pods.sh (end_all_user_pods, install_user_pods), etcd/etcd-programs.sh (find_own_etcd).
+# Uses api/cluster-record.sh (cluster_record, record_adopted_cluster, write_cluster_record), api/kube.sh (api_answers, kube).
+# Uses api/nodes.sh (delete_node).
+# Uses backup/restore.sh (FETCHED_SNAPSHOT, disarm_former_alarm, put_data_aside, record_restore, replace_data, took_part).
+# Uses control-plane/control-plane-keys.sh (install_pki), control-plane/kubeadm-upgrade.sh (update_kubeadm_rbac, write_kubeadm_configmap).
+# Uses control-plane/static-pods.sh (start_static_pods, stop_stacked_etcd).
+# Uses control-plane/user-pods.sh (end_all_user_pods, install_user_pods), etcd/etcd-programs.sh (ETCD_IMAGE, find_own_etcd).
 # Uses etcd/etcdctl.sh (etcdctl_at, serves), keys/cluster-keys.sh (grant_access), keys/restored-objects.sh (delete_outdated_objects).
-# Uses lib/commands.sh (cannot_check, run_logged), lib/files.sh (write_if_changed), lib/flush.sh (end_work), lib/lib.sh (die, note).
-# Uses lib/members.sh (new_record, replaced_members, wanted_members), lib/records.sh (except, pick), lib/wait.sh (wait_until).
-# Uses node/node.sh (api_answers, delete_node, kube, reset_kubeadm), node/patches.sh (write_patches).
+# Uses lib/commands.sh (cannot_check, run_logged), lib/files.sh (write_if_changed), lib/flush.sh (end_work).
+# Uses lib/lib.sh (LOG, STATE, die, note), lib/members.sh (new_record, replaced_members, wanted_members), lib/paths.sh (JOINED_FILE).
+# Uses lib/records.sh (except, pick), lib/wait.sh (wait_until), node/patches.sh (write_patches), node/reset.sh (reset_kubeadm).
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${ENDPOINT:?}" "${KUBEADM_CONFIG:?}" "${ETCD_TOPOLOGY:?}"
 : "${MEMBERS:?}" "${FROM:?}" "${RESTORE:?}" "${PATCHES:=}" "${CREDENTIALS:=}" "${ACCESS_RBAC:=}" "${CURRENT_CAS:=}" "${HAS_REVOKED:=}"
 : "${CURRENT_PROXY_CAS:=}"

@@ -3,12 +3,12 @@
 # MEMBERS has a line `NAME ADDRESS IDENTITY` for each wanted member. FROM is the setting restore.from, which names the snapshot. RESTORE is
 # the restore's id. ADOPTED is only set for a cluster that was taken over.
 # "The record" is what kubeadm-ha keeps in etcd: the keys kubeadm-ha/cluster (the cluster id), kubeadm-ha/members and kubeadm-ha/restored.
-# Uses backup/restore.sh (disarm_former_alarm, is_restored, record_restore, replace_data, took_part).
+# Uses backup/restore.sh (FETCHED_SNAPSHOT, disarm_former_alarm, is_restored, record_restore, replace_data, took_part).
 # Uses etcd/etcd-member.sh (configure_member, install_certificates, last_errors, refuse_another_etcd, start_etcd, stop_external_etcd).
 # Uses etcd/etcd-member.sh (write_etcd_record), etcd/etcdctl.sh (etcd_record, etcdctl_at, member_ids, serves).
 # Uses host/adoptee.sh (is_former_id), keys/restored-objects.sh (delete_outdated_objects), lib/commands.sh (run_logged).
 # Uses lib/files.sh (write_if_changed), lib/flush.sh (flush_to_disk), lib/lib.sh (die, note), lib/members.sh (new_record, wanted_members).
-# Uses lib/wait.sh (wait_until).
+# Uses lib/paths.sh (ETCD_DATA, ETCD_MEMBER), lib/wait.sh (wait_until).
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${CLUSTER_ID:?}" "${ETCD_VERSION:?}" "${ETCD_ENVIRONMENT:?}" "${ETCD_UNIT:?}"
 : "${MEMBERS:?}" "${FROM:?}" "${RESTORE:?}" "${ADOPTED:=}" "${CURRENT_CAS:=}" "${HAS_REVOKED:=}"
 : "${CURRENT_PROXY_CAS:=}"

@@ -1,6 +1,6 @@
 # Lets systemd create backups on this host at the times of CALENDAR, or never if that is empty. The first backup starts now, so that a
 # mistake in the backups' settings shows at once. An earlier step has written those settings together with the certificates.
-# Uses lib/commands.sh (run_logged), lib/lib.sh (not_checked, warn), lib/schedule.sh (schedule, unschedule), lib/wait.sh (wait_until).
+# Uses lib/commands.sh (run_logged), lib/lib.sh (LOG, not_checked, warn), lib/schedule.sh (schedule, unschedule), lib/wait.sh (wait_until).
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${CALENDAR?}"
 
 SERVICE=kubeadm-ha-backup

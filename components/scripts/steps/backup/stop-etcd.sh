@@ -4,7 +4,7 @@
 # with an etcd member.
 # Uses backup/restore.sh (is_restored, put_data_aside, record_restore, require_space_for_old_data, took_part).
 # Uses control-plane/static-pods.sh (stop_stacked_etcd), control-plane/user-pods.sh (give_up_virtual_ips).
-# Uses etcd/etcd-member.sh (stop_external_etcd), lib/lib.sh (note, owner).
+# Uses etcd/etcd-member.sh (stop_external_etcd), lib/lib.sh (note, owner), lib/paths.sh (ETCD_DATA).
 : "${HOST_NAME:?}" "${RESTORE:?}" "${MEMBERS:?}"
 
 main() {

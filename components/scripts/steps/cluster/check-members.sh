@@ -4,15 +4,16 @@
 # a line `name address identity role ipv6` for each node. The identity changes when the machine is replaced.
 # `pick member name role=worker` prints the column `name` of the workers' lines. `among member name WORDS` keeps the lines with these names,
 # and `except` drops them. The first argument, such as `member`, only says which columns the list has (lib/records.sh).
-# Uses etcd/snapshots.sh (snapshot_before), cluster/check-network.sh (check_network).
+# Uses api/cluster-record.sh (cluster_record, unconfirmed_members, write_cluster_record), api/kube.sh (kube).
+# Uses api/leases.sh (has_running_kubelet), api/nodes.sh (delete_node), cluster/check-network.sh (check_network).
 # Uses cluster/check-pod-security.sh (check_pod_security, warn_of_pods_after_restore), cluster/check-upgrade.sh (check_upgrade).
-# Uses cluster/cluster.sh (cluster_record, find_stacked_etcd, unconfirmed_members, write_cluster_record).
+# Uses control-plane/existing-members.sh (require_existing_majority).
 # Uses etcd/etcdctl.sh (etcd_members, leaving_ids, refuse_majority_loss, remove_members_at, serves).
-# Uses control-plane/existing-members.sh (require_existing_majority), keys/cluster-keys.sh (grant_access), lib/lib.sh (die, note).
-# Uses lib/members.sh (new_record, recorded_address, refuse_unknown_members, removed_members, replaced_members, staying_members).
-# Uses lib/members.sh (superseded_members, wanted_members), lib/records.sh (among, except, index_by_name, pick), lib/wait.sh (wait_until).
-# Uses api/leases.sh (has_running_kubelet), node/node.sh (delete_node, kube), smoke-test/kubelet-smoke-test.sh (allow_node_smoke_tests).
-# Uses turns/leaving-volumes.sh (check_volumes).
+# Uses etcd/snapshots.sh (BACKUP_SETTINGS_FILE, snapshot_before), etcd/stacked-etcd.sh (find_stacked_etcd).
+# Uses keys/cluster-keys.sh (grant_access), lib/commands.sh (RUN_AGAIN), lib/lib.sh (die, note).
+# Uses lib/members.sh (IF_SAME_MACHINE, new_record, recorded_address, refuse_unknown_members, removed_members, replaced_members).
+# Uses lib/members.sh (staying_members, superseded_members, wanted_members), lib/records.sh (among, except, index_by_name, pick).
+# Uses lib/wait.sh (wait_until), smoke-test/kubelet-smoke-test.sh (allow_node_smoke_tests), turns/leaving-volumes.sh (check_volumes).
 : "${HOST_NAME:?}" "${CLUSTER_ID:?}" "${SETTINGS:?}" "${MEMBERS:?}" "${ETCD_TOPOLOGY:?}"
 : "${KUBERNETES_VERSION:?}" "${KUBEADM_CONFIG:?}" "${IGNORED_CHECKS?}" "${NETWORK_PLUGIN:?}" "${OTHER_NETWORKS?}" "${CILIUM_SETTINGS?}"
 : "${EXEMPT_NAMESPACES:=}" "${ONLY_POD_SECURITY:=}" "${CREDENTIALS:=}" "${ACCESS_RBAC:=}" "${INTERMEDIATE_ETCD:=}"

@@ -2,8 +2,9 @@
 # Each finding is JSON with a `name`, a `why` and an `effect` (`RollbackFinding` of cli/commands/plan/rollback.ts). The effect `blocks` ends
 # the run, `restarts` and `unchecked` give warnings, and `accepted` is a blocking finding that the stack file accepts.
 # With ONLY_LIST, the step only prints the findings. SERVED_KINDS lists the kinds that the previous version serves, each as KIND.GROUP.
-# Uses lib/commands.sh (cannot_check), lib/lib.sh (die, not_checked, warn), lib/versions.sh (later_minor), lib/wait.sh (wait_until).
-# Uses lib/words.sh (first_lines, in_one_line), node/node.sh (api_answers, kube, node_versions).
+# Uses api/kube.sh (ADMIN_CONF, api_answers, kube), api/nodes.sh (NO_VERSION, node_versions), lib/commands.sh (RUN_AGAIN, cannot_check).
+# Uses lib/lib.sh (STATE, WITHOUT_LOCK, die, not_checked, warn), lib/versions.sh (later_minor), lib/wait.sh (wait_until).
+# Uses lib/words.sh (first_lines, in_one_line).
 : "${HOST_NAME:?}" "${KUBERNETES_VERSION:?}" "${API_SERVERS:?}" "${SERVED_KINDS:?}" "${OWN_NODES:?}" "${ACCEPTED:=}" "${ONLY_LIST:=}"
 
 # The step changes nothing, so it need not wait for the host's lock.

@@ -5,8 +5,9 @@
 # - `look` prints what an unfinished operation has left behind: `busy` while this host still works for it, and `out HOST COMMAND` for each
 #   host that COMMAND has left out of service. This action also runs on load balancers and etcd hosts.
 # - `members` prints `member NAME ADDRESS` for each recorded node, or on the host of an external etcd for each of its recorded members.
-# Uses cluster/cluster-lock.sh (ask_own_api, end_cluster_lock, own_api_server, take_cluster_lock), etcd/etcdctl.sh (recorded_etcd_members).
-# Uses lib/records.sh (except, pick).
+# Uses api/kube.sh (own_api_server), cluster/cluster-lock.sh (LEASE_CREDENTIAL, ask_own_api, end_cluster_lock, take_cluster_lock).
+# Uses etcd/etcdctl.sh (recorded_etcd_members), host/maintenance.sh (IN_MAINTENANCE, REBOOTING), lib/lock.sh (HOST_LOCK).
+# Uses lib/paths.sh (ETCD_MEMBER), lib/records.sh (except, pick), turns/turn-record.sh (TURN_OF_NODE).
 : "${HOST_NAME:?}" "${ACTION:?}" "${HOLDER:?}" "${LEASE_SECONDS:?}"
 
 main() {
@@ -38,7 +39,7 @@ recorded_field() {
 
 look_for_work() {
   # The host is busy if a step holds the host's lock, if a reboot is pending, or if a fault of `kubeadm-ha drill` has yet to end.
-  if { [[ -e $LOCK ]] && ! flock --nonblock --shared "$LOCK" true; } || [[ -e $REBOOTING ]] ||
+  if { [[ -e $HOST_LOCK ]] && ! flock --nonblock --shared "$HOST_LOCK" true; } || [[ -e $REBOOTING ]] ||
     systemctl is-active -q kubeadm-ha-end-drill.timer; then echo busy; fi
   [[ ! -e $IN_MAINTENANCE ]] || printf 'out\t%s\tkubeadm-ha maintenance\n' "$HOST_NAME"
   # A control plane node, which alone has this kubeconfig, also reports the Nodes whose turn has not ended (turns/turn-record.sh).

@@ -10,19 +10,23 @@
 # `pick LAYOUT COLUMNS [CONDITION]` prints columns of such a list, where the column `line` is the whole line. `among LAYOUT COLUMN WORDS`
 # keeps the lines with one of the words, and `except` drops them. LAYOUT says which columns the list has (lib/records.sh): `node-metadata`
 # is for NODES, and `member` for the lines of the cluster's record (RECORD-LINES).
-# Uses cluster/cluster.sh (cluster_record, find_stacked_etcd, mark_node_dedicated, node_states, nodes_down, unconfirmed_members).
-# Uses cluster/cluster.sh (write_cluster_record), etcd/etcdctl.sh (remove_members_at), lib/commands.sh (repair_advice, run_logged).
-# Uses lib/lib.sh (as_number, die, note), lib/members.sh (refuse_unknown_members, removed_members).
-# Uses lib/records.sh (among, except, index_by_name, pick), lib/wait.sh (wait_until), network/cilium.sh (has_own_cilium, wait_for_cilium).
-# Uses api/leases.sh (has_running_kubelet), node/node.sh (delete_node, kube), turns/leaving-volumes.sh (check_volumes).
-# Uses turns/turn-record.sh (close_turn, cordon_node, return_node), turns/turn.sh (await_clearance, begin_turn, describe_turn, end_turn).
+# Uses api/cluster-record.sh (cluster_record, unconfirmed_members, write_cluster_record), api/kube.sh (kube).
+# Uses api/leases.sh (has_running_kubelet), api/nodes.sh (delete_node, node_states, nodes_down), cluster/node-dns.sh (NODE_DNS_LABEL).
+# Uses control-plane/join-control-plane.sh (CONTROL_PLANE_TAINT, EXCLUDING_LABEL, mark_node_dedicated), etcd/etcdctl.sh (remove_members_at).
+# Uses etcd/stacked-etcd.sh (find_stacked_etcd), lib/commands.sh (RUN_AGAIN, repair_advice, run_logged).
+# Uses lib/lib.sh (LOG, as_number, die, note), lib/members.sh (refuse_unknown_members, removed_members).
+# Uses lib/records.sh (JQ_COLUMNS, among, except, index_by_name, pick), lib/wait.sh (show_progress, wait_until).
+# Uses network/cilium.sh (has_own_cilium, wait_for_cilium), turns/leaving-volumes.sh (check_volumes).
+# Uses turns/turn-record.sh (TURN, TURN_OF_NODE, close_turn, cordon_node, return_node).
+# Uses turns/turn.sh (await_clearance, begin_turn, describe_turn, end_turn).
 : "${HOST_NAME:?}" "${NODES:?}" "${CONTROL_PLANES:?}" "${ETCD_TOPOLOGY:?}" "${DRAIN_SECONDS:?}"
 : "${WORKERS_AT_ONCE:=}" "${NODES_IN_MAINTENANCE:=}" "${POOLS:=}" "${LOST_HOSTS:=}" "${RULES:=}" "${BEFORE_NODE:=}" "${AFTER_NODE:=}"
 : "${ONLY_METADATA:=}" "${REMOVED:=}"
 
-# The functions of turns/turn.sh record CALLER as the command that drains a node, and with SHOWS_PROGRESS print what they wait for.
+# The functions of turns/turn.sh record CALLER as the command that drains a node.
 # shellcheck disable=SC2034 # turn.sh reads them.
-CALLER='pulumi up' SHOWS_PROGRESS=yes
+CALLER='pulumi up'
+show_progress
 # This annotation has a worker's pool and that pool's limit, as `POOL LIMIT`. It is needed when the stack file no longer has the worker.
 IN_POOL=kubeadm-ha/pool
 

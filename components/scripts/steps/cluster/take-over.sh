@@ -1,11 +1,12 @@
 # Adopts a running cluster: runs once in the place of `kubeadm init`, on the first control plane node, before any component is restarted.
 # The step checks that the stack has this cluster's keys. Unless a restore follows, it then takes a snapshot of etcd, and writes
 # kubeadm-ha's record into the cluster. The cluster is either new to kubeadm-ha, or was already ours in a stack whose Pulumi state was lost.
-# Uses etcd/snapshots.sh (snapshot_before, snapshot_before_takeover).
-# Uses cluster/cluster.sh (key_copies, record_adopted_cluster, recorded_id), etcd/etcdctl.sh (serves).
-# Uses control-plane/existing-etcd.sh (save_existing_etcd), host/adoptee.sh (is_former_id), host/adoption.sh (was_adopted).
-# Uses keys/cluster-keys.sh (refuse_revoked_credentials), lib/commands.sh (cannot_check), lib/lib.sh (die, note), lib/wait.sh (wait_until).
-# Uses node/node.sh (is_set_up, joined_before).
+# Uses api/cluster-record.sh (record_adopted_cluster, recorded_id), control-plane/control-plane-keys.sh (key_copies).
+# Uses control-plane/existing-etcd.sh (save_existing_etcd), etcd/etcdctl.sh (serves).
+# Uses etcd/snapshots.sh (snapshot_before, snapshot_before_takeover), host/adoptee.sh (is_former_id).
+# Uses host/adoption.sh (BEFORE_ADOPTION, was_adopted), host/membership.sh (is_set_up, joined_before).
+# Uses keys/cluster-keys.sh (refuse_revoked_credentials), lib/commands.sh (RUN_AGAIN, cannot_check), lib/lib.sh (LOG, PKI, die, note).
+# Uses lib/wait.sh (wait_until).
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${CLUSTER_ID:?}" "${SETTINGS:?}" "${ETCD_TOPOLOGY:?}" "${ETCD_ENDPOINTS:=}" "${ETCD_PREFIX:=}"
 : "${RESTORE_FOLLOWS:=}" "${CREDENTIALS:=}"
 

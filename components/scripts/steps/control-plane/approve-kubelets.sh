@@ -1,7 +1,8 @@
 # Approves the kubelets' requests for serving certificates (serving-approval.sh). systemd keeps this step running on the control plane
 # nodes. It must watch for requests, because a worker's update cannot call a control plane node, and no API server reaches that worker until
 # it has its certificate.
-# Uses control-plane/serving-approval.sh (answer_requests), api/api-requests.sh (curl_api).
+# Uses api/api-requests.sh (curl_api), api/serving-requests.sh (SERVING_REQUESTS, STILL_WAITING).
+# Uses control-plane/serving-approval.sh (answer_requests), lib/lib.sh (LOG, WITHOUT_LOCK).
 : "${HOST_NAME:?}"
 
 # Requests must also be answered while another step holds the host's lock, because that step may be waiting for a certificate.

@@ -1,10 +1,12 @@
 # Installs the cluster's keys and certificates on a control plane node, and the further files that the control plane's settings refer to.
 # They go into our own directories, PKI and WANTED_FILES, because `kubeadm reset` empties kubeadm's. Later steps copy them from there.
 # The step runs again after a restore, because the host may have to join again.
-# Uses control-plane/encryption.sh (encryption_for_this_host, refuse_other_encryption_key).
-# Uses control-plane/existing-etcd.sh (try_etcd_access, use_etcd_access), lib/key-digests.sh (refuse_dropped_keys).
-# Uses lib/certificates.sh (refuse_replaced_etcd_ca, wait_for_clock, write_or_remove), lib/files.sh (write_file, write_if_changed).
-# Uses lib/reload.sh (write_cluster_ca).
+# Uses api/kube.sh (ADMIN_CONF), control-plane/control-plane-files.sh (WANTED_FILES).
+# Uses control-plane/encryption.sh (ENCRYPTION_FILE, encryption_for_this_host, refuse_other_encryption_key).
+# Uses control-plane/existing-etcd.sh (try_etcd_access, use_etcd_access), etcd/snapshots.sh (BACKUP_SETTINGS_FILE).
+# Uses lib/baseline.sh (without_baseline), lib/certificates.sh (refuse_replaced_etcd_ca, wait_for_clock, write_or_remove).
+# Uses lib/files.sh (write_file, write_if_changed), lib/key-digests.sh (refuse_dropped_keys), lib/lib.sh (PKI), lib/paths.sh (JOIN_CONF).
+# Uses lib/reload.sh (write_cluster_ca), node/key-files.sh (NEXT_CA).
 : "${HOST_NAME:?}" "${CA_CERTIFICATE:?}" "${CA_KEY:?}" "${FRONT_PROXY_CA_CERTIFICATE:?}" "${FRONT_PROXY_CA_KEY:?}"
 : "${ETCD_CA_CERTIFICATE:?}" "${ETCD_CA_KEY?}" "${ETCD_CLIENT_CERTIFICATE:?}" "${ETCD_CLIENT_KEY:?}"
 : "${SERVICE_ACCOUNT_KEY:?}" "${SERVICE_ACCOUNT_PUBLIC_KEY:?}"
@@ -42,8 +44,8 @@ main() {
   ln -sfn "$ADMIN_CONF" "$JOIN_CONF"
   write_or_remove "$BACKUP_SETTINGS_FILE" "$BACKUP_SETTINGS"
   write_wanted_files
-  # DRAFT='' keeps this file out of the baseline. The step `encrypt` changes the file, which `kubeadm-ha drift` would report otherwise.
-  [[ -z $encryption ]] || DRAFT='' write_if_changed "$WANTED_FILES/$ENCRYPTION_FILE" 0600 "$encryption"
+  # The step `encrypt` changes the file, which `kubeadm-ha drift` would report otherwise.
+  [[ -z $encryption ]] || without_baseline write_if_changed "$WANTED_FILES/$ENCRYPTION_FILE" 0600 "$encryption"
   # A host whose clock is behind would reject certificates that Pulumi has just created.
   wait_for_clock "$PKI/ca.crt"
   wait_for_clock "$PKI/etcd/client.crt"

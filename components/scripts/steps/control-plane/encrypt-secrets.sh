@@ -1,6 +1,6 @@
 # Makes the API servers store every Secret again that is not encrypted yet. An empty patch does that, and changes nothing else. Such a patch
 # cannot conflict with another change, and needs no Secret's contents.
-# Uses lib/lib.sh (die, note), node/node.sh (kube).
+# Uses api/kube.sh (kube), lib/commands.sh (RUN_AGAIN), lib/lib.sh (die, note).
 : "${HOST_NAME:?}"
 
 main() {

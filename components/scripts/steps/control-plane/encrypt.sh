@@ -2,10 +2,11 @@
 # but writes with the first. The provider `identity`, which is plain text, stays first until all API servers have the generated key. This
 # step then deletes its line, on one control plane node after the other. ONLY_READING (encryption.sh) is the comment that marks the line.
 # The configuration, ENCRYPTION_FILE, exists twice: the wanted text is in WANTED_FILES, and the API server reads the copy in USED_FILES.
-# Uses cluster/cluster.sh (other_control_planes, require_api_server).
+# Uses api/cluster-record.sh (other_control_planes), api/kube.sh (require_api_server).
+# Uses control-plane/control-plane-files.sh (USED_FILES, WANTED_FILES), control-plane/encryption.sh (ENCRYPTION_FILE, ONLY_READING).
 # Uses control-plane/static-pod-rollback.sh (failing_static_pod, wait_for_static_pods).
-# Uses control-plane/static-pods.sh (end_containers, without_kubelet), lib/files.sh (write_if_changed), lib/lib.sh (die, note).
-# Uses node/update-node.sh (uncordon_unless_half_changed).
+# Uses control-plane/static-pods.sh (end_containers, without_kubelet), lib/commands.sh (RUN_AGAIN), lib/files.sh (write_if_changed).
+# Uses lib/lib.sh (AFTER_FAILURE, die, note), lib/paths.sh (MANIFESTS), node/update-node.sh (uncordon_unless_half_changed).
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${ETCD_TOPOLOGY:?}"
 
 # If the step fails, `die` calls this function, which uncordons the node.

@@ -3,12 +3,15 @@
 # record, a ConfigMap with that id and with SETTINGS, the settings that cannot change.
 # EXISTS is set if Pulumi knows that the cluster exists, as with `pulumi up --replace` of this step. The step then never initializes.
 # BALANCER is `built` for our load balancer, and `existing` for the user's. "User pods" are the static pods of the setting `staticPods`.
-# Uses cluster/cluster.sh (cluster_record, create_cluster_record, install_pki).
+# Uses api/cluster-record.sh (cluster_record, create_cluster_record), api/kube.sh (api_answers, kube).
+# Uses control-plane/control-plane-keys.sh (install_pki), control-plane/existing-etcd.sh (refuse_used_etcd).
+# Uses control-plane/join-control-plane.sh (HAIRPIN_ADVICE).
 # Uses control-plane/user-pods-smoke-test.sh (delete_early_admin_binding, has_user_pods, with_early_admin_binding).
-# Uses control-plane/user-pods.sh (end_all_user_pods, install_user_pods), control-plane/existing-etcd.sh (refuse_used_etcd).
-# Uses lib/commands.sh (run_logged, run_or_die), lib/files.sh (contains, write_if_changed), lib/flush.sh (flush_to_disk, mark_done).
-# Uses lib/lib.sh (die, note), lib/ports.sh (tcp_open), lib/wait.sh (wait_until).
-# Uses node/node.sh (api_answers, joined_before, kube, reset_kubeadm), node/patches.sh (write_patches).
+# Uses control-plane/user-pods.sh (end_all_user_pods, install_user_pods), host/membership.sh (joined_before).
+# Uses lib/commands.sh (RUN_AGAIN, run_logged, run_or_die), lib/files.sh (contains, write_if_changed).
+# Uses lib/flush.sh (flush_to_disk, mark_done), lib/lib.sh (LIBRARY, LOG, PKI, STATE, die, note).
+# Uses lib/paths.sh (COMPLETE_DATA, ETCD_DATA, JOINED_FILE), lib/ports.sh (tcp_open), lib/wait.sh (wait_until).
+# Uses node/patches.sh (write_patches), node/reset.sh (reset_kubeadm).
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${CLUSTER_ID:?}" "${ENDPOINT:?}" "${KUBEADM_CONFIG:?}" "${SETTINGS:?}"
 : "${BALANCER:?}" "${EXISTS?}" "${ETCD_TOPOLOGY:?}" "${PATCHES:=}" "${ETCD_ENDPOINTS:=}" "${ETCD_PREFIX:=}"
 

@@ -1,13 +1,14 @@
 # Upgrades a stacked etcd member to the patch release INTERMEDIATE_ETCD, which etcd must run before its next minor version (such as 3.5.32
 # before 3.6). The step runs on one control plane node after the other. It only replaces the image in etcd's manifest with IMAGE. kubeadm
 # cannot write the manifest, because the installed kubeadm would already render the arguments of etcd's next minor version.
-# Uses etcd/snapshots.sh (snapshot_before), cluster/check-upgrade.sh (etcd_release_in).
-# Uses cluster/cluster.sh (cluster_record, find_stacked_etcd, other_control_planes, require_api_server).
+# Uses api/cluster-record.sh (cluster_record, other_control_planes), api/kube.sh (require_api_server).
+# Uses cluster/check-upgrade.sh (etcd_release_in), containerd/images.sh (fetch_image), control-plane/control-plane-files.sh (USED_FILES).
 # Uses control-plane/running-pods.sh (refuse_second_manifests).
 # Uses control-plane/static-pod-rollback.sh (failing_static_pod, last_error, wait_for_static_pods).
 # Uses control-plane/static-pods.sh (replace_static_pods, without_kubelet), etcd/etcd-upgrade.sh (running_versions).
-# Uses etcd/etcdctl.sh (can_restart, release_member), containerd/images.sh (fetch_image), lib/commands.sh (cannot_check, run_logged).
-# Uses lib/flush.sh (end_work, flush_to_disk), lib/lib.sh (die, note), lib/proxy.sh (use_proxy), lib/versions.sh (older).
+# Uses etcd/etcdctl.sh (can_restart, release_member), etcd/snapshots.sh (snapshot_before), etcd/stacked-etcd.sh (find_stacked_etcd).
+# Uses lib/commands.sh (RUN_AGAIN, cannot_check, run_logged), lib/flush.sh (end_work, flush_to_disk).
+# Uses lib/lib.sh (AFTER_FAILURE, STATE, die, note), lib/paths.sh (MANIFESTS), lib/proxy.sh (use_proxy), lib/versions.sh (older).
 # Uses lib/wait.sh (wait_until), node/node-baseline.sh (refresh_baseline_copies), node/update-node.sh (uncordon_unless_half_changed).
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${ETCD_TOPOLOGY:?}" "${INTERMEDIATE_ETCD:?}" "${IMAGE:?}" "${REGISTRY_MIRROR?}" "${PROXY_EXCEPTIONS:?}"
 

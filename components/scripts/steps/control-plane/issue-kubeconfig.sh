@@ -1,6 +1,6 @@
 # Prints a kubeconfig with a new key and a certificate for each line of PERSON, with a line `---` between them. Such a user is a person, or
 # a worker that is about to join. PERSON_GROUPS are separated by commas. The step needs no API server, and leaves only lines in the journal.
-# Uses node/key-files.sh (trusting), lib/commands.sh (error_lines), lib/lib.sh (die, note).
+# Uses lib/commands.sh (error_lines), lib/lib.sh (PKI, WITHOUT_LOCK, die, note), node/key-files.sh (NEXT_CA, trusting).
 : "${HOST_NAME:?}" "${PERSON?}" "${PERSON_GROUPS?}" "${VALID_SECONDS:?}" "${KUBEADM_CONFIG:?}"
 
 # The step changes nothing on the host, so it need not wait for the host's lock.

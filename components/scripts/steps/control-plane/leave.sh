@@ -1,7 +1,8 @@
 # Runs on a control plane node that has left the stack file, before the cluster removes it. The step stops the user's static pods that hold
 # a virtual IP, such as kube-vip, so that another node takes the address while this API server still serves.
-# Uses control-plane/user-pods-smoke-test.sh (endpoint_still_answers, keep_former_pods, return_to_former_pods).
-# Uses control-plane/user-pods.sh (give_up_virtual_ips, pods_in), lib/flush.sh (end_work), lib/lib.sh (die).
+# Uses control-plane/user-pods-smoke-test.sh (FORMER_PODS, endpoint_still_answers, keep_former_pods, return_to_former_pods).
+# Uses control-plane/user-pods.sh (PRESENT_PODS, give_up_virtual_ips, pods_in), lib/commands.sh (RUN_AGAIN), lib/flush.sh (end_work).
+# Uses lib/lib.sh (die).
 : "${HOST_NAME:?}" "${ENDPOINT:?}"
 
 main() {

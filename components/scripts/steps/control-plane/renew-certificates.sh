@@ -2,12 +2,13 @@
 # certificate of the kubelet, and restarts the components whose certificates somebody has renewed by hand.
 # A systemd timer runs this step every week (or at the next boot, if the host was off), and whenever the clock is set. The timer is the
 # safety net for a cluster on which nobody runs `pulumi up`, which would renew the certificates earlier.
-# Uses cluster/cluster-lock.sh (end_cluster_lock, take_cluster_lock), cluster/cluster.sh (other_control_planes).
+# Uses api/cluster-record.sh (other_control_planes), api/kube.sh (api_answers).
+# Uses cluster/cluster-lock.sh (end_cluster_lock, take_cluster_lock).
 # Uses control-plane/certificate-dates.sh (kubelet_certificate_invalid, stale_components).
 # Uses control-plane/kubeadm-certificates.sh (api_server_must_restart, certificates_due, loopback_certificate_expires_within).
 # Uses control-plane/kubeadm-certificates.sh (renew_certificates, renew_kubelet_certificate, restart_with_renewed_certificates).
-# Uses control-plane/static-pods.sh (end_containers), lib/lib.sh (as_number, note), lib/lock.sh (take_lock).
-# Uses lib/schedule.sh (await_synchronized_clock), lib/wait.sh (wait_until), node/node.sh (api_answers).
+# Uses control-plane/static-pods.sh (end_containers), lib/lib.sh (AFTER_FAILURE, WITHOUT_LOCK, as_number, note), lib/lock.sh (take_lock).
+# Uses lib/schedule.sh (await_synchronized_clock), lib/wait.sh (wait_until).
 : "${HOST_NAME:?}"
 
 # WITHOUT_LOCK keeps the step from taking the host's lock at its start. The step takes the cluster's lock (a Lease) first. If it held the

@@ -2,10 +2,11 @@
 # not work. PODS lists the pods' containers and files, one a line (see user-pods.sh). The step must work without the Kubernetes API,
 # because these pods, such as kube-vip, may be what serves the API's endpoint.
 # Uses control-plane/running-pods.sh (refuse_second_manifests).
-# Uses control-plane/user-pods-smoke-test.sh (endpoint_still_answers, keep_former_pods, return_to_former_pods, user_pods_work).
-# Uses control-plane/user-pods.sh (changed_user_pods, install_user_pods, wanted_pod_files).
-# Uses lib/baseline.sh (add_text_to_baseline, add_to_baseline), lib/files.sh (write_if_changed), lib/flush.sh (end_work).
-# Uses lib/lib.sh (die, note), node/node.sh (is_set_up, joined_before), node/update-node.sh (uncordon_unless_half_changed).
+# Uses control-plane/user-pods-smoke-test.sh (FORMER_PODS, endpoint_still_answers, keep_former_pods, return_to_former_pods, user_pods_work).
+# Uses control-plane/user-pods.sh (USER_PODS, WANTED_PODS, changed_user_pods, install_user_pods, wanted_pod_files).
+# Uses host/membership.sh (is_set_up, joined_before), lib/baseline.sh (add_text_to_baseline, add_to_baseline), lib/commands.sh (RUN_AGAIN).
+# Uses lib/fault.sh (FAULT), lib/files.sh (write_if_changed), lib/flush.sh (end_work), lib/lib.sh (AFTER_FAILURE, die, note).
+# Uses lib/paths.sh (STOPPED_MANIFESTS), node/update-node.sh (uncordon_unless_half_changed).
 : "${HOST_NAME:?}" "${CLUSTER_ID:?}" "${ENDPOINT:?}" "${PODS?}"
 
 # If the step fails, `die` calls this function. An earlier step may have cordoned the node, and after a failure no later step uncordons it.

@@ -3,9 +3,10 @@
 # - `check`: tests that the node reaches the cluster at ENDPOINT, and changes nothing;
 # - `certify`: adds the endpoint to the API server's certificate;
 # - `use`: points the node's kubeconfigs at the endpoint.
-# Uses control-plane/kubeadm-certificates.sh (await_api_server_certificate, certificate_has).
-# Uses control-plane/control-plane-servers.sh (move_control_plane), node/servers.sh (move_node), lib/commands.sh (cannot_check).
-# Uses lib/files.sh (write_if_changed), lib/lib.sh (die), node/node.sh (kube, retry_api).
+# Uses api/kube.sh (kube, retry_api), control-plane/control-plane-servers.sh (move_control_plane).
+# Uses control-plane/kubeadm-certificates.sh (API_SERVER_CERTIFICATE, await_api_server_certificate, certificate_has).
+# Uses lib/commands.sh (RUN_AGAIN, cannot_check), lib/files.sh (write_if_changed), lib/lib.sh (LOG, STATE, WITHOUT_LOCK, die).
+# Uses lib/paths.sh (KUBELET_CONF), node/servers.sh (move_node).
 : "${HOST_NAME:?}" "${ROLE:?}" "${ADDRESS:?}" "${ENDPOINT:?}" "${STAGE:?}"
 # The check takes no lock and writes no log, so that it leaves nothing on the host.
 [[ $STAGE != check ]] || export WITHOUT_LOCK=yes

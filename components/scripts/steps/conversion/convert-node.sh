@@ -5,10 +5,12 @@
 #   new/       a tree of the files to install, under their full paths
 #   former/    a tree with copies of the files that are replaced or removed
 #   keys       a link to the directory of the cluster's keys, if they have to be copied
-# Uses control-plane/static-pods.sh (end_containers, end_tasks, running_tasks), conversion/layout.sh (without_packaged).
-# Uses lib/commands.sh (attempt, cannot_check, run_logged), lib/files.sh (write_if_changed), lib/flush.sh (flush_to_disk).
-# Uses lib/lib.sh (die, note), lib/proxy.sh (use_proxy), lib/wait.sh (wait_until), node/node-smoke-test.sh (fault), node/node.sh (kube).
-# Uses node/restart-kubelet.sh (restart_kubelet), os/debian.sh (has_downloads, hold_packages, install_downloads, is_installed).
+# Uses api/kube.sh (kube), control-plane/static-pods.sh (end_containers, end_tasks, running_tasks).
+# Uses conversion/conversion.sh (BEGUN, HAD_RENEWAL_TIMER, STAGED), conversion/layout.sh (without_packaged).
+# Uses inspection/services.sh (RENEWAL_TIMER), lib/commands.sh (RUN_AGAIN, attempt, cannot_check, run_logged), lib/fault.sh (FAULT, fault).
+# Uses lib/files.sh (write_if_changed), lib/flush.sh (flush_to_disk), lib/lib.sh (LOG, STATE, die, note), lib/proxy.sh (use_proxy).
+# Uses lib/wait.sh (wait_until), node/node-packages.sh (KUBERNETES_PACKAGES), node/restart-kubelet.sh (restart_kubelet).
+# Uses os/debian.sh (has_downloads, hold_packages, install_downloads, is_installed).
 : "${HOST_NAME:?}"
 
 main() {

@@ -3,8 +3,8 @@
 # - KEYS_FOLDER: the directory in which the other installer kept the keys; empty if that was /etc/kubernetes/pki already.
 # - ENDPOINT: the API's new host:port; empty if the endpoint stays.
 # - MOVES_CALICO: `yes` if Calico's ConfigMap must get the endpoint too, or else `no`.
-# Uses conversion/conversion.sh (with_usual_keys), control-plane/control-plane-servers.sh (move_kube_proxy, set_server_in_map).
-# Uses lib/commands.sh (run_logged, run_or_die), lib/lib.sh (note, warn), node/node.sh (kube).
+# Uses api/kube.sh (ADMIN_CONF, kube), control-plane/control-plane-servers.sh (move_kube_proxy, set_server_in_map).
+# Uses conversion/conversion.sh (with_usual_keys), lib/commands.sh (RUN_AGAIN, run_logged, run_or_die), lib/lib.sh (STATE, note, warn).
 : "${HOST_NAME:?}" "${KEYS_FOLDER?}" "${ENDPOINT?}" "${MOVES_CALICO:?}"
 # shellcheck disable=SC2034 # kube reads it.
 ADMIN_CONF=/etc/kubernetes/admin.conf

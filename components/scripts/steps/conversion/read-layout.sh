@@ -6,9 +6,10 @@
 # - `timer UNIT`: kubespray's timer that renews certificates.
 # - `begun NODE`: this node's conversion was interrupted.
 # KEYS_FOLDER is the directory from which the cluster's keys are to be copied, or empty if they stay. parts_to_convert depends on it.
+# Uses containerd/containerd-version.sh (CONTAINERD_TOML), conversion/conversion.sh (BEGUN).
 # Uses conversion/layout.sh (arguments_of, containerd_too_old, kubelet_argument, missing_programs, parts_to_convert, programs_named).
-# Uses conversion/layout.sh (running_containerd_version), inspection/services.sh (has_renewal_timer), lib/lib.sh (die, owner).
-# Uses lib/versions.sh (older).
+# Uses conversion/layout.sh (running_containerd_version), inspection/services.sh (RENEWAL_TIMER, has_renewal_timer).
+# Uses lib/commands.sh (RUN_AGAIN), lib/lib.sh (WITHOUT_LOCK, die, owner), lib/versions.sh (older).
 # Uses os/debian.sh (distributions_containerd, is_installed, is_supported_system, newest_offered, package_of, supported_systems).
 : "${HOST_NAME:?}" "${KEYS_FOLDER?}"
 # The step takes no lock and writes no log, so that it leaves nothing on the host.

@@ -4,12 +4,14 @@
 #   packages/  the downloaded packages
 #   new/       the files to install, under their full paths
 #   former/    copies of the files that will be replaced or removed, for a rollback
-# Uses conversion/conversion.sh (with_usual_keys).
+# Uses containerd/containerd-version.sh (CONTAINERD_TOML), conversion/conversion.sh (BEGUN, HAD_RENEWAL_TIMER, STAGED, with_usual_keys).
 # Uses conversion/layout.sh (arguments_of, containerd_too_old, files_with_keys_folder, kubelet_argument, loose_programs, loose_units).
 # Uses conversion/layout.sh (missing_programs, parts_to_convert, running_containerd_version).
-# Uses inspection/services.sh (has_renewal_timer, property), lib/files.sh (write_if_changed), lib/lib.sh (die), lib/proxy.sh (use_proxy).
-# Uses lib/versions.sh (older), os/debian-repositories.sh (add_repositories).
-# Uses os/debian.sh (download_packages, downloaded_version, install_packages, installed_version, is_mirrored, unhold_packages).
+# Uses inspection/services.sh (has_renewal_timer, property), lib/commands.sh (RUN_AGAIN), lib/files.sh (write_if_changed).
+# Uses lib/lib.sh (STATE, die), lib/proxy.sh (use_proxy), lib/versions.sh (older), node/node-packages.sh (CNI_PACKAGE, KUBERNETES_PACKAGES).
+# Uses os/debian-repositories.sh (add_repositories).
+# Uses os/debian.sh (KUBELET_ARGUMENTS_FILE, OUR_APT_ENTRIES, download_packages, downloaded_version, install_packages, installed_version).
+# Uses os/debian.sh (is_mirrored, unhold_packages).
 : "${HOST_NAME:?}" "${KEYS_FOLDER?}" "${CONTAINERD_PACKAGE:?}" "${KUBERNETES_VERSION:?}" "${KUBERNETES_REPOSITORY:?}"
 
 main() {

@@ -1,7 +1,7 @@
 # The first step of a move to a new endpoint: gives this node's API server a certificate that is valid for both the new and the previous
 # endpoint. The step needs neither endpoint to work, and restarts nothing.
 # Uses control-plane/kubeadm-certificates.sh (add_certificate_names, certificate_has, issue_component_certificate).
-# Uses node/servers.sh (trusted_api_answers), lib/files.sh (write_if_changed), node/node.sh (is_set_up, joined_before).
+# Uses host/membership.sh (is_set_up, joined_before), lib/files.sh (write_if_changed), node/servers.sh (trusted_api_answers).
 : "${HOST_NAME:?}" "${CLUSTER_ID:?}" "${ADDRESS:?}" "${KUBEADM_CONFIG:?}" "${CERTIFICATE_NAMES:?}"
 
 main() {

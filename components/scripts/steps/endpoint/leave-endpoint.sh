@@ -3,8 +3,9 @@
 # give the previous endpoint up while pods depend on it (components/plan/endpoint.ts).
 # FORMER_PATTERN is a regular expression that finds the previous endpoint in a text. It is empty if only the load balancers have moved.
 # FORMER_ADDRESSES are the addresses at which only the previous load balancers answer.
-# Uses cluster/cluster.sh (nodes_down), lib/lib.sh (as_number, die, not_checked, warn), lib/wait.sh (wait_until).
-# Uses lib/words.sh (in_one_line), network/pod-networks.sh (network_daemons), node/node.sh (kube), turns/survey.sh (pages_of).
+# Uses api/kube.sh (kube), api/nodes.sh (nodes_down), lib/commands.sh (RUN_AGAIN), lib/lib.sh (LOG, as_number, die, not_checked, warn).
+# Uses lib/records.sh (JQ_COLUMNS), lib/wait.sh (wait_until), lib/words.sh (in_one_line).
+# Uses network/pod-networks.sh (INSTALLS_CNI, network_daemons), turns/survey.sh (pages_of).
 : "${HOST_NAME:?}" "${ENDPOINT:?}" "${FORMER_ENDPOINT:?}" "${FORMER_PATTERN?}" "${FORMER_ADDRESSES?}"
 
 main() {

@@ -1,8 +1,9 @@
 # Writes a new endpoint into the ConfigMaps from which joining nodes and kube-proxy take it, and into kubeadm-ha's own ConfigMap, the
 # cluster's record. Later, the control plane nodes' updates write the endpoint into kubeadm-config, and the step `addons` into the pod
 # network.
-# Uses cluster/cluster.sh (cluster_record, write_cluster_record), control-plane/control-plane-servers.sh (move_kube_proxy, set_server_in_map).
-# Uses lib/lib.sh (die), lib/wait.sh (wait_until).
+# Uses api/cluster-record.sh (cluster_record, write_cluster_record).
+# Uses control-plane/control-plane-servers.sh (move_kube_proxy, set_server_in_map), lib/commands.sh (RUN_AGAIN), lib/lib.sh (die).
+# Uses lib/wait.sh (wait_until).
 : "${HOST_NAME:?}" "${CLUSTER_ID:?}" "${ENDPOINT:?}"
 
 main() {

@@ -1,7 +1,7 @@
 # When the stack file gives the API a new endpoint, each node must "move": its kubeconfigs are pointed at ENDPOINT (host:port). This step
 # checks beforehand that this node reaches its cluster there. It changes nothing, and no node moves before all have passed.
-# Uses node/servers.sh (trusted_api_answers, uses_endpoint), lib/commands.sh (cannot_check), lib/lib.sh (die, note).
-# Uses lib/wait.sh (wait_until), node/node.sh (retry_api).
+# Uses api/kube.sh (retry_api), lib/commands.sh (RUN_AGAIN, cannot_check), lib/lib.sh (LOG, die, note), lib/wait.sh (wait_until).
+# Uses node/servers.sh (trusted_api_answers, uses_endpoint).
 : "${HOST_NAME:?}" "${CLUSTER_ID:?}" "${ROLE:?}" "${ADDRESS:?}" "${ENDPOINT:?}"
 
 main() {

@@ -2,8 +2,8 @@
 # containers keep running. On a control plane node, only the administrator's kubeconfigs need the endpoint. The kubelet, the controller
 # manager and the scheduler get the node's own API server, as with newer releases of kubeadm. But if `failover: fast` has pointed the
 # kubelet and the controller manager at the load balancer, these two get the new endpoint.
-# Uses control-plane/control-plane-servers.sh (move_control_plane), node/servers.sh (move_node, uses_endpoint), lib/lib.sh (note).
-# Uses node/update-node.sh (uncordon_unless_half_changed).
+# Uses control-plane/control-plane-servers.sh (move_control_plane), lib/lib.sh (AFTER_FAILURE, note).
+# Uses node/servers.sh (move_node, uses_endpoint), node/update-node.sh (uncordon_unless_half_changed).
 : "${HOST_NAME:?}" "${CLUSTER_ID:?}" "${ROLE:?}" "${ADDRESS:?}" "${ENDPOINT:?}"
 
 # If the step fails, `die` calls this function, which uncordons the node.

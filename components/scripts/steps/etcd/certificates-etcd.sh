@@ -1,8 +1,9 @@
 # Installs the certificates and keys of an external etcd's member in a directory of ours, on all hosts at once. join-etcd later passes them
 # on to etcd, one member after the other.
-# Uses etcd/etcd-member.sh (install_certificates, start_etcd), etcd/etcdctl.sh (has_data), etcd/former-etcd.sh (awaits_takeover).
-# Uses lib/key-digests.sh (refuse_dropped_keys), lib/certificates.sh (refuse_replaced_etcd_ca, wait_for_clock, write_or_remove).
-# Uses lib/files.sh (write_if_changed).
+# Uses etcd/etcd-member.sh (ETCD_SERVICE, install_certificates, start_etcd), etcd/etcdctl.sh (has_data).
+# Uses etcd/former-etcd.sh (awaits_takeover), etcd/snapshots.sh (BACKUP_SETTINGS_FILE).
+# Uses lib/certificates.sh (refuse_replaced_etcd_ca, wait_for_clock, write_or_remove), lib/files.sh (write_if_changed).
+# Uses lib/key-digests.sh (refuse_dropped_keys), lib/lib.sh (LOG, PKI), lib/paths.sh (ETCD_MEMBER, ETCD_PKI).
 : "${HOST_NAME:?}" "${ETCD_CA_CERTIFICATE:?}" "${SERVER_CERTIFICATE:?}" "${SERVER_KEY:?}"
 : "${PEER_CERTIFICATE:?}" "${PEER_KEY:?}" "${CLIENT_CERTIFICATE:?}" "${CLIENT_KEY:?}"
 : "${BACKUP_SETTINGS?}" "${DROPPED_KEYS:=}"

@@ -1,7 +1,8 @@
 # The second of three rounds that replace an external etcd's CA (components/resources/etcd/caReplacement.ts). All hosts trust the new CA by
 # now, and this host gets certificates from it. etcd and the API server read certificates at each handshake, so nothing restarts. A control
 # plane node only gets a client certificate.
-# Uses etcd/etcd-member.sh (install_certificates), lib/certificates.sh (wait_for_clock), lib/files.sh (write_if_changed), lib/lib.sh (note).
+# Uses etcd/etcd-member.sh (install_certificates), lib/certificates.sh (wait_for_clock), lib/files.sh (write_if_changed).
+# Uses lib/lib.sh (LOG, PKI, note), lib/paths.sh (ETCD_PKI).
 : "${HOST_NAME:?}" "${ROLE:?}" "${ETCD_CA_CERTIFICATE:?}" "${CLIENT_CERTIFICATE:?}" "${CLIENT_KEY:?}"
 : "${SERVER_CERTIFICATE:=}" "${SERVER_KEY:=}" "${PEER_CERTIFICATE:=}" "${PEER_KEY:=}"
 

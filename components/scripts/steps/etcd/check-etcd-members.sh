@@ -13,8 +13,8 @@
 # Uses etcd/etcd-member.sh (refuse_unknown_etcd_members, require_majority, write_etcd_record).
 # Uses etcd/etcd-upgrade.sh (make_etcd_ready_for, release_before_upgrade, running_versions).
 # Uses etcd/etcdctl.sh (etcd_members, etcd_record, host_of, refuse_majority_loss, remove_etcd_member, serves).
-# Uses lib/commands.sh (cannot_check), lib/lib.sh (die).
-# Uses lib/members.sh (new_record, recorded_address, removed_members, replaced_members, staying_members, wanted_members).
+# Uses lib/commands.sh (RUN_AGAIN, cannot_check), lib/lib.sh (die).
+# Uses lib/members.sh (IF_SAME_MACHINE, new_record, recorded_address, removed_members, replaced_members, staying_members, wanted_members).
 # Uses lib/records.sh (except, pick), lib/versions.sh (lowest_etcd_before, minor_of, older).
 : "${HOST_NAME:?}" "${CLUSTER_ID:?}" "${ETCD_VERSION:?}" "${KUBERNETES_VERSION:?}" "${MEMBERS:?}" "${INTERMEDIATE_ETCD:=}" "${REMOVED:=}"
 

@@ -7,9 +7,10 @@
 #   member  defragments the member with MEMBER_ID
 #   end     disarms the alarm NOSPACE
 # MEMBERS has a line for each host with an etcd member: name address. STACKED is set if the members run on control plane nodes.
+# Uses api/kube.sh (api_answers).
 # Uses etcd/etcdctl.sh (etcd_members, etcdctl_at, find_healthy_member, hand_over_leadership, host_of, quota_of, require_etcdctl, serves).
-# Uses etcd/etcdctl.sh (status_field), lib/lib.sh (as_number, die, note, warn), lib/records.sh (pick), lib/wait.sh (wait_until).
-# Uses node/node.sh (api_answers).
+# Uses etcd/etcdctl.sh (status_field), lib/commands.sh (RUN_AGAIN), lib/lib.sh (LOG, as_number, die, note, warn), lib/records.sh (pick).
+# Uses lib/wait.sh (wait_until).
 : "${HOST_NAME:?}" "${MEMBERS:?}" "${ACTION:?}" "${MEMBER_ID:=}" "${STACKED:=}"
 
 RUN_AGAIN="run \`kubeadm-ha etcd defragment\` again"

@@ -4,7 +4,8 @@
 # - `fault`: is like `restart`, but makes no exception for a small etcd.
 # - `return`: waits until the member on that host serves again.
 # Each succeeds at once if that host has no member.
-# Uses control-plane/existing-members.sh (existing_members_serve, require_existing_majority), lib/lib.sh (die), lib/wait.sh (wait_until).
+# Uses control-plane/existing-members.sh (existing_members_serve, require_existing_majority), lib/commands.sh (RUN_AGAIN), lib/lib.sh (die).
+# Uses lib/wait.sh (wait_until).
 : "${HOST_NAME:?}" "${ACTION:?}" "${GUARDED_NAME:?}" "${GUARDED_ADDRESS:?}" "${ETCD_ENDPOINTS:?}" "${ETCD_PREFIX:?}"
 
 RUN_AGAIN="run this command again"

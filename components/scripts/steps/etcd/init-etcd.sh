@@ -1,11 +1,11 @@
 # shellcheck disable=SC2034 # etcdctl.sh uses HEALTHY_MEMBER
 # Initializes an external etcd, once, by starting its first member alone. No other step starts a member alone. To avoid creating a second
 # cluster, this step does nothing if this host is a member already, or if another member answers.
-# Uses etcd/etcd-member.sh (configure_member, delete_data, install_certificates, is_our_etcd, last_errors, member_id, refuse_unknown_data).
-# Uses etcd/etcd-member.sh (start_once, stop_external_etcd, write_etcd_record), etcd/etcdctl.sh (etcd_record, member_ids, serves).
-# Uses etcd/former-etcd.sh (refuse_former_etcd), lib/commands.sh (run_logged), lib/files.sh (contains, write_if_changed).
-# Uses lib/flush.sh (end_work, flush_to_disk, mark_done), lib/lib.sh (die, note), lib/ports.sh (tcp_open), lib/records.sh (pick).
-# Uses lib/wait.sh (wait_until).
+# Uses etcd/etcd-member.sh (ETCD_INITIALIZING, ETCD_START, configure_member, delete_data, install_certificates, is_our_etcd, last_errors).
+# Uses etcd/etcd-member.sh (member_id, refuse_unknown_data, start_once, stop_external_etcd, write_etcd_record).
+# Uses etcd/etcdctl.sh (etcd_record, member_ids, serves), etcd/former-etcd.sh (refuse_former_etcd), lib/commands.sh (run_logged).
+# Uses lib/files.sh (contains, write_if_changed), lib/flush.sh (end_work, flush_to_disk, mark_done), lib/lib.sh (STATE, die, note).
+# Uses lib/paths.sh (ETCD_MEMBER), lib/ports.sh (tcp_open), lib/records.sh (pick), lib/wait.sh (wait_until).
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${CLUSTER_ID:?}" "${ETCD_VERSION:?}" "${ETCD_ENVIRONMENT:?}" "${ETCD_UNIT:?}"
 : "${MEMBERS:?}"
 

@@ -5,17 +5,17 @@
 # `serves ADDRESS` succeeds if that member answers a read. require_majority ends the step unless a member of this cluster is healthy.
 # `release_member can_restart` waits until the other members can do without this one, and hands the leadership over.
 # Uses backup/restore.sh (put_data_aside).
-# Uses etcd/etcd-member.sh (configure_member, delete_data, install_certificates, last_errors, member_id, refuse_another_etcd).
-# Uses etcd/etcd-member.sh (refuse_unknown_data, require_majority, start_etcd, start_once, stop_external_etcd).
-# Uses etcd/etcd-release.sh (install_release).
+# Uses etcd/etcd-member.sh (ETCD_SERVICE, ETCD_SETTINGS, ETCD_START, configure_member, delete_data, install_certificates, last_errors).
+# Uses etcd/etcd-member.sh (member_id, refuse_another_etcd, refuse_unknown_data, require_majority, start_etcd, start_once).
+# Uses etcd/etcd-member.sh (stop_external_etcd), etcd/etcd-release.sh (RELEASES, install_release).
 # Uses etcd/etcdctl.sh (can_restart, etcd_members, etcdctl_at, find_healthy_member, has_data, initial_cluster, learner_started, member_ids).
 # Uses etcd/etcdctl.sh (own_membership, promote, release_member, remove_members_at, serves).
 # Uses etcd/former-etcd.sh (awaits_takeover, forget_former_etcd, is_being_replaced, read_former_etcd, remember_former_etcd).
 # Uses etcd/former-etcd.sh (replace_former_files, return_former_files, save_former_files, start_former_etcd).
 # Uses host/first-format.sh (convert_etcd_member), lib/baseline.sh (add_service_to_baseline, add_to_baseline).
-# Uses lib/commands.sh (cannot_check, repair_advice, run_logged), lib/dates.sh (epoch_seconds), lib/files.sh (contains, write_if_changed).
-# Uses lib/lib.sh (as_number, die, note), lib/proxy.sh (use_proxy), lib/records.sh (pick), lib/versions.sh (older).
-# Uses lib/wait.sh (wait_until).
+# Uses lib/commands.sh (RUN_AGAIN, cannot_check, repair_advice, run_logged), lib/dates.sh (epoch_seconds).
+# Uses lib/files.sh (contains, write_if_changed), lib/lib.sh (LOG, as_number, die, note), lib/paths.sh (ETCD_MEMBER, ETCD_PKI).
+# Uses lib/proxy.sh (use_proxy), lib/records.sh (pick), lib/versions.sh (older), lib/wait.sh (wait_until).
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${CLUSTER_ID:?}" "${ETCD_VERSION:?}" "${MEMBERS:?}"
 : "${ETCD_ENVIRONMENT:?}" "${ETCD_UNIT:?}"
 : "${INTERMEDIATE_ETCD:=}" "${ETCD_SOURCE:=}" "${SHA256_AMD64:=}" "${SHA256_ARM64:=}" "${PROXY_EXCEPTIONS:=}"

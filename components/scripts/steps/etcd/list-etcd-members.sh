@@ -1,7 +1,7 @@
 # Prints what etcd's members say of themselves, for `kubeadm-ha etcd members` (cli/commands/etcd/members.ts). Without quorum etcd does not
 # list its members, but each still reports its status. MEMBERS has a line `NAME ADDRESS` for each host with an etcd member.
 # Uses etcd/etcdctl.sh (etcd_members, etcd_metric, etcdctl_at, find_healthy_member, quota_of, require_etcdctl, serves).
-# Uses lib/records.sh (pick).
+# Uses lib/lib.sh (LOG, WITHOUT_LOCK), lib/records.sh (pick).
 : "${HOST_NAME:?}" "${MEMBERS:?}"
 
 # The step only reads, so it does not take the host's lock. Each request gets 5 s, and find_healthy_member looks among ETCD_HOSTS.

@@ -1,8 +1,8 @@
 # Prepares a host for a member of an external etcd: its programs, whose checksums are verified, and its user. A running etcd is not
 # changed: join-etcd updates it to another release, or takes it over, one member at a time.
-# Uses etcd/etcd-release.sh (download_release, install_release, release_works), etcd/etcd-user.sh (create_etcd_user).
+# Uses etcd/etcd-release.sh (RELEASES, download_release, install_release, release_works), etcd/etcd-user.sh (create_etcd_user).
 # Uses etcd/former-etcd.sh (remember_former_etcd), host/adoptee.sh (has_first_format, is_adoptee), host/prepare-base.sh (prepare_base).
-# Uses os/packages.sh (install_without_start).
+# Uses lib/lib.sh (LIBRARY), os/packages.sh (install_without_start).
 : "${PACKAGES:?}" "${SERVICES?}" "${ETCD_VERSION:?}" "${ETCD_SOURCE:?}"
 : "${SHA256_AMD64?}" "${SHA256_ARM64?}"
 

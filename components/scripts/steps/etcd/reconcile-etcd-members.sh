@@ -4,7 +4,7 @@
 # `pick LAYOUT COLUMNS CONDITION...` prints the named columns of the lines that meet the conditions. The column `line` is the whole line.
 # Uses etcd/etcd-member.sh (refuse_alarms, refuse_unknown_etcd_members, require_majority, write_etcd_record).
 # Uses etcd/etcdctl.sh (etcd_members, etcd_record, etcdctl_at, peer_urls, remove_members_at), lib/commands.sh (repair_advice).
-# Uses lib/lib.sh (die), lib/members.sh (removed_members), lib/ports.sh (is_silent), lib/records.sh (except, pick).
+# Uses lib/lib.sh (LOG, die), lib/members.sh (removed_members), lib/ports.sh (is_silent), lib/records.sh (except, pick).
 # Uses lib/wait.sh (wait_until).
 : "${HOST_NAME:?}" "${CLUSTER_ID:?}" "${MEMBERS:?}" "${REMOVED:=}"
 

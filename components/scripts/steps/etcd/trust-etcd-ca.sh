@@ -5,11 +5,12 @@
 # 2. Another step gives the host certificates of the new CA.
 # 3. This step, with FORMER=drop, makes the host trust only the new CA.
 # GONE has the addresses of the hosts that are lost for good.
-# Uses cluster/cluster.sh (other_control_planes, require_api_server).
+# Uses api/cluster-record.sh (other_control_planes), api/kube.sh (require_api_server).
 # Uses control-plane/static-pod-rollback.sh (failing_static_pod, wait_for_static_pods).
 # Uses control-plane/static-pods.sh (end_containers, without_kubelet, works), etcd/etcd-member.sh (install_file, last_errors).
-# Uses etcd/etcdctl.sh (can_restart, has_data, member_ids, release_member, serves), lib/commands.sh (run_logged).
-# Uses lib/files.sh (write_if_changed), lib/flush.sh (end_work), lib/lib.sh (die, note), lib/records.sh (except), lib/wait.sh (wait_until).
+# Uses etcd/etcdctl.sh (can_restart, has_data, member_ids, release_member, serves), lib/certificates.sh (REPLACED_ETCD_CAS).
+# Uses lib/commands.sh (RUN_AGAIN, run_logged), lib/files.sh (write_if_changed), lib/flush.sh (end_work).
+# Uses lib/lib.sh (PKI, STATE, die, note), lib/paths.sh (ETCD_PKI), lib/records.sh (except), lib/wait.sh (wait_until).
 : "${HOST_NAME:?}" "${ROLE:?}" "${ADDRESS:?}" "${ETCD_CA_CERTIFICATE:?}" "${FORMER:?}" "${GONE?}"
 
 # etcd and the API server only read their CAs when they start. This file says that they have not read the current ones.

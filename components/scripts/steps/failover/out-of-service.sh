@@ -3,7 +3,8 @@
 # these:
 # - `check` prints the pods that the taint would free, as NAMESPACE/NAME.
 # - `begin` sets the taint, and `end` removes it.
-# Uses lib/lib.sh (die), lib/ports.sh (is_silent), api/leases.sh (readiness_of), node/node.sh (kube).
+# Uses api/kube.sh (kube), api/leases.sh (readiness_of), cluster/readings.sh (STUCK_POD), lib/lib.sh (WITHOUT_LOCK, die).
+# Uses lib/ports.sh (is_silent).
 : "${HOST_NAME:?}" "${ACTION:?}" "${NODE:?}" "${NODE_ADDRESS:?}"
 
 # A run that waits for one of these pods may be holding this host's lock.

@@ -1,9 +1,10 @@
 # For `failover: fast`, points this control plane node's kubelet and controller manager at the load balancer (FAILOVER_SERVER), once all
 # control plane nodes have the stack's version. If FAILOVER_SERVER is empty, the two components return to the node's own API server. A
 # component only restarts if its server changes. To "move" a component is to change the server in its kubeconfig.
-# Uses control-plane/static-pods.sh (end_containers), node/servers.sh (move_component, move_node, trusted_api_answers).
-# Uses control-plane/failover-server.sh (allowed_server, record_server, uses_server), lib/flush.sh (end_work), lib/lib.sh (die).
-# Uses lib/wait.sh (wait_until), node/update-node.sh (uncordon_unless_half_changed).
+# Uses control-plane/failover-server.sh (CHOSEN_SERVER_FILE, allowed_server, record_server, uses_server).
+# Uses control-plane/static-pods.sh (end_containers), lib/commands.sh (RUN_AGAIN), lib/flush.sh (end_work), lib/lib.sh (AFTER_FAILURE, die).
+# Uses lib/wait.sh (wait_until), node/servers.sh (MOVING_FILE, move_component, move_node, trusted_api_answers).
+# Uses node/update-node.sh (uncordon_unless_half_changed).
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${KUBERNETES_VERSION:?}" "${CONTROL_PLANES:?}" "${FAILOVER_SERVER:=}"
 
 # The step runs in a turn, which may have cordoned the node (turns/turn.sh). If the step fails, `die` calls this function to uncordon it.

@@ -5,7 +5,7 @@
 # - `isolate`: this host and its PEERS (addresses, separated by commas) do not reach each other for DURATION seconds. If TARGET is set,
 #   that service is stopped for the same time. It is keepalived on a load balancer, because an isolated host must not keep the virtual IP.
 # - `remove`: like `isolate`, but packets to and from the host's pods are dropped too. To the other hosts, this looks like a power failure.
-# Uses control-plane/static-pods.sh (end_tasks, running_containers), lib/lib.sh (die).
+# Uses control-plane/static-pods.sh (end_tasks, running_containers), lib/lib.sh (WITHOUT_LOCK, die).
 : "${HOST_NAME:?}" "${ACTION:?}" "${TARGET?}" "${DURATION:?}" "${PEERS?}"
 
 # Steps normally take a lock on their host. This step does not, because waiting for the lock could delay the fault by minutes.

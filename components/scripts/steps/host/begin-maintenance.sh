@@ -8,12 +8,13 @@
 # - VIRTUAL_IP and PORT are the API's endpoint. VIRTUAL_IP is empty unless another load balancer can take the address over from this host.
 # - ETCD_ENDPOINTS and ETCD_PREFIX describe an etcd that the user manages, and are empty otherwise.
 # - DRAIN_SECONDS limits the drain. SERVED_PORTS are the ports that are closed after the drain, so that their clients use other nodes.
-# Uses cluster/cluster.sh (other_control_planes, require_api_server), control-plane/static-pods.sh (end_containers).
+# Uses api/cluster-record.sh (other_control_planes), api/kube.sh (require_api_server).
+# Uses control-plane/existing-members.sh (require_existing_majority), control-plane/static-pods.sh (end_containers).
 # Uses control-plane/user-pods.sh (end_all_user_pods), etcd/etcdctl.sh (find_healthy_member, release_member).
-# Uses control-plane/existing-members.sh (require_existing_majority), host/maintenance.sh (report_if_rebooting).
-# Uses host/service-updates.sh (find_held_updates, find_outdated_services, restart_one_by_one), lib/commands.sh (run_logged).
-# Uses lib/files.sh (write_if_changed), lib/flush.sh (flush_to_disk), lib/lib.sh (die), lib/ports.sh (tcp_open), lib/wait.sh (wait_until).
-# Uses os/debian-updates.sh (finish_interrupted_updates, install_updates, install_updates_of, reboot_needed).
+# Uses host/maintenance.sh (IN_MAINTENANCE, REBOOTING, RUN_MAINTENANCE_AGAIN, report_if_rebooting).
+# Uses host/service-updates.sh (find_held_updates, find_outdated_services, restart_one_by_one), lib/commands.sh (RUN_AGAIN, run_logged).
+# Uses lib/files.sh (write_if_changed), lib/flush.sh (flush_to_disk), lib/lib.sh (at_end, die), lib/ports.sh (tcp_open).
+# Uses lib/wait.sh (wait_until), os/debian-updates.sh (finish_interrupted_updates, install_updates, install_updates_of, reboot_needed).
 # Uses turns/drain.sh (drain_this_node), turns/served-ports.sh (close_served_ports).
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${ROLE:?}" "${PACKAGES:?}" "${REBOOT:?}" "${DRAIN_SECONDS:?}" "${MEMBERS?}" "${VIRTUAL_IP?}"
 : "${PORT:?}" "${ETCD_ENDPOINTS:=}" "${ETCD_PREFIX:=}" "${SERVED_PORTS:=}"
@@ -24,7 +25,7 @@ CALLER='kubeadm-ha maintenance'
 
 main() {
   # Normally a step flushes the disks when it ends. Here the reboot could cut the connection meanwhile, so this step flushes earlier.
-  FLUSH_AT_END=no
+  at_end :
   # An interrupted `kubeadm-ha maintenance` may have left its step running. That step may have begun the reboot while this one waited for
   # the host's lock. report_if_rebooting prints `rebooting` in that case, and fails otherwise.
   if report_if_rebooting; then return 0; fi

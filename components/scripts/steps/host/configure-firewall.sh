@@ -3,8 +3,9 @@
 #
 # A host that is being removed is no longer in HOSTS, but must stay admitted until it is drained. So the step runs twice. The first time,
 # such a "leaving" host stays admitted. The second time, at the end of the run, DISMISS is set, and the admission ends after GRACE.
-# Uses host/nftables.sh (keep_loaded), lib/baseline.sh (add_to_baseline), lib/commands.sh (run_logged, run_or_die).
-# Uses lib/files.sh (write_if_changed), lib/reload.sh (write_unit).
+# Uses host/firewall.sh (FIREWALL_LEAVING, FIREWALL_RULES, FIREWALL_SERVICE, FIREWALL_TABLE, FIREWALL_UNIT), host/nftables.sh (keep_loaded).
+# Uses lib/baseline.sh (add_to_baseline, without_baseline), lib/commands.sh (run_logged, run_or_die), lib/files.sh (write_if_changed).
+# Uses lib/reload.sh (write_unit).
 : "${HOST_NAME:?}" "${RULES:?}" "${HOSTS?}" "${DISMISS:=}"
 
 # GRACE covers the time after all steps until Pulumi erases a removed host. Until then, a removed load balancer may forward connections.
@@ -18,8 +19,8 @@ main() {
   run_or_die "nftables rejects the firewall's rules; nothing was changed" \
     "use a kernel with nftables' modules nft_ct and nft_fib_inet, or set firewall: { enabled: false }" \
     nft --check -f - <<<"$RULES$wanted"
-  # The leaving hosts get a file of their own, which the rules include. DRAFT='' keeps that temporary file out of the step's baseline.
-  [[ -z $leaving ]] || DRAFT='' write_if_changed "$FIREWALL_LEAVING" 0644 "$leaving"
+  # The leaving hosts get a file of their own, which the rules include. It is temporary.
+  [[ -z $leaving ]] || without_baseline write_if_changed "$FIREWALL_LEAVING" 0644 "$leaving"
   # The include uses a pattern, because nft accepts a pattern that matches nothing, but not the name of a missing file.
   write_if_changed "$FIREWALL_RULES" 0644 "$RULES$wanted
 include \"${FIREWALL_LEAVING%.nft}*.nft\""

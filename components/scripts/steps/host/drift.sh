@@ -5,10 +5,12 @@
 # - `baseline NAME`, before the differences from that baseline;
 # - `differs KIND NAME EXPECTED FOUND [DIFF]`, with the diff in Base64;
 # - `added-settings`, if somebody has added keys to containerd's configuration, which the step `prepare` would then refuse to overwrite.
-# Uses control-plane/running-pods.sh (second_manifests), containerd/containerd.sh (lost_settings), containerd/drop-ins.sh (drop_in_problem).
-# Uses node/kernel.sh (feature_present, read_sysctl), host/nftables.sh (drops_packets).
-# Uses lib/baseline.sh (access_of, diff_from, digest_of, is_public), lib/lib.sh (as_number, die, owner), lib/wait.sh (wait_until).
-# Uses node/node.sh (mode_of_copy), os/debian.sh (installed_version, is_held, missing_packages).
+# Uses containerd/containerd-version.sh (CONTAINERD_TOML), containerd/containerd.sh (lost_settings).
+# Uses containerd/drop-ins.sh (drop_in_problem), control-plane/running-pods.sh (second_manifests), host/maintenance.sh (IN_MAINTENANCE).
+# Uses host/nftables.sh (drops_packets), lib/baseline.sh (BASELINES, access_of, diff_from, digest_of, is_public).
+# Uses lib/lib.sh (LOG, MARKER, WITHOUT_LOCK, as_number, die, owner), lib/lock.sh (HOST_LOCK), lib/wait.sh (wait_until).
+# Uses node/kernel.sh (feature_present, read_sysctl), node/key-files.sh (mode_of_copy).
+# Uses os/debian.sh (installed_version, is_held, missing_packages).
 : "${HOST_NAME:?}" "${CLUSTER_ID:?}"
 
 # The step changes nothing, so it does not take the host's exclusive lock as other steps do. wait_for_quiet takes that lock in shared mode.
@@ -45,8 +47,8 @@ wait_for_quiet() {
   wait_until 60 "the boot" has_booted || die "the host is still starting" "$later; \`systemctl list-jobs\` shows what it waits for"
   # This timer exists while `kubeadm-ha drill` has caused a fault here on purpose.
   ! systemctl is-active -q kubeadm-ha-end-drill.timer || die "a drill is under way" "$later"
-  [[ -e $LOCK ]] || return 0
-  exec 9<"$LOCK"
+  [[ -e $HOST_LOCK ]] || return 0
+  exec 9<"$HOST_LOCK"
   wait_until 60 "another step" flock --shared --nonblock 9 || die "another step is changing this host" "$later"
 }
 

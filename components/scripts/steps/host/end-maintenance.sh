@@ -1,5 +1,5 @@
 # The last step of `kubeadm-ha maintenance` on a host that works again. It uncordons the node, unless the user had cordoned it before.
-# Uses lib/flush.sh (end_work), turns/turn-record.sh (return_this_node).
+# Uses host/maintenance.sh (IN_MAINTENANCE), lib/flush.sh (end_work), turns/turn-record.sh (return_this_node).
 : "${HOST_NAME:?}" "${ROLE:?}"
 
 main() {

@@ -7,20 +7,16 @@
 # - `clean-cluster`, `clean-etcd` and `clean-host` remove kubeadm-ha's objects from the cluster, its keys from etcd, and its files.
 # ADDRESS is for remove_etcd_records. With APT_SOURCE and KUBERNETES_REPOSITORY, leave_host gives the host its own source of Kubernetes'
 # packages. ADOPT is only set for a host that the stack file lists under `adopt`.
-# Uses cluster/hand-over-records.sh (check_own_cluster, refuse_open_turns, remove_cluster_records, remove_etcd_records).
-# Uses host/adoptee.sh (is_unowned), host/adoption.sh (was_adopted), cluster/hand-over-files.sh (leave_host).
-# Uses host/maintenance.sh (is_step_running), host/unfinished-work.sh (how_to_finish, unfinished_work), lib/files.sh (write_if_changed).
-# Uses lib/flush.sh (mark_done), lib/lib.sh (die, owner), lib/schedule.sh (unschedule).
-# Uses node/node-rollback.sh (differs_from_former, node_files), roster/standing-down.sh (unwatch_roster).
+# Uses cluster/hand-over-files.sh (leave_host).
+# Uses cluster/hand-over-records.sh (check_own_cluster, is_released, refuse_open_turns, remove_cluster_records, remove_etcd_records).
+# Uses host/adoptee.sh (is_unowned), host/adoption.sh (was_adopted), host/maintenance.sh (is_step_running).
+# Uses host/unfinished-work.sh (how_to_finish, unfinished_work), lib/baseline.sh (BASELINES), lib/commands.sh (RUN_AGAIN).
+# Uses lib/files.sh (write_if_changed), lib/flush.sh (mark_done), lib/lib.sh (MARKER, SCRIPTS, STATE, WITHOUT_LOCK, die, owner).
+# Uses lib/schedule.sh (unschedule), node/node-rollback.sh (differs_from_former, node_files), roster/standing-down.sh (unwatch_roster).
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${ROLE:?}" "${CLUSTER_ID:?}" "${ACTION:?}" "${APT_SOURCE?}" "${KUBERNETES_REPOSITORY?}" "${ADOPT:=}"
 
 # The advice in error messages ends with these words.
 RUN_AGAIN="run \`kubeadm-ha release\` again"
-
-# is_released: succeeds if the action `mark` has run here. `owner` prints `CLUSTER NAME ROLE` from the host's marker.
-is_released() {
-  [[ $(owner) == "released-$CLUSTER_ID $HOST_NAME $ROLE" ]]
-}
 
 # was_not_reached: succeeds on a host under `adopt` that the takeover never changed. Such a host has nothing of ours to hand over.
 was_not_reached() {

@@ -1,6 +1,6 @@
 # Prints a line `node NAME ADDRESS...` for each Node of the cluster, with its internal addresses. The step changes nothing. The Pulumi
 # program finds in these lines the Nodes that a new firewall would shut out (components/resources/hosts/firewallCheck.ts).
-# Uses lib/lib.sh (die), node/node.sh (kube).
+# Uses api/kube.sh (ADMIN_CONF, kube), lib/lib.sh (STATE, WITHOUT_LOCK, die).
 : "${HOST_NAME:?}" "${API_SERVER:?}"
 
 # The step changes nothing, so it need not wait for the host's lock.

@@ -9,19 +9,20 @@
 # - `kubelet`, as the only part, says how often the kubelet has crashed. `volumes`, as the only part, lists the largest local volumes.
 # BACKEND names the API servers' backend in HAProxy's statistics, and is empty without HAProxy. NODE_NAMES are the nodes whose kubelets are
 # asked. NETWORK_PODS selects the pods of the user's own pod network, with one query for read_system_pods on each line.
-# Uses addons/ingress.sh (read_ingress_certificates, read_unsafe_ingresses), etcd/snapshots.sh (backup_records, newest_record).
-# Uses cluster/node-events.sh (read_silences).
+# Uses addons/ingress.sh (read_ingress_certificates, read_unsafe_ingresses), api/kube.sh (api_answers), api/read-lists.sh (read_together).
+# Uses cluster/node-events.sh (read_silences), cluster/pod-paths.sh (read_pod_paths).
 # Uses cluster/readings.sh (read_key_replacement, read_kubelet_starts, read_kubelets, read_leases, read_local_claims, read_nodes).
-# Uses cluster/readings.sh (read_system_pods, read_together, read_unapproved, read_unavailable_apis, read_volume_moves, read_waiting_pods).
+# Uses cluster/readings.sh (read_system_pods, read_unapproved, read_unavailable_apis, read_volume_moves, read_waiting_pods).
+# Uses containerd/containerd-version.sh (CONTAINERD_TOML), containerd/drop-ins.sh (drop_in_problem).
 # Uses control-plane/certificate-dates.sh (stale_components), control-plane/running-pods.sh (second_manifests).
-# Uses etcd/etcd-disk.sh (read_etcd_disk), etcd/etcdctl.sh (etcdctl_at, host_of), etcd/voters.sh (lost_voters).
-# Uses guard/guards.sh (stopped_guards, taken_out), containerd/drop-ins.sh (drop_in_problem), host/firewall.sh (firewall_is_missing).
+# Uses etcd/etcd-disk.sh (read_etcd_disk), etcd/etcdctl.sh (etcdctl_at, host_of), etcd/snapshots.sh (backup_records, newest_record).
+# Uses etcd/voters.sh (lost_voters), guard/guards.sh (stopped_guards, taken_out), host/firewall.sh (firewall_is_missing).
 # Uses host/host-readings.sh (keepalived_in_fault, lacks_vrrp_socket, read_certificate_dates, read_disks, read_stood_down, read_time).
 # Uses host/host-readings.sh (read_volume_directories), host/local-volumes.sh (read_largest_volumes, read_volume_disk).
-# Uses host/maintenance.sh (is_step_running, json_list), host/service-updates.sh (outdated_services).
-# Uses host/traces.sh (read_changes, read_link, read_take_outs), lib/lib.sh (owner), lib/ports.sh (has_address, tcp_open).
-# Uses load-balancer/backends.sh (server_states), load-balancer/forwarded-ports.sh (read_ports), cluster/pod-paths.sh (read_pod_paths).
-# Uses node/node.sh (api_answers), os/debian-updates.sh (exempted_updates, reboot_needed).
+# Uses host/maintenance.sh (IN_MAINTENANCE, is_step_running, json_list), host/service-updates.sh (outdated_services).
+# Uses host/traces.sh (read_changes, read_link, read_take_outs), lib/lib.sh (LIBRARY, LOG, PKI, WITHOUT_LOCK, owner).
+# Uses lib/ports.sh (has_address, tcp_open), load-balancer/backends.sh (server_states), load-balancer/forwarded-ports.sh (read_ports).
+# Uses os/debian-updates.sh (exempted_updates, reboot_needed).
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${PARTS:?}" "${BACKEND?}" "${VIRTUAL_IP?}" "${NODE_NAMES?}" "${NETWORK_PODS?}"
 : "${READ_SECONDS:=}" "${INGRESS_RULES:=}" "${DEFAULT_CERTIFICATE:=}" "${ETCD_ENDPOINTS:=}" "${VOLUMES_DIRECTORY:=}"
 READ_SECONDS=${READ_SECONDS:-2}
@@ -66,9 +67,9 @@ own_readings() {
   cat <(read_disks) <(read_certificate_dates) <(read_changes) <(volume_disk)
 }
 
-# volume_disk: reports the disk and the directories of the local volumes. Only nodes have local-volumes.sh, which defines read_volume_disk.
+# volume_disk: reports the disk and the directories of the local volumes.
 volume_disk() {
-  if [[ -z $VOLUMES_DIRECTORY ]] || ! declare -F read_volume_disk >/dev/null; then return 0; fi
+  [[ -n $VOLUMES_DIRECTORY && $(owner) != *" "@(etcd|load-balancer) ]] || return 0
   read_volume_disk "$VOLUMES_DIRECTORY"
   read_volume_directories "$VOLUMES_DIRECTORY"
 }
@@ -205,10 +206,10 @@ existing_member() {
 }
 
 # guard_readings: reports the servers that this host's guards have taken out of service, and the guards that have stopped. Only control
-# plane nodes and load balancers have guards.sh. awk writes the JSON, because a load balancer has no jq.
+# plane nodes and load balancers have guards. awk writes the JSON, because a load balancer has no jq.
 guard_readings() {
   local stopped
-  declare -F taken_out >/dev/null || return 0
+  [[ $(owner) != *" "@(etcd|worker) ]] || return 0
   taken_out | awk '/^[a-z]+ [A-Za-z0-9.-]+ [a-z-]+$/ {
       all = all comma "{\"guard\":\"" $1 "\",\"server\":\"" $2 "\",\"reason\":\"" $3 "\"}"
       comma = ","

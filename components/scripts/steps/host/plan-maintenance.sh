@@ -10,7 +10,8 @@
 # - `begun`: this host's maintenance was interrupted, so the file IN_MAINTENANCE still exists.
 # - `asked`: a `--reboot always` has not finished with this host.
 # - `reboot`, `updates`, `restarts`: whether to reboot, the number of updates, and the services to restart.
-# Uses host/maintenance.sh (json_list), host/service-updates.sh (find_held_updates, find_outdated_services).
+# Uses host/maintenance.sh (IN_MAINTENANCE, REBOOT_ASKED, RUN_MAINTENANCE_AGAIN, json_list).
+# Uses host/service-updates.sh (find_held_updates, find_outdated_services), lib/commands.sh (RUN_AGAIN), lib/lock.sh (use_lock).
 # Uses os/debian-updates.sh (pending_updates, reboot_needed, refresh_package_lists, unfinished_updates).
 : "${HOST_NAME:?}" "${PACKAGES:?}" "${REBOOT:?}" "${ROUND:=}"
 
@@ -18,7 +19,7 @@
 RUN_AGAIN=$RUN_MAINTENANCE_AGAIN
 
 # This step has a lock of its own, because another step may still hold the host's.
-export LOCK=/run/kubeadm-ha/plan-lock
+use_lock plan
 
 main() {
   local begun=false asked=false reboot=false updates=0

@@ -3,14 +3,17 @@
 # program compares between hosts.
 # components/steps/host.ts describes the parameters. Some are only read by the files listed below, which have further checks.
 # MARKER is the file that says to which cluster a host belongs. A new host has no marker until the step `prepare`, "the preparation".
-# Uses host/adoptee.sh (has_changed_since_adopt, is_adoptee), host/local-volumes.sh (warn_of_open_volumes).
-# Uses preflight/peers.sh (check_suspected, identities, own_interface, routes, warn_of_other_interface).
-# Uses preflight/preflight-firewall.sh (check_source_addresses, report_firewall), preflight/preflight-ipv6.sh (check_ipv6_address, warn_of_ipv6).
-# Uses preflight/preflight-owner.sh (check_owner), preflight/preflight-routes.sh (report_hidden_network).
-# Uses preflight/preflight-servers.sh (check_control_plane, check_virtual_ip, warn_of_dhcp).
-# Uses preflight/preflight-warnings.sh (warn_of_clock, warn_of_containerd, warn_of_name_servers, warn_of_networks), preflight/sftp.sh (announce_sftp).
-# Uses lib/lib.sh (as_number, not_checked, warn), lib/versions.sh (minor_of, older).
+# Uses host/local-volumes.sh (warn_of_open_volumes), lib/lib.sh (LIBRARY, MARKER, WITHOUT_LOCK, as_number, not_checked).
+# Uses lib/versions.sh (minor_of, older).
 # Uses os/debian.sh (distributions_containerd, installed_version, is_installed, is_supported_system, removal_command, supported_systems).
+# Uses preflight/peers.sh (check_suspected, identities, own_interface, routes, warn_of_other_interface).
+# Uses preflight/preflight-findings.sh (FINDINGS, LATE_WARNING, fail_with_findings, finding, is_prepared_or_adoptee).
+# Uses preflight/preflight-firewall.sh (check_source_addresses, report_firewall).
+# Uses preflight/preflight-ipv6.sh (check_ipv6_address, warn_of_ipv6), preflight/preflight-owner.sh (check_owner, check_ports).
+# Uses preflight/preflight-routes.sh (report_hidden_network).
+# Uses preflight/preflight-servers.sh (check_control_plane, check_virtual_ip, warn_of_dhcp).
+# Uses preflight/preflight-warnings.sh (warn_of_clock, warn_of_containerd, warn_of_name_servers, warn_of_networks).
+# Uses preflight/sftp.sh (announce_sftp).
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${ROLE:?}" "${CLUSTER_ID:?}" "${PORTS:?}"
 : "${MINIMUM_CPUS:?}" "${MINIMUM_MEMORY_MIB:?}" "${MINIMUM_DISK_MIB:?}"
 : "${CGROUP_V1:?}" "${REACH?}" "${SUSPECTED?}" "${VIRTUAL_IP?}" "${ENDPOINT?}"
@@ -22,9 +25,6 @@
 
 # A preflight changes nothing, so run_step, the function that calls `main`, must write neither a lock nor a log.
 export WITHOUT_LOCK=yes
-FINDINGS=()
-# Checks leave their warnings here, because nothing may be printed before announce_sftp.
-LATE_WARNING=''
 # The caller takes the exit code 1 for a refusal of sudo (components/programs/stepCommand.ts), so a preflight that fails exits with 3.
 trap 'code=$?; ((code != 1)) || exit 3' EXIT
 
@@ -66,38 +66,6 @@ main() {
   [[ $ROLE == worker ]] || warn_of_dhcp
   [[ -z $VOLUMES_DIRECTORY ]] || warn_of_open_volumes "$VOLUMES_DIRECTORY"
   warn_of_containerd
-}
-
-# finding TEXT: records a problem. The host is the text's subject, as in "has no memory cgroup". The text ends with the fix, if any.
-finding() {
-  FINDINGS+=("$*")
-}
-
-# refuse_as_taken TEXT: ends the preflight of a machine that has another owner. Most later checks are left out, because their fixes would
-# take that owner's node apart, or put its settings into this stack file.
-refuse_as_taken() {
-  finding "$1"
-  check_ports
-  fail_with_findings
-}
-
-fail_with_findings() {
-  {
-    printf '%s: does not meet the requirements of its role, %s; nothing was changed:\n' "$HOST_NAME" "$ROLE"
-    printf '  - %s\n' "${FINDINGS[@]}"
-  } >&2
-  exit 3
-}
-
-# warn_later PROBLEM FIX: keeps a warning until the preflight has passed.
-warn_later() {
-  LATE_WARNING+=$(warn "$@")$'\n'
-}
-
-# is_prepared_or_adoptee: succeeds if the host is not new: it is prepared, or belongs to the cluster that is being taken over, whether or
-# not it has changed since `kubeadm-ha adopt`. Such a host rightly has what a new host must not have, such as ports in use.
-is_prepared_or_adoptee() {
-  [[ -f $MARKER ]] || is_adoptee || has_changed_since_adopt
 }
 
 check_system() {
@@ -156,18 +124,6 @@ check_address() {
   [[ -z $NETWORK_CARD_FOR || $interface != lo ]] ||
     finding "has the address $ADDRESS on its loopback interface, from which $NETWORK_CARD_FOR cannot send; use the address of a network card, or another pod network: network.cni"
   [[ -z $VIRTUAL_IP ]] || check_virtual_ip "$interface"
-}
-
-# check_ports: reports the role's ports that are in use on a new host.
-check_ports() {
-  local port listening program
-  ! is_prepared_or_adoptee || return 0
-  for port in $PORTS; do
-    listening=$(ss -Hltnp "sport = :$port")
-    [[ -n $listening ]] || continue
-    program=$(sed -nE 's/.*users:\(\("([^"]+)",pid=([0-9]+),.*/: \1, process \2/p' <<<"$listening" | head -n 1)
-    finding "already has a program that listens on port $port$program"
-  done
 }
 
 # check_swap: reports swap that would be back at the next boot. The preparation only turns off the swap that systemd turns on.

@@ -1,15 +1,16 @@
 # Makes a node ready for kubeadm: kernel settings, container runtime, packages and images. It runs on all nodes at once, before their joins
 # and updates. So it does not change a running kubelet, which is left to the step `update`.
 # Most parameters are read by the functions that the `# Uses` lines name. components/steps/host.ts describes the parameters.
-# Uses etcd/etcd-programs.sh (install_etcd_programs), control-plane/dead-endpoint.sh (dead_endpoint_hooks).
-# Uses node/adopted-node.sh (fit_adopted_node), containerd/containerd.sh (configure_containerd, refuse_lost_settings, write_registry_mirror).
-# Uses containerd/images.sh (pull_images), host/ipv6.sh (forward_ipv6), node/kernel.sh (load_modules, set_sysctls, turn_swap_off).
-# Uses host/local-volumes.sh (close_volumes, mark_below_disk), host/networkd.sh (configure_networkd).
-# Uses node/node-needs.sh (provide_node_needs), node/node-network.sh (provide_resolv_conf), node/node-packages.sh (install_kubernetes).
-# Uses host/prepare-base.sh (prepare_base), node/shutdown-delay.sh (allow_shutdown_delay), lib/baseline.sh (add_to_baseline).
-# Uses lib/commands.sh (attempt, run_logged, unmask), lib/files.sh (write_if_changed), lib/schedule.sh (schedule, unschedule).
-# Uses load-balancer/teardown-load-balancer.sh (give_up_load_balancer), node/kubelet.sh (write_kubelet_arguments).
-# Uses node/node.sh (joined_before, remember_images), os/debian-repositories.sh (record_containerd_source).
+# Uses containerd/containerd.sh (configure_containerd, refuse_lost_settings, write_registry_mirror).
+# Uses containerd/images.sh (pull_images, remember_images), control-plane/dead-endpoint.sh (dead_endpoint_hooks).
+# Uses etcd/etcd-programs.sh (install_etcd_programs), host/ipv6.sh (forward_ipv6), host/local-volumes.sh (close_volumes, mark_below_disk).
+# Uses host/membership.sh (joined_before), host/networkd.sh (configure_networkd), host/prepare-base.sh (prepare_base).
+# Uses lib/baseline.sh (add_to_baseline, without_baseline), lib/commands.sh (attempt, run_logged, unmask), lib/files.sh (write_if_changed).
+# Uses lib/lib.sh (SCRIPTS), lib/schedule.sh (schedule, unschedule), load-balancer/teardown-load-balancer.sh (give_up_load_balancer).
+# Uses node/adopted-node.sh (fit_adopted_node), node/kernel.sh (load_modules, set_sysctls, turn_swap_off).
+# Uses node/kubelet.sh (KUBELET_MOUNTS, write_kubelet_arguments), node/node-needs.sh (provide_node_needs).
+# Uses node/node-network.sh (provide_resolv_conf), node/node-packages.sh (install_kubernetes).
+# Uses node/shutdown-delay.sh (allow_shutdown_delay), os/debian-repositories.sh (record_containerd_source).
 : "${KUBERNETES_VERSION:?}" "${KUBERNETES_REPOSITORY?}" "${PACKAGES:?}" "${SERVICES?}" "${CONTAINERD_PACKAGE:?}"
 : "${CONTAINERD_CONFIG:?}" "${CONTAINERD_2_CONFIG:?}" "${OPEN_FILES:?}" "${LOWEST_CONTAINERD:=}"
 : "${REGISTRY_MIRROR?}" "${IMAGES?}" "${KUBEADM_IMAGES:?}" "${KUBEADM_CONFIG:?}" "${KUBELET_ARGUMENTS?}"
@@ -48,8 +49,7 @@ main() {
   remember_images
   record_containerd_source
   # The kubelet of a node that has joined gets new arguments in the step `update`, whose baseline has the file with the arguments.
-  # DRAFT='' keeps that file out of this step's baseline.
-  joined_before || DRAFT='' write_kubelet_arguments
+  joined_before || without_baseline write_kubelet_arguments
   unmask kubelet.service
   run_logged systemctl enable --no-reload kubelet
   # This records in the baseline that the kubelet is enabled, for `kubeadm-ha drift`.

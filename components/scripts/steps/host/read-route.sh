@@ -10,10 +10,11 @@
 #   tried if its registry has the user's own hosts.toml (containerd's configuration of a registry), and not one from kubeadm-ha.
 # - `apis`: ITEMS is a version of Kubernetes. Prints the APIs that clients have used and that this version lacks.
 # apt's sources are lines `deb …`: either APT_SOURCE for a mirror, whose key is APT_KEY, or SOURCES for the repositories of Kubernetes.
-# Uses cluster/check-upgrade.sh (removed_apis), cluster/cluster.sh (cluster_record), containerd/containerd-package.sh (present_containerd).
-# Uses containerd/containerd-version.sh (containerd_version), containerd/registry-client.sh (add_proxy_options, ask_registry), lib/lib.sh (die).
-# Uses lib/proxy.sh (use_proxy), os/debian-trial.sh (download_trial_lists, offered_packages, try_installation).
-# Uses os/debian-updates.sh (unfinished_updates), os/debian.sh (is_installed, missing_packages).
+# Uses api/cluster-record.sh (cluster_record), cluster/check-upgrade.sh (removed_apis).
+# Uses containerd/containerd-version.sh (containerd_version), containerd/registry-client.sh (add_proxy_options, ask_registry).
+# Uses containerd/registry-files.sh (CERTS_D), lib/lib.sh (WITHOUT_LOCK, die), lib/proxy.sh (use_proxy).
+# Uses os/debian-trial.sh (download_trial_lists, offered_packages, try_installation), os/debian-updates.sh (unfinished_updates).
+# Uses os/debian.sh (is_installed, missing_packages), os/packages.sh (present_containerd).
 : "${HOST_NAME:?}" "${QUESTION:?}" "${ITEMS?}" "${PROXY_EXCEPTIONS:?}"
 : "${APT_SOURCE:=}" "${APT_KEY:=}" "${SOURCES:=}" "${CONTAINERD_PACKAGE:=}"
 

@@ -2,22 +2,22 @@
 # cluster, only acts if the host's marker names this cluster, name and role, and also succeeds on a clean or a half-prepared host.
 # Uses control-plane/teardown-control-plane.sh (clean_control_plane), etcd/teardown-etcd.sh (clean_etcd).
 # Uses host/firewall.sh (remove_firewall), host/hosts-file.sh (write_hosts_entries), host/monitoring.sh (remove_monitoring).
-# Uses host/networkd.sh (remove_networkd_files), host/teardown-folders.sh (empty, has_mounts_below, remove_folders, unmount_below).
-# Uses host/teardown-limits.sh (report_leftovers, unreported_leftovers, within), lib/commands.sh (attempt), lib/flush.sh (flush_to_disk).
-# Uses lib/lib.sh (note, owner), lib/schedule.sh (unschedule), load-balancer/teardown-load-balancer.sh (clean_load_balancer).
+# Uses host/networkd.sh (remove_networkd_files), host/teardown-folders.sh (FOLDERS, empty, has_mounts_below, remove_folders, unmount_below).
+# Uses host/teardown-limits.sh (LEFTOVERS, report_leftovers, unreported_leftovers, within), lib/commands.sh (attempt).
+# Uses lib/flush.sh (flush_to_disk), lib/lib.sh (LIBRARY, LOG, LOG_DIRECTORY, MARKER, SCRIPTS, STATE, at_end, note, owner).
+# Uses lib/lock.sh (take_over_lock), lib/schedule.sh (unschedule), load-balancer/teardown-load-balancer.sh (clean_load_balancer).
 # Uses node/teardown-node.sh (clean_node), os/debian-repositories.sh (remove_repository_keys).
 # Uses os/debian-updates.sh (allow_automatic_updates), os/debian.sh (is_installed, remove_packages), os/packages.sh (installed_by_us).
 # Uses roster/standing-down.sh (unwatch_roster).
 : "${HOST_NAME:?}" "${ROLE:?}" "${CLUSTER_ID:?}" "${LOGIN_USER:?}"
 
-# A step that still runs here would undo the teardown. TAKE_OVER makes the teardown end that step, instead of waiting for the host's lock.
-export TAKE_OVER=yes
+# A step that still runs here would undo the teardown.
+take_over_lock
 
 main() {
   tear_down
   # run_step, which calls main, would flush the disks afterwards without a time limit. That is turned off in favor of a flush with a limit.
-  # shellcheck disable=SC2034
-  FLUSH_AT_END=no
+  at_end :
   within 60 '' flush_to_disk
 }
 

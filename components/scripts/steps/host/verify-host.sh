@@ -1,9 +1,9 @@
 # Follows begin-maintenance, and waits until this host's part of the cluster works again. Prints `rebooting` if the host has yet to go down.
 # MEMBERS lists etcd's members, and is empty unless this host is one. VIRTUAL_IP is empty unless this host is a load balancer that could
 # hand that address over to another one. The step verify-load-balancer checks the load balancers.
-# Uses control-plane/static-pods.sh (works), etcd/etcdctl.sh (serves), host/maintenance.sh (report_if_rebooting).
-# Uses lib/commands.sh (run_logged), lib/lib.sh (die), lib/wait.sh (wait_until).
-# Uses api/leases.sh (lease_of, node_ready, wait_for_lease_renewal), node/node-smoke-test.sh (check_restarted_kubelet, smoke_test_node).
+# Uses api/leases.sh (lease_of, node_ready, wait_for_lease_renewal), control-plane/static-pods.sh (works), etcd/etcdctl.sh (serves).
+# Uses host/maintenance.sh (RUN_MAINTENANCE_AGAIN, report_if_rebooting), lib/commands.sh (run_logged), lib/fault.sh (FAULT).
+# Uses lib/lib.sh (die), lib/wait.sh (wait_until), node/node-smoke-test.sh (TEST_POD_SECONDS, check_restarted_kubelet, smoke_test_node).
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${ROLE:?}" "${MEMBERS?}" "${VIRTUAL_IP?}"
 
 main() {

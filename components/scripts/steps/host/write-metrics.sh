@@ -3,11 +3,12 @@
 # - what waits for `kubeadm-ha maintenance`, when this host's first certificate expires, and when etcd's newest backup was created;
 # - which nodes serve the forwarded ports, and which servers the guards have taken out of service;
 # - on a control plane node, the state of the cluster's own pods, and whether the nodes take pods and can be reached.
-# Uses etcd/snapshots.sh (backup_records, newest_record), cluster/readings.sh (read_nodes, read_system_pods, read_waiting_pods).
-# Uses guard/guards.sh (stopped_guards, taken_out), host/firewall.sh (firewall_is_missing).
-# Uses host/host-readings.sh (certificate_dates, first_authority, first_expiry), host/service-updates.sh (outdated_services).
-# Uses lib/files.sh (write_if_changed), lib/lib.sh (owner), load-balancer/forwarded-ports.sh (port_metrics).
-# Uses cluster/pod-paths.sh (read_pod_paths), os/debian-updates.sh (exempted_updates, reboot_needed).
+# Uses cluster/pod-paths.sh (read_pod_paths), cluster/readings.sh (read_nodes, read_system_pods, read_waiting_pods).
+# Uses etcd/snapshots.sh (backup_records, newest_record), guard/guards.sh (stopped_guards, taken_out).
+# Uses host/firewall.sh (FIREWALL_RULES, firewall_is_missing), host/host-readings.sh (certificate_dates, first_authority, first_expiry).
+# Uses host/monitoring.sh (OWN_METRICS), host/service-updates.sh (outdated_services), lib/files.sh (write_if_changed).
+# Uses lib/lib.sh (LIBRARY, LOG, STATE, WITHOUT_LOCK, owner), load-balancer/forwarded-ports.sh (port_metrics).
+# Uses os/debian-updates.sh (exempted_updates, reboot_needed).
 : "${HOST_NAME:?}" "${ADDRESS:?}"
 
 # The step does not take the host's lock, so that metrics are also written while another step runs. ETCDCTL_SECONDS and READ_SECONDS are the
@@ -27,8 +28,7 @@ metrics() {
   if [[ -f $FIREWALL_RULES ]]; then firewall_metrics; fi
   # Only a load balancer has this program, and forwarded ports.
   if [[ -x $LIBRARY/check-load-balancer ]]; then port_metrics; fi
-  # Only control plane nodes and load balancers have guards.sh.
-  if declare -F taken_out >/dev/null; then guard_metrics; fi
+  [[ $(owner) == *" "@(etcd|worker) ]] || guard_metrics
   # `owner` prints the host's marker, whose last word is the role. The rest is for control plane nodes and etcd hosts.
   if [[ $(owner) == *" "@(worker|load-balancer) ]]; then return 0; fi
   dates=$(certificate_dates)

@@ -1,6 +1,6 @@
 # Prints what `kubeadm-ha support` collects of the cluster's objects. It asks the API server on this host, because the load balancer may
 # be the fault. It reads no Secret, only the ConfigMaps that it names, and no pod's spec, whose environment may have passwords.
-# Uses inspection/sections.sh (section).
+# Uses inspection/sections.sh (STATE_FOLDER, section).
 : "${HOST_NAME:?}" "${ADDRESS:?}"
 
 export KUBECONFIG=$STATE_FOLDER/admin.conf KUBECACHEDIR=/run/kubeadm-ha/kubectl

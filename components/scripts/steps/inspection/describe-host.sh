@@ -4,7 +4,7 @@
 # - LOGS has a line for each log: `NAME journal OPTION...` with options of journalctl, or `NAME files PATTERN...` with patterns of paths.
 # - LAST_LINES is the number of lines that are read from the end of each log.
 # `section NAME COMMAND...` runs each COMMAND in a new bash, and prints their output as the archive's file NAME.
-# Uses inspection/sections.sh (section).
+# Uses inspection/log-files.sh (log_lines), inspection/sections.sh (STATE_FOLDER, section).
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${PARTS:?}" "${LOGS:?}" "${LAST_LINES:?}"
 
 main() {

@@ -1,6 +1,6 @@
 # Prints what `kubeadm-ha adopt` needs from a host to rebuild a stack whose state was lost (cli/commands/adopt/own/hostIdentity.ts). FILES
 # has the names of the keys and certificates to print, separated by spaces. Only a control plane node has them.
-# Uses inspection/sections.sh (section), inspection/settings-digest.sh (settings_digest).
+# Uses inspection/sections.sh (STATE_FOLDER, section), inspection/settings-digest.sh (settings_digest).
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${FILES?}"
 
 export KUBECONFIG=$STATE_FOLDER/admin.conf KUBECACHEDIR=/run/kubeadm-ha/kubectl

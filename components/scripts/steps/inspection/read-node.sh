@@ -1,7 +1,7 @@
 # Prints what `kubeadm-ha adopt` cannot read in a node's files: how the kubelet and containerd run, and how they were installed. The output
 # includes containerd's settings, which may have passwords.
-# Uses containerd/containerd-version.sh (config_version), inspection/sections.sh (part).
-# Uses inspection/services.sh (command_of, has_renewal_timer, property), lib/dates.sh (epoch_seconds).
+# Uses containerd/containerd-version.sh (DROP_INS, config_version), inspection/sections.sh (part).
+# Uses inspection/services.sh (RENEWAL_TIMER, command_of, has_renewal_timer, property), lib/dates.sh (epoch_seconds).
 # Uses os/debian.sh (is_installed, package_keys, package_origins, package_sources).
 : "${HOST_NAME:?}"
 

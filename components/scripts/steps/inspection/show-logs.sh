@@ -1,7 +1,7 @@
 # Prints logs for `kubeadm-ha logs`. With FOLLOW=yes it goes on until its standard input ends, which shows that the connection is closed.
 # JOURNAL has options of journalctl, and LOG_FILES has glob patterns of files. Both are separated by spaces, and may be empty.
 # LAST_LINES is a number or `all`. If SINCE_SECONDS is given, older lines are left out.
-# Uses inspection/log-files.sh (log_lines).
+# Uses inspection/log-files.sh (WITHOUT_STREAM, log_lines).
 : "${HOST_NAME:?}" "${JOURNAL?}" "${LOG_FILES?}" "${LAST_LINES:?}" "${SINCE_SECONDS?}" "${FOLLOW:?}"
 
 main() {

@@ -1,7 +1,7 @@
 # Asks the Kubernetes API whether it would create the pods of the smoke tests (test-objects.sh) with this IMAGE. Prints nothing if it would,
 # `refused` with the answer of a policy, or `failed` with any other error. In a dry run the API stores nothing, and with --raw, kubectl
 # writes no cache.
-# Uses api/test-objects.sh (probe_daemon, probe_labels, probe_pod, refusal_in).
+# Uses api/test-objects.sh (PROBE, PROBE_SIZES, probe_daemon, probe_labels, probe_pod, refusal_in).
 : "${HOST_NAME:?}" "${IMAGE:?}"
 
 main() {

@@ -5,9 +5,10 @@
 # refresh it for hours (Calico: 6 to 12), or ever. With old keys in that kubeconfig, no pod could start after the next phase.
 # KEYS_STAGE counts the cluster's changes of keys. REPLACED names the keys that are rotated. PODS_DEPEND_ON is the key whose old version
 # running pods may still use: `ca`, `sa` (service accounts), or empty.
-# Uses cluster/cluster.sh (cluster_record, write_cluster_record), lib/commands.sh (run_logged), lib/lib.sh (die, not_checked, note, warn).
-# Uses lib/wait.sh (wait_until), lib/words.sh (in_one_line), network/pod-networks.sh (network_daemons), node/node.sh (kube).
-# Uses turns/survey.sh (ask_survey, survey), turns/turn.sh (old_key_cutoff_time).
+# Uses addons/manifests.sh (OWNER_ANNOTATION), api/cluster-record.sh (cluster_record, write_cluster_record), api/kube.sh (kube).
+# Uses cluster/node-dns.sh (NODE_DNS_NAME), control-plane/failover-server.sh (CHOSEN_SERVER_FILE), lib/commands.sh (RUN_AGAIN, run_logged).
+# Uses lib/lib.sh (LOG, die, not_checked, note, warn), lib/wait.sh (wait_until), lib/words.sh (in_one_line).
+# Uses network/pod-networks.sh (INSTALLS_CNI, network_daemons), turns/survey.sh (ask_survey, survey), turns/turn.sh (old_key_cutoff_time).
 : "${HOST_NAME:?}" "${KEYS_STAGE:?}" "${PHASE:?}" "${REPLACED?}" "${PODS_DEPEND_ON?}"
 
 main() {

@@ -1,7 +1,7 @@
 # Gives the kubelet of a control plane node the cluster's new keys during a rotation. A worker's kubelet gets them in the step `update`.
 # That is too early on a control plane node, because the control plane nodes that are updated later may still sign with the previous keys.
-# Uses cluster/cluster.sh (login_user_kubeconfig), node/kubelet-certificates.sh (follow_kubelet_keys).
-# Uses node/update-node.sh (uncordon_unless_half_changed).
+# Uses control-plane/login-kubeconfig.sh (KUBECONFIG_USER_FILE, login_user_kubeconfig), lib/lib.sh (AFTER_FAILURE).
+# Uses node/kubelet-certificates.sh (follow_kubelet_keys), node/update-node.sh (uncordon_unless_half_changed).
 : "${HOST_NAME:?}" "${KEYS_STAGE:=}" "${NEW_TOKENS:=}"
 
 # If the step fails, `die` calls this function, which uncordons the node.

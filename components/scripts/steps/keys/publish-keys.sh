@@ -1,7 +1,7 @@
 # After a change of keys, writes the trusted CAs into the cluster's ConfigMaps, and waits until all namespaces have them. The step runs when
 # all control plane nodes have these CAs, and before any node joins.
-# Uses keys/cluster-keys.sh (publish_authorities), lib/lib.sh (die), lib/wait.sh (wait_until), node/node.sh (kube).
-# Uses api/test-objects.sh (refusal_in).
+# Uses api/kube.sh (kube), api/test-objects.sh (ADMISSION_REFUSES, refusal_in), keys/cluster-keys.sh (publish_authorities).
+# Uses lib/commands.sh (RUN_AGAIN), lib/lib.sh (PKI, die), lib/wait.sh (wait_until).
 : "${HOST_NAME:?}"
 
 main() {

@@ -4,11 +4,12 @@
 # - BALANCER_CHECK is the script with which keepalived checks this load balancer.
 # - GUARD_PROGRAM and NODE_GUARD_PROGRAM are the guards that reset connections to sick API servers and nodes; empty for no guard.
 # - VRRP_HOSTS and TAKEOVER_SECONDS are read by virtual-ip.sh.
-# Uses guard/guards.sh (install_guard, remove_guard), lib/key-digests.sh (refuse_dropped_keys).
-# Uses lib/baseline.sh (add_service_to_baseline, add_to_baseline), lib/commands.sh (cannot_check, run_logged, unmask).
-# Uses lib/files.sh (contains, is_ours, keep_original, return_original, set_access, write_if_changed), lib/lib.sh (die, note, owner).
-# Uses lib/ports.sh (tcp_open), lib/reload.sh (need_reload, reload_if_needed, write_cluster_ca, write_unit), lib/wait.sh (wait_until).
-# Uses load-balancer/backends.sh (any_ready, backends_in, ready).
+# Uses guard/guards.sh (install_guard, remove_guard), lib/baseline.sh (add_service_to_baseline, add_to_baseline).
+# Uses lib/commands.sh (RUN_AGAIN, cannot_check, run_logged, unmask).
+# Uses lib/files.sh (contains, is_ours, keep_original, return_original, set_access, write_if_changed).
+# Uses lib/key-digests.sh (refuse_dropped_keys), lib/lib.sh (LIBRARY, LOG, PKI, STATE, die, note, owner), lib/ports.sh (tcp_open).
+# Uses lib/reload.sh (RELOAD_NEEDED, need_reload, reload_if_needed, write_cluster_ca, write_unit), lib/wait.sh (wait_until).
+# Uses load-balancer/backends.sh (any_ready, backends_in, ready), load-balancer/teardown-load-balancer.sh (OWN_LOAD_BALANCER).
 # Uses load-balancer/virtual-ip.sh (mac_address_of, start_keepalived, vrrp_peers).
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${KIND:?}" "${PORT:?}" "${CA_CERTIFICATE:?}" "${BALANCER_CONFIG:?}" "${DROPPED_KEYS:=}"
 : "${BALANCER_CHECK:?}" "${VIRTUAL_IP?}" "${VRRP_HOSTS?}" "${TAKEOVER_SECONDS?}" "${KEEPALIVED_CONFIG?}" "${FORWARDED_PORTS:=}"

@@ -1,6 +1,6 @@
 # Stops keepalived on a load balancer that has left the stack file, while the others still list it as a peer. Afterwards it would get no
 # more advertisements, and take the virtual IP beside its holder. A keepalived that stops tells its peers, so one takes over at once.
-# Uses lib/commands.sh (run_logged), lib/lib.sh (die, owner), lib/ports.sh (has_address, tcp_open), lib/wait.sh (wait_until).
+# Uses lib/commands.sh (RUN_AGAIN, run_logged), lib/lib.sh (die, owner), lib/ports.sh (has_address, tcp_open), lib/wait.sh (wait_until).
 : "${HOST_NAME:?}" "${CLUSTER_ID:?}" "${VIRTUAL_IP:?}" "${PORT:?}" "${TAKEOVER_SECONDS:?}"
 
 main() {

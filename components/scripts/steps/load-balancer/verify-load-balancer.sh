@@ -3,8 +3,8 @@
 # and only causes a warning. `ready ADDRESS PORT` succeeds if an API server answers there that it is ready.
 # SERVERS has a line `NAME ADDRESS` for each API server, and BACKEND is the name of their backend in HAProxy. VIRTUAL_IP may be empty.
 # Only virtual-ip.sh reads VRRP_HOSTS, the load balancers that share the virtual IP, and TAKEOVER_SECONDS, keepalived's time to fail over.
-# Uses host/first-format.sh (remove_former_check), lib/commands.sh (cannot_check), lib/lib.sh (die, warn), lib/ports.sh (is_silent).
-# Uses lib/wait.sh (wait_until), load-balancer/backends.sh (ready, server_states).
+# Uses host/first-format.sh (remove_former_check), lib/commands.sh (RUN_AGAIN, cannot_check), lib/lib.sh (LOG, die, warn).
+# Uses lib/ports.sh (is_silent), lib/wait.sh (wait_until), load-balancer/backends.sh (ready, server_states).
 # Uses load-balancer/virtual-ip.sh (claims_virtual_ip, mac_address_of, start_keepalived, vrrp_peers).
 : "${HOST_NAME:?}" "${KIND:?}" "${PORT:?}" "${BACKEND:?}" "${SERVERS:?}" "${VIRTUAL_IP?}"
 : "${VRRP_HOSTS?}" "${TAKEOVER_SECONDS?}"

@@ -4,11 +4,11 @@
 # DNS_ADDRESS, POD_NETWORK_HELP and DUAL_STACK by cluster/daemon-trial.sh, and CLIENT_ENVIRONMENT and NODE_DNS by cluster/node-dns.sh.
 # Uses addons/charts.sh (install_with, placed_objects, release_objects).
 # Uses addons/manifests.sh (apply_manifest, objects_in, record_objects, recorded_objects, with_owner), addons/prune.sh (prune_objects).
-# Uses cluster/cluster.sh (cluster_record, nodes_down, write_cluster_record).
-# Uses cluster/node-dns.sh (apply_failover, remove_unwanted_failover), lib/commands.sh (run_logged), lib/files.sh (write_if_changed).
-# Uses lib/lib.sh (as_number, die), lib/versions.sh (older), cluster/daemon-trial.sh (try_on_this_node).
-# Uses network/pod-networks.sh (network_daemons), node/node.sh (kube, kubeadm_images, remember_images).
-# Uses smoke-test/kubelet-smoke-test.sh (allow_node_smoke_tests).
+# Uses api/cluster-record.sh (cluster_record, write_cluster_record), api/kube.sh (ADMIN_CONF, kube), api/nodes.sh (nodes_down).
+# Uses cluster/daemon-trial.sh (try_on_this_node), cluster/node-dns.sh (apply_failover, remove_unwanted_failover).
+# Uses containerd/images.sh (kubeadm_images, remember_images), lib/commands.sh (RUN_AGAIN, run_logged), lib/files.sh (write_if_changed).
+# Uses lib/lib.sh (STATE, as_number, die), lib/lock.sh (HOST_LOCK), lib/versions.sh (older), network/pod-networks.sh (network_daemons).
+# Uses smoke-test/cluster-smoke-test.sh (ANSWER), smoke-test/kubelet-smoke-test.sh (allow_node_smoke_tests).
 : "${HOST_NAME:?}" "${CNI_MANIFEST?}" "${KUBEADM_CONFIG:?}" "${KUBE_PROXY_CONFIG:?}" "${DRAIN_RBAC:?}"
 : "${DNS_ADDRESS:?}" "${DNS_DOMAIN:?}" "${POD_NETWORK_HELP:?}" "${DUAL_STACK:=}" "${CNI_CHART:=}"
 : "${CLIENT_ENVIRONMENT:=}" "${NODE_DNS:=}"
@@ -99,7 +99,7 @@ kube_proxy_manifest() {
   local phase=(kubeadm init phase addon kube-proxy)
   if older "$(kubeadm version -o short)" v1.32.0; then
     # The dry run writes temporary files. They go to the directory of the step's lock, below /run.
-    KUBEADM_INIT_DRYRUN_DIR=${LOCK%/*} "${phase[@]}" --dry-run --config /dev/stdin <<<"$KUBEADM_CONFIG" |
+    KUBEADM_INIT_DRYRUN_DIR=${HOST_LOCK%/*} "${phase[@]}" --dry-run --config /dev/stdin <<<"$KUBEADM_CONFIG" |
       sed -n 's/^.dryrun. Attached object:$/---/p; s/^\t//p'
   else
     "${phase[@]}" --print-manifest --config /dev/stdin <<<"$KUBEADM_CONFIG"

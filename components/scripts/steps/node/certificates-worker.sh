@@ -1,5 +1,5 @@
 # Installs the cluster's CA certificate on a worker, which never gets a CA's key.
-# Uses lib/certificates.sh (wait_for_clock), lib/files.sh (write_if_changed).
+# Uses lib/certificates.sh (wait_for_clock), lib/files.sh (write_if_changed), lib/lib.sh (PKI).
 : "${HOST_NAME:?}" "${CA_CERTIFICATE:?}"
 
 main() {

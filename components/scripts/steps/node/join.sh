@@ -1,16 +1,17 @@
 # Runs `kubeadm join` on a worker or a control plane node, unless the host is a member of the cluster already, and prints the Node's UID.
 # With ONLY_RETURN, the step only brings a control plane node back after a restore. ROLLBACK_FROM is set during a rollback of Kubernetes.
 # Two tests recur: `is_set_up` succeeds if kubeadm has configured the kubelet, and `joined_before` if a join to this cluster has completed.
-# Uses cluster/cluster.sh (install_pki, login_user_kubeconfig), control-plane/control-plane-baseline.sh (add_control_plane_to_baseline).
-# Uses control-plane/join-control-plane.sh (clear_learners, is_complete_control_plane, mark_control_plane, require_another_control_plane).
-# Uses control-plane/join-control-plane.sh (return_after_restore, return_to_etcd).
-# Uses control-plane/user-pods-smoke-test.sh (has_user_pods, start_user_pods).
-# Uses control-plane/user-pods.sh (end_all_user_pods, install_user_pods), lib/baseline.sh (begin_baseline, save_baseline).
-# Uses lib/commands.sh (repair_advice, run_logged), lib/files.sh (write_if_changed), lib/flush.sh (mark_done).
-# Uses lib/lib.sh (as_number, die, note), lib/wait.sh (wait_until), network/pod-range.sh (follow_pod_range).
-# Uses node/node-baseline.sh (add_kubelet_to_baseline).
-# Uses node/node.sh (api_answers, delete_node, is_set_up, joined_before, kube, kubelet_certificate_expired, reset_kubeadm, retry_api).
-# Uses node/patches.sh (write_patches), node/rejoin.sh (rejoin_worker, replace_kubelet_in_place, use_join_credential).
+# Uses api/kube.sh (ADMIN_CONF, UNREADY, api_answers, kube, retry_api), api/nodes.sh (delete_node).
+# Uses control-plane/control-plane-baseline.sh (add_control_plane_to_baseline), control-plane/control-plane-keys.sh (install_pki).
+# Uses control-plane/join-control-plane.sh (HAIRPIN_ADVICE, clear_learners, is_complete_control_plane, mark_control_plane).
+# Uses control-plane/join-control-plane.sh (require_another_control_plane, return_after_restore, return_to_etcd).
+# Uses control-plane/login-kubeconfig.sh (login_user_kubeconfig), control-plane/user-pods-smoke-test.sh (has_user_pods, start_user_pods).
+# Uses control-plane/user-pods.sh (end_all_user_pods, install_user_pods), host/membership.sh (is_set_up, joined_before).
+# Uses lib/baseline.sh (begin_baseline, save_baseline), lib/commands.sh (repair_advice, run_logged), lib/files.sh (write_if_changed).
+# Uses lib/flush.sh (mark_done), lib/lib.sh (LOG, STATE, as_number, die, note), lib/paths.sh (COMPLETE_DATA, JOINED_FILE, JOIN_CONF).
+# Uses lib/wait.sh (wait_until), network/pod-range.sh (follow_pod_range), node/key-files.sh (kubelet_certificate_expired).
+# Uses node/kubelet.sh (KUBELET_PACKAGES), node/node-baseline.sh (add_kubelet_to_baseline), node/patches.sh (write_patches).
+# Uses node/rejoin.sh (rejoin_worker, replace_kubelet_in_place, use_join_credential), node/reset.sh (reset_kubeadm).
 # Uses os/debian.sh (has_downloads).
 : "${HOST_NAME:?}" "${ROLE:?}" "${ADDRESS:?}" "${CLUSTER_ID:?}" "${ENDPOINT:?}" "${KUBEADM_CONFIG:?}"
 : "${KUBECONFIG_USER?}" "${ETCD_TOPOLOGY:?}" "${PATCHES:=}" "${ONLY_RETURN:=}" "${ROLLBACK_FROM:=}" "${KUBELET_ARGUMENTS:=}"

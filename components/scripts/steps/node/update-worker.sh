@@ -1,8 +1,9 @@
 # Brings a worker to the Kubernetes version and the settings of the stack file, after all control plane nodes. The kubelet's settings come
 # from kubeadm's ConfigMap, and the step prepare-node has put containerd's settings on the host.
+# Uses api/kube.sh (kube), lib/commands.sh (repair_advice), lib/lib.sh (AFTER_FAILURE, die).
 # Uses node/hardened-files.sh (apply_or_undo_hardening), node/kubelet-certificates.sh (follow_kubelet_keys).
-# Uses lib/commands.sh (repair_advice), lib/lib.sh (die), node/node-baseline.sh (undo_kubelet_edits), node/node.sh (kube).
-# Uses node/patches.sh (write_patches), node/update-node.sh (start_node, uncordon_unless_half_changed, update_node).
+# Uses node/node-baseline.sh (undo_kubelet_edits), node/patches.sh (write_patches).
+# Uses node/update-node.sh (start_node, uncordon_unless_half_changed, update_node).
 : "${HOST_NAME:?}" "${KUBERNETES_VERSION:?}" "${KUBELET_ARGUMENTS?}" "${DRAIN_SECONDS:?}" "${CONTAINERD_PACKAGE:?}" "${OPEN_FILES:?}"
 : "${PROFILE:=}" "${PATCHES:=}" "${KEYS_STAGE:=}" "${NEW_TOKENS:=}" "${CLUSTER_VERSION:=}" "${SERVED_PORTS:=}"
 : "${CLIENT_ENVIRONMENT:=}"

@@ -6,10 +6,10 @@
 # A log only counts as proof of damage if the part has crashed, because a slow etcd also logs words such as `data_corruption`.
 # WAIT_SECONDS is the time that the parts get to start. MEMBERS lists the hosts with an etcd member, and is empty if this host has none.
 # NOW is the time on the user's machine, for examine_clock. With CLUSTER_ID, examine_machine checks that the host is the stack's.
-# Uses lib/wait.sh (wait_until), repair/binaries.sh (examine_binaries).
+# Uses host/maintenance.sh (IN_MAINTENANCE), lib/lib.sh (WITHOUT_LOCK), lib/wait.sh (wait_until), repair/binaries.sh (examine_binaries).
 # Uses repair/diagnose-control-plane.sh (examine_certificates, examine_static_pods).
 # Uses repair/diagnose-etcd.sh (examine_etcd, examine_member_certificates).
-# Uses repair/diagnose-host.sh (examine_clock, examine_disks, examine_load_balancer, examine_machine, examine_standing).
+# Uses repair/diagnose-host.sh (REPAIR, examine_clock, examine_disks, examine_load_balancer, examine_machine, examine_standing).
 # Uses repair/diagnose-node.sh (examine_containerd, examine_kubelet, examine_node, report_empty_dirs), repair/findings.sh (report_cause).
 : "${HOST_NAME:?}" "${ROLE:?}" "${ADDRESS:?}" "${MEMBERS?}" "${NOW:?}" "${CLUSTER_ID:=}" "${WAIT_SECONDS:=}"
 

@@ -7,11 +7,14 @@
 # Each remedy checks its conditions again, because the user may have taken long to confirm the repair.
 # MEMBERS lists the hosts with an etcd member, and is empty if this host has none. JOIN_KUBECONFIG, JOIN_CONFIG, PATCHES and KUBEADM_CONFIG
 # are for repair-kubelet.sh. APT_SOURCE, the two repositories and PROXY_EXCEPTIONS serve to download a damaged binary again (binaries.sh).
-# Uses control-plane/static-pods.sh (end_containers, without_kubelet, works), etcd/etcdctl.sh (serves).
-# Uses host/host-readings.sh (keepalived_in_fault), lib/commands.sh (attempt, unmask), lib/files.sh (write_file, write_if_changed).
-# Uses lib/flush.sh (end_work, mark_done), lib/lib.sh (note), node/node-baseline.sh (undo_kubelet_edits), node/node.sh (kube).
-# Uses repair/aside.sh (report_aside), repair/diagnose-host.sh (load_balancer_works), repair/diagnose-node.sh (containerd_works).
-# Uses roster/standing-down.sh (end_standing_down).
+# Uses api/kube.sh (kube), control-plane/static-pods.sh (end_containers, without_kubelet, works), etcd/etcdctl.sh (serves).
+# Uses host/host-readings.sh (keepalived_in_fault), lib/commands.sh (RUN_AGAIN, attempt), lib/files.sh (write_file, write_if_changed).
+# Uses lib/flush.sh (end_work, mark_done), lib/lib.sh (STATE, WITHOUT_LOCK, die, note), node/node-baseline.sh (undo_kubelet_edits).
+# Uses repair/aside.sh (report_aside), repair/binaries.sh (repair_binaries), repair/diagnose-host.sh (REPAIR, load_balancer_works).
+# Uses repair/diagnose-node.sh (containerd_works), repair/repair-containerd.sh (guard_containerd, repair_containerd).
+# Uses repair/repair-etcd.sh (guard_etcd, repair_etcd, repair_leadership).
+# Uses repair/repair-kubelet.sh (repair_certificates, repair_checkpoints, repair_credential, repair_pod_network, repair_registration).
+# Uses repair/repair-kubelet.sh (restart_service), roster/standing-down.sh (end_standing_down).
 : "${HOST_NAME:?}" "${ROLE:?}" "${ADDRESS:?}" "${MEMBERS?}" "${REMEDIES?}" "${ONLY_CHECK:=}"
 : "${JOIN_KUBECONFIG:=}" "${JOIN_CONFIG:=}" "${PATCHES:=}" "${KUBEADM_CONFIG:=}"
 : "${APT_SOURCE:=}" "${KUBERNETES_REPOSITORY:=}" "${KUBELET_REPOSITORY:=}" "${PROXY_EXCEPTIONS:=}"
@@ -23,7 +26,10 @@ export WITHOUT_LOCK=$ONLY_CHECK ETCD_TOPOLOGY=${MEMBERS:+stacked} RUN_AGAIN="run
 main() {
   local remedy
   for remedy in $REMEDIES; do
-    case $remedy in containerd | etcd) "guard_$remedy" ;; esac
+    case $remedy in
+      containerd) guard_containerd ;;
+      etcd) guard_etcd ;;
+    esac
   done
   [[ -z $ONLY_CHECK ]] || return 0
   # The file REPAIR is the marker of an unfinished repair. It lists the remedies that have begun and not ended.
@@ -47,13 +53,24 @@ end_repair() {
   report_aside
 }
 
-# apply_remedy NAME: runs repair_NAME. An interrupted remedy may leave a state that no diagnosis recognizes, so the file REPAIR names the
+# apply_remedy NAME: runs a remedy. An interrupted remedy may leave a state that no diagnosis recognizes, so the file REPAIR names the
 # remedy until it has ended.
 apply_remedy() {
   local others
   others=$(grep -vxF "$1" "$REPAIR") || true
   write_if_changed "$REPAIR" 0600 "${others:+$others$'\n'}$1"
-  "repair_${1//-/_}"
+  case $1 in
+    binaries) repair_binaries ;;
+    certificates) repair_certificates ;;
+    checkpoints) repair_checkpoints ;;
+    containerd) repair_containerd ;;
+    credential) repair_credential ;;
+    etcd) repair_etcd ;;
+    leadership) repair_leadership ;;
+    pod-network) repair_pod_network ;;
+    registration) repair_registration ;;
+    *) die "there is no remedy $1" ;;
+  esac
   # This writes the list back without the remedy.
   mark_done "$REPAIR" "$others"
 }
@@ -89,13 +106,4 @@ restart_part() {
 end_static_pod() {
   [[ $1 != etcd ]] || end_containers kube-apiserver
   end_containers "$1"
-}
-
-# restart_service NAME: unmasks and restarts the service. It does not wait for etcd, whose service is only ready once etcd has quorum.
-restart_service() {
-  unmask "$1.service"
-  attempt systemctl reset-failed "$1"
-  # SIGCONT wakes a frozen process, which would otherwise only end at its unit's time limit.
-  attempt systemctl kill --kill-who=main --signal=CONT "$1"
-  if [[ $1 == etcd ]]; then attempt systemctl restart --no-block etcd; else attempt systemctl restart "$1"; fi
 }

@@ -1,7 +1,7 @@
 # Publishes the roster: the machines that belong to the cluster, apart from workers. MEMBERS has a line `NAME ADDRESS IDENTITY` for each.
 # SERVERS are the addresses of the API, and RESTORE is the id of the last restore.
-# Uses cluster/cluster.sh (apply_objects), lib/lib.sh (as_number), lib/records.sh (pick), node/node.sh (kube).
-# Uses roster/roster.sh (roster_digest, roster_field).
+# Uses api/kube.sh (apply_objects, kube), lib/lib.sh (as_number), lib/records.sh (pick).
+# Uses roster/roster.sh (ROSTER_NAME, roster_digest, roster_field).
 : "${HOST_NAME:?}" "${CLUSTER_ID:?}" "${MEMBERS:?}" "${SERVERS:?}" "${RESTORE:=}" "${ONCE_PER_RESTORE:=}"
 
 main() {

@@ -1,6 +1,7 @@
 # Stops the services of a host that the roster has dropped. The units of the step watch-roster start this step.
 # Uses control-plane/static-pods.sh (end_tasks, have_ended, move_manifest, running_tasks), control-plane/user-pods.sh (end_all_user_pods).
-# Uses lib/commands.sh (attempt), lib/lib.sh (note, owner), lib/wait.sh (wait_until), roster/standing-down.sh (watched_services).
+# Uses lib/commands.sh (attempt), lib/lib.sh (WITHOUT_LOCK, note, owner), lib/paths.sh (MANIFESTS, STOPPED_MANIFESTS).
+# Uses lib/wait.sh (wait_until), roster/roster.sh (SERVICES_STOPPED, STOOD_DOWN), roster/standing-down.sh (watched_services).
 : "${HOST_NAME:?}"
 
 # At a boot, the step that holds the host's lock may be waiting for a service, which waits for this step.

@@ -1,8 +1,10 @@
 # Installs the units with which this host follows the cluster's roster, and takes the host back if it has stood down.
 # SERVICES are those that must not run then. SERVERS are the API servers to ask until a roster lists the host.
 # Uses backup/restore.sh (put_data_aside), lib/baseline.sh (add_service_to_baseline, add_to_baseline), lib/commands.sh (run_logged, unmask).
-# Uses lib/files.sh (write_if_changed), lib/lib.sh (owner), roster/roster.sh (roster_digest).
-# Uses roster/standing-down.sh (check_roster_now, end_standing_down, remove_roster_drop_in, watched_services).
+# Uses lib/files.sh (write_if_changed), lib/lib.sh (LIBRARY, PKI, SCRIPTS, STATE, owner), lib/schedule.sh (SCHEDULED, UNITS).
+# Uses roster/roster.sh (KNOWN_ROSTER, ROSTER_CA, STOOD_DOWN, roster_digest).
+# Uses roster/standing-down.sh (ROSTER_AT_BOOT, ROSTER_CHECK, ROSTER_DROP_IN, ROSTER_DROP_INS, check_roster_now, end_standing_down).
+# Uses roster/standing-down.sh (remove_roster_drop_in, watched_services).
 : "${HOST_NAME:?}" "${CLUSTER_ID:?}" "${IDENTITY:?}" "${CA_CERTIFICATE:?}" "${SERVERS:?}" "${SERVICES:?}"
 
 main() {

@@ -9,17 +9,17 @@
 # In both lists, the mode is `maintenance` for a host in maintenance.
 # `pick LAYOUT COLUMNS CONDITION...` prints columns of the matching lines of such a list. LAYOUT, such as `joined-node`, names the columns.
 # `among LAYOUT COLUMN WORDS` keeps the lines that have one of the words in that column, and `except` drops them.
-# Uses cluster/cluster.sh (find_stacked_etcd, node_states, nodes_down).
+# Uses api/kube.sh (api_answers, kube), api/nodes.sh (node_states, node_versions, nodes_down), api/test-objects.sh (refusal_in).
 # Uses control-plane/serving-approval.sh (approve_waiting_requests, warn_of_objections).
-# Uses etcd/etcdctl.sh (etcd_members, etcdctl_at, peer_urls), lib/commands.sh (cannot_check, repair_advice, run_logged).
-# Uses lib/lib.sh (as_number, die, not_checked, warn), lib/records.sh (among, except, index_by_name, pick), lib/wait.sh (wait_until).
+# Uses etcd/etcdctl.sh (etcd_members, etcdctl_at, peer_urls), etcd/stacked-etcd.sh (find_stacked_etcd).
+# Uses lib/commands.sh (RUN_AGAIN, cannot_check, repair_advice, run_logged), lib/fault.sh (FAULT).
+# Uses lib/lib.sh (LOG, as_number, die, not_checked, warn), lib/records.sh (among, except, index_by_name, pick), lib/wait.sh (wait_until).
 # Uses network/cilium.sh (cilium_operator_runs, wait_for_cilium), network/pod-networks.sh (network_daemons).
-# Uses node/node.sh (api_answers, kube, node_versions).
-# Uses smoke-test/cluster-smoke-test.sh (all_pass_now, kube_at_tested_server, require_cluster_works, require_endpoint, through_api_server).
-# Uses smoke-test/ipv6-smoke-test.sh (verify_ipv6_nodes).
+# Uses smoke-test/cluster-smoke-test.sh (FIX, all_pass_now, kube_at_tested_server, require_cluster_works, require_endpoint).
+# Uses smoke-test/cluster-smoke-test.sh (through_api_server), smoke-test/ipv6-smoke-test.sh (verify_ipv6_nodes).
 # Uses smoke-test/kubelet-smoke-test.sh (allow_node_smoke_tests, check_kubelets_answer, kubelet_answers).
-# Uses api/test-objects.sh (refusal_in), smoke-test/test-pods.sh (warn_of_full_nodes).
-# Uses smoke-test/user-policies.sh (failed_creation, skipped_checks, warn_of_skipped_checks).
+# Uses smoke-test/test-pods.sh (warn_of_full_nodes).
+# Uses smoke-test/user-policies.sh (ADDONS_FOLLOW, SKIPPED_CHECKS, failed_creation, skipped_checks, warn_of_skipped_checks).
 : "${HOST_NAME:?}" "${NODES:?}" "${KUBERNETES_VERSION:?}" "${ENDPOINT:?}" "${DNS_ADDRESS:?}" "${DNS_DOMAIN:?}"
 : "${POD_NETWORK:?}" "${POD_NETWORK_HELP:?}" "${ETCD_MEMBERS?}" "${EXISTING_ETCD:=}" "${DUAL_STACK:=}" "${HELD_KUBELETS:=}"
 

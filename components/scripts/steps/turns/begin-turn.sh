@@ -1,7 +1,7 @@
 # Begins the turn of NODE: checks that the applications can do without the node, and moves the pods that must leave (turn.sh). The step runs
 # on a control plane node. Besides warnings, it prints `begun` if the step end-turn has something to do. If the API does not answer, the
 # step warns and succeeds, because the work on the node may be just what repairs the API.
-# Uses lib/lib.sh (not_checked), lib/wait.sh (wait_until), api/leases.sh (readiness_of), turns/turn.sh (begin_turn, use_lock_of_node).
+# Uses api/leases.sh (readiness_of), lib/lib.sh (not_checked), lib/wait.sh (wait_until), turns/turn.sh (begin_turn, use_lock_of_node).
 : "${HOST_NAME:?}" "${NODE:?}" "${KIND:?}" "${CALLER:?}" "${DRAIN_SECONDS:?}" "${RULES:=}" "${KUBELET:=}" "${REBOOTS:=}" "${BEFORE_NODE:=}" "${AFTER_NODE:=}"
 
 # The step gets a lock for NODE only, so that the turns of several nodes can run on this host at once.

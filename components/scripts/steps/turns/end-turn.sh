@@ -6,7 +6,7 @@
 #   failed during the node's turn, and the user has since reverted the settings, asked for a restore, or put the node in maintenance.
 # With `no`, a turn of an earlier run may still be open, because a turn is an annotation of the Node. The step then only closes that turn:
 # it deletes the annotation and lifts the turn's cordon, but waits for no application, and does not run AFTER_NODE.
-# Uses api/leases.sh (readiness_of), turns/turn-record.sh (close_turn), turns/turn.sh (end_turn, use_lock_of_node).
+# Uses api/leases.sh (readiness_of), lib/lib.sh (LOG), turns/turn-record.sh (close_turn), turns/turn.sh (end_turn, use_lock_of_node).
 : "${HOST_NAME:?}" "${NODE:?}" "${KIND:?}" "${CALLER:?}" "${TURN_BEGUN:?}" "${RULES:=}" "${AFTER_NODE:=}"
 
 # The step gets a lock for NODE only, so that the turns of several nodes can run on this host at once.

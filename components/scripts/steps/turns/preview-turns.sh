@@ -1,7 +1,7 @@
 # Predicts what it would do to the running cluster's applications and volumes if nodes were drained or restarted (their "turns"). The step
 # changes nothing, and needs no installed scripts. QUESTION is `TurnQuestion` of cli/shared/turns/preview.ts in JSON, and the answer is
 # `TurnPreview`.
-# Uses lib/lib.sh (die), turns/survey.sh (ask_survey, survey), turns/turn.sh (old_key_cutoff_time).
+# Uses lib/lib.sh (WITHOUT_LOCK, die), turns/survey.sh (SURVEY, ask_survey, survey), turns/turn.sh (old_key_cutoff_time).
 : "${HOST_NAME:?}" "${QUESTION:?}" "${RULES:=}"
 
 export WITHOUT_LOCK=yes

@@ -6,9 +6,11 @@
 # `survey KIND...` reads lists from the API into the array SURVEY. `ask_survey FILTER` runs a jq filter that sees these lists as `$cluster`.
 # `survey_list PATH FILTER` applies a filter to each item of one list. Its PATH ends in `?` or `&`, because a query is appended.
 # shellcheck disable=SC2016 # These variables are jq's.
-# Uses lib/commands.sh (attempt, cannot_check, run_logged), lib/lib.sh (as_number, die, warn), lib/wait.sh (awaiting, wait_until).
-# Uses lib/words.sh (last_error_line), api/api-requests.sh (api_get), node/node.sh (kube), turns/drain.sh (drain_advice, evict_pods).
-# Uses turns/survey.sh (ask_survey, survey, survey_list), turns/turn.sh (rule).
+# Uses api/api-requests.sh (api_get), api/kube.sh (kube), cluster/readings.sh (VOLUME_MOVES).
+# Uses lib/commands.sh (RUN_AGAIN, attempt, cannot_check, run_logged), lib/fault.sh (FAULT).
+# Uses lib/lib.sh (LOG, WITHOUT_LOCK, as_number, die, warn), lib/lock.sh (take_over_lock, use_lock).
+# Uses lib/wait.sh (awaiting, show_progress, wait_until), lib/words.sh (last_error_line), turns/drain.sh (drain_advice, evict_pods).
+# Uses turns/survey.sh (SURVEY, ask_survey, survey, survey_list), turns/turn.sh (rule), volumes/volume-move.jq (JQ_VOLUME_MOVE).
 : "${HOST_NAME:?}" "${ACTION:?}" "${REQUEST:?}" "${DRAIN_SECONDS:?}" "${RULES:=}"
 
 # Error messages end with this advice.
@@ -18,8 +20,8 @@ RETAINED_FOR_MOVE=kubeadm-ha/retained-for-move
 # The actions that only read take no lock. The others take a lock of their own, and show the user what they wait for.
 case $ACTION in
   list | judge) export WITHOUT_LOCK=yes ;;
-  # A step that still holds this lock has lost its caller, so TAKE_OVER ends it.
-  *) export LOCK=/run/kubeadm-ha/volume-claims-lock TAKE_OVER=yes SHOWS_PROGRESS=yes ;;
+  # A step that still holds this lock has lost its caller.
+  *) use_lock volume-claims && take_over_lock && show_progress ;;
 esac
 
 main() {

@@ -12,8 +12,9 @@
 #   approve (target), hand-over (source)          rename to .verified and .sent-to-NODE
 #   activate (target), drop-source (source)       make the copy the live directory, and delete the original
 # put-back (source) and drop-copy (target) cancel a move.
-# Uses host/local-volumes.sh (close_volumes, lacks_volume_disk), lib/flush.sh (flush_to_disk), lib/lib.sh (die, note).
-# Uses lib/wait.sh (awaiting), volumes/volume-archive.sh (pack_volume, unpack_volume, volume_digest).
+# Uses host/local-volumes.sh (close_volumes, lacks_volume_disk), lib/commands.sh (RUN_AGAIN), lib/flush.sh (flush_to_disk).
+# Uses lib/lib.sh (WITHOUT_LOCK, die, note), lib/lock.sh (take_over_lock, use_lock), lib/wait.sh (awaiting, show_progress).
+# Uses volumes/volume-archive.sh (pack_volume, unpack_volume, volume_digest).
 : "${HOST_NAME:?}" "${ACTION:?}" "${PATHS:?}" "${TARGET:=}"
 
 RUN_AGAIN="run the command again"
@@ -22,8 +23,8 @@ exec 7<&0
 # The actions that only read take no lock. The others take a lock of their own, and show the user what they wait for.
 case $ACTION in
   look | measure) export WITHOUT_LOCK=yes ;;
-  # If another step still holds this lock, the command that started it is gone. TAKE_OVER ends that step instead of waiting for it.
-  *) export LOCK=/run/kubeadm-ha/volume-directories-lock TAKE_OVER=yes SHOWS_PROGRESS=yes ;;
+  # If another step still holds this lock, the command that started it is gone.
+  *) use_lock volume-directories && take_over_lock && show_progress ;;
 esac
 
 main() {

@@ -1,0 +1,75 @@
+# Runs kubectl with this host's credential, and asks API servers whether they answer.
+# Uses lib/commands.sh (RUN_AGAIN, run_logged), lib/lib.sh (LOG, PKI, STATE, die, owner), lib/paths.sh (KUBELET_CONF).
+# Uses lib/wait.sh (wait_until, waited).
+
+# The administrator's kubeconfig. It is empty on a worker, which uses its kubelet's.
+# Exception for ADMIN_CONF: all requests of a step use it, and a step on a host that is not ours, or not yet, must name another one.
+ADMIN_CONF=$STATE/admin.conf
+[[ ${ROLE:-$(owner)} != *worker ]] || ADMIN_CONF=''
+# kubectl would otherwise leave its discovery cache in root's home.
+export KUBECACHEDIR=/run/kubeadm-ha/kubectl
+# This pattern matches the errors of API servers that are starting or stopping, and of load balancers in front of them. nginx has no health
+# check that would keep requests away from such a server. `orbidden` matches both Forbidden and forbidden.
+UNREADY='orbidden|authorized|credentials|unable to handle|was refused|reset by|EOF|GOAWAY|handshake'
+
+# retry_api COMMAND...: repeats the command while it fails because an API server is not ready, for up to 20 s from its first failure.
+# A starting API server refuses all requests until it has loaded its RBAC roles. Two other remedies do not work. After a wait for /readyz,
+# the server can restart again. A credential in the group system:masters needs no roles, but could never be revoked.
+retry_api() {
+  local begin='' input='' said
+  # If the last argument is `-`, as in `-f -`, the standard input is kept for each attempt.
+  [[ ${!#} != - ]] || input=$(cat)
+  # The command's output passes through, by way of descriptor 3, and `said` only gets its errors.
+  until { said=$("$@" 2>&1 >&3 <<<"$input"); } 3>&1; do
+    begin=${begin:-$SECONDS}
+    # A caller may set FINAL_ERRORS to a pattern of errors that must not be retried.
+    if [[ ! $said =~ $UNREADY || $said =~ ${FINAL_ERRORS:-^$} ]] || ((SECONDS - begin >= 20)); then
+      printf '%s\n' "$said" >&2
+      return 1
+    fi
+    sleep 0.3
+  done
+  waited "${begin:-$SECONDS}" "an API server"
+  [[ -z $said ]] || printf '%s\n' "$said" >&2
+}
+
+# kube ARGUMENTS...: runs kubectl with this host's credential. components/render/kubernetes/addonParameters.ts grants a kubelet's further rights.
+kube() {
+  retry_api kubectl --kubeconfig "${ADMIN_CONF:-$KUBELET_CONF}" --request-timeout=20s "$@"
+}
+
+# api_answers HOST:PORT PATH [CURL-OPTION...]: succeeds if an API server with this cluster's CA answers with the status 200 within API_SECONDS.
+api_answers() {
+  [[ $(curl -s -o /dev/null -m "${API_SECONDS:-3}" -w '%{http_code}' --cacert "$PKI/ca.crt" "${@:3}" "https://$1$2") == 200 ]]
+}
+
+# embedded certificate|key KUBECONFIG: prints the client certificate or the key that is embedded in the kubeconfig.
+embedded() {
+  sed -n "s/^ *client-$1-data: //p" "$2" 2>>"$LOG" | base64 -d 2>>"$LOG"
+}
+
+# apply_objects MANIFEST: uses a server-side apply, which removes the fields that an earlier manifest had and this one lacks.
+apply_objects() {
+  run_logged kube apply --server-side --force-conflicts --field-manager=kubeadm-ha -f - <<<"$1"
+}
+
+# require_api_server ADDRESSES: ends the step unless one of these API servers becomes ready. Call it before this host's API server stops.
+require_api_server() {
+  wait_until 120 "another API server" any_api_server_is_ready "$1" ||
+    die "no other control plane has an API server that is ready" "bring another one back, then $RUN_AGAIN; nothing was restarted.\
+ If they are permanently lost, first remove them with \`gone: true\` in a run that changes no setting"
+}
+
+# any_api_server_is_ready ADDRESSES: succeeds if one of these API servers is ready.
+any_api_server_is_ready() {
+  local address
+  for address in $1; do
+    if api_answers "$address:6443" /readyz; then return; fi
+  done
+  return 1
+}
+
+# own_api_server: prints the URL of this host's API server, with the address from its static pod's manifest.
+own_api_server() {
+  sed -n 's|.*--advertise-address=\([0-9.]*\).*|https://\1:6443|p' /etc/kubernetes/manifests/kube-apiserver.yaml 2>/dev/null
+}
