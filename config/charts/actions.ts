@@ -19,7 +19,7 @@ const actionPattern = new RegExp(
 const tokenPattern = new RegExp(`${quoted}|[\\w$.]+|[^]`, "g");
 
 /** The texts of a template's actions, without their braces. */
-export function actionsIn(template: string): string[] {
+function actionsIn(template: string): string[] {
   return [...template.matchAll(actionPattern)].flatMap(([, , text]) => text?.trim() ?? []);
 }
 

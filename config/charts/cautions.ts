@@ -6,7 +6,7 @@ import { ChartCopy, templatesOf, withoutSkippedHooks, type ChartWithValues } fro
 import { changesBetween, abbreviatedList, describePlace, type Change } from "./differences";
 import { renderingOf, titleOf, type Rendering } from "./documents";
 import { lookupsOf, type Lookup } from "./lookups";
-import { templateOriginOf } from "./subcharts";
+import { templateFileOf } from "./subcharts";
 import { isHelmError, runHelmTemplate, type HelmError } from "./template";
 
 /** Matches the function `lookup`, but not a value or a variable such as `.Values.lookup`. */
@@ -145,7 +145,7 @@ function describeLookup(
 
   // The template has rendered no object, so only its text shows what it could add.
   const { files } = chart.archive;
-  const templateText = files.get(templateOriginOf(source, files).file) ?? "";
+  const templateText = files.get(templateFileOf(source, files)) ?? "";
   if (isOnlyUnusedHook(templateText, chart)) return undefined;
   const kinds = new Set([...templateText.matchAll(/^kind: *(\w+)/gm)].map(([, kind]) => kind));
   if (kinds.size === 0) return `${opening} add an object or fail.`;
@@ -160,7 +160,7 @@ function titlesRenderedFrom(
 ): string[] {
   // With aliases, one template of a subchart has several paths, `charts/ALIAS/templates/...`. So a rendered document counts if its template
   // has the same path inside the subchart, and comes from the same file of the archive.
-  const fileOf = (template: string): string => templateOriginOf(template, archive.files).file;
+  const fileOf = (template: string): string => templateFileOf(template, archive.files);
   const file = fileOf(source);
   const pathInSubchart = source.replace(/^(charts\/[^/]+\/)*/, "");
   const documents = Object.values(withoutSkippedHooks(shown, entry))

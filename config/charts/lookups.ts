@@ -11,7 +11,7 @@ import { tokensOf, withActions } from "./actions";
 import { ChartCopy, type ChartWithValues } from "./chartCopy";
 import { changesBetween, type Change } from "./differences";
 import type { Rendering } from "./documents";
-import { templateOriginOf, yamlIn } from "./subcharts";
+import { templateFileOf, yamlIn } from "./subcharts";
 import { failedTemplateIn, isHelmError, type HelmError } from "./template";
 
 /** A template's first call of `lookup` for something other than the chart's own Secrets and ConfigMaps. */
@@ -188,7 +188,7 @@ function silenceStubIn(
   { archive: { files } }: ChartWithValues,
 ): void {
   // `source` is Helm's name for the template, and `file` is the template's path in the archive. They can differ for a subchart.
-  const { file } = templateOriginOf(source, files);
+  const file = templateFileOf(source, files);
   const text = withActions(files.get(file) ?? "", redirectToStub);
   // Helm renders no file whose name begins with an underscore: templates/a.yaml becomes templates/_kubeadm-ha.lookup.a.yaml.
   const helperPathOf = (path: string): string => path.replace(/[^/]*$/, `_${stubName}.$&`);

@@ -4,41 +4,20 @@ import { valueAt } from "../common/tree";
 import { loadYaml } from "../common/yaml";
 import type { Archive } from "./archive";
 
-/** The chart itself, or one of its subcharts. */
-export interface ChartDirectory {
-  /** The chart's path in the archive, with a slash at the end; empty for the outermost chart. */
-  readonly folder: string;
-  /** Where the chart's values are within the outermost chart's values, such as `["database"]`; empty for the outermost chart. */
-  readonly keys: readonly string[];
-}
-
-/** Where a template is. */
-export interface Origin {
-  /** The template's path in the archive. */
-  readonly file: string;
-  /** The nested charts, from the outermost chart to the one with the template. */
-  readonly charts: readonly ChartDirectory[];
-}
-
 /**
- * Locates a template in the archive.
+ * Returns a template's path in the archive.
  *
  * @param source the template as Helm names it, such as `charts/database/templates/secret.yaml`. If `database` is an alias of the chart
  *   `postgresql`, the file may be `charts/postgresql/templates/secret.yaml`.
  * @param files the text of each file in the archive, by its path.
  */
-export function templateOriginOf(source: string, files: Archive["files"]): Origin {
+export function templateFileOf(source: string, files: Archive["files"]): string {
   const [subchartsPrefix = ""] = /^(charts\/[^/]+\/)*/.exec(source) ?? [];
-  let current: ChartDirectory = { folder: "", keys: [] };
-  const charts = [current];
+  let directory = "";
   for (const [, key = ""] of subchartsPrefix.matchAll(/charts\/([^/]+)\//g)) {
-    current = {
-      folder: subchartDirectoryOf(key, current.folder, files),
-      keys: [...current.keys, key],
-    };
-    charts.push(current);
+    directory = subchartDirectoryOf(key, directory, files);
   }
-  return { file: current.folder + source.slice(subchartsPrefix.length), charts };
+  return directory + source.slice(subchartsPrefix.length);
 }
 
 /** Parses a YAML file of a chart. It returns `undefined` for a missing file, and for a file that Helm accepts but our parser refuses. */

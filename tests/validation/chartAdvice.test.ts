@@ -1,4 +1,4 @@
-// The warnings and the hints for charts that depend on the cluster or generate values, with the real Helm.
+// The warnings and refusals for charts that depend on the cluster or generate values, with the real Helm.
 import { createHash } from "node:crypto";
 import { mkdirSync, mkdtempSync, copyFileSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
@@ -178,93 +178,23 @@ it("words outside of actions cost no rendering", () => {
   expect(count()).toBe(2);
 });
 
-describe("the refusal of a generated value", () => {
-  const toSecret = 'to "{{secret.NAME}}"';
-  function adviceFor(files: Files, values?: object): string {
-    try {
-      cautions(files, values);
-    } catch (error) {
-      return (error as Error).message.replace(/^.*renders differently each time.*?; /s, "");
-    }
-    throw new Error("the chart is accepted");
-  }
+describe("a generated value", () => {
+  const generated = secret("db", ".Values.password | default (randAlpha 16)");
 
-  it("names a password that only a condition reads, and the existing Secret", () => {
-    const files = {
-      "values.yaml":
-        "{ admin: { existingSecret: '', passwordKey: '' }, autoscaling: { enabled: true } }",
-      "templates/_helpers.tpl": `{{ define "new" }}{{ randAlphaNum 40 }}{{ end }}
-        {{ define "data" }}{{ .Values.admin.passwordKey }}{{ if .Values.adminPassword }}{{ .Values.adminPassword }}{{ else }}{{ include "new" . }}{{ end }}{{ end }}`,
-      "templates/secret.yaml": `{{ if not .Values.admin.existingSecret }}\n${secret("admin", 'include "data" .')}{{ end }}`,
-      "templates/web.yaml": map(
-        "web",
-        '{{ .Values.autoscaling.enabled }}{{ include (print .Template.BasePath "/secret.yaml") . | sha256sum }}',
-      ),
-    };
-    expect(adviceFor(files)).toBe(
-      `it renders the same each time if you set adminPassword ${toSecret}, or else admin.existingSecret to the name of an existing Secret`,
-    );
-    expect(cautions(files, { adminPassword: "{{secret.a}}" })).toBe("");
-  });
-
-  it("names a subchart's value, which a library gets in quotes, below the alias", () => {
+  it("is refused with its field and its template, also in a subchart, after two renderings", () => {
+    const count = countRenderings();
     const files = {
       "Chart.yaml": withAlias,
       "charts/db/Chart.yaml": subchart("db"),
-      "charts/db/values.yaml":
-        "{ global: { db: { password: '' } }, auth: { enabled: true, password: '' } }",
-      "charts/db/charts/common/Chart.yaml": subchart("common"),
-      "charts/db/charts/common/templates/_secrets.tpl": `{{ define "manage" }}{{ $found := "" }}
-        {{- range .paths }}{{ $at := $.context.Values }}{{ range splitList "." . }}{{ $at = index $at . }}{{ end }}{{ $found = or $found $at }}{{ end }}
-        {{- $found | default (randAlpha 10) }}{{ end }}`,
-      "charts/db/templates/a.yaml": `{{ if .Values.auth.enabled }}\n${secret("db", 'include "manage" (dict "paths" (list "global.db.password" "auth.password") "context" $)')}{{ end }}`,
+      "charts/db/templates/a.yaml": generated,
     };
-    expect(adviceFor(files)).toBe(
-      `it renders the same each time if you set cache.auth.password ${toSecret}`,
+    expect(() => cautions(files)).toThrow(
+      "every run would change the Secret db (charts/cache/templates/a.yaml, data.password); look in `helm show values`",
     );
+    expect(count()).toBe(2);
   });
 
-  it("names all of several values, also two in one field", () => {
-    const generated = (name: string): string => `(${name} | default (randAlpha 16))`;
-    const files = {
-      "values.yaml": "{ core: { secret: '' }, jobs: { a: '', b: '' } }",
-      "templates/a.yaml": `{{ with .Values.core }}\n${secret("core", generated(".secret"))}{{ end }}`,
-      "templates/b.yaml": secret(
-        "jobs",
-        `print ${generated(".Values.jobs.a")} ${generated(".Values.jobs.b")}`,
-      ),
-    };
-    expect(adviceFor(files)).toBe(
-      `it renders the same each time if you set core.secret ${toSecret} and jobs.a ${toSecret} and jobs.b ${toSecret}`,
-    );
-  });
-
-  it("names the choice that turns a generated certificate off", () => {
-    const files = {
-      "values.yaml": "tls: { type: helm, days: 1 }",
-      "templates/a.yaml": `{{ if eq .Values.tls.type "helm" }}\n${secret("tls", '(genCA "a" (int .Values.tls.days)).Cert')}{{ end }}`,
-      "templates/b.yaml": `{{ if eq .Values.tls.type "cert-manager" }}\n${map("issuer")}{{ end }}`,
-    };
-    expect(adviceFor(files)).toBe(
-      "it renders the same each time if you set tls.type to cert-manager",
-    );
-  });
-
-  it("says what is left if the values only help in part", () => {
-    const files = {
-      "templates/a.yaml": secret("a", ".Values.password | default (randAlpha 16)"),
-      "templates/b.yaml": secret("b", "print .Values.token (now | unixEpoch)"),
-    };
-    expect(adviceFor(files)).toContain(
-      `set password ${toSecret}, which leaves the Secret b (templates/b.yaml, data.password); no value was found`,
-    );
-  });
-
-  it("gives up after a limited number of trials, and then names no value", () => {
-    const count = countRenderings();
-    const values = Array.from({ length: 40 }, (_, i) => `.Values.password${i}`).join(" ");
-    const files = { "templates/a.yaml": secret("a", `print ${values} (randAlpha 16)`) };
-    expect(adviceFor(files)).toMatch(/^no value was found that stops this/);
-    expect(count()).toBe(2 + 24 * 2);
+  it("is accepted once a secret takes its place", () => {
+    expect(cautions({ "templates/a.yaml": generated }, { password: "{{secret.a}}" })).toBe("");
   });
 });

@@ -137,7 +137,7 @@ it.each([
   [
     "generates a password",
     map("a", "{ key: {{ .Values.auth.password | default (randAlpha 20) }} }"),
-    /values: renders differently each time, .* the ConfigMap a \(templates\/a\.yaml, data\.key\); .*if you set auth\.password to "{{secret\.NAME}}"$/,
+    /values: renders differently each time, .* the ConfigMap a \(templates\/a\.yaml, data\.key\); look in `helm show values`/,
   ],
   ["writes the time", map("a", "{ at: '{{ now | unixEpoch }}' }"), /differently .*data\.at/],
   ["writes the day", map("a", `{ at: '{{ now | date "2" }}' }`), /differently .*data\.at/],
