@@ -46,7 +46,8 @@ import { publishRoster, restoreRoster } from "./resources/kubernetes/roster";
 import { protectCluster, verifyCluster } from "./resources/kubernetes/verify";
 import { admitWorkers, type BeforeWorkers } from "./resources/kubernetes/waitingWorkers";
 import { beginRun, clusterContextOf, createKeys, prepareHosts } from "./resources/run/beginRun";
-import { endRun, type CreatedCluster } from "./resources/run/endRun";
+import { endRun } from "./resources/run/endRun";
+import type { ClusterOutputs } from "./state/clusterOutputs";
 import { rollbackMode } from "./state/rollbackProgress";
 import type { StackState } from "./state/state";
 import { WorkerNode } from "./workerNode";
@@ -63,7 +64,7 @@ export async function createCluster(
   config: ClusterConfig,
   state: StackState,
   parent: pulumi.Resource,
-): Promise<CreatedCluster> {
+): Promise<ClusterOutputs> {
   // The plan is printed, the cluster's keys are created, and all hosts are checked and get their packages.
   const run = await beginRun(name, config, state, parent);
   // `spec` has the validated settings, and `lostHosts` the entries with `gone: true`.

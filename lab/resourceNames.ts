@@ -1,4 +1,4 @@
-/** What the logical names of all resources of the stand-alone program begin with: the name of its cluster in index.ts. */
+/** What the logical names of all resources of the stand-alone program begin with: the name of its cluster in library/fromStackFile.ts. */
 const prefix = "cluster-";
 
 /** A logical name without what all have in common: `cp1-join` for `cluster-cp1-join`. */

@@ -22,7 +22,7 @@ export async function commit(): Promise<string> {
   const git = async (args: readonly string[]): Promise<string> =>
     (await attempt("git", args, { cwd: checkout })).stdout.trim();
   const hash = (await git(["rev-parse", "--short", "HEAD"])) || "unknown commit";
-  const product = ["index.ts", "components", "config", "package-lock.json"];
+  const product = ["index.ts", "components", "config", "library", "package-lock.json"];
   const changed = await git(["status", "--porcelain", "--", ...product]);
   return changed === "" ? hash : `${hash} with uncommitted changes`;
 }

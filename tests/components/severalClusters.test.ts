@@ -1,4 +1,6 @@
-import { HighlyAvailableCluster } from "../../components/highlyAvailableCluster";
+import { createCluster } from "../../components/createCluster";
+import { readState } from "../../components/engine/readState";
+import { ClusterComponent } from "../../library/clusterComponent";
 import { loadConfig } from "../support/loadConfig";
 import { outputsOf } from "../support/product";
 import { projectName, setConfig, stackName } from "../support/pulumiConfig";
@@ -9,7 +11,12 @@ let resources: readonly Registration[];
 beforeAll(async () => {
   setConfig(stackFile({ controlPlanes: 1, etcd: 3, balancers: 2, virtualIp: true }, agent));
   const program = () =>
-    ["blue", "green"].map((name) => new HighlyAvailableCluster(name, loadConfig()));
+    ["blue", "green"].map(
+      (name) =>
+        new ClusterComponent(name, async (parent) =>
+          createCluster(name, loadConfig(), await readState(name, parent), parent),
+        ),
+    );
   const run = await registrations(program, outputsOf, { project: projectName, stack: stackName });
   resources = run.resources;
 });

@@ -130,7 +130,7 @@ describe("the manual's index", () => {
     expect([...moved.keys()].filter((name) => listed.has(name))).toEqual([]);
   });
 
-  // The list has what released versions name. An entry only goes if its page has moved, and no script of any release names it.
+  // The list has what the scripts and alerts of released versions name. A command's own messages come with their version's manual.
   it.each(releasedLinks)("leads to %s, which a released version names", (link) => {
     const [name, anchor] = link.split("#");
     // Alerts have the path of the runbooks as a link, and stay in Prometheus after an update.

@@ -171,15 +171,14 @@ describe("the library", () => {
     expect(node("-e", script)).toEqual({ status: 0, stdout: "", stderr: "" });
   });
 
-  it("gives programs the schema and the modules that they have always imported, but no others", () => {
+  it("gives programs the schema and package.json, but no other file", () => {
     const script = `
       const load = (name) => require("kubeadm-ha/" + name);
-      console.log(load("components/highlyAvailableCluster").HighlyAvailableCluster.name, load("config/clusterConfig").resolveConfig.name,
-        load("config/readStackFile").readStackFile.name, load("stack-file.schema.json").type, load("package.json").name);
+      console.log(load("stack-file.schema.json").type, load("package.json").name);
       require("node:assert").throws(() => load("dist/cli/shared/project/stack.js"), { code: "ERR_PACKAGE_PATH_NOT_EXPORTED" });`;
     expect(node("-e", script)).toEqual({
       status: 0,
-      stdout: "StackFileCluster resolveConfig readStackFile object kubeadm-ha\n",
+      stdout: "object kubeadm-ha\n",
       stderr: "",
     });
   });
@@ -206,12 +205,6 @@ describe("the types", () => {
     import { HighlyAvailableCluster, HighlyAvailableClusterArgs } from "kubeadm-ha";
     export const kubernetes: HighlyAvailableClusterArgs["kubernetes"] = { version: 1.37 };
     export const endpoint = (cluster: HighlyAvailableCluster): number => cluster.endpoint;
-  `;
-  const former = `
-    import { HighlyAvailableCluster } from "kubeadm-ha/components/highlyAvailableCluster";
-    import { resolveConfig } from "kubeadm-ha/config/clusterConfig";
-    import { readStackFile } from "kubeadm-ha/config/readStackFile";
-    export const endpoint: string = new HighlyAvailableCluster("cluster", resolveConfig(readStackFile())).endpoint;
   `;
 
   /** The errors in these programs and in the package's declarations, and all files that the compiler has read. */
@@ -250,10 +243,5 @@ describe("the types", () => {
     ]);
     expect(files).toContain("node_modules/kubeadm-ha/dist/library/args.d.ts");
     expect(files.filter((file) => file.includes("/zod/"))).toEqual([]);
-  });
-
-  it.each([classic, modern])("of the former modules are found with %j", (options) => {
-    const { errors } = check("typescript", options, { "former.ts": former });
-    expect(errors).toEqual([]);
   });
 });

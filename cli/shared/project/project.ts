@@ -38,8 +38,7 @@ export function projectAt(directory: string): Project | undefined {
   }
   const relativePath = path.relative("", file);
   const { text, top } = readPulumiYaml(file, relativePath);
-  // `top` has the file's top-level keys. In older Pulumi projects, `config` may be a string, which means the same as `stackConfigDir`.
-  const { name, config, main, stackConfigDir = config } = top;
+  const { name, config, main, stackConfigDir } = top;
   if (typeof name !== "string") throw new Failure(`${relativePath} has no \`name\``);
   const resolvePath = (relative: unknown): string =>
     path.resolve(directory, typeof relative === "string" ? relative : "");
@@ -76,7 +75,7 @@ function entryFileTextIn(directory: string): string | undefined {
 
 /** Guesses {@link Project.readsStackFile} from which of kubeadm-ha's exports the program's source mentions. */
 function readsStackFile(program: string): boolean | undefined {
-  if (/\b(clusterFromStackFile|readStackFile)\b/.test(program)) return true;
+  if (/\bclusterFromStackFile\b/.test(program)) return true;
   return /\bHighlyAvailableCluster\b/.test(program) ? false : undefined;
 }
 

@@ -9,18 +9,12 @@ import { isMocked } from "../../engine/isMocked";
 import { throwPlainly } from "../../engine/plainError";
 import { outputOf } from "../../engine/printed";
 import { holderVariable } from "../../lock/holder";
-import type { ClientAccess, Health } from "../../state/outputs";
+import type { ClusterOutputs } from "../../state/clusterOutputs";
+import type { Health } from "../../state/outputs";
+import { clusterAddressesOf, inventoryOf } from "../hosts/inventory";
 import { ClusterPki } from "../pki/clusterPki";
 import type { Run } from "./beginRun";
 import { markEnd } from "./runRecords";
-
-/** The cluster's outputs that come from its resources. */
-export interface CreatedCluster {
-  readonly kubeconfig: pulumi.Output<string>;
-  readonly health: pulumi.Output<Health>;
-  /** The credentials with which Prometheus reads metrics; `undefined` without the setting `monitoring`. */
-  readonly monitoring: pulumi.Output<ClientAccess> | undefined;
-}
 
 /**
  * Records that the run has ended, and releases the lock that keeps other operations away from the cluster.
@@ -33,7 +27,7 @@ export function endRun(
   pki: ClusterPki,
   verifyCommand: remote.Command,
   lastSteps: Dependencies,
-): CreatedCluster {
+): ClusterOutputs {
   // The ledger lists the steps of this run. `close` waits for them, and resolves to false if Pulumi has skipped some, as with `--target`.
   // It rejects if a step has failed, or if Pulumi would delete a resource although it has skipped steps. The rejection fails the program,
   // which keeps Pulumi from deleting anything. `throwPlainly` rethrows the error in a form to which Pulumi adds no text.
@@ -56,6 +50,8 @@ export function endRun(
     if (isByHand && plan.hasWork) void pulumi.log.info(plan.closing);
   });
   return {
+    ...clusterAddressesOf(config),
+    inventory: inventoryOf(config),
     // The kubeconfig waits for the smoke test, because whatever uses the kubeconfig needs a cluster that works.
     kubeconfig: pulumi.all([pki.kubeconfig, verifyCommand.id]).apply(([text]) => text),
     // `outputOf` gives what a Command has printed.

@@ -247,7 +247,15 @@ it("a clone of today, installed without the tools for development, has no change
   todaysClone.write(stackFile, project.read(stackFile));
   copyKeysTo(todaysClone);
   await todaysClone.pulumi(["preview", "--stack", stack, "--expect-no-changes"]);
-  const status = await todaysClone.output("npm", ["run", "-s", "status", "--", "--stack", stack]);
+  const status = await todaysClone.output("npm", [
+    "run",
+    "-s",
+    "kubeadm-ha",
+    "--",
+    "status",
+    "--stack",
+    stack,
+  ]);
   expect(status).toMatch(new RegExp(`^${stack} is healthy `));
   expect(existsSync(path.join(todaysClone.folder, "dist"))).toBe(false);
 });
