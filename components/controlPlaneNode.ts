@@ -23,7 +23,10 @@ export interface ControlPlaneNodeArgs {
  * A member of the control plane: an API server, a controller manager, a scheduler and, with stacked etcd, an etcd member.
  *
  * The component runs `kubeadm join` after the resources of `opts.dependsOn`. The join does nothing on a host that is a member already,
- * such as the host that has run `kubeadm init`. This component does not update a running node: controlPlaneUpdates.ts does that.
+ * such as the host that has run `kubeadm init`.
+ *
+ * Unlike a worker's, the node's update is no part of the component: all running control plane nodes are updated before the first new one
+ * joins, because no node may be newer than an API server (resources/kubernetes/controlPlaneUpdates.ts).
  */
 export class ControlPlaneNode extends pulumi.ComponentResource implements JoinedNode {
   readonly spec: NodeSpec;

@@ -1,7 +1,4 @@
-// The Pulumi component for `etcd.topology: external`. Each call of `runStep` registers a Command that runs one script on a host:
-// - The script reads `parameters`. It does not read `runsAgainFor`, but runs again when one of those values changes.
-// - `publicOutput` says that the output is no secret, so that other resources may use it.
-// - With `host.forCluster`, the Command is named after the cluster instead of the host, so another host can take the step over.
+// The Pulumi component for `etcd.topology: external`.
 import type { remote } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 
@@ -10,6 +7,7 @@ import { etcdVersionOf, type HostEntry } from "../config/facts/topology";
 import type { ClusterConfig } from "../config/clusterConfig";
 import type { ExternalEtcdSpec, Spec } from "../config/schema/spec";
 import { runStep, type Dependencies, type StepInputs } from "./engine/command";
+import { LastingPart } from "./engine/part";
 import { digestOf } from "./engine/placeholders";
 import { printedIdOf, outputOf } from "./engine/printed";
 import { memberParameters } from "./render/etcd/parameters";
@@ -60,7 +58,7 @@ export interface EtcdClusterArgs {
  * promoted when it is in sync. On a host that is a member already, the join only applies a new version, settings or certificates.
  * Members that have left the stack file are removed later in the run, by {@link reconcileMembers}.
  */
-export class EtcdCluster extends pulumi.ComponentResource implements ExternalEtcd {
+export class EtcdCluster extends LastingPart implements ExternalEtcd {
   /** The step that records the wanted members, and refuses a change that would cost etcd its quorum. */
   readonly membersChecked: remote.Command;
   /** The client certificate with which the API servers log in to etcd. */
@@ -88,7 +86,7 @@ export class EtcdCluster extends pulumi.ComponentResource implements ExternalEtc
     private readonly args: EtcdClusterArgs,
     opts: pulumi.ComponentResourceOptions,
   ) {
-    super("kubeadm-ha:index:EtcdCluster", name, {}, opts);
+    super("EtcdCluster", name, {}, opts);
     const { spec, etcd, state, hosts } = args;
     this.version = etcdVersionOf(spec, etcd);
     this.intermediate = intermediateEtcd(state, spec);
@@ -107,16 +105,13 @@ export class EtcdCluster extends pulumi.ComponentResource implements ExternalEtc
 
     this.apiServerClient = this.etcdPki.apiServerClient;
     this.takenOver = spec.adopt === undefined ? undefined : initialized;
-    this.registerOutputs();
   }
 
   /** A text that changes when the stack file drops members, so that the API servers' updates run again and stop using them. */
   get membersRemoved(): pulumi.Output<string> {
-    return outputOf(this.membersChecked).apply((printed) => {
-      // The step `check-etcd-members` prints the time. If the stack file has dropped members, a space and their names follow.
-      const hasRemovedMembers = printed.includes(" ");
-      return hasRemovedMembers ? printed : "";
-    });
+    return outputOf(this.membersChecked).apply((printed) =>
+      droppedMembersIn(printed).length > 0 ? printed : "",
+    );
   }
 
   /** The members' joins, after which all members are healthy. */
@@ -125,7 +120,7 @@ export class EtcdCluster extends pulumi.ComponentResource implements ExternalEtc
   }
 
   /**
-   * Removes the members that the stack file no longer has, and verifies that the others are healthy.
+   * Removes the members that the stack file no longer has, and verifies that the others are healthy. This completes the component.
    *
    * @param apiServersUpdated the Commands after which no API server uses the removed members any more.
    * @returns a Command that prints a line for each member: its id, followed by its name if the member does not serve.
@@ -135,7 +130,7 @@ export class EtcdCluster extends pulumi.ComponentResource implements ExternalEtc
     const members = this.members.map(({ host: { name, address, mode }, joined }) => {
       return { name, address, id: printedIdOf(joined), mode };
     });
-    return runStep(first.forCluster, "reconcile-etcd-members", {
+    const reconciled = runStep(first.forCluster, "reconcile-etcd-members", {
       parameters: {
         CLUSTER_ID: this.args.pki.clusterId,
         MEMBERS: pulumi.output(members).apply(joinedEtcdLines),
@@ -151,6 +146,8 @@ export class EtcdCluster extends pulumi.ComponentResource implements ExternalEtc
         RESTORED: this.restoreId,
       },
     });
+    this.complete();
+    return reconciled;
   }
 
   private createCertificates(): EtcdPki {
@@ -327,4 +324,9 @@ export class EtcdCluster extends pulumi.ComponentResource implements ExternalEtc
     const { spec, etcd, pki } = this.args;
     return memberParameters(spec, etcd, host, pki.clusterId);
   }
+}
+
+/** Reads what the step `check-etcd-members` prints: the time, and then the names of the members that the stack file has dropped. */
+function droppedMembersIn(printed: string): string[] {
+  return printed.split(" ").slice(1);
 }

@@ -6,6 +6,7 @@ import { sharedFormerBalancerOf } from "../config/facts/formerLoadBalancer";
 import { loadBalancerHostsOf, loadBalancerOnControlPlanes } from "../config/facts/topology";
 import type { ManagedLoadBalancerSpec, Spec } from "../config/schema/spec";
 import { runStep } from "./engine/command";
+import { LastingPart } from "./engine/part";
 import {
   balancerOf,
   balancerParameters,
@@ -41,7 +42,7 @@ export interface LoadBalancerArgs {
  * The hosts are configured one after the other, so that a change never takes all of them down at once. With `kind: existing`, the user
  * manages the load balancer, and this component registers no step.
  */
-export class LoadBalancer extends pulumi.ComponentResource {
+export class LoadBalancer extends LastingPart {
   /** The Commands after which the hosts accept connections. Whatever needs the API's endpoint depends on these Commands. */
   readonly configured: readonly remote.Command[];
 
@@ -52,25 +53,34 @@ export class LoadBalancer extends pulumi.ComponentResource {
   private readonly hosts: readonly Host[];
 
   constructor(name: string, args: LoadBalancerArgs, opts: pulumi.ComponentResourceOptions) {
-    super("kubeadm-ha:index:LoadBalancer", name, {}, opts);
+    super("LoadBalancer", name, {}, opts);
     this.args = args;
     this.hosts = args.hosts.of(loadBalancerHostsOf(args.spec));
     this.balancer = balancerOf(args.spec);
 
     this.configured = this.balancer ? this.configure(this.balancer) : [];
-    this.registerOutputs();
   }
 
   /**
    * Registers the steps that verify that every load balancer reaches every API server, and that the virtual IP leads to the API servers.
-   * The steps come after the joins of the control plane nodes.
+   * The steps come after the joins of the control plane nodes, and complete the component.
    *
    * @param clusterSmokeTest the step with the cluster's smoke test. A host runs one step at a time, and the smoke test may take long, so
    *   load balancers on control plane nodes wait for it.
    */
   verify(controlPlanes: readonly JoinedNode[], clusterSmokeTest: remote.Command): remote.Command[] {
-    const { balancer } = this;
-    if (balancer === undefined) return [];
+    const verified = this.balancer
+      ? this.verifyHosts(this.balancer, controlPlanes, clusterSmokeTest)
+      : [];
+    this.complete();
+    return verified;
+  }
+
+  private verifyHosts(
+    balancer: ManagedLoadBalancerSpec,
+    controlPlanes: readonly JoinedNode[],
+    clusterSmokeTest: remote.Command,
+  ): remote.Command[] {
     const smokeTest = loadBalancerOnControlPlanes(this.args.spec) ? [clusterSmokeTest] : [];
     return this.hosts.map((host) =>
       runStep(host, "verify-load-balancer", {

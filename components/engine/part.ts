@@ -16,10 +16,15 @@ export class Part extends pulumi.ComponentResource {
   }
 }
 
-/** A part whose name must not appear as `created` before its steps have run. Pulumi shows it as `creating` until the run ends. */
+/** A part that gets children after its constructor. Pulumi shows it as `creating` until it calls {@link complete}, or the run ends. */
 export class LastingPart extends Part {
   /** Pulumi takes a component for finished when it registers its outputs, which the SDK would do at once. */
   protected override registerOutputs(): void {
     return;
+  }
+
+  /** Tells Pulumi that the part has all its children. */
+  protected complete(): void {
+    super.registerOutputs();
   }
 }

@@ -10,7 +10,7 @@ import type { StackState } from "../../state/state";
 import type { Hosts } from "../hosts/hosts";
 
 /** The step only exists once Traefik has moved. It then stays in the stack, and only runs again for another move. */
-export function extendIngress(
+export function extendIngressIfMoved(
   {
     spec,
     state,

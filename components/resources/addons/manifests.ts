@@ -30,7 +30,7 @@ import { sendingHooks } from "./send";
  *
  * @param dependsOn all other steps at the end of a run.
  */
-export function applyManifests(
+export function applyManifestsIfAny(
   cluster: Cluster,
   dependsOn: Dependencies,
 ): remote.Command | undefined {

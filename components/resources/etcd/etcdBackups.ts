@@ -24,7 +24,7 @@ export interface EtcdMember {
  * @param smokeTest the cluster's smoke test, after which the check runs.
  * @returns all Commands that were registered.
  */
-export function scheduleBackups(
+export function scheduleBackupsIfOwnEtcd(
   cluster: BackedUpCluster,
   members: readonly EtcdMember[],
   smokeTest: remote.Command,

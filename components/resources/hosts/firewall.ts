@@ -110,7 +110,7 @@ export function admitOnRemovedHosts(
  *
  * @param dependsOn the last Commands of the run. A removed node needs its connections until it is drained and has left etcd.
  */
-export function dismissFormerHosts(
+export function dismissFormerHostsIfFirewall(
   machines: readonly Machine[],
   dependsOn: Dependencies,
 ): Promise<remote.Command[]> {

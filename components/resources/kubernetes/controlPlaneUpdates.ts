@@ -31,7 +31,7 @@ export interface ControlPlaneUpdates {
  * @param previous the Command after which the updates begin.
  * @param workersUpdated the workers' updates, if they must come first, as in a rollback.
  */
-export function updateControlPlanes(
+export function updateRunningControlPlanes(
   cluster: Cluster,
   previous: remote.Command,
   workersUpdated: readonly remote.Command[] = [],
@@ -51,7 +51,7 @@ export function updateControlPlanes(
         ...updateInputsOf(cluster, node),
         parent: cluster.beforeJoins,
         dependsOn,
-        // `verifyKubelets` reads this step's output, which says whether the update has postponed the verification of kubelets.
+        // `verifyKubeletsIfEnabled` reads this step's output, which says whether the update has postponed the verification of kubelets.
         publicOutput: kubeadm.verifiesKubelets,
       });
       byNode.set(node.host.name, updated);
@@ -73,7 +73,7 @@ export function updateControlPlanes(
  * @param nodesUpdated a Command that follows the joins and updates of all nodes.
  * @returns the last Command, which is `nodesUpdated` if no node has such settings.
  */
-export function applyOwnSettings(
+export function applyOwnSettingsIfAny(
   cluster: Cluster,
   joined: readonly JoinedNode[],
   nodesUpdated: remote.Command,
@@ -100,7 +100,7 @@ export function applyOwnSettings(
  * @param nodesUpdated a Command that follows the updates of all nodes.
  * @returns the last Command; `undefined` if kubelets request no serving certificates.
  */
-export function verifyKubelets(
+export function verifyKubeletsIfEnabled(
   cluster: Cluster,
   updates: ControlPlaneUpdates,
   nodesUpdated: remote.Command,

@@ -83,7 +83,7 @@ export function beginEncryption(
  *
  * @param verified the step with the smoke test. The rewrite passes through the user's admission webhooks, so the cluster must work first.
  */
-export function encryptOlderSecrets(
+export function encryptOlderSecretsIfEnabled(
   { spec, state, kubeadm, pki, afterJoins, restoreId, first }: Cluster,
   verified: remote.Command,
 ): remote.Command | undefined {

@@ -129,7 +129,7 @@ function moveNodes(
  *
  * @param initialized the cluster's initialization, and the restore if there is one.
  */
-export function publishEndpoint(
+export function publishEndpointIfMoved(
   cluster: Cluster,
   initialized: Dependencies,
 ): remote.Command | undefined {
@@ -150,7 +150,7 @@ export function publishEndpoint(
  *
  * @param dependsOn all other steps, because the new endpoint may only reach some pods through an add-on's manifest.
  */
-export function leaveEndpoint(
+export function leaveEndpointIfMoved(
   cluster: Cluster,
   members: ClusterMembers,
   dependsOn: Dependencies,

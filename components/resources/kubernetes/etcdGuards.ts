@@ -11,7 +11,7 @@ import type { Cluster } from "./cluster";
  * @param verified the smoke test. The guards are installed after it, because all changes of etcd's members are done by then. The test also
  *   occupies the first control plane node, which runs only one step at a time.
  */
-export function guardApiServers(
+export function guardApiServersIfExternalEtcd(
   { spec, controlPlanes, afterJoins }: Cluster,
   verified: remote.Command,
 ): remote.Command[] {

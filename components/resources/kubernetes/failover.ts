@@ -16,7 +16,7 @@ import type { JoinedNode } from "./join";
  * @param controlPlanesUpdated the Command (Pulumi's resource for a step) after which these steps begin.
  * @returns the last Command, or `controlPlanesUpdated` if no node needs the step.
  */
-export function useLoadBalancer(
+export function applyFailoverIfSet(
   { spec, state, turns, restoreId, afterJoins: parent }: Cluster,
   controlPlanes: readonly JoinedNode[],
   controlPlanesUpdated: remote.Command,

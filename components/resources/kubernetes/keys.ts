@@ -17,7 +17,7 @@ import type { JoinedNode } from "./join";
  * @param updated the update of the last control plane node.
  * @returns the Command that joins must wait for.
  */
-export function publishKeys(
+export function publishKeysIfChanged(
   { pki, restoreId, beforeJoins, first }: Cluster,
   updated: remote.Command,
 ): remote.Command {
@@ -38,7 +38,7 @@ export function publishKeys(
  * @param reconciled a Command that runs after all nodes have joined and are updated.
  * @returns the last Command.
  */
-export function endKeyChange(
+export function endKeyChangeIfAny(
   { pki: { keys }, restoreId, turns, first, afterJoins: parent }: Cluster,
   controlPlanes: readonly JoinedNode[],
   reconciled: remote.Command,

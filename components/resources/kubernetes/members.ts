@@ -50,7 +50,7 @@ export function wantedMembers({ spec, hosts }: Cluster): pulumi.Output<string> {
  *
  * @param dependsOn the cluster's initialization, and the restore if there is one.
  * @param scope `members` is the usual check. A restore runs the step twice more: as `workers` for the workers that have waited, and at its
- *   end as `pod-security` (see {@link checkRestoredPods}).
+ *   end as `pod-security` (see {@link checkPodsIfRestored}).
  */
 export function checkMembers(
   cluster: Cluster,
@@ -101,7 +101,7 @@ export function checkMembers(
  *
  * @param dependsOn all other steps, because the pod network and add-ons may change the labels.
  */
-export function checkRestoredPods(
+export function checkPodsIfRestored(
   cluster: Cluster,
   { hosts }: ClusterMembers,
   dependsOn: Dependencies,

@@ -21,7 +21,7 @@ import { rollBackInPlace } from "./rollback";
  * @param initialized the step that runs `kubeadm init`. A restore waits for it, and does not make it run again.
  * @returns the restore's last step, for later steps to depend on; `undefined` without a restore.
  */
-export function restoreCluster(
+export function restoreClusterIfAsked(
   cluster: Cluster,
   initialized: remote.Command,
 ): remote.Command | undefined {

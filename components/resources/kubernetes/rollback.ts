@@ -24,7 +24,10 @@ const resourceSuffixes = {
  * @param previous the Command that the first node waits for.
  * @returns the last Command; `previous` if there is no rollback in turns.
  */
-export function rollBackKubelets(cluster: Cluster, previous: remote.Command): remote.Command {
+export function registerKubeletRollbackIfAny(
+  cluster: Cluster,
+  previous: remote.Command,
+): remote.Command {
   let last = previous;
   for (const node of nodesWithRollback(cluster, "in-turns")) {
     // A node's turn waits for the node before it, and for the step that puts the cluster's keys on its host.

@@ -28,7 +28,7 @@ export function publishRoster(cluster: Cluster, membersRemoved: Dependencies): r
  *
  * @param restored the restore's last step; `undefined` without a restore.
  */
-export function restoreRoster(
+export function replaceRosterIfRestored(
   cluster: Cluster,
   restored: remote.Command | undefined,
 ): remote.Command | undefined {

@@ -26,7 +26,7 @@ export interface AdmittedWorkers {
 }
 
 /** Prepares and checks the workers that have waited for a restore. In any other run, it registers nothing. */
-export async function admitWorkers(
+export async function admitWorkersIfWaiting(
   cluster: Cluster,
   { membersChecked, readyForJoins, networkInstalled }: BeforeWorkers,
 ): Promise<AdmittedWorkers> {
