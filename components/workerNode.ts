@@ -69,8 +69,7 @@ function updateWorker(
   parent: WorkerNode,
 ): remote.Command {
   const updateArgs = workerUpdate(cluster.settings, spec, cluster.pki.keys);
-  // The kubelet may restart, so the step runs in a turn. `turns.take` waits for the listed Commands, checks the worker's applications, and
-  // drains the worker if necessary. It then calls the function with the resources that the step must wait for.
+  // The kubelet may restart, so the step runs in a turn.
   return cluster.turns.take(host, "update", [joined, ...updatesAfter], (dependsOn) =>
     runStep(host, "update-worker", { ...updateArgs, parent, dependsOn }),
   );

@@ -1,5 +1,5 @@
-// The hooks that Pulumi calls before a Command connects to its host, and after the connection has failed. A Command is the resource of
-// @pulumi/command that runs one step over SSH. "The plugin" is that package's provider, which makes the connections.
+// The hooks that Pulumi calls before a Command connects to its host, and after the connection has failed. "The plugin" is the provider of
+// @pulumi/command, which makes the connections.
 import { AsyncResource } from "node:async_hooks";
 import { setTimeout as pause } from "node:timers/promises";
 

@@ -47,7 +47,7 @@ export class ClusterHooks {
     return { beforeCreate: [hook] };
   }
 
-  /** Returns the hooks that show the warnings in a Command's output. A Command is the resource that runs a step. */
+  /** Returns the hooks that show the warnings in a Command's output. */
   warn(): pulumi.ResourceHookBinding {
     this.cachedWarningHook ??= warningHook(this.cluster);
     return { afterCreate: [this.cachedWarningHook], afterUpdate: [this.cachedWarningHook] };

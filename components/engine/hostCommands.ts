@@ -1,8 +1,7 @@
-// Registers the special steps of a host as Commands, which are Pulumi resources that run a command over SSH. Ordinary steps use `runStep`
-// (command.ts), which calls a script that is installed on the host. It cannot serve two kinds of steps:
+// Registers the special steps of a host as Commands. Ordinary steps use `runStep` (command.ts), which calls a script that is installed on
+// the host. It cannot serve two kinds of steps:
 // - steps that run before the scripts are installed: the host key and the preflight;
 // - steps that run something when Pulumi deletes them: the teardown, the claim and the monitoring.
-// A `target` is the host with its connection. A `site` is a target plus what is needed to name the host's Commands.
 import type { remote } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 
@@ -38,7 +37,7 @@ export function runPreflight(
 ): remote.Command {
   const { target } = site;
   // `bash -s` reads three things from standard input: a line that switches to root, the parameters, and the compressed script of the
-  // checks. No script reads the values in `runsAgainFor`. They only make the step run again when they change.
+  // checks.
   const switchToRoot = withSudo(target.host.name, target.host.login.user);
   const texts = { before: switchToRoot, after: packed(preflightProgram(parameters)) };
   return command(commandNameOf(site, "preflight", resource), "preflight", target, options, {

@@ -3,8 +3,8 @@
 // With --target, --exclude or --continue-on-error, Pulumi goes on after a step that it has left out or that has failed, and does not tell
 // the program. Pulumi could then erase a removed worker that no step has drained.
 //
-// Each step is a Command resource, whose outputs repeat the inputs with which it last ran. So a step is done if its outputs equal the
-// inputs that the program has asked for in this run (docs/develop/design.md#runs-that-leave-steps-out).
+// A Command's outputs repeat the inputs with which it last ran. So a step is done if its outputs equal the inputs that the program has
+// asked for in this run (docs/develop/design.md#runs-that-leave-steps-out).
 import type { remote } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 
@@ -126,7 +126,7 @@ export class Ledger {
     for (const next of reached) {
       const name = this.notDone.get(next);
       if (name !== undefined) return name;
-      // `dependsOn` may be an Output, with one resource or a list. `settle` awaits it, and `known` is `undefined` for an unknown value.
+      // `dependsOn` may be an Output, with one resource or a list.
       const { known } = await settle(pulumi.output(this.dependencies.get(next) ?? []));
       for (const earlier of [known?.value ?? []].flat()) reached.add(earlier);
     }

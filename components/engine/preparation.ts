@@ -55,8 +55,8 @@ export function runPreparation<S extends PrepareStep>(
   const shouldUpload = target.isOutOfReach ? wasUploaded : acceptsUpload;
   // This returns a list with the upload, or an empty list if the program goes on standard input.
   const registerUploads = async (): Promise<remote.CopyToRemote[]> => {
-    // A preview may not know yet whether the host takes SFTP. `known` is undefined then, and an upload is assumed. `apply` cannot be used
-    // here, because it skips its function for an unknown value, and the preview would not show the changed parameters.
+    // A preview may not know yet whether the host takes SFTP. An upload is then assumed. `apply` cannot be used here, because it skips its
+    // function for an unknown value, and the preview would not show the changed parameters.
     const { known } = await settle(pulumi.output(shouldUpload));
     if (known?.value === false) return [];
     return [upload(uploadName, target, program, { parent, dependsOn: [claim] })];

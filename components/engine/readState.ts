@@ -124,7 +124,6 @@ async function unaliasedUrn(
   const internals = component as PrivateResourceFields;
   if (previousUrns.length === 0 || mayPassAliasesOn(internals.__parentResource)) return undefined;
   // Pulumi recognizes the cluster if its present URN, or one of its aliases, is in the state.
-  // `settle` awaits an Output. `known` is `undefined` if the value is unknown, as it can be in a preview.
   const { known } = await settle(pulumi.all([component.urn, ...(internals.__aliases ?? [])]));
   if (known === undefined) return undefined;
   const previous = previousUrns.map(typesAndNameOf);

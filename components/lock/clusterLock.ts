@@ -170,8 +170,7 @@ export class ClusterLock {
     const { hosts, refusal } = this.options;
     const former = holderText(held);
     const patience = { limit: this.times.work, pause: this.times.pause };
-    // The action `look` makes a host say whether a step or a reboot is still under way there. `awaitLeftWork` asks all hosts until none
-    // is busy or the time is over, and returns the hosts that are still busy.
+    // The action `look` makes a host say whether a step or a reboot is still under way there.
     const ask = (host: LockHost): ReturnType<LockHost["ask"]> => host.ask(this.request("look"));
     // If this process dies during the wait, the next holder must wait too.
     this.mayHaveUnfinishedSteps = true;
@@ -237,7 +236,7 @@ export class ClusterLock {
 
 /** The warning for a caller that goes on without the lock. */
 function withoutLockWarning({ reasons, hasAskedApi }: Unavailable): string {
-  // If no node was reached, the cause may be on this machine. `sshClientFault` tests whether the program `ssh` works at all.
+  // If no node was reached, the cause may be on this machine.
   const fault = hasAskedApi ? undefined : sshClientFault();
   const failure = hasAskedApi
     ? "no API server stores it"

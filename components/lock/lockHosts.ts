@@ -34,7 +34,6 @@ export function lockHost(
   user: string,
   login: Login,
 ): LockHost {
-  // `stepCall` returns the remote command, and the standard input that goes with it.
   const callOf = (request: LockRequest) => stepCall({ name, user }, "lock-cluster", request);
   return {
     name,
@@ -45,7 +44,6 @@ export function lockHost(
         const { command, input } = callOf(request);
         const child = execFile("ssh", [...args, command], { timeout }, (error, stdout, stderr) => {
           remove?.();
-          // `ownOutput` drops whatever the host's login has printed before the step began.
           const lines = ownOutput(stdout).split("\n");
           if (error === null) return resolve(lines.map((line) => line.split("\t")));
           reject(new Error(stderr.trim().split("\n").at(-1) || "no answer"));

@@ -52,7 +52,6 @@ export async function lockForRun(
   if (engine === undefined || pulumi.runtime.isDryRun() || !clusterExists) return undefined;
   const noAgent = hasWork && config.spec.ssh.agent ? missingSshAgent() : undefined;
   if (noAgent !== undefined) throw new pulumi.RunError(noAgent);
-  // The key may be a Pulumi Output. `settle` awaits it, and gives `known` unless its value is unknown.
   const key = config.sshPrivateKey && (await settle(config.sshPrivateKey)).known?.value;
   const hosts = lockHostsOf(config, key);
   const lock = new ClusterLock({

@@ -53,7 +53,6 @@ export function ingressObjects(
     // The policies come first, so that they are in force when Traefik starts.
     ...ingressPolicies(settings, spec.kubernetes.version),
     { apiVersion: "v1", kind: "ServiceAccount", metadata },
-    // `grant` returns a role with these rules, and its binding to the ServiceAccount.
     ...grant("ClusterRole", name, accessRules),
     {
       apiVersion: "v1",

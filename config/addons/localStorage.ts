@@ -38,7 +38,7 @@ export function localStorageObjects(spec: Spec, directory: string): object[] {
       metadata: { ...metadata, name: helperAccount },
       automountServiceAccountToken: false,
     },
-    // `grant` gives a role with these rules, and its binding to the ServiceAccount `name`. `read` has the verbs get, list and watch.
+    // `read` has the verbs get, list and watch.
     ...grant("Role", name, [
       { apiGroups: [""], resources: ["pods"], verbs: [...read, ...write] },
       { apiGroups: [""], resources: ["configmaps", "pods/log"], verbs: read },

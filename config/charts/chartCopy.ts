@@ -1,6 +1,5 @@
-// Renders a copy of a Helm chart in which the template actions, the parts in `{{ }}`, are rewritten. A comparison with the real chart then
-// shows what the actions do: for example, what changes if `.Release.Revision` is 2. This only serves for warnings, and no object of a copy
-// reaches the cluster.
+// Renders a copy of a Helm chart in which the template actions are rewritten. A comparison with the real chart then shows what the actions
+// do: for example, what changes if `.Release.Revision` is 2. This only serves for warnings, and no object of a copy reaches the cluster.
 import { mkdirSync, mkdtempSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 

@@ -4,7 +4,7 @@
 //
 // A text search for `lookup` would warn of nearly every chart that includes Bitnami's library, whether the calls run or not.
 //
-// An "action" is the text between `{{` and `}}` in a template. A chart's "own objects" are the Secrets and ConfigMaps that it renders.
+// A chart's "own objects" are the Secrets and ConfigMaps that it renders.
 import { isTree, valueAt } from "../common/tree";
 import { hasExplicitNamespace } from "../sources/addons";
 import { tokensOf, withActions } from "./actions";
@@ -187,7 +187,6 @@ function silenceStubIn(
   copy: ChartCopy,
   { archive: { files } }: ChartWithValues,
 ): void {
-  // `source` is Helm's name for the template, and `file` is the template's path in the archive. They can differ for a subchart.
   const file = templateFileOf(source, files);
   const text = withActions(files.get(file) ?? "", redirectToStub);
   // Helm renders no file whose name begins with an underscore: templates/a.yaml becomes templates/_kubeadm-ha.lookup.a.yaml.

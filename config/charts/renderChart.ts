@@ -69,7 +69,6 @@ export function renderChart(
     entry.chart.uninstallHooks === true ? {} : skippedHooksOf(firstShown, secondShown);
   const shown = { ...firstShown, ...skippedHooks };
   const refusal = nondeterminismMessage(shown, { ...secondShown, ...skippedHooks });
-  // The second argument of a `ChartFault` names the chart's setting that is at fault.
   if (refusal !== undefined) throw new ChartFault(refusal, "values");
   const shownAddon = addonOf(entry, shown);
   const cautions = cautionsOf(subject, shown);

@@ -145,7 +145,6 @@ function cachedOrRenderedChart(
   const inputs = [helm.version, { ...entry, path: undefined }, fileDigests, cluster];
   const cached = cachedRendering(inputs, usedSecrets, () => {
     const archive = archiveOf(helm, chart, { registries, passwords });
-    // `applied` is what the hosts get, `shown` has placeholders instead of secrets, and `cautions` are warnings for the plan.
     const { applied, shown, cautions } = renderChart(helm, entry, archive, cluster, secrets);
     // Without secrets, `shown` is the same as `applied`, and is not cached a second time.
     if (usedSecrets.length === 0) return { applied, cautions, contents: readContents(applied) };

@@ -117,7 +117,6 @@ type Normalize = (name: unknown) => string;
 
 function mergedArgumentMap(shared: unknown, own: Tree, normalize: Normalize): Tree {
   const overridden = Object.keys(own).map(normalize);
-  // `argumentsOf` returns pairs of name and value, whether the shared arguments are a map or a list.
   const inherited = argumentsOf({ extraArgs: shared }).filter(
     ([name]) => !overridden.includes(normalize(name)),
   );

@@ -17,7 +17,6 @@ export function withFailover<S extends Spec>(spec: S): S {
   if (!hasFastFailover(spec)) return spec;
   const { kubernetes } = spec;
   const toleration = String(fastTimers.toleration);
-  // `withArguments` returns the user's section for a component, with those of these arguments that the user has not set.
   const apiServer = withArguments(spec, "apiServer", {
     "default-not-ready-toleration-seconds": toleration,
     "default-unreachable-toleration-seconds": toleration,

@@ -43,7 +43,7 @@ export const externalEtcd = z.strictObject({
     .describe(
       "Allow a single etcd host. If that host is lost, all data of the cluster is lost with it.",
     ),
-  version: exactVersion(3, "3.6.16")
+  version: exactVersion({ major: 3, example: "3.6.16" })
     .optional()
     .describe(
       "The exact etcd version. Default: the newest one known to work with the Kubernetes version. kubeadm refuses versions that are too old: kubeadm 1.37 requires 3.5.24 or later.",

@@ -45,7 +45,7 @@ function unknownKeys(pattern: RegExp, example: string): z.ZodOptional<z.ZodArray
 
 /** Kubernetes itself. */
 export const kubernetes = z.strictObject({
-  version: exactVersion(1, "1.37.2")
+  version: exactVersion({ major: 1, example: "1.37.2" })
     .describe(
       `The exact Kubernetes version, from 1.${lowest} to 1.${highest}. A new value upgrades the cluster, one minor version at a time.`,
     )

@@ -21,8 +21,7 @@ export const pool = z.strictObject({
   taints: taints
     .describe("Taints of the pool's Nodes. A worker's own taint with the same key and effect wins.")
     .meta({ examples: [[{ key: "dedicated", value: "database", effect: "NoSchedule" }]] }),
-  // The arguments of `exactVersion` are the major version, and an example for its error message.
-  kubeletVersion: exactVersion(1, "1.36.7")
+  kubeletVersion: exactVersion({ major: 1, example: "1.36.7" })
     .optional()
     .describe(
       `Holds the pool's kubelets at this exact version while \`kubernetes.version\` goes on, by at most ${kubeletSkew} minor versions. A higher value upgrades them. Default: \`kubernetes.version\`.`,

@@ -5,7 +5,7 @@ import { exactVersion } from "./values";
 /** The confirmation of a rollback to the previous minor version. */
 export const rollback = z
   .strictObject({
-    from: exactVersion(1, "1.37.2")
+    from: exactVersion({ major: 1, example: "1.37.2" })
       .describe(
         "The version of the upgrade that is rolled back. etcd keeps the release that belongs to this version, unless you have set another one.",
       )

@@ -46,7 +46,7 @@ export const linuxUser = z
  * An exact version with this major number, such as 1.30.2. A leading `v` is removed. YAML reads `1.30` as the number 1.3, so a number gets
  * the same message as a wrong text. The message does not quote the value, which would not be what the user has written.
  */
-export function exactVersion(major: number, example: string): z.ZodString {
+export function exactVersion({ major, example }: { major: number; example: string }): z.ZodString {
   const message = `must be an exact version such as ${example}, without leading zeros`;
   const pattern = new RegExp(String.raw`^v?${major}\.(0|[1-9]\d{0,2})\.(0|[1-9]\d{0,2})$`);
   return z

@@ -104,7 +104,6 @@ function parseCached(document: string): ParsedDocument {
   let parsed = documentCache.get(document);
   if (parsed === undefined) {
     let isAmbiguous = false;
-    // `kubectlScalars` adds kubectl's booleans and numbers, and calls back for each value that YAML 1.2 may read differently.
     const schema = yaml12.extend({ implicit: kubectlScalars(() => (isAmbiguous = true)) });
     const manifest = readDocument(document, schema);
     const values = manifest.objects.map(({ value }) => value);

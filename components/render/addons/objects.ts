@@ -42,7 +42,7 @@ export function manifestObjects(
   metricsServer = "",
 ): AppliedObject[] {
   const metricsObjects = readManifest(metricsServer).objects;
-  // metrics-server is treated as an add-on without a name. `listedObjectOf` gives its objects the form that those of add-ons have.
+  // metrics-server is treated as an add-on without a name.
   const sources = [
     {
       name: undefined,

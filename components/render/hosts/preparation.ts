@@ -249,7 +249,6 @@ function formerEndpointEntries(spec: Spec): HostAddress[] {
   const balancerOnSameHosts = sharedFormerBalancerOf(spec);
   if (balancerOnSameHosts !== undefined)
     return endpointEntries(spec, endpoint, balancerOnSameHosts);
-  // The former load balancer has other hosts. `specOfSeparateFormer` rebuilds the settings as they were before the move, with those hosts.
   const specBeforeMove = specOfSeparateFormer(spec);
   if (specBeforeMove === undefined) return [];
   return endpointEntries(specBeforeMove, endpoint, managedLoadBalancerOf(specBeforeMove));

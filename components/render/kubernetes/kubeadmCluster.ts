@@ -138,7 +138,6 @@ export function clusterConfiguration(cluster: KubeadmCluster): Tree {
   );
   // The sections below are built after the merge, because they add to the user's lists of arguments and names, which a merge would replace.
   const { apiServer } = configuration;
-  // `withControlPlaneFilesVolume` mounts the user's files, such as an audit policy, into each component whose arguments name one.
   return withControlPlaneFilesVolume({
     ...configuration,
     // These two are set again, because the user may have pasted kubeadm's placeholders for them, such as `clusterName: kubernetes`.

@@ -68,7 +68,6 @@ export function controlPlaneUpdate<T>(
   keys: KeyState,
   values: ControlPlaneValues<T>,
 ): ControlPlaneUpdate<T> {
-  // `specWithOverrides` merges the node's own settings over those of all nodes.
   const { containerd } = specWithOverrides(effective, node);
   return {
     parameters: {

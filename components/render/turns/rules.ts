@@ -1,5 +1,5 @@
-// A turn is the time in which a node may be drained or restarted. This file builds the parameters that tell the steps `begin-turn` and
-// `end-turn` the user's rules from `kubernetes.rollout`. Both `pulumi up` and the CLI use it.
+// Builds the parameters that tell the steps `begin-turn` and `end-turn` the user's rules from `kubernetes.rollout`. Both `pulumi up` and
+// the CLI use it.
 import { nodesForPods } from "../../../config/facts/topology";
 import type { Spec } from "../../../config/schema/spec";
 import { userCommands } from "../../steps/common";

@@ -39,7 +39,6 @@ export function applyManifestsIfAny(
   const wantsManifests = spec.metricsServer || config.addons.length > 0;
   const hadManifests = state.has("manifests");
   if (!wantsManifests && !hadManifests) return undefined;
-  // A Part is a Pulumi component that does nothing itself. This one groups the resources below in Pulumi's display.
   const parent = new Part("Manifests", `${name}-manifests`, {}, { parent: cluster.parent });
   const wanted = summariesOf(config);
   // The manifests can be large and secret, so the step's parameters only have a summary of each add-on (`wanted`). The manifests travel in
@@ -56,7 +55,6 @@ export function applyManifestsIfAny(
       formerMetrics: state.applied("apply-manifests")?.METRICS_SERVER ?? "",
     });
   };
-  // With `forCluster`, the step's resource is named after the cluster and not the host, so another control plane node can take it over.
   const applied = runStep(firstControlPlane.forCluster, "apply-manifests", {
     parameters: manifestParameters(spec, wanted, (nodes) =>
       createMetricsServerManifest(cluster, nodes, parent),

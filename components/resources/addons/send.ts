@@ -66,10 +66,8 @@ export function sendingHooks(
 }
 
 async function send(config: ClusterConfig, host: string, delivery: string): Promise<void> {
-  // `settle` awaits the Output with the private key, if the stack has such a key.
   const key = config.sshPrivateKey && (await settle(config.sshPrivateKey)).known?.value;
   const command = `${asRoot("apply-manifests", loginOf(config, host).user)} bash -s`;
-  // `StackAccess` builds the arguments of `ssh`. They may name temporary files, which `remove` deletes.
   const access = new StackAccess(config, key);
   await new Promise<void>((resolve, reject) => {
     const child = execFile("ssh", [...access.arguments(host), command], (error, _, stderr) => {

@@ -1,5 +1,4 @@
-// Registers the steps that set up etcd's regular backups. `runStep` makes a Pulumi Command that runs one script on a host. The step runs
-// again if a value in `runsAgainFor` changes, and `publicOutput` lets the user see its warnings.
+// Registers the steps that set up etcd's regular backups.
 import type { remote } from "@pulumi/command";
 
 import { runStep } from "../../engine/command";
@@ -30,7 +29,6 @@ export function scheduleBackupsIfOwnEtcd(
   smokeTest: remote.Command,
 ): remote.Command[] {
   const { backup, restore, etcd } = cluster.spec;
-  // A `Part` only groups the steps in Pulumi's display.
   const parent = new Part("EtcdBackups", `${cluster.name}-backups`, {}, { parent: cluster.parent });
   if (etcd.topology === "existing") return [];
   const scheduled: remote.Command[] = [];
@@ -50,7 +48,6 @@ export function scheduleBackupsIfOwnEtcd(
     scheduled.push(step);
   }
   const hosts = members.map(({ host }) => host);
-  // The check runs on the first host that is not in maintenance. `forCluster` names its Command after the cluster instead of that host.
   const first = hosts.find(({ mode }) => mode === "normal");
   if (!backup.enabled || first === undefined) return scheduled;
   const { keptKeys, options } = keepState(cluster, first.name, smokeTest);

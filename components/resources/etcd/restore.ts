@@ -66,7 +66,6 @@ export function prepareRestore(
   const id = restoreId(restore);
   const memberLines = hostLines(members.map(({ host }) => host));
   const others = available.filter((other) => other !== member).map(({ host }) => host);
-  // `secretsInstalled` is the step that puts the cluster's keys on a host.
   const ready = [...after, ...members.map(({ secretsInstalled }) => secretsInstalled)];
   // The source is accepted if the last successful `fetch-snapshot` had this restore's id. That was in an earlier run, which may have failed
   // later.

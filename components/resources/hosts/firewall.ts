@@ -1,7 +1,7 @@
 // The steps of the setting `firewall` (docs/develop/design.md#the-firewall). Each host's firewall admits the other hosts by address. If
 // the user turns the firewall off, the step `prepare` removes the rules.
 //
-// One script, `configure-firewall`, runs as three Commands, which are Pulumi's resources for steps. Their names in the state are:
+// One script, `configure-firewall`, runs as three Commands. Their names in the state are:
 //
 //   <host>-firewall        early in a run, loads the rules and admits new hosts
 //   <host>-admit-hosts     in a run that removes hosts, lets those and the others admit each other, where they do not yet
@@ -92,11 +92,9 @@ export function admitOnRemovedHosts(
 ): remote.Command[] {
   const HOSTS = hostsOf(config.spec).flatMap(addressesOf).toSorted().join(" ");
   return removedHostsOf(state, config).flatMap((host) => {
-    // `applied` returns the parameters with which a Command has last succeeded. A removed host keeps the rules that it got then. If it
-    // never got any, it has no firewall.
+    // A removed host keeps the rules that it last got. If it never got any, it has no firewall.
     const RULES = state.applied(`${host.name}-firewall`)?.RULES;
     if (RULES === undefined || postponed.has(host.name)) return [];
-    // The stack file no longer has the host's SSH login, so `siteOfRemoved` takes the login of `<host>-firewall` from the state.
     return runStep(siteOfRemoved(host, "firewall", state, config), "configure-firewall", {
       resource: "admit-hosts",
       parameters: { RULES, HOSTS },
@@ -134,7 +132,6 @@ export function dismissFormerHostsIfFirewall(
     .filter(({ args }) => hasFirewall(args.config.spec))
     // A host that is down has no previous parameters to keep if the run that gave it the firewall has failed.
     .filter((machine) => !machine.args.isFirewallPostponed || lastDismissalOf(machine));
-  // This is `withFirewall.map(dismiss)` in batches, which saves memory in a preview. The last argument picks the resource to wait for.
   return inBatches(withFirewall, dismiss, (command) => command);
 }
 

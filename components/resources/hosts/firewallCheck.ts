@@ -37,14 +37,14 @@ export async function checkFirewall(machines: readonly Machine[]): Promise<remot
   if (!bringsFirewall(state, spec) || isRestoring) {
     return machines
       .filter(({ name }) => state.has(`${name}-firewall-check`))
-      .map((machine) => listNodes(machine, /* isDue */ false));
+      .map((machine) => listNodes(machine, { isDue: false }));
   }
   // The first control plane node may be a new machine. In a takeover, all are new to the stack.
   const { stayingHosts } = membersOf(state, config);
   const asked = namesOf(stayingHosts, "control-plane")[0] ?? firstControlPlaneOf(spec).name;
   const machine = machines.find(({ name }) => name === asked);
   if (machine === undefined) return [];
-  const step = listNodes(machine, /* isDue */ true);
+  const step = listNodes(machine, { isDue: true });
   if (pulumi.runtime.isDryRun()) return [step];
   const printed = (await settle(step.stdout)).known?.value ?? "";
   const shutOut = shutOutNodes(printed, state, config);
@@ -55,7 +55,7 @@ export async function checkFirewall(machines: readonly Machine[]): Promise<remot
   );
 }
 
-function listNodes(machine: Machine, isDue: boolean): remote.Command {
+function listNodes(machine: Machine, { isDue }: { isDue: boolean }): remote.Command {
   // Pulumi only repeats a step whose inputs have changed, so each run passes the previous run's ATTEMPT plus one.
   const lastAttempt = machine.args.state.registered(`${machine.name}-firewall-check`)?.ATTEMPT;
   return runStep(machine, "list-node-addresses", {

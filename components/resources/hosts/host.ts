@@ -20,8 +20,7 @@ import { watchRoster } from "./watchRoster";
 
 /**
  * A machine that is prepared for its role. The constructor registers the steps for that: registries, packages and images, the firewall and
- * monitoring. Each step is a Command, the resource of @pulumi/command that runs a script over SSH.
- * `Machine` is the same host before any change, and is the Pulumi component that these steps belong to.
+ * monitoring. `Machine` is the same host before any change, and is the Pulumi component that these steps belong to.
  */
 export class Host {
   /** The host's name in the stack file, which is also the name of its Node. */

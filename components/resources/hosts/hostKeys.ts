@@ -1,5 +1,5 @@
-// Implements `ssh.trustOnFirstUse`: a Command (Pulumi's resource that runs a script over SSH) reads the host key of each new machine. The
-// key is then "pinned": it is stored, and all later connections require it.
+// Implements `ssh.trustOnFirstUse`: a Command reads the host key of each new machine. The key is then "pinned": it is stored, and all later
+// connections require it.
 //
 // The resource `StoredSettings` stores the pinned keys in Pulumi's state. The Command's output is no safe place for them, because
 // `pulumi up --replace` would make the Command read and accept another key.
@@ -90,7 +90,6 @@ async function loginWithHostKey(
   }
   const keyReader = readHostKey(name, target, { parent, dependsOn: [] });
   const { stdout } = keyReader;
-  // `settle` awaits an Output. `known` is `undefined` if Pulumi has no value for it, and otherwise has the value.
   const { known } = await settle(stdout);
   // A preview runs no Command, so a placeholder stands in for the key.
   if (known === undefined && pulumi.runtime.isDryRun()) {

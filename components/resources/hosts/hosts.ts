@@ -174,8 +174,6 @@ async function checkMachines(
   parent: pulumi.Resource,
   earlier?: CheckedMachines & { readonly after: pulumi.Resource },
 ): Promise<CheckedMachines> {
-  // `inBatches` works like `map`, but registers the resources in batches, which saves memory in a preview. Its last argument picks the
-  // resource of each item that a batch waits for.
   const machines = await inBatches(
     hosts,
     (args) => new Machine(`${name}-${args.host.name}`, args, { parent }, earlier?.after),

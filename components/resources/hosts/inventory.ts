@@ -33,7 +33,6 @@ export function inventoryOf({ spec, logins, bastion }: ClusterConfig): Inventory
     ...(spec.etcd.topology === "external" && { etcdVersion: etcdVersionOf(spec, spec.etcd) }),
     endpoint: endpointText(spec),
     ...(virtualIp !== undefined && { virtualIp }),
-    // The bastion is the jump host through which SSH reaches the hosts.
     ...(bastion !== undefined && { bastion: sshAddressOf(bastion) }),
     hosts: hostEntriesOf(spec).map(({ role, host: { name, address, maintenance } }) => ({
       name,

@@ -29,7 +29,6 @@ export class StoredSettings extends RecordKeeper {
     const { sshPrivateKey } = config;
     // `config.args` only exists if a program has passed the settings as arguments. The second record repeats neither them nor the SSH key.
     const args = kind === "settings" ? config.args : undefined;
-    // In a preview, an address that Pulumi does not know yet is a placeholder. `withoutPlaceholders` then makes the whole record unknown.
     const settings = withoutPlaceholders(JSON.stringify(recordOf({ ...config, args })));
     const storesKey = args !== undefined && sshPrivateKey !== undefined;
     this.registerOutputs(storesKey ? { settings, sshPrivateKey } : { settings });

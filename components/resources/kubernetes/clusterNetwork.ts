@@ -18,7 +18,6 @@ export function installClusterNetwork(cluster: Cluster, dependsOn: Dependencies)
   const { host } = cluster.first;
   const parameters = addonParameters(cluster.settings, config, host);
   const chart = config.charts?.network;
-  // `forCluster` names the Command after the cluster, so that another control plane node can take the step over.
   const installed = runStep(host.forCluster, "addons", {
     parameters,
     parent: cluster.beforeJoins,

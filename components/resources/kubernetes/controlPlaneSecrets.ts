@@ -29,7 +29,6 @@ export function installControlPlaneSecrets(
 ): Cluster {
   const { name, spec, config, hosts, beforeJoins } = context;
   const secrets = secretsOf(context, backupSettings);
-  // This is the time of the next renewal of the certificates that kubeadm issues. `beforeJoins` only groups resources in Pulumi's tree.
   const certificatesUntil = kubeadmRenewalTime(name, spec.kubernetes.certificates, {
     parent: beforeJoins,
     after: hosts.ready,
@@ -44,7 +43,6 @@ export function installControlPlaneSecrets(
     const host = hosts.get(node);
     return { spec: node, host, secretsInstalled: installOn(host, context, secrets) };
   });
-  // This is the first control plane node that is not in maintenance.
   const first = firstAvailable(controlPlanes);
   return {
     ...context,

@@ -1,6 +1,5 @@
 // Brings running control plane nodes to the Kubernetes version and the settings of the stack file. The nodes change one after the other,
-// and each update ends only when its node serves again. `runStep` creates a Command, the Pulumi resource that runs one step on a host.
-// Its `parent` only groups the resource in Pulumi's tree. Its `runsAgainFor` has values whose change makes the step run again.
+// and each update ends only when its node serves again.
 import type { remote } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 
@@ -40,12 +39,11 @@ export function updateRunningControlPlanes(
   // The first update waits for the secrets of all nodes, so that a failure there ends the run before any node has changed.
   const prepared = [...controlPlanes.map((node) => node.secretsInstalled), ...workersUpdated];
   const byNode = new Map<string, remote.Command>();
-  // Some upgrades first need a newer patch release of etcd on all nodes. If this one does not, the call returns `previous`.
+  // Some upgrades first need a newer patch release of etcd on all nodes.
   let last = installIntermediateEtcd(cluster, previous, prepared);
   for (const node of controlPlanes) {
     const beforeTurn = [last, ...prepared, ...(etcd?.joined ?? [])];
-    // `turns.take` surrounds the update with the checks of the node's applications, and returns the last Command of them all. So the
-    // update itself is stored in `byNode` from within the callback.
+    // `turns.take` returns the turn's last Command, so the update itself is stored in `byNode` from within the callback.
     last = turns.take(node.host, "update", beforeTurn, (dependsOn) => {
       const updated = runStep(node.host, "update-control-plane", {
         ...updateInputsOf(cluster, node),

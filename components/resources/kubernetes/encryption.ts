@@ -94,8 +94,6 @@ export function encryptOlderSecretsIfEnabled(
     (node) => node.maintenance && state.applied(`${node.name}-encrypt`) === undefined,
   );
   const { added: keysAddedByRotations, writer: writingKeyNumber } = pki.keys.secretKeys;
-  // `forCluster` runs the step on the first control plane node, but names it after the cluster.
-  // The script does not read `runsAgainFor`. A changed value there, such as another writing key, makes the rewrite run again.
   return runStep(first.host.forCluster, "encrypt-secrets", {
     parameters: {},
     parent: afterJoins,

@@ -7,9 +7,8 @@
 // 4. `publish-endpoint`: the cluster's own objects get the new endpoint.
 // 5. `leave-endpoint`: the run waits until the system's pods have left the former endpoint.
 //
-// The steps are added for a cluster's first move (`cluster.move`), and then stay in the stack. Pulumi runs a step again when a value in its
-// `runsAgainFor` changes. So the moves are counted, and the count (`MOVE`) makes all five steps run again for each further move.
-// The parents `beforeJoins` and `afterJoins` only group steps in Pulumi's display.
+// The steps are added for a cluster's first move (`cluster.move`), and then stay in the stack. The moves are counted, and the count
+// (`MOVE`) makes all five steps run again for each further move.
 import type { remote } from "@pulumi/command";
 
 import {
@@ -114,7 +113,6 @@ function moveNodes(
     const predecessors = predecessorsByNode.get(host.name)?.map((name) => moved.get(name)) ?? [];
     // Only the nodes that go first must depend on every `reach-endpoint`. The other nodes wait for their predecessors.
     const turnAfter = predecessors.length > 0 ? predecessors : reached;
-    // `turns.take` adds the checks before and after the node's step, and returns the turn's last Command.
     const last = turns.take(host, "use-endpoint", turnAfter, (dependsOn) =>
       nodeStep("use-endpoint", host, dependsOn),
     );
@@ -136,7 +134,6 @@ export function publishEndpointIfMoved(
   const { move } = cluster;
   const { host, secretsInstalled } = cluster.first;
   if (move === undefined) return undefined;
-  // `forCluster` names the Command after the cluster, and not after the host, so it stays the same resource if another host runs it.
   return runStep(host.forCluster, "publish-endpoint", {
     parameters: { CLUSTER_ID: cluster.pki.clusterId, ENDPOINT: cluster.kubeadm.endpoint },
     parent: cluster.beforeJoins,
@@ -186,7 +183,6 @@ export function leaveEndpointIfMoved(
 function formerAddresses(spec: Spec): string[] {
   if (spec.network.hostsEntries) return [];
   const { virtualIp } = managedFormerBalancerOf(spec) ?? {};
-  // `separateFormerSpec` is the stack file as it was before the move. It is undefined if old and new load balancers share their hosts.
   const separateFormerSpec = specOfSeparateFormer(spec);
   const abandonsVirtualIp =
     virtualIp !== undefined && virtualIp !== managedLoadBalancerOf(spec)?.virtualIp;

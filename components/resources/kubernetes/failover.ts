@@ -13,7 +13,7 @@ import type { JoinedNode } from "./join";
  * a time (docs/develop/design.md#failover). The setting `failover: fast` asks for this. If the user removes that setting, the nodes keep
  * the step, which then points the components back at each node's own API server.
  *
- * @param controlPlanesUpdated the Command (Pulumi's resource for a step) after which these steps begin.
+ * @param controlPlanesUpdated the Command after which these steps begin.
  * @returns the last Command, or `controlPlanesUpdated` if no node needs the step.
  */
 export function applyFailoverIfSet(
@@ -28,7 +28,6 @@ export function applyFailoverIfSet(
     const isFast = Boolean(parameters.FAILOVER_SERVER);
     const hadStep = state.has(`${host.name}-use-load-balancer`);
     if (!isFast && !hadStep) continue;
-    // The kubelet may restart, so `turns.take` puts the checks of the node's applications around the step.
     last = turns.take(host, "use-load-balancer", [last, joined], (dependsOn) =>
       runStep(host, "use-load-balancer", {
         parameters,

@@ -15,8 +15,6 @@ import type { Cluster } from "./cluster";
  * first. `init` then finds that the host has joined already, and does nothing.
  */
 export function initializeCluster(cluster: Cluster): remote.Command {
-  // The steps here wait for the host's keys (`secretsInstalled`), for the API's endpoint to accept connections (`endpointReady`), and for
-  // the members of an external etcd (`etcd.joined`). `beforeJoins` only groups the steps in Pulumi's tree of resources.
   const { spec, state, kubeadm, pki, etcd, endpointReady, beforeJoins } = cluster;
   const { host, secretsInstalled } = cluster.first;
   const takenOver = takeClusterOver(cluster);

@@ -17,7 +17,7 @@ export function stackedIntermediate({ state, spec }: Cluster): IntermediateEtcd 
 /**
  * Installs the intermediate release on one member after the other.
  *
- * @param previous the step that the first member waits for. A Command is the Pulumi resource of a step.
+ * @param previous the step that the first member waits for.
  * @param prepared the steps that must end before any control plane node changes, such as the installation of its secrets.
  * @returns the last Command, which is `previous` if no member needs such a release.
  */
@@ -33,8 +33,7 @@ export function installIntermediateEtcd(
   let last = previous;
   for (const name of intermediate.hosts) {
     const host = cluster.hosts.get({ name });
-    // The step stops the kubelet, so it needs a turn. `turns.take` adds the checks of the node's applications before and after the step.
-    // It passes the step's dependencies to the callback, and returns the turn's last Command.
+    // The step stops the kubelet, so it needs a turn.
     last = cluster.turns.take(host, "intermediate-etcd", [last, ...prepared], (dependsOn) =>
       runStep(host, "intermediate-etcd", {
         parameters: {
@@ -45,7 +44,6 @@ export function installIntermediateEtcd(
           REGISTRY_MIRROR: defaultMirror(spec),
           PROXY_EXCEPTIONS: proxyExceptions(spec).join(","),
         },
-        // `beforeJoins` is the component that groups the steps before the nodes' joins.
         parent: cluster.beforeJoins,
         dependsOn,
       }),

@@ -63,7 +63,7 @@ export function joinParameters(
   const patches = patchesAtJoin(cluster.spec, spec);
   const { kubernetes } = specWithOverrides(cluster.spec, spec);
   // A rollback of Kubernetes may restore a snapshot that lacks a worker's Node. That worker must join again with the older kubelet, for
-  // which it needs the last three parameters below. `restoreId` is empty if the cluster has never been restored.
+  // which it needs the last three parameters below.
   const isRestoredWorker = role === "worker" && cluster.restoreId !== "";
   const rollback = isRestoredWorker ? kubernetes.rollback : undefined;
   return {
@@ -91,8 +91,8 @@ export function joinParameters(
  * @returns `undefined` for a node that has never been in maintenance.
  */
 export function afterMaintenance({ state }: ClusterContext, host: Host): string | undefined {
-  // `state.registered` returns a step's parameters in the state. The smoke test's parameter NODES has a line for each node. The line begins
-  // with the node's name, and ends with `maintenance` if the node was left out.
+  // The smoke test's parameter NODES has a line for each node. The line begins with the node's name, and ends with `maintenance` if the
+  // node was left out.
   const nodes = state.registered("verify")?.NODES ?? "";
   const maintenanceLine = new RegExp(`^${host.name.replaceAll(".", "\\.")} .* maintenance$`, "m");
   if (maintenanceLine.test(nodes)) return digestOf(JSON.stringify(state.printed("verify")));

@@ -1,8 +1,6 @@
 // Registers the steps that a change of the cluster's keys needs besides the updates of the nodes (docs/develop/design.md#replacing-keys).
 // A change is either one phase of a rotation (`keys.replacement`), the end of a rotation that is called off, or a new certificate for a CA.
 // Each change raises the counter `keys.stage`. A cluster that still has its first keys is at stage 0, and has none of these steps.
-// A rotation takes three runs, its phases. In `trust`, hosts accept both keys. In `switch`, the new key signs. `drop` removes the old key.
-// `runStep` returns a Command, the Pulumi resource of a step. The step runs again whenever a value in `runsAgainFor` changes.
 import type { remote } from "@pulumi/command";
 
 import { runStep } from "../../engine/command";
@@ -22,7 +20,6 @@ export function publishKeysIfChanged(
   updated: remote.Command,
 ): remote.Command {
   if (pki.keys.stage === 0) return updated;
-  // `first` is the first control plane node. `forCluster` names the Command after the cluster, so that another node can take the step over.
   return runStep(first.host.forCluster, "publish-keys", {
     parameters: {},
     parent: beforeJoins,

@@ -1,8 +1,5 @@
 // Keeps the cluster's nodes equal to those of the stack file. `check-members` runs before any node changes, and `reconcile-members` removes
-// nodes after the new nodes have joined. A "member" is a Kubernetes node here.
-//
-// `runStep` registers a Command that runs a script with `parameters`. The script does not read `runsAgainFor`, but runs again when one of
-// those values changes.
+// nodes after the new nodes have joined.
 //
 // A restore brings the control plane back first. Meanwhile the workers may "wait": none of their steps is registered, not even a preflight.
 import type { remote } from "@pulumi/command";
@@ -59,7 +56,6 @@ export function checkMembers(
 ): remote.Command {
   const { host, secretsInstalled } = cluster.first;
   const { kubernetes, etcd } = cluster.spec;
-  // `forCluster` names the Command after the cluster, so that another control plane node can take the step over.
   return runStep(host.forCluster, "check-members", {
     resource: `check-${scope}`,
     parameters: {
@@ -180,7 +176,6 @@ export function reconcileMembers(cluster: Cluster, members: ClusterMembers): rem
  * deleting such an entry changes no parameter, and runs no step.
  */
 function lostNodes({ state, spec, config }: Cluster): string[] {
-  // `registered` returns the parameters that an earlier run has stored for the step.
   const lostBefore = state.registered("reconcile-members")?.LOST_HOSTS?.split(" ") ?? [];
   const gone = config.lostHosts.flatMap(({ host, role }) =>
     role === "worker" || role === "control-plane" ? host.name : [],

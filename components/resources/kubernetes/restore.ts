@@ -35,14 +35,12 @@ export function restoreClusterIfAsked(
     spec.etcd.topology === "stacked"
       ? prepareRestore(name, spec.restore, controlPlanes, { parent, after, state, config })
       : undefined;
-  // The restore runs on the node of that one member, or else on the first control plane node. `secretsInstalled` is the step that has put
-  // the cluster's keys there.
+  // The restore runs on the node of that one member, or else on the first control plane node.
   const { host, secretsInstalled } = stackedRestore?.member ?? firstAvailable(controlPlanes);
   // The node gets the same kubeadm patches as when it joins.
   const patches = patchesAtJoin(spec, host);
   // These steps make a stacked etcd ready for the restore, or bring an external etcd back.
   const etcdReady = [...(stackedRestore?.prepared ?? []), ...(etcd?.joined ?? [])];
-  // With `host.forCluster`, the step is named after the cluster, and not after the host on which it runs.
   const restored = runStep(host.forCluster, "restore-control-plane", {
     parameters: {
       ADDRESS: host.address,

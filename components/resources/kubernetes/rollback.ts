@@ -1,7 +1,7 @@
 // Takes the control plane nodes back to the previous minor version of Kubernetes (docs/develop/design.md#rollbacks).
 //
 // After a rollback has ended, its steps stay in Pulumi's state for as long as the stack file has the section `rollback`. They do not run
-// again. So these functions also register Commands (Pulumi's resources for steps) in a run that rolls nothing back.
+// again. So these functions also register Commands in a run that rolls nothing back.
 import type { remote } from "@pulumi/command";
 
 import { onlyIfDue, runStep, type Dependencies } from "../../engine/command";
@@ -68,10 +68,8 @@ function rollBack(
     resource: resourceSuffixes[mode],
     parameters: { ...updateInputsOf(cluster, node).parameters, ROLLBACK: mode },
     parent: beforeJoins,
-    // No script reads RESTORED. A new restore changes it, which makes the step run again.
     runsAgainFor: { RESTORED: restoreId },
     dependsOn,
-    // Once the rollback has ended, `onlyIfDue(false)` makes Pulumi ignore new parameters, so that the step does not run again.
     options: onlyIfDue(rollbackMode(state, spec) === mode),
   });
 }

@@ -41,7 +41,7 @@ export function installStaticPods(cluster: Cluster): readonly remote.Command[] {
       ENDPOINT: kubeadm.endpoint,
       PODS: config.secretFiles.apply((secrets) => podLines(spec, host, secrets)),
     };
-    // The step may restart the kubelet, so it runs in the node's turn. `turns.take` returns the turn's last Command.
+    // The step may restart the kubelet, so it runs in the node's turn.
     const last = cluster.turns.take(host, "static-pods", [...prepared, steps.at(-1)], (dependsOn) =>
       runStep(host, "update-static-pods", {
         parameters,
@@ -66,7 +66,6 @@ function releaseVirtualIps(
   const { state, config, kubeadm, beforeJoins: parent } = cluster;
   const steps: remote.Command[] = [];
   for (const host of removedHostsWithVirtualIp(cluster)) {
-    // The stack file no longer has the host's SSH login, so `siteOfRemoved` takes the login of `<host>-static-pods` from the state.
     const step = runStep(siteOfRemoved(host, "static-pods", state, config), "leave", {
       parameters: { ENDPOINT: kubeadm.endpoint },
       parent,

@@ -64,8 +64,8 @@ export class Turns {
     // A step that has never had a turn runs alone. After a turn, both Commands stay registered, because Pulumi would otherwise delete them.
     if (!isPlanned && !hasHadTurn) return register(dependencies);
 
-    // `state.registered` returns the parameters that a Command has in Pulumi's state. Each planned turn gets a new number, even if it only
-    // retries a step that has failed. So `begin-turn` checks the applications before the retry, too.
+    // Each planned turn gets a new number, even if it only retries a step that has failed. So `begin-turn` checks the applications before
+    // the retry, too.
     const lastBeginParameters = state.registered(`begin-${key}`);
     const lastNumber = Number(lastBeginParameters?.TURN_NUMBER ?? 0);
     const turnNumber = String(isPlanned ? lastNumber + 1 : lastNumber);
@@ -76,8 +76,6 @@ export class Turns {
     const shared = { NODE: node.name, CALLER: "pulumi up", ...rulesParameter(turnRulesOf(spec)) };
     // Without a planned turn, the two Commands normally do not run. If `pulumi up --replace` forces them to, `none` makes them do nothing.
     const kind = turn?.kind ?? "none";
-    // Both Commands run on the first control plane node. `forCluster` leaves that host's name out of the Commands' names, so that they
-    // stay the same resources when another control plane node becomes the first.
     const site = this.firstControlPlane.host.forCluster;
     const beforeBegin = [...dependencies, this.firstControlPlane.secretsInstalled];
     const begin = runStep(site, "begin-turn", {

@@ -37,8 +37,6 @@ export function verifyCluster(
   const nodes = members.nodes.map(({ host: { name, address, role, mode }, uid }) => {
     return { name, address, role, uid, mode };
   });
-  // The step runs on the first control plane node. With `forCluster`, its resource is named after the cluster instead of that node, and
-  // so stays the same resource when another node becomes the first.
   return runStep(first.host.forCluster, "verify", {
     parameters: {
       KUBERNETES_VERSION: spec.kubernetes.version,
@@ -50,8 +48,6 @@ export function verifyCluster(
       EXISTING_ETCD: yesIf(spec.etcd.topology === "existing"),
     },
     parent: cluster.afterJoins,
-    // The script reads none of these values, but a change runs the test again. `rerunTriggersOf` changes with each run of `check-members`
-    // and with each restore, and `keysParameters` with the cluster's keys.
     runsAgainFor: {
       ...rerunTriggersOf(cluster, members),
       ...keysParameters(cluster.pki.keys),

@@ -148,7 +148,6 @@ export async function passKeyGate(
   );
   // The gate's random value stays unknown if Pulumi has not created the resource. A preview creates nothing, so it is not checked.
   if (pulumi.runtime.isDryRun()) return;
-  // `settle` waits for the Output. Its `known` is only set if the Output has a value.
   const wasCreated = (await settle(gate.hex)).known !== undefined;
   if (wasCreated) return;
   throw new pulumi.RunError(

@@ -49,7 +49,6 @@ export function secretKeysOf(
   const resources = generatedNames.map(
     (name) => new random.RandomPassword(name, { length: 64, special: false }, options),
   );
-  // `encryptionKeyOf` hashes a password into a key.
   const generated = resources.map(({ result }) => result.apply(encryptionKeyOf));
   const configuration = pulumi.all(given ? [given.key, ...generated] : generated).apply((texts) => {
     // The given text may have several keys, separated by spaces.

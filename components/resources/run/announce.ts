@@ -97,8 +97,8 @@ export async function announcePlan(
   if (planFile) appendFileSync(planFile, `${JSON.stringify(written)}\n`);
   if (plan.refusals.length > 0) throw new pulumi.RunError(refusalText(plan));
   for (const warning of plan.warnings) void pulumi.log.warn(objectionText(warning));
-  // `isMocked` is true in tests with Pulumi's mocks. `config.args` is set if a program passes the settings as arguments. Such a program
-  // may have several clusters, so the plan names its cluster.
+  // `config.args` is set if a program passes the settings as arguments. Such a program may have several clusters, so the plan names its
+  // cluster.
   if (!isMocked()) await showPlan(plan, config.args !== undefined);
   // Steps that must be repeated after a failed run are postponed if their host does not answer. This run's records keep them unfinished.
   const postponed = await partsToPostpone(config, unfinished);
@@ -141,8 +141,8 @@ function withHostAccess(
 }
 
 /**
- * After a run that did not finish, the steps of the parts in `repeated` run once more. A "part" is one host, the cluster or the add-ons.
- * This function returns those parts that must wait for a later run, because their host does not answer.
+ * After a run that did not finish, the steps of the parts in `repeated` run once more. This function returns those parts that must wait for
+ * a later run, because their host does not answer.
  *
  * A silent host may be the reason why the last run failed. A user who then reverts the stack file must not meet the same failure again.
  * Nothing is postponed in a preview, which contacts no host, or with a jump host, behind which the hosts cannot be tested directly.

@@ -111,7 +111,6 @@ export async function beginRun(
     keys,
     adoptedId: adoptedClusterId,
     encryptsSecrets: encrypts,
-    // `hasPlaceholder` recognizes an endpoint that a preview does not know yet.
     move: endpointMoveOf(state, config.spec, hasPlaceholder),
     backupSettings: config.backupCredentials.apply((credentials) =>
       backupSettings(config.spec.backup, credentials),

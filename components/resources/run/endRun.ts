@@ -28,9 +28,9 @@ export function endRun(
   verifyCommand: remote.Command,
   lastSteps: Dependencies,
 ): ClusterOutputs {
-  // The ledger lists the steps of this run. `close` waits for them, and resolves to false if Pulumi has skipped some, as with `--target`.
-  // It rejects if a step has failed, or if Pulumi would delete a resource although it has skipped steps. The rejection fails the program,
-  // which keeps Pulumi from deleting anything. `throwPlainly` rethrows the error in a form to which Pulumi adds no text.
+  // `close` waits for the steps, and resolves to false if Pulumi has skipped some, as with `--target`. It rejects if a step has failed, or
+  // if Pulumi would delete a resource although it has skipped steps. The rejection fails the program, which keeps Pulumi from deleting
+  // anything.
   const allStepsDone = ledgerOf(parent).close().catch(throwPlainly);
   // The record and the lock only need to know whether all steps are done. The error itself reaches Pulumi through the output `health`.
   const hasEnded = allStepsDone.catch(() => false);
@@ -54,7 +54,6 @@ export function endRun(
     inventory: inventoryOf(config),
     // The kubeconfig waits for the smoke test, because whatever uses the kubeconfig needs a cluster that works.
     kubeconfig: pulumi.all([pki.kubeconfig, verifyCommand.id]).apply(([text]) => text),
-    // `outputOf` gives what a Command has printed.
     health: pulumi.output(allStepsDone).apply(() => outputOf(verifyCommand).apply(parseHealth)),
     monitoring: pki.monitoringAccess,
   };
