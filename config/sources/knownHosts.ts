@@ -51,11 +51,6 @@ export function findHostKeys(
   return keysByName;
 }
 
-/** {@link findHostKeys} for one server; `undefined` if the file has no key for it. */
-export function findHostKey(knownHosts: string, host: string, port: number): string | undefined {
-  return findHostKeys(knownHosts, [{ host, port }]).get(knownHostsName(host, port));
-}
-
 /** The names that a line's patterns match. The names must be in lowercase, as the stack file has them. */
 function namesMatching(patterns: string, names: ReadonlySet<string>): string[] {
   if (patterns.startsWith("|1|")) {

@@ -1,6 +1,7 @@
 import { createHmac } from "node:crypto";
 
-import { findHostKey, findHostKeys, knownHostsName } from "../../../config/sources/knownHosts";
+import { findHostKeys, knownHostsName } from "../../../config/sources/knownHosts";
+import { findHostKey } from "../../support/findHostKey";
 
 jest.mock("node:crypto", () => {
   const real = jest.requireActual<typeof import("node:crypto")>("node:crypto");

@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 
-import { findHostKey } from "../../../../config/sources/knownHosts";
+import { findHostKey } from "../../../support/findHostKey";
 import { updateKnownHosts } from "../../../../lab/hosts/knownHosts";
 import { readStack } from "../../../../lab/stack";
 import type { Suite } from "../suite/suite";
