@@ -55,15 +55,15 @@ import {
   prepareHosts,
   type Run,
 } from "./resources/run/beginRun";
+import type { ClusterOutputs } from "./resources/run/clusterOutputs";
 import { endRun } from "./resources/run/endRun";
-import type { ClusterOutputs } from "./state/clusterOutputs";
 import { rollbackMode } from "./state/rollbackProgress";
 import type { StackState } from "./state/state";
 import { WorkerNode } from "./workerNode";
 
 /**
- * Registers all resources of a cluster. The calls here are those of a first creation. Only those with `Running` in their names are not:
- * they only matter to a cluster that exists already.
+ * Registers all resources of a cluster. This is a first creation, but for the three calls with `Running` in their names, which only a
+ * cluster that exists already needs.
  *
  * @param name the name of the cluster's component. The names of all resources begin with it, and must never change.
  * @param state what earlier runs have done.

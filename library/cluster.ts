@@ -4,7 +4,7 @@ import type * as pulumi from "@pulumi/pulumi";
 
 import { createCluster } from "../components/createCluster";
 import { readState } from "../components/engine/readState";
-import type { ClusterOutputs } from "../components/state/clusterOutputs";
+import type { ClusterOutputs } from "../components/resources/run/clusterOutputs";
 import { requireNodeVersion } from "../config/common/nodeVersion";
 import type { HighlyAvailableClusterArgs } from "./args";
 import { ClusterComponent } from "./clusterComponent";

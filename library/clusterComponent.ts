@@ -3,7 +3,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { clusterOptions } from "../components/engine/clusterOptions";
 import { withoutPlaceholders } from "../components/engine/placeholders";
 import { throwPlainly } from "../components/engine/plainError";
-import type { ClusterOutputs } from "../components/state/clusterOutputs";
+import type { ClusterOutputs } from "../components/resources/run/clusterOutputs";
 import type { ClientAccess, Health, Inventory, NodeAddress } from "../components/state/outputs";
 import { clusterType } from "../components/state/urns";
 

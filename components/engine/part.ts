@@ -16,7 +16,10 @@ export class Part extends pulumi.ComponentResource {
   }
 }
 
-/** A part that gets children after its constructor. Pulumi shows it as `creating` until it calls {@link complete}, or the run ends. */
+/**
+ * A part that gets children after its constructor, and so must not appear as `created` yet. Pulumi shows it as `creating` until it calls
+ * {@link complete}, or the run ends.
+ */
 export class LastingPart extends Part {
   /** Pulumi takes a component for finished when it registers its outputs, which the SDK would do at once. */
   protected override registerOutputs(): void {

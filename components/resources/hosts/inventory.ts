@@ -9,8 +9,8 @@ import {
   nodesOf,
 } from "../../../config/facts/topology";
 import { loginOf, type SshLogin } from "../../../config/sources/logins";
-import type { ClusterOutputs } from "../../state/clusterOutputs";
 import type { Inventory } from "../../state/outputs";
+import type { ClusterOutputs } from "../run/clusterOutputs";
 
 /** The addresses of a stack file's cluster. */
 export function clusterAddressesOf({

@@ -28,6 +28,7 @@ export function applyFailoverIfSet(
     const isFast = Boolean(parameters.FAILOVER_SERVER);
     const hadStep = state.has(`${host.name}-use-load-balancer`);
     if (!isFast && !hadStep) continue;
+    // The kubelet may restart, so the step runs in a turn.
     last = turns.take(host, "use-load-balancer", [last, joined], (dependsOn) =>
       runStep(host, "use-load-balancer", {
         parameters,

@@ -9,11 +9,11 @@ import { isMocked } from "../../engine/isMocked";
 import { throwPlainly } from "../../engine/plainError";
 import { outputOf } from "../../engine/printed";
 import { holderVariable } from "../../lock/holder";
-import type { ClusterOutputs } from "../../state/clusterOutputs";
 import type { Health } from "../../state/outputs";
 import { clusterAddressesOf, inventoryOf } from "../hosts/inventory";
 import { ClusterPki } from "../pki/clusterPki";
 import type { Run } from "./beginRun";
+import type { ClusterOutputs } from "./clusterOutputs";
 import { markEnd } from "./runRecords";
 
 /**

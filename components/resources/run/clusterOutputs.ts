@@ -1,6 +1,6 @@
 import type * as pulumi from "@pulumi/pulumi";
 
-import type { ClientAccess, Health, Inventory, NodeAddress } from "./outputs";
+import type { ClientAccess, Health, Inventory, NodeAddress } from "../../state/outputs";
 
 /** What a run knows of its cluster. library/clusterComponent.ts makes an output of each value, and documents it. */
 export interface ClusterOutputs {
