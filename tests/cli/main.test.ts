@@ -14,8 +14,8 @@ it.each([
   ["maintenance", 1, ""],
   ["monitoring", 1, "--out folder"],
   ["status", 3, ""],
-])("npm run %s answers an unknown option with a hint and the status %d", (name, status, args) => {
-  expect(run(`${scripts[name]} ${args} --nonsense`)).toMatchObject({
+])("%s answers an unknown option with a hint and the status %d", (name, status, args) => {
+  expect(run(`${scripts["kubeadm-ha"]} ${name} ${args} --nonsense`)).toMatchObject({
     status,
     stdout: "",
     stderr: expect.stringMatching(`^error: .*--nonsense.*\n  fix: see .kubeadm-ha ${name} --help`),
@@ -23,7 +23,7 @@ it.each([
 });
 
 it("a command gets its arguments without its own name", () => {
-  expect(run(`${scripts.status} --help`)).toMatchObject({
+  expect(run(`${scripts["kubeadm-ha"]} status --help`)).toMatchObject({
     status: 0,
     stdout: expect.stringMatching(/^Usage: kubeadm-ha status /),
     stderr: "",

@@ -9,13 +9,19 @@ import {
   nodesOf,
 } from "../../../config/facts/topology";
 import { loginOf, type SshLogin } from "../../../config/sources/logins";
-import type { Inventory } from "../../state/outputs";
-import type { ClusterOutputs } from "../run/clusterOutputs";
+import type { Inventory, NodeAddress } from "../../state/outputs";
+
+/** Where a cluster's parts are reached. */
+interface ClusterAddresses {
+  /** The Kubernetes API: `https://host:port`. */
+  readonly endpoint: string;
+  readonly nodes: NodeAddress[];
+  /** The addresses of an external or existing etcd; empty with stacked etcd. */
+  readonly etcdEndpoints: string[];
+}
 
 /** The addresses of a stack file's cluster. */
-export function clusterAddressesOf({
-  spec,
-}: ClusterConfig): Pick<ClusterOutputs, "endpoint" | "nodes" | "etcdEndpoints"> {
+export function clusterAddressesOf({ spec }: ClusterConfig): ClusterAddresses {
   return {
     endpoint: `https://${endpointText(spec)}`,
     nodes: nodesOf(spec).map(({ name, address }) => ({ name, address })),
