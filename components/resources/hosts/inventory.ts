@@ -12,7 +12,7 @@ import { loginOf, type SshLogin } from "../../../config/sources/logins";
 import type { Inventory, NodeAddress } from "../../state/outputs";
 
 /** Where a cluster's parts are reached. */
-export interface ClusterAddresses {
+interface ClusterAddresses {
   /** The Kubernetes API: `https://host:port`. */
   readonly endpoint: string;
   readonly nodes: NodeAddress[];
@@ -39,7 +39,6 @@ export function inventoryOf({ spec, logins, bastion }: ClusterConfig): Inventory
     ...(spec.etcd.topology === "external" && { etcdVersion: etcdVersionOf(spec, spec.etcd) }),
     endpoint: endpointText(spec),
     ...(virtualIp !== undefined && { virtualIp }),
-    // The bastion is the jump host through which SSH reaches the hosts.
     ...(bastion !== undefined && { bastion: sshAddressOf(bastion) }),
     hosts: hostEntriesOf(spec).map(({ role, host: { name, address, maintenance } }) => ({
       name,

@@ -1,6 +1,5 @@
 // Brings running control plane nodes to the Kubernetes version and the settings of the stack file. The nodes change one after the other,
-// and each update ends only when its node serves again. `runStep` creates a Command, the Pulumi resource that runs one step on a host.
-// Its `parent` only groups the resource in Pulumi's tree. Its `runsAgainFor` has values whose change makes the step run again.
+// and each update ends only when its node serves again.
 import type { remote } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 
@@ -31,7 +30,7 @@ export interface ControlPlaneUpdates {
  * @param previous the Command after which the updates begin.
  * @param workersUpdated the workers' updates, if they must come first, as in a rollback.
  */
-export function updateControlPlanes(
+export function updateRunningControlPlanes(
   cluster: Cluster,
   previous: remote.Command,
   workersUpdated: readonly remote.Command[] = [],
@@ -40,18 +39,17 @@ export function updateControlPlanes(
   // The first update waits for the secrets of all nodes, so that a failure there ends the run before any node has changed.
   const prepared = [...controlPlanes.map((node) => node.secretsInstalled), ...workersUpdated];
   const byNode = new Map<string, remote.Command>();
-  // Some upgrades first need a newer patch release of etcd on all nodes. If this one does not, the call returns `previous`.
+  // Some upgrades first need a newer patch release of etcd on all nodes.
   let last = installIntermediateEtcd(cluster, previous, prepared);
   for (const node of controlPlanes) {
     const beforeTurn = [last, ...prepared, ...(etcd?.joined ?? [])];
-    // `turns.take` surrounds the update with the checks of the node's applications, and returns the last Command of them all. So the
-    // update itself is stored in `byNode` from within the callback.
+    // `turns.take` returns the turn's last Command, so the update itself is stored in `byNode` from within the callback.
     last = turns.take(node.host, "update", beforeTurn, (dependsOn) => {
       const updated = runStep(node.host, "update-control-plane", {
         ...updateInputsOf(cluster, node),
         parent: cluster.beforeJoins,
         dependsOn,
-        // `verifyKubelets` reads this step's output, which says whether the update has postponed the verification of kubelets.
+        // `verifyKubeletsIfEnabled` reads this step's output, which says whether the update has postponed the verification of kubelets.
         publicOutput: kubeadm.verifiesKubelets,
       });
       byNode.set(node.host.name, updated);
@@ -73,7 +71,7 @@ export function updateControlPlanes(
  * @param nodesUpdated a Command that follows the joins and updates of all nodes.
  * @returns the last Command, which is `nodesUpdated` if no node has such settings.
  */
-export function applyOwnSettings(
+export function applyOwnSettingsIfAny(
   cluster: Cluster,
   joined: readonly JoinedNode[],
   nodesUpdated: remote.Command,
@@ -100,7 +98,7 @@ export function applyOwnSettings(
  * @param nodesUpdated a Command that follows the updates of all nodes.
  * @returns the last Command; `undefined` if kubelets request no serving certificates.
  */
-export function verifyKubelets(
+export function verifyKubeletsIfEnabled(
   cluster: Cluster,
   updates: ControlPlaneUpdates,
   nodesUpdated: remote.Command,

@@ -83,7 +83,7 @@ export function beginEncryption(
  *
  * @param verified the step with the smoke test. The rewrite passes through the user's admission webhooks, so the cluster must work first.
  */
-export function encryptOlderSecrets(
+export function encryptOlderSecretsIfEnabled(
   { spec, state, kubeadm, pki, afterJoins, restoreId, first }: Cluster,
   verified: remote.Command,
 ): remote.Command | undefined {
@@ -94,8 +94,6 @@ export function encryptOlderSecrets(
     (node) => node.maintenance && state.applied(`${node.name}-encrypt`) === undefined,
   );
   const { added: keysAddedByRotations, writer: writingKeyNumber } = pki.keys.secretKeys;
-  // `forCluster` runs the step on the first control plane node, but names it after the cluster.
-  // The script does not read `runsAgainFor`. A changed value there, such as another writing key, makes the rewrite run again.
   return runStep(first.host.forCluster, "encrypt-secrets", {
     parameters: {},
     parent: afterJoins,

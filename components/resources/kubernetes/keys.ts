@@ -1,8 +1,6 @@
 // Registers the steps that a change of the cluster's keys needs besides the updates of the nodes (docs/develop/design.md#replacing-keys).
 // A change is either one phase of a rotation (`keys.replacement`), the end of a rotation that is called off, or a new certificate for a CA.
 // Each change raises the counter `keys.stage`. A cluster that still has its first keys is at stage 0, and has none of these steps.
-// A rotation takes three runs, its phases. In `trust`, hosts accept both keys. In `switch`, the new key signs. `drop` removes the old key.
-// `runStep` returns a Command, the Pulumi resource of a step. The step runs again whenever a value in `runsAgainFor` changes.
 import type { remote } from "@pulumi/command";
 
 import { runStep } from "../../engine/command";
@@ -17,12 +15,11 @@ import type { JoinedNode } from "./join";
  * @param updated the update of the last control plane node.
  * @returns the Command that joins must wait for.
  */
-export function publishKeys(
+export function publishKeysIfChanged(
   { pki, restoreId, beforeJoins, first }: Cluster,
   updated: remote.Command,
 ): remote.Command {
   if (pki.keys.stage === 0) return updated;
-  // `first` is the first control plane node. `forCluster` names the Command after the cluster, so that another node can take the step over.
   return runStep(first.host.forCluster, "publish-keys", {
     parameters: {},
     parent: beforeJoins,
@@ -38,7 +35,7 @@ export function publishKeys(
  * @param reconciled a Command that runs after all nodes have joined and are updated.
  * @returns the last Command.
  */
-export function endKeyChange(
+export function endKeyChangeIfAny(
   { pki: { keys }, restoreId, turns, first, afterJoins: parent }: Cluster,
   controlPlanes: readonly JoinedNode[],
   reconciled: remote.Command,
