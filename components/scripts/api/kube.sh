@@ -1,11 +1,11 @@
 # Runs kubectl with this host's credential, and asks API servers whether they answer.
-# Uses lib/commands.sh (RUN_AGAIN, run_logged), lib/lib.sh (LOG, PKI, STATE, die, owner), lib/paths.sh (KUBELET_CONF).
+# Uses lib/commands.sh (RUN_AGAIN, run_logged), lib/lib.sh (LOG, PKI, STATE, die, is_worker), lib/paths.sh (KUBELET_CONF).
 # Uses lib/wait.sh (wait_until, waited).
 
 # The administrator's kubeconfig. It is empty on a worker, which uses its kubelet's.
 # Exception for ADMIN_CONF: all requests of a step use it, and a step on a host that is not ours, or not yet, must name another one.
 ADMIN_CONF=$STATE/admin.conf
-[[ ${ROLE:-$(owner)} != *worker ]] || ADMIN_CONF=''
+if is_worker; then ADMIN_CONF=''; fi
 # kubectl would otherwise leave its discovery cache in root's home.
 export KUBECACHEDIR=/run/kubeadm-ha/kubectl
 # This pattern matches the errors of API servers that are starting or stopping, and of load balancers in front of them. nginx has no health

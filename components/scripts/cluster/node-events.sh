@@ -1,4 +1,4 @@
-# Reads for `kubeadm-ha status` what the cluster's events say about the past of its nodes (cli/commands/status/facts.ts).
+# Reads for `kubeadm-ha status` what the cluster's events say about the past of its nodes (cli/shared/health/facts.ts).
 # Uses api/read-lists.sh (read_lists).
 
 # read_silences: prints when Kubernetes has marked a node as not Ready because it did not hear from the kubelet. A kubelet that restarts or

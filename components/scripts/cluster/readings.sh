@@ -1,5 +1,5 @@
 # Reads the cluster's state from the API server on this host, for `kubeadm-ha status` and the metrics. The requests use curl, which starts
-# much faster than kubectl. Each function read_* prints a "reading", a line of JSON (cli/commands/status/facts.ts):
+# much faster than kubectl. Each function read_* prints a "reading", a line of JSON (cli/shared/health/facts.ts):
 # - normally its result, such as {"nodes": […]}, in which times are ages in seconds, by this host's clock
 # - {"slow": ["nodes"]} if no answer comes within READ_SECONDS
 # - nothing after an error

@@ -1,4 +1,4 @@
-# Measures for `kubeadm-ha status` how long this host's etcd member waits for its disk (cli/commands/status/facts.ts).
+# Measures for `kubeadm-ha status` how long this host's etcd member waits for its disk (cli/shared/health/facts.ts).
 # etcd's own figures count, because a test file may be faster than etcd's log. They are sums since etcd's start, so the present is the
 # difference of two readings.
 # Uses lib/lib.sh (LOG, PKI), lib/paths.sh (ETCD_DATA).

@@ -91,8 +91,8 @@ refuse_alarms() {
   esac
 }
 
-# member_id: prints the id of the member whose data this host holds, or nothing if it has no data of this cluster.
-member_id() {
+# stored_member_id: prints the id of the member whose data this host holds, or nothing if it has no data of this cluster.
+stored_member_id() {
   local cluster id
   if [[ ! -f $ETCD_MEMBER ]] || ! has_data; then return 0; fi
   # The file ETCD_MEMBER says whose data the host holds.
@@ -107,7 +107,7 @@ refuse_unknown_data() {
   refuse_former_etcd
   has_data || return 0
   # The data are ours if they belong to our member, or to an initialization of this cluster that was interrupted.
-  [[ -n $(member_id) || $(cat "$ETCD_INITIALIZING" 2>/dev/null) == "$CLUSTER_ID" ]] ||
+  [[ -n $(stored_member_id) || $(cat "$ETCD_INITIALIZING" 2>/dev/null) == "$CLUSTER_ID" ]] ||
     die "$ETCD_DATA already holds etcd data that this stack did not write; nothing was changed" \
       "move them away if nobody needs them, then $RUN_AGAIN"
 }

@@ -1,5 +1,5 @@
 # Reads a host's clock, disks, certificates and more, for `kubeadm-ha status` and for the metrics. Each function read_* prints a line of JSON
-# (cli/commands/status/facts.ts), or nothing if this host has nothing to report.
+# (cli/shared/health/facts.ts), or nothing if this host has nothing to report.
 # Uses host/traces.sh (link_verdict), lib/dates.sh (epoch_seconds), lib/lib.sh (LOG, STATE).
 # Reads the parameters READ_SECONDS, VOLUMES_DIRECTORY.
 

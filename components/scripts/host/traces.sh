@@ -1,5 +1,5 @@
 # Reads for `kubeadm-ha status` what this host has recorded of faults that come and go. Each function read_* prints a line of JSON
-# (cli/commands/status/facts.ts), or nothing. Times are ages in seconds. awk writes the JSON, because a load balancer has no jq.
+# (cli/shared/health/facts.ts), or nothing. Times are ages in seconds. awk writes the JSON, because a load balancer has no jq.
 # Uses lib/lib.sh (LOG, LOG_DIRECTORY).
 
 read_link() {

@@ -151,3 +151,8 @@ unexpected() {
 owner() {
   [[ ! -f $MARKER ]] || sed 's/.*=//' "$MARKER" | xargs
 }
+
+# is_worker: succeeds on a worker. Not every step has the parameter ROLE, and a new host has no marker yet.
+is_worker() {
+  [[ ${ROLE:-$(owner)} == *worker ]]
+}

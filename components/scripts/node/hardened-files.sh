@@ -1,8 +1,9 @@
 # Gives a node's files the strict modes and owners of `profile: hardened`, and undoes that when the profile is gone. The files are the
 # kubelet's systemd units, the pod network's settings in /etc/cni/net.d, and the data directory of a stacked etcd (ETCD_DATA).
 # Uses etcd/etcd-user.sh (create_etcd_user, remove_etcd_user), lib/baseline.sh (add_service_to_baseline, add_to_baseline).
-# Uses lib/commands.sh (attempt, run_logged), lib/files.sh (write_file), lib/lib.sh (MARKER, STATE), lib/paths.sh (ETCD_DATA, USERS_ETCD).
-# Uses lib/schedule.sh (UNITS), os/debian.sh (forget_mode, has_overridden_mode, override_mode, unit_files_of).
+# Uses lib/commands.sh (attempt, run_logged), lib/files.sh (write_file), lib/lib.sh (MARKER, STATE, is_worker).
+# Uses lib/paths.sh (ETCD_DATA, USERS_ETCD), lib/schedule.sh (UNITS).
+# Uses os/debian.sh (forget_mode, has_overridden_mode, override_mode, unit_files_of).
 # Reads the parameters PROFILE.
 
 # This is the name of the two systemd units that watch_cni_files installs.
@@ -76,7 +77,7 @@ unharden_files() {
   attempt systemctl daemon-reload
   for file in $(<"$HARDENED_FILES"); do forget_mode 0644 "$file"; done
   # The file USERS_ETCD exists if the cluster's etcd is managed by the user. etcd's directory and account are then not ours to change.
-  if [[ -n ${ETCD_DATA:-} && ! -f $USERS_ETCD ]]; then
+  if ! is_worker && [[ ! -f $USERS_ETCD ]]; then
     [[ ! -d $ETCD_DATA ]] || attempt chown 0:0 "$ETCD_DATA"
     remove_etcd_user
   fi

@@ -42,7 +42,7 @@ uncordon_unless_half_changed() {
   # The forwarded ports open in any case, because the load balancers' health checks notice if the node does not serve them.
   open_served_ports
   # FORMER_MANIFESTS is the counterpart of FORMER_NODE_FILES for static pods. RETURNED_FILTER records the node as back in service.
-  if [[ ! -d $FORMER_NODE_FILES && ! -d ${FORMER_MANIFESTS:-} ]]; then patch_turn "$HOST_NAME" "$RETURNED_FILTER"; fi
+  if [[ ! -d $FORMER_NODE_FILES && ! -d $FORMER_MANIFESTS ]]; then patch_turn "$HOST_NAME" "$RETURNED_FILTER"; fi
 }
 
 # update_node: drains the node if necessary, applies the change, and returns the node to service.

@@ -3,7 +3,7 @@
 # Uses lib/lib.sh (LOG, as_number, print_text).
 
 # report_cause PART CODE TEXT [ERROR]: prints its arguments as one line, separated by tabs. It always returns 1, so that the caller stops
-# before it examines the parts that depend on this part. cli/commands/status/diagnosis.ts explains the codes, such as `stopped` and `down`.
+# before it examines the parts that depend on this part. cli/shared/health/diagnosis.ts explains the codes, such as `stopped` and `down`.
 report_cause() {
   local error=${4:-}
   error=${error//[$'\t\n']/ }

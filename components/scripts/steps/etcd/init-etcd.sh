@@ -2,7 +2,7 @@
 # Initializes an external etcd, once, by starting its first member alone. No other step starts a member alone. To avoid creating a second
 # cluster, this step does nothing if this host is a member already, or if another member answers.
 # Uses etcd/etcd-member.sh (ETCD_INITIALIZING, ETCD_START, configure_member, delete_data, install_certificates, is_our_etcd, last_errors).
-# Uses etcd/etcd-member.sh (member_id, refuse_unknown_data, start_once, stop_external_etcd, write_etcd_record).
+# Uses etcd/etcd-member.sh (refuse_unknown_data, start_once, stop_external_etcd, stored_member_id, write_etcd_record).
 # Uses etcd/etcdctl.sh (etcd_record, member_ids, serves), etcd/former-etcd.sh (refuse_former_etcd), lib/commands.sh (run_logged).
 # Uses lib/files.sh (contains, write_if_changed), lib/flush.sh (end_work, flush_to_disk, mark_done), lib/lib.sh (STATE, die, note).
 # Uses lib/paths.sh (ETCD_MEMBER), lib/ports.sh (tcp_open), lib/records.sh (pick), lib/wait.sh (wait_until).
@@ -17,8 +17,8 @@ main() {
   refuse_former_etcd
   # ETCD_START has variables for a single start of etcd. If an interrupted run has left the file, etcd would found a new cluster with them.
   rm -f "$ETCD_START"
-  # member_id prints an id if this host has the data of a member of this cluster.
-  if contains "$INITIALIZED" "$CLUSTER_ID" || [[ -n $(member_id) && ! -e $ETCD_INITIALIZING ]]; then
+  # stored_member_id prints an id if this host has the data of a member of this cluster.
+  if contains "$INITIALIZED" "$CLUSTER_ID" || [[ -n $(stored_member_id) && ! -e $ETCD_INITIALIZING ]]; then
     note "already initialized: this host is a member"
     return
   fi

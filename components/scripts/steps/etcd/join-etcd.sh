@@ -6,8 +6,8 @@
 # `release_member can_restart` waits until the other members can do without this one, and hands the leadership over.
 # Uses backup/restore.sh (put_data_aside).
 # Uses etcd/etcd-member.sh (ETCD_SERVICE, ETCD_SETTINGS, ETCD_START, configure_member, delete_data, install_certificates, last_errors).
-# Uses etcd/etcd-member.sh (member_id, refuse_another_etcd, refuse_unknown_data, require_majority, start_etcd, start_once).
-# Uses etcd/etcd-member.sh (stop_external_etcd), etcd/etcd-release.sh (RELEASES, install_release).
+# Uses etcd/etcd-member.sh (refuse_another_etcd, refuse_unknown_data, require_majority, start_etcd, start_once, stop_external_etcd).
+# Uses etcd/etcd-member.sh (stored_member_id), etcd/etcd-release.sh (RELEASES, install_release).
 # Uses etcd/etcdctl.sh (can_restart, etcd_members, etcdctl_at, find_healthy_member, has_data, initial_cluster, learner_started, member_ids).
 # Uses etcd/etcdctl.sh (own_membership, promote, release_member, remove_members_at, serves).
 # Uses etcd/former-etcd.sh (awaits_takeover, forget_former_etcd, is_being_replaced, read_former_etcd, remember_former_etcd).
@@ -38,7 +38,7 @@ main() {
   # A host that kubeadm-ha 0.1.0 has set up still has the cluster's old id in ETCD_MEMBER, the file with the cluster's and the member's id.
   convert_etcd_member
   # `id` is empty unless this host has a member's data. `entry` is what etcd has under that id: `voter`, `learner` or nothing.
-  id=$(member_id)
+  id=$(stored_member_id)
   # A stopped member is started first, because the quorum may depend on it. That is safe: with its data it can only rejoin its own cluster.
   if [[ -n $id ]]; then start_if_down; fi
   require_majority
@@ -59,14 +59,14 @@ $(last_errors)" "$DAMAGED"
   verify_certificates
   remove_old_releases
   add_member_to_baseline
-  member_id
+  stored_member_id
 }
 
 # install_intermediate_release: restarts a member with the patch release that it must run before the next minor version. The member keeps
 # its settings, because the wanted ones are for that next version. A host without a member, or with a later release, is left alone.
 install_intermediate_release() {
   local id release
-  id=$(member_id)
+  id=$(stored_member_id)
   [[ -n $id && -f $ETCD_SERVICE ]] || return 0
   # The unit starts RELEASES/vVERSION/etcd, and so shows the installed release.
   release=$(sed -nE "s|^ExecStart=$RELEASES/v([0-9.]+)/etcd.*|\1|p" "$ETCD_SERVICE")

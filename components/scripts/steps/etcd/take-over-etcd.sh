@@ -2,7 +2,7 @@
 # Takes the place of init-etcd when a running external etcd is adopted. It takes a snapshot, and writes our record into etcd: the keys
 # kubeadm-ha/cluster, with the cluster id, and kubeadm-ha/members, which check-etcd-members fills later. It never starts or stops a member;
 # join-etcd takes each member over. MEMBERS has a line `NAME ADDRESS` for each wanted member.
-# Uses etcd/etcd-member.sh (die_without_majority, member_id, refuse_alarms, refuse_another_etcd, write_etcd_record).
+# Uses etcd/etcd-member.sh (die_without_majority, refuse_alarms, refuse_another_etcd, stored_member_id, write_etcd_record).
 # Uses etcd/etcdctl.sh (etcd_members, etcd_record, find_healthy_member, peer_urls), etcd/snapshots.sh (snapshot_before_takeover).
 # Uses host/adoptee.sh (is_former_id), lib/commands.sh (RUN_AGAIN), lib/lib.sh (die, note), lib/records.sh (except, pick).
 # Uses lib/wait.sh (wait_until).
@@ -10,7 +10,7 @@
 
 main() {
   local id
-  if [[ -n $(member_id) ]]; then
+  if [[ -n $(stored_member_id) ]]; then
     note "already taken over: this host is a member"
     return
   fi

@@ -1,6 +1,6 @@
 # Compares this host with its baselines, for `kubeadm-ha drift`, and changes nothing. A baseline is a step's record of what it has set up,
 # with lines `KIND NAME VALUE`. The function compare_KIND checks each line.
-# The step prints these lines, with tabs between the columns (cli/commands/drift/hostAnswer.ts):
+# The step prints these lines, with tabs between the columns (cli/shared/drift/hostAnswer.ts):
 # - `maintenance`, and nothing else, while `kubeadm-ha maintenance` has taken the host out of service;
 # - `baseline NAME`, before the differences from that baseline;
 # - `differs KIND NAME EXPECTED FOUND [DIFF]`, with the diff in Base64;

@@ -1,4 +1,4 @@
-# Prints what this host sees of the cluster, for `kubeadm-ha status`, as lines of JSON (HostFacts in cli/commands/status/facts.ts).
+# Prints what this host sees of the cluster, for `kubeadm-ha status`, as lines of JSON (HostFacts in cli/shared/health/facts.ts).
 # A "reading" is a function that prints such lines, or none if it fails. All readings run at the same time, with `cat <(...) <(...)`, and
 # each may take READ_SECONDS, so that this host answers in any case. A component that runs, but has not answered in time, is named as slow.
 # PARTS says what to read, separated by spaces:

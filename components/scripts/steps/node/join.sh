@@ -81,12 +81,12 @@ save_baseline_after_join() {
   save_baseline update
 }
 
-# reach_api SECONDS PATH: ends the step unless the API answers this request through the load balancer in time. HAIRPIN_ADVICE, where
-# cluster.sh has set it, says that a control plane node must also reach itself through the load balancer.
+# reach_api SECONDS PATH: ends the step unless the API answers this request through the load balancer in time.
 reach_api() {
+  local advice="check the load balancer's journal, the route and firewalls"
+  [[ $ROLE == worker ]] || advice+="; $HAIRPIN_ADVICE"
   wait_until "$1" "the API through the load balancer" api_answers "$ENDPOINT" "$2" ||
-    die "the Kubernetes API does not answer this host through the load balancer at $ENDPOINT" \
-      "check the load balancer's journal, the route and firewalls${HAIRPIN_ADVICE:+; $HAIRPIN_ADVICE}"
+    die "the Kubernetes API does not answer this host through the load balancer at $ENDPOINT" "$advice"
 }
 
 # is_member: succeeds if the host needs no join, and fails if it does. A join resets the host. So if the API does not answer, or rejects a
