@@ -33,9 +33,9 @@ const floorsOf = {
     "charts",
   ],
   cli: ["shared", "commands"],
-  "cli/shared": ["terminal", "project", "secrets", "hosts", "downloads", "setup"],
+  "cli/shared": ["terminal", "project", "secrets", "hosts", "downloads", "setup", "health"],
   // Only the folders on which commands build are listed.
-  "cli/commands": ["status", "drift", "init", "adopt", "plan", "upgrade", "backup", "recovery"],
+  "cli/commands": ["adopt", "plan", "recovery"],
 };
 
 const tests = ["tests/**", "lab/tests/**"];

@@ -6,8 +6,8 @@ import {
   clusterProblems,
   alertOnlyProblems,
   runbookOf,
-} from "../../cli/commands/status/clusterProblems";
-import { fixes } from "../../cli/commands/status/fixes";
+} from "../../cli/shared/health/clusterProblems";
+import { fixes } from "../../cli/shared/health/fixes";
 import { specOf } from "../support/spec";
 import { stackFile } from "../support/stackFile";
 

@@ -1,8 +1,8 @@
 // Texts from the cluster, from hosts and from hooks stay text in a terminal and in Markdown.
+import { report } from "../../cli/commands/status/report";
+import { waitForHealth } from "../../cli/shared/health/waitForHealth";
 import { readStack } from "../../cli/shared/project/stack";
 import { note, print } from "../../cli/shared/terminal/print";
-import { report } from "../../cli/commands/status/report";
-import { waitForHealth } from "../../cli/commands/status/waitForHealth";
 import { previewLines, withMayInterrupt } from "../../cli/shared/turns/preview";
 import { markdownList, planMarkdown } from "../../components/plan/text";
 import { ObservedCluster } from "../support/observedCluster";
@@ -11,8 +11,8 @@ import { fakeTerminal } from "../support/terminal";
 
 jest.mock("../../cli/shared/project/stack");
 jest.mock("../../cli/shared/hosts/stackHosts");
-jest.mock("../../cli/commands/status/waitForHealth");
-jest.mock("../../cli/commands/status/goneHosts");
+jest.mock("../../cli/shared/health/waitForHealth");
+jest.mock("../../cli/shared/health/goneHosts");
 
 let printed: string;
 beforeEach(() => {

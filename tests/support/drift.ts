@@ -1,4 +1,4 @@
-import { hostAnswerIn, type HostAnswer } from "../../cli/commands/drift/hostAnswer";
+import { hostAnswerIn, type HostAnswer } from "../../cli/shared/drift/hostAnswer";
 import type { Role } from "../../config/facts/topology";
 import type { Outcome, Sandbox } from "./sandbox";
 

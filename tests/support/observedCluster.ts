@@ -1,6 +1,6 @@
-import type { HostFacts, NodeFacts, PodFacts } from "../../cli/commands/status/facts";
 import { picture } from "../../cli/commands/status/picture";
-import { statusOf, type StatusInput, type Status } from "../../cli/commands/status/status";
+import type { HostFacts, NodeFacts, PodFacts } from "../../cli/shared/health/facts";
+import { statusOf, type StatusInput, type Status } from "../../cli/shared/health/status";
 import { Failure } from "../../config/common/failure";
 import { forwardedPortsOf } from "../../config/facts/forwardedPorts";
 import {

@@ -5,7 +5,7 @@ import { createServer } from "node:http";
 import { join } from "node:path";
 
 import { findingsOf } from "../../cli/commands/plan/ingresses";
-import { expiringCertificatesIn } from "../../cli/commands/status/ingressCertificates";
+import { expiringCertificatesIn } from "../../cli/shared/health/ingressCertificates";
 import { ingressRulesOf, ingressRulesParameter } from "../../config/addons/ingressRules";
 import { streams } from "../../lab/build/recipes/streams";
 import { eventually } from "../e2e/support/eventually";

@@ -9,6 +9,8 @@ import { newestSnapshotIn } from "../../../components/text/snapshots";
 import { Failure } from "../../../config/common/failure";
 import { etcdMembersOf } from "../../../config/facts/topology";
 import type { HostSpec } from "../../../config/schema/spec";
+import { backupsIn, backupsJson, backupTable, type Backup } from "../../shared/backups/backupList";
+import { createSnapshot, listBackups, runStep } from "../../shared/backups/backupSteps";
 import { refuseExistingEtcd } from "../../shared/hosts/existingEtcd";
 import { onFirstWorkingHost } from "../../shared/hosts/firstHost";
 import { StackHosts } from "../../shared/hosts/stackHosts";
@@ -18,8 +20,6 @@ import { readStack, type Stack, type StackOptions } from "../../shared/project/s
 import { stackCommand } from "../../shared/terminal/commandLine";
 import { note, print, warn } from "../../shared/terminal/print";
 import { withProgress } from "../../shared/terminal/progress";
-import { backupsIn, backupsJson, backupTable, type Backup } from "./backupList";
-import { createSnapshot, listBackups, runStep } from "./backupSteps";
 
 const actions = ["create", "list", "rehearse"] as const;
 

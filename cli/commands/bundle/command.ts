@@ -4,7 +4,7 @@ import { httpUrl } from "../../../config/schema/values";
 import { repeated } from "../../shared/setup/options";
 import { documentedCommand, stackCommand, type Help } from "../../shared/terminal/commandLine";
 import { print } from "../../shared/terminal/print";
-import { versionOf, versionsOf } from "../upgrade/versionArgument";
+import { versionOf, versionsOf } from "../../shared/versions/versionArgument";
 import { cacheCharts } from "./charts";
 import { checkBundle } from "./check";
 import { createBundle } from "./create";

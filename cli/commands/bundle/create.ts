@@ -18,7 +18,7 @@ import { unknownReleaseWarning } from "../../shared/downloads/downloads";
 import { packageVersion } from "../../shared/terminal/packageDirectory";
 import { print, warn } from "../../shared/terminal/print";
 import { withProgress } from "../../shared/terminal/progress";
-import { minorsBetween, requireOnTheWay, versionsOnRoute } from "../upgrade/route";
+import { minorsBetween, requireOnTheWay, versionsOnRoute } from "../../shared/versions/route";
 import { gatherArchives } from "./archives";
 import { gatherCharts } from "./charts";
 import { contentsOf, purposeOf, sizeText, title } from "./contents";

@@ -27,9 +27,9 @@ import {
 import { sealedStackFile } from "../../shared/project/sealedStackFile";
 import { readStack, type StackOptions } from "../../shared/project/stack";
 import { Overrides } from "../../shared/setup/overrides";
+import { podNetworkFor } from "../../shared/setup/proposedNetwork";
 import { warn } from "../../shared/terminal/print";
-import { podNetworkFor } from "../init/podNetwork";
-import { knownProposal } from "../init/version";
+import { knownProposal } from "../../shared/versions/proposal";
 
 /** The options that choose the settings. */
 export interface SourceOptions extends StackOptions {

@@ -4,6 +4,14 @@
 import { asFailure, Failure, failureText } from "../../../config/common/failure";
 import { hostsOf } from "../../../config/facts/topology";
 import type { HostSpec, Spec } from "../../../config/schema/spec";
+import { hostAnswerIn, type Difference, type HostAnswer } from "../../shared/drift/hostAnswer";
+import {
+  containerdFile,
+  isManualUpgrade,
+  repairCommand,
+  resourcesThatUndo,
+  type RepairTarget,
+} from "../../shared/drift/repair";
 import { onFirstWorkingHost } from "../../shared/hosts/firstHost";
 import { inPool } from "../../shared/hosts/pool";
 import type { StackHosts } from "../../shared/hosts/stackHosts";
@@ -12,15 +20,7 @@ import { appliedIn, type ClusterState } from "../../shared/project/state";
 import { knownSecretsIn } from "../../shared/secrets/knownSecrets";
 import { commandFor } from "../../shared/terminal/commandFor";
 import { appliedManifests } from "./appliedManifests";
-import { hostAnswerIn, type Difference, type HostAnswer } from "./hostAnswer";
 import { compareObjects, type CheckedObjects, type ObjectDrift } from "./objectDrift";
-import {
-  containerdFile,
-  isManualUpgrade,
-  repairCommand,
-  resourcesThatUndo,
-  type RepairTarget,
-} from "./repair";
 
 /** What was found on a host. */
 export interface HostDrift {

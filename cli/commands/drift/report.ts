@@ -1,8 +1,8 @@
 // The text that `kubeadm-ha drift` prints in a terminal. Drift is whatever differs from what the stack has put on a host, or from the
 // Kubernetes objects that it has applied. A host is `skipped` if it is in maintenance, and `incomplete` if not everything could be checked.
 import { withPrintableTexts } from "../../../components/text/printable";
+import { differenceText } from "../../shared/drift/hostAnswer";
 import type { Drift, HostDrift } from "./findDrift";
-import type { Difference } from "./hostAnswer";
 import type { NamedObject, ObjectDrift } from "./objectDrift";
 
 /** Colors a text, where the output is a terminal. */
@@ -90,36 +90,6 @@ function objectSummary({ state, compared, differences }: ObjectDrift): string[] 
     ...(state === "incomplete" ? [`${compared > 0 ? "other " : ""}objects not checked`] : []),
   ];
   return parts.length === 0 ? [] : [parts.join(", ")];
-}
-
-/** A difference in words, without its diff. */
-export function differenceText({ kind, name, expected, found }: Difference): string {
-  switch (kind) {
-    case "file":
-    case "credential":
-      return `${name} ${found === "missing" ? "is missing" : "differs"}`;
-    case "mode":
-      return `${name} has the mode and owner ${found}, not ${expected}`;
-    case "package":
-      return `package ${name} is ${found === "missing" ? found : `${found}, not ${expected}`}`;
-    case "hold":
-      return `package ${name} is not on hold`;
-    case "module":
-      return `kernel module ${name} is not loaded`;
-    case "nftables":
-      return `nftables has no table ${name}`;
-    // For a drop-in (a file that adds to a service's configuration), `found` is a whole sentence about the problem.
-    case "drop-in":
-      return found;
-    // For a static pod's manifest, `found` is, for example, "a second manifest of etcd".
-    case "manifest":
-      return `${name} is ${found}`;
-    case "swap":
-      return "swap is on";
-    case "sysctl":
-    case "unit":
-      return `${kind} ${name} is ${found}, not ${expected}`;
-  }
 }
 
 function colored(diff: string, paint: Paint): string {

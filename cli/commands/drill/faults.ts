@@ -11,9 +11,9 @@ import {
 } from "../../../config/facts/topology";
 import { timersOf } from "../../../config/presets/timers";
 import type { Spec } from "../../../config/schema/spec";
+import { isUp, type Part } from "../../shared/health/cluster";
+import { problemLines, type Status } from "../../shared/health/status";
 import { refuseExistingEtcd } from "../../shared/hosts/existingEtcd";
-import { isUp, type Part } from "../status/cluster";
-import { problemLines, type Status } from "../status/status";
 
 /** The faults that can be practiced, and what each does. */
 export const faults = {

@@ -2,9 +2,9 @@
 import { setTimeout as sleep } from "node:timers/promises";
 
 import { Failure } from "../../../config/common/failure";
+import { problemLines, type Status } from "../../shared/health/status";
 import type { StackHosts } from "../../shared/hosts/stackHosts";
 import { withProgress } from "../../shared/terminal/progress";
-import { problemLines, type Status } from "../status/status";
 import type { Client } from "./client";
 import type { PlannedFault } from "./faults";
 

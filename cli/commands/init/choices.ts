@@ -5,13 +5,13 @@ import { Failure } from "../../../config/common/failure";
 import { kubernetes } from "../../../config/schema/kubernetes";
 import { hostOrAddress, machineAddress } from "../../../config/schema/values";
 import type { Overrides } from "../../shared/setup/overrides";
+import { podNetworkFor } from "../../shared/setup/proposedNetwork";
 import { checkOf, type AnswerCheck, type Questions } from "../../shared/setup/questions";
 import type { SurveyedHost } from "../../shared/setup/survey";
 import { parseTarget, targetIn, type Target, type WantedHost } from "../../shared/setup/target";
+import { knownProposal, upstreamProposal } from "../../shared/versions/proposal";
 import { containerdCanRun } from "./containerd";
 import type { InitOptions } from "./options";
-import { podNetworkFor } from "./podNetwork";
-import { knownProposal, upstreamProposal } from "./version";
 
 /** Copies the options that stand for settings, such as --virtual-ip, into `overrides`. */
 export function addOptions(options: InitOptions, overrides: Overrides): void {

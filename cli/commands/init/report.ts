@@ -16,12 +16,12 @@ import type { Spec } from "../../../config/schema/spec";
 import type { StackSettings } from "../../../config/settings/stackSettings";
 import { loginOf } from "../../../config/sources/logins";
 import { keyText } from "../../shared/setup/loginKeys";
+import { unfitForCilium } from "../../shared/setup/proposedNetwork";
 import type { Survey } from "../../shared/setup/survey";
 import { targetText } from "../../shared/setup/target";
 import { say } from "../../shared/terminal/print";
 import { indentedTable } from "../../shared/terminal/table";
 import { containerdDeadEnd } from "./containerd";
-import { unfitForCilium } from "./podNetwork";
 
 /** Prints the summary. The `Survey` has what `init` has learned from the hosts, and the SSH key and jump host (`access`) that it used. */
 export function showPlan(settings: StackSettings, { hosts, access }: Survey): void {

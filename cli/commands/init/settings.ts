@@ -12,11 +12,11 @@ import { cidr, hostOrAddress, machineAddress } from "../../../config/schema/valu
 import { networkIn } from "../../shared/setup/facts";
 import { commonLogin, withAccess } from "../../shared/setup/loginSettings";
 import type { Overrides } from "../../shared/setup/overrides";
+import { podNetworkFor } from "../../shared/setup/proposedNetwork";
 import type { Survey } from "../../shared/setup/survey";
 import { proposesContainerdIo } from "./containerd";
 import { ipv6AddressFor, randomIpv6Subnets } from "./dualStack";
 import { namesOf } from "./names";
-import { podNetworkFor } from "./podNetwork";
 import { reservationsFor } from "./reservations";
 
 /** The load balancer's port if it runs on the control plane nodes. It cannot have 6443 there, because the API servers do. */

@@ -14,6 +14,7 @@ import { asFailure, Failure, ignoreFailure } from "../../../config/common/failur
 import { sha256Of } from "../../../config/common/sha256";
 import { endpointOf, managedLoadBalancerOf } from "../../../config/facts/topology";
 import type { Spec } from "../../../config/schema/spec";
+import { requireSmokeTest } from "../../shared/health/probe";
 import { guardExistingEtcd } from "../../shared/hosts/existingEtcd";
 import {
   availableLoadBalancersOf,
@@ -28,7 +29,6 @@ import { inPool } from "../../shared/hosts/pool";
 import type { StackHosts } from "../../shared/hosts/stackHosts";
 import { withProgress } from "../../shared/terminal/progress";
 import type { NodeTurns } from "../../shared/turns/nodeTurns";
-import { requireSmokeTest } from "../status/probe";
 import { askNeeds, mayReboot, needsWork, type Needs } from "./needs";
 
 /** What to do on each host. */

@@ -7,7 +7,7 @@ import {
   runbookOf,
   type AlertName,
   type ClusterProblem,
-} from "../status/clusterProblems";
+} from "../../shared/health/clusterProblems";
 import { componentRules } from "./componentRules";
 import { hostRules } from "./hostRules";
 import { nodeAndPodRules } from "./nodeAndPodRules";

@@ -5,11 +5,11 @@ import path from "node:path";
 import { Option, type Command } from "commander";
 
 import { Failure } from "../../../config/common/failure";
+import { runbooksFile } from "../../shared/health/clusterProblems";
 import { keepOutOfGit } from "../../shared/project/gitignore";
 import { readStack, type StackOptions } from "../../shared/project/stack";
 import { stackCommand } from "../../shared/terminal/commandLine";
 import { print } from "../../shared/terminal/print";
-import { runbooksFile } from "../status/clusterProblems";
 import { monitoringFiles } from "./files";
 
 interface Options extends StackOptions {

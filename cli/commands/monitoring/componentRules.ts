@@ -3,7 +3,7 @@
 // Every target has the label `host`. The imported `host` is the template that prints this label in a summary.
 import { etcdMembersOf, quorumOf, nodesOf } from "../../../config/facts/topology";
 import type { NamedSpec } from "../../../config/schema/spec";
-import { maxEtcdQuotaShare } from "../status/limits";
+import { maxEtcdQuotaShare } from "../../shared/health/limits";
 import { etcdHealthOf, jobs, seriesOf } from "./jobs";
 import { host, namePattern, ofHosts, ofJob, type Rules } from "./rule";
 

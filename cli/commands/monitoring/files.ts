@@ -3,7 +3,7 @@ import { yamlDocument } from "../../../components/text/yaml";
 import { jsonText } from "../../../config/common/json";
 import { etcdHostsOf } from "../../../config/facts/topology";
 import type { NamedSpec } from "../../../config/schema/spec";
-import { isKubeadmAddonEnabled } from "../status/expected";
+import { isKubeadmAddonEnabled } from "../../shared/health/expected";
 import { alertsOf, type Alert } from "./alerts";
 import { dashboard } from "./dashboard";
 import { accessFiles, hostJobs, scrapeJobs } from "./jobs";

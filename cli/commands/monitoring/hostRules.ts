@@ -12,8 +12,8 @@ import {
   managedLoadBalancerOf,
 } from "../../../config/facts/topology";
 import type { NamedSpec } from "../../../config/schema/spec";
-import { takenOutReasons } from "../status/guardProblems";
-import { lowDisk, maxBackupAgeOf, expiryMarginOf } from "../status/limits";
+import { takenOutReasons } from "../../shared/health/guardProblems";
+import { lowDisk, maxBackupAgeOf, expiryMarginOf } from "../../shared/health/limits";
 import { backupAgeOf, jobs, seriesOf, type SeriesOf } from "./jobs";
 import { host, namePattern, ofHosts, type Rule, type Rules } from "./rule";
 

@@ -12,8 +12,8 @@ import {
   nodesOf,
 } from "../../../config/facts/topology";
 import type { HostAddress, NamedSpec } from "../../../config/schema/spec";
-import { isKubeadmAddonEnabled } from "../status/expected";
-import { dateTolerance } from "../status/limits";
+import { isKubeadmAddonEnabled } from "../../shared/health/expected";
+import { dateTolerance } from "../../shared/health/limits";
 
 /** The files with which Prometheus logs in to Kubernetes' components. They lie beside its configuration. */
 export const accessFiles = {

@@ -5,7 +5,7 @@
 import { podNetworkOf } from "../../../components/network/podNetwork";
 import { nodesOf } from "../../../config/facts/topology";
 import type { NamedSpec } from "../../../config/schema/spec";
-import { isKubeadmAddonEnabled, usesLease, type Leader } from "../status/expected";
+import { isKubeadmAddonEnabled, usesLease, type Leader } from "../../shared/health/expected";
 import { etcdHealthOf, jobs, seriesOf } from "./jobs";
 import { host, namePattern, ofHosts, ofJob, type Rule, type Rules } from "./rule";
 

@@ -1,6 +1,6 @@
 // What the files with the alert rules of `kubeadm-ha monitoring` share: the type of a rule, and small pieces of PromQL.
 import type { HostSpec } from "../../../config/schema/spec";
-import type { AlertName } from "../status/clusterProblems";
+import type { AlertName } from "../../shared/health/clusterProblems";
 import { jobs } from "./jobs";
 
 /** When an alert fires, and how urgent it is. */

@@ -1,7 +1,10 @@
 // The alerts for problems that no exporter shows. They use the metric that `kubeadm-ha status --metrics` prints, which the user must schedule.
 import type { NamedSpec } from "../../../config/schema/spec";
-import { clusterProblems, type ClusterProblem } from "../status/clusterProblems";
-import { problemMetric } from "../status/metrics";
+import {
+  clusterProblems,
+  problemMetric,
+  type ClusterProblem,
+} from "../../shared/health/clusterProblems";
 import { seriesOf } from "./jobs";
 import type { Rule } from "./rule";
 

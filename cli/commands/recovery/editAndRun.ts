@@ -1,6 +1,7 @@
 // The common end of `kubeadm-ha replace` and `kubeadm-ha restore`: show what the edited stack file would do, ask, edit it, and run Pulumi.
 import { Failure } from "../../../config/common/failure";
 import type { HostSpec } from "../../../config/schema/spec";
+import { createSnapshot } from "../../shared/backups/backupSteps";
 import { changeLines } from "../../shared/project/editableStack";
 import type { Change } from "../../shared/project/editedText";
 import { pulumiUp } from "../../shared/project/pulumiUp";
@@ -9,7 +10,6 @@ import { preflight } from "../../shared/setup/preflight";
 import { confirm } from "../../shared/terminal/confirm";
 import { say } from "../../shared/terminal/print";
 import { withProgress } from "../../shared/terminal/progress";
-import { createSnapshot } from "../backup/backupSteps";
 import { isStopped, plansText, shownPlans } from "../plan/command";
 import type { Site } from "./site";
 import { wayToNewMachines } from "./successor";

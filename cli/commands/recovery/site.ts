@@ -3,7 +3,10 @@ import type { StackState } from "../../../components/state/state";
 import { hostLines } from "../../../components/text/records";
 import { asFailure, Failure } from "../../../config/common/failure";
 import { etcdMembersOf, type HostEntry } from "../../../config/facts/topology";
+import { withGoneLogins } from "../../shared/health/goneHosts";
+import { lastRunOf, type LastRun } from "../../shared/health/lastRun";
 import { seesQuorum } from "../../shared/hosts/etcdCopies";
+import { markerIn } from "../../shared/hosts/marker";
 import { inPool } from "../../shared/hosts/pool";
 import { sectionsIn } from "../../shared/hosts/sections";
 import { StackHosts } from "../../shared/hosts/stackHosts";
@@ -15,9 +18,6 @@ import { appliedIn, hasLastRunEnded } from "../../shared/project/state";
 import { commandFor } from "../../shared/terminal/commandFor";
 import type { YesOption } from "../../shared/terminal/confirm";
 import { withProgress } from "../../shared/terminal/progress";
-import { markerIn } from "../adopt/own/hostIdentity";
-import { withGoneLogins } from "../status/goneHosts";
-import { lastRunOf, type LastRun } from "../status/lastRun";
 
 /** The options that both commands have. */
 export interface RecoveryOptions extends StackOptions, YesOption {

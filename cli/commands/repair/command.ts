@@ -3,13 +3,13 @@ import { Option, type Command } from "commander";
 
 import { asFailure } from "../../../config/common/failure";
 import { jsonText } from "../../../config/common/json";
+import { waitForHealth } from "../../shared/health/waitForHealth";
 import { namedHost } from "../../shared/hosts/namedHost";
 import { StackHosts } from "../../shared/hosts/stackHosts";
 import { readStack } from "../../shared/project/stack";
 import { stackCommand } from "../../shared/terminal/commandLine";
 import { confirm, yesOption } from "../../shared/terminal/confirm";
 import { note, print } from "../../shared/terminal/print";
-import { waitForHealth } from "../status/waitForHealth";
 import type { RepairOptions } from "./context";
 import { patientOf } from "./patient";
 import { partsWithData } from "./plan";

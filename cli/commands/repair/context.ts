@@ -1,8 +1,8 @@
 // What the files of `kubeadm-ha repair` pass to each other.
 import type { HostSpec, Spec } from "../../../config/schema/spec";
+import type { Status } from "../../shared/health/status";
 import type { StackHosts } from "../../shared/hosts/stackHosts";
 import type { StackOptions } from "../../shared/project/stack";
-import type { Status } from "../status/status";
 import type { Patient } from "./patient";
 import type { ForcedActions } from "./plan";
 import type { RepairReport } from "./report";

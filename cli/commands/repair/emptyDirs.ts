@@ -2,8 +2,8 @@
 // down for five minutes, and as soon as the kubelet works again, it deletes their `emptyDir` volumes.
 import { ignoreFailure } from "../../../config/common/failure";
 import type { HostSpec } from "../../../config/schema/spec";
+import type { Diagnosis } from "../../shared/health/diagnosis";
 import { onFirstWorkingHost } from "../../shared/hosts/firstHost";
-import type { Diagnosis } from "../status/diagnosis";
 import { controlPlanesToAsk, type RepairContext } from "./context";
 
 interface PodList {

@@ -4,13 +4,12 @@ import { setTimeout as pause } from "node:timers/promises";
 
 import { asFailure, Failure } from "../../../config/common/failure";
 import { etcdMembersOf } from "../../../config/facts/topology";
+import { differenceText, hostAnswerIn, type HostAnswer } from "../../shared/drift/hostAnswer";
+import { diagnose, findingLines, type Diagnosis } from "../../shared/health/diagnosis";
+import { lostVotersOf, withLostVoters, type LostVoter } from "../../shared/health/lostVoters";
+import { observePart } from "../../shared/health/observe";
 import { inPool } from "../../shared/hosts/pool";
 import { withProgress } from "../../shared/terminal/progress";
-import { hostAnswerIn, type HostAnswer } from "../drift/hostAnswer";
-import { differenceText } from "../drift/report";
-import { diagnose, findingLines, type Diagnosis } from "../status/diagnosis";
-import { lostVotersOf, withLostVoters, type LostVoter } from "../status/lostVoters";
-import { observePart } from "../status/observe";
 import type { RepairContext } from "./context";
 import { hasEtcdMember } from "./patient";
 

@@ -5,10 +5,10 @@ import { setTimeout as pause } from "node:timers/promises";
 import { printableLine } from "../../../components/text/printable";
 import { Failure, splitFix } from "../../../config/common/failure";
 import { ingressNodesOf } from "../../../config/facts/forwardedPorts";
+import type { ClusterProblem } from "../../shared/health/clusterProblems";
+import type { Problem } from "../../shared/health/problems";
+import type { Status } from "../../shared/health/status";
 import { withProgress } from "../../shared/terminal/progress";
-import type { ClusterProblem } from "../status/clusterProblems";
-import type { Problem } from "../status/problems";
-import type { Status } from "../status/status";
 import type { Action } from "./actions";
 import type { RepairContext } from "./context";
 

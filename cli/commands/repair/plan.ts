@@ -1,9 +1,9 @@
 // Chooses the gentlest actions that help a damaged host (the "patient"), for `kubeadm-ha repair`. No host is contacted. actions.ts
 // describes each action: `step:NAME` repeats a step of `pulumi up`, and `metadata` restores the Node's labels and taints.
 import { Failure } from "../../../config/common/failure";
-import type { Difference, HostAnswer } from "../drift/hostAnswer";
-import { isManualUpgrade, stepsThatUndo } from "../drift/repair";
-import { isRepairable, type RepairableCode, type Diagnosis } from "../status/diagnosis";
+import type { Difference, HostAnswer } from "../../shared/drift/hostAnswer";
+import { isManualUpgrade, stepsThatUndo } from "../../shared/drift/repair";
+import { isRepairable, type RepairableCode, type Diagnosis } from "../../shared/health/diagnosis";
 import { actionNames, staticPodRestarts, stepOf, type Action } from "./actions";
 import { hasEtcdMember, type Patient } from "./patient";
 

@@ -3,10 +3,15 @@
 // - A `Finding` names a `part` of that host that does not work, such as the kubelet, and the cause as a `code`.
 // - An action is one thing that the repair does to the host, such as a restart. The `report` lists the actions so far.
 import { Failure } from "../../../config/common/failure";
+import { repairCommand } from "../../shared/drift/repair";
+import {
+  cutOffFromEtcd,
+  isRepairable,
+  manualFixes,
+  type Finding,
+} from "../../shared/health/diagnosis";
 import { commandFor } from "../../shared/terminal/commandFor";
 import { withProgress } from "../../shared/terminal/progress";
-import { repairCommand } from "../drift/repair";
-import { cutOffFromEtcd, isRepairable, manualFixes, type Finding } from "../status/diagnosis";
 import type { RepairContext } from "./context";
 import { partsWithData, type RepairPlan } from "./plan";
 import { inspectMembers, othersSeeQuorum, quorumFailure } from "./withoutQuorum";

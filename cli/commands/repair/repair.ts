@@ -5,8 +5,8 @@
 // damaged data to another directory instead of deleting them. During a repair, a marker file on the host says that it is unfinished.
 // `context.report` collects all that the repair finds and does.
 import { ignoreFailure } from "../../../config/common/failure";
+import type { Diagnosis } from "../../shared/health/diagnosis";
 import { withProgress } from "../../shared/terminal/progress";
-import type { Diagnosis } from "../status/diagnosis";
 import { fullText, shortText, type Action } from "./actions";
 import type { RepairContext } from "./context";
 import { lostEmptyDirs } from "./emptyDirs";

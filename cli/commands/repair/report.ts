@@ -1,8 +1,8 @@
 // The types of the JSON that `kubeadm-ha repair --json` prints.
+import type { Difference } from "../../shared/drift/hostAnswer";
+import type { Finding } from "../../shared/health/diagnosis";
+import type { Problem } from "../../shared/health/problems";
 import type { EtcdCopy } from "../../shared/hosts/etcdCopies";
-import type { Difference } from "../drift/hostAnswer";
-import type { Finding } from "../status/diagnosis";
-import type { Problem } from "../status/problems";
 
 /** The section `restore` that the repair suggests for the stack file, to restore etcd from one of the copies. */
 export interface RestoreSection {

@@ -3,8 +3,8 @@ import { smokeTestParameters } from "../../../components/render/kubernetes/smoke
 import type { Values } from "../../../components/steps/steps";
 import { asFailure, Failure } from "../../../config/common/failure";
 import { isKubernetesNode } from "../../../config/facts/topology";
+import { requireSmokeTest } from "../../shared/health/probe";
 import { commandFor } from "../../shared/terminal/commandFor";
-import { requireSmokeTest } from "../status/probe";
 import { controlPlanesToAsk, type RepairContext } from "./context";
 
 /**

@@ -2,13 +2,13 @@
 import { newestSnapshotIn } from "../../../components/text/snapshots";
 import { Failure } from "../../../config/common/failure";
 import { etcdMembersOf, quorumOf } from "../../../config/facts/topology";
+import { backupsIn, backupTable } from "../../shared/backups/backupList";
+import { listBackups } from "../../shared/backups/backupSteps";
 import { copiesOn, copyLine, newestCopyOf, type EtcdCopy } from "../../shared/hosts/etcdCopies";
 import { inPool } from "../../shared/hosts/pool";
 import { commandFor } from "../../shared/terminal/commandFor";
 import { say, warn } from "../../shared/terminal/print";
 import { withProgress } from "../../shared/terminal/progress";
-import { backupsIn, backupTable } from "../backup/backupList";
-import { listBackups } from "../backup/backupSteps";
 import type { Presences, Site } from "../recovery/site";
 
 /** The section `restore` without its reason. */

@@ -1,10 +1,7 @@
 // The output of `kubeadm-ha status --metrics`.
-import { clusterProblems } from "./clusterProblems";
-import type { Status } from "./status";
-import type { Waiting } from "./waiting";
-
-/** The metric that is 1 for each problem that `kubeadm-ha status` has found. */
-export const problemMetric = "kubeadm_ha_status_problem";
+import { clusterProblems, problemMetric } from "../../shared/health/clusterProblems";
+import type { Status } from "../../shared/health/status";
+import type { Waiting } from "../../shared/health/waiting";
 
 /** Formats a status as metrics, in the text format of Prometheus. */
 export function metricsOf({ name: cluster, problems, probe, waiting }: Status): string {

@@ -1,22 +1,22 @@
 // Draws the text that `kubeadm-ha status` shows in a terminal.
 import { holderText } from "../../../components/lock/holder";
-import { hasSkippedChecks } from "../../../components/programs/warnings";
 import { formatList } from "../../../components/plan/words";
+import { hasSkippedChecks } from "../../../components/programs/warnings";
+import { behindLines } from "../../shared/health/behind";
+import { isUp, namesOf, type Part, type PartState } from "../../shared/health/cluster";
+import { runbookOf } from "../../shared/health/clusterProblems";
+import { findingLines } from "../../shared/health/diagnosis";
+import { slowDiskLine } from "../../shared/health/diskProblems";
+import { expiringLines, plainIngressLines } from "../../shared/health/ingressCertificates";
+import { keyReplacementLines } from "../../shared/health/keyReplacement";
+import { stoodDownLines } from "../../shared/health/memberProblems";
+import { pastEventLine } from "../../shared/health/pastEvents";
+import { portLines } from "../../shared/health/ports";
+import type { SmokeTestResult } from "../../shared/health/probe";
+import type { Status } from "../../shared/health/status";
+import type { Waiting } from "../../shared/health/waiting";
 import { duration } from "../../shared/terminal/duration";
 import { sizeText } from "../../shared/terminal/sizeText";
-import { behindLines } from "./behind";
-import { isUp, namesOf, type Part, type PartState } from "./cluster";
-import { runbookOf } from "./clusterProblems";
-import { findingLines } from "./diagnosis";
-import { slowDiskLine } from "./diskProblems";
-import { expiringLines, plainIngressLines } from "./ingressCertificates";
-import { keyReplacementLines } from "./keyReplacement";
-import { stoodDownLines } from "./memberProblems";
-import { pastEventLine } from "./pastEvents";
-import { portLines } from "./ports";
-import type { SmokeTestResult } from "./probe";
-import type { Status } from "./status";
-import type { Waiting } from "./waiting";
 
 /** Gives a text a color. */
 export type Paint = (color: "green" | "yellow" | "red" | "dim", text: string) => string;

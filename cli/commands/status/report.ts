@@ -4,15 +4,15 @@ import { styleText } from "node:util";
 
 import { withPrintableTexts } from "../../../components/text/printable";
 import { jsonText } from "../../../config/common/json";
+import { withGoneLogins } from "../../shared/health/goneHosts";
+import type { Status } from "../../shared/health/status";
+import { waitForHealth } from "../../shared/health/waitForHealth";
 import { StackHosts } from "../../shared/hosts/stackHosts";
 import type { ChosenStack, StackOptions } from "../../shared/project/configuration";
 import { readStack } from "../../shared/project/stack";
 import { withProgress } from "../../shared/terminal/progress";
-import { withGoneLogins } from "./goneHosts";
 import { metricsOf } from "./metrics";
 import { picture } from "./picture";
-import type { Status } from "./status";
-import { waitForHealth } from "./waitForHealth";
 
 /** The options of `kubeadm-ha status`. */
 export interface StatusOptions extends StackOptions {

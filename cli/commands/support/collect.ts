@@ -16,6 +16,7 @@ import {
   type HostEntry,
 } from "../../../config/facts/topology";
 import type { Spec } from "../../../config/schema/spec";
+import { waitForHealth } from "../../shared/health/waitForHealth";
 import { onFirstWorkingHost } from "../../shared/hosts/firstHost";
 import { logsOf } from "../../shared/hosts/logSources";
 import { inPool } from "../../shared/hosts/pool";
@@ -28,7 +29,6 @@ import { knownSecretsIn } from "../../shared/secrets/knownSecrets";
 import { redactor } from "../../shared/secrets/redact";
 import { packageVersion } from "../../shared/terminal/packageDirectory";
 import { withProgress } from "../../shared/terminal/progress";
-import { waitForHealth } from "../status/waitForHealth";
 import { resourcesText, runsText, settingsText } from "./stackFacts";
 
 /**

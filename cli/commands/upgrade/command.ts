@@ -3,9 +3,9 @@ import type { Command } from "commander";
 import { Failure } from "../../../config/common/failure";
 import { stackCommand } from "../../shared/terminal/commandLine";
 import { yesOption } from "../../shared/terminal/confirm";
-import { requireOnTheWay } from "./route";
+import { requireOnTheWay } from "../../shared/versions/route";
+import { targetOf, versionsOf } from "../../shared/versions/versionArgument";
 import { upgrade, type UpgradeOptions } from "./upgrade";
-import { targetOf, versionsOf } from "./versionArgument";
 
 /** Declares the arguments, options and help of `kubeadm-ha upgrade`. upgrade.ts does the work. */
 export function createCommand(): Command {

@@ -23,9 +23,6 @@ import { appliedIn, hasLastRunEnded, type ClusterState } from "../../shared/proj
 import { confirm } from "../../shared/terminal/confirm";
 import { write as print } from "../../shared/terminal/print";
 import { withProgress } from "../../shared/terminal/progress";
-import { plansOf } from "../plan/command";
-import { hopsOf, remarksOn } from "./hops";
-import { canBeginUpgrade, reportText, type UpgradeReport } from "./report";
 import {
   minorOfTarget,
   minorsBetween,
@@ -33,7 +30,10 @@ import {
   targetRelease,
   versionsOnRoute,
   type Position,
-} from "./route";
+} from "../../shared/versions/route";
+import { plansOf } from "../plan/command";
+import { hopsOf, remarksOn } from "./hops";
+import { canBeginUpgrade, reportText, type UpgradeReport } from "./report";
 import { upgradeThroughVersions, versionChange } from "./runs";
 import { UpgradeSurvey } from "./survey";
 

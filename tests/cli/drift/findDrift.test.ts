@@ -1,8 +1,8 @@
 import { execFileSync } from "node:child_process";
 
 import { findDrift, type Drift } from "../../../cli/commands/drift/findDrift";
-import { repairCommand } from "../../../cli/commands/drift/repair";
 import { driftReport } from "../../../cli/commands/drift/report";
+import { repairCommand } from "../../../cli/shared/drift/repair";
 import type { StateResource } from "../../../cli/shared/project/state";
 import { Failure } from "../../../config/common/failure";
 import type { SpecInput } from "../../../config/schema/spec";

@@ -1,4 +1,4 @@
-import { withoutSecrets } from "../../../cli/commands/drift/hostAnswer";
+import { withoutSecrets } from "../../../cli/shared/drift/hostAnswer";
 
 it.each([
   "+  stats auth admin:hunter2",

@@ -5,7 +5,7 @@ import path from "node:path";
 import * as prompts from "@clack/prompts";
 import { load } from "js-yaml";
 
-import { knownProposal } from "../../../cli/commands/init/version";
+import { knownProposal } from "../../../cli/shared/versions/proposal";
 import { sshKey } from "../../support/sshKey";
 import { hostKey, World } from "./world";
 

@@ -1,7 +1,7 @@
 // The version of Kubernetes and the package of containerd in the stack file that `init` writes.
 import { minor } from "semver";
 
-import { knownProposal } from "../../../cli/commands/init/version";
+import { knownProposal } from "../../../cli/shared/versions/proposal";
 import { World } from "./world";
 
 jest.mock("node:child_process", () => jest.requireActual("./processMocks").childProcess());

@@ -1,6 +1,6 @@
-import { knownProposal, upstreamProposal } from "../../../cli/commands/init/version";
-import { say } from "../../../cli/shared/terminal/print";
 import { newestUpstreamRelease } from "../../../cli/shared/project/upstreamReleases";
+import { say } from "../../../cli/shared/terminal/print";
+import { knownProposal, upstreamProposal } from "../../../cli/shared/versions/proposal";
 import { ReleaseServer } from "../../support/releaseServer";
 
 jest.mock("../../../cli/shared/terminal/print");

@@ -1,7 +1,7 @@
-import { hostAnswerIn } from "../../../cli/commands/drift/hostAnswer";
 import { patientOf } from "../../../cli/commands/repair/patient";
 import { planRepair, type ForcedActions } from "../../../cli/commands/repair/plan";
-import { diagnose } from "../../../cli/commands/status/diagnosis";
+import { hostAnswerIn } from "../../../cli/shared/drift/hostAnswer";
+import { diagnose } from "../../../cli/shared/health/diagnosis";
 import type { HostSpec } from "../../../config/schema/spec";
 import { stateAfter, type State } from "../../support/plans";
 import { clusterStateOf, difference, external, findings, stacked } from "./clusters";

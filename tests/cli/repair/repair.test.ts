@@ -1,7 +1,7 @@
 // `kubeadm-ha repair`, from its command line to the hosts' steps.
 import { createCommand } from "../../../cli/commands/repair/command";
 import type { RepairReport } from "../../../cli/commands/repair/report";
-import { waitForHealth } from "../../../cli/commands/status/waitForHealth";
+import { waitForHealth } from "../../../cli/shared/health/waitForHealth";
 import { StackHosts, type RecordedCall } from "../../../cli/shared/hosts/stackHosts";
 import { readStack } from "../../../cli/shared/project/stack";
 import { readAssignments } from "../../../components/text/assignments";
@@ -21,7 +21,7 @@ jest.mock("node:timers/promises", () => ({
     jest.spyOn(Date, "now").mockReturnValue(Date.now() + milliseconds);
   },
 }));
-jest.mock("../../../cli/commands/status/waitForHealth");
+jest.mock("../../../cli/shared/health/waitForHealth");
 jest.mock("../../../cli/shared/project/stack", () => ({ readStack: jest.fn() }));
 jest.mock("../../../cli/shared/hosts/stackHosts", () => ({ StackHosts: jest.fn() }));
 jest.mock("../../../components/engine/firstContact", () => ({

@@ -1,5 +1,5 @@
 import { picture } from "../../../cli/commands/status/picture";
-import { statusOf } from "../../../cli/commands/status/status";
+import { statusOf } from "../../../cli/shared/health/status";
 import { ObservedCluster } from "../../support/observedCluster";
 import { specOf } from "../../support/spec";
 import { withPools } from "../../support/stackFile";

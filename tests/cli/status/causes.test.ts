@@ -1,7 +1,7 @@
-import { nextStepOf } from "../../../cli/commands/status/nextStep";
 import { picture } from "../../../cli/commands/status/picture";
-import { observationsOf, statusOf, type Status } from "../../../cli/commands/status/status";
-import { waitForHealth } from "../../../cli/commands/status/waitForHealth";
+import { nextStepOf } from "../../../cli/shared/health/nextStep";
+import { observationsOf, statusOf, type Status } from "../../../cli/shared/health/status";
+import { waitForHealth } from "../../../cli/shared/health/waitForHealth";
 import type { StackHosts } from "../../../cli/shared/hosts/stackHosts";
 import { stackStepFailure } from "../../../cli/shared/hosts/stepFailure";
 import { Failure } from "../../../config/common/failure";

@@ -1,4 +1,4 @@
-import type { DiskFacts, HostFacts } from "../../../cli/commands/status/facts";
+import type { DiskFacts, HostFacts } from "../../../cli/shared/health/facts";
 import { Failure } from "../../../config/common/failure";
 import { inHours, ObservedCluster } from "../../support/observedCluster";
 import { stackFile } from "../../support/stackFile";

@@ -1,4 +1,4 @@
-import { factsIn, type Guard, type TakenOutReason } from "../../../cli/commands/status/facts";
+import { factsIn, type Guard, type TakenOutReason } from "../../../cli/shared/health/facts";
 import { ObservedCluster } from "../../support/observedCluster";
 import { stackFile } from "../../support/stackFile";
 

@@ -1,4 +1,4 @@
-import { keyReplacementLines, keyReplacementOf } from "../../../cli/commands/status/keyReplacement";
+import { keyReplacementLines, keyReplacementOf } from "../../../cli/shared/health/keyReplacement";
 
 const lines = (phase: string, ended: string, keys: string[], pods: string[] = []) =>
   keyReplacementLines(

@@ -1,4 +1,4 @@
-import { waitForHealth } from "../../../cli/commands/status/waitForHealth";
+import { waitForHealth } from "../../../cli/shared/health/waitForHealth";
 import type { StackHosts } from "../../../cli/shared/hosts/stackHosts";
 import { Failure } from "../../../config/common/failure";
 import type { StackSettings } from "../../../config/settings/stackSettings";

@@ -1,5 +1,5 @@
-import type { HostFacts } from "../../../cli/commands/status/facts";
-import { daemonsIn } from "../../../cli/commands/status/networkDaemons";
+import type { HostFacts } from "../../../cli/shared/health/facts";
+import { daemonsIn } from "../../../cli/shared/health/networkDaemons";
 import { ObservedCluster, podOf } from "../../support/observedCluster";
 import { hosts, stackFile } from "../../support/stackFile";
 

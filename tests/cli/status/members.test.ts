@@ -1,8 +1,8 @@
-import type { HostFacts } from "../../../cli/commands/status/facts";
-import { withGoneLogins } from "../../../cli/commands/status/goneHosts";
 import { picture } from "../../../cli/commands/status/picture";
-import type { Status } from "../../../cli/commands/status/status";
-import { waitForHealth, type HealthChecks } from "../../../cli/commands/status/waitForHealth";
+import type { HostFacts } from "../../../cli/shared/health/facts";
+import { withGoneLogins } from "../../../cli/shared/health/goneHosts";
+import type { Status } from "../../../cli/shared/health/status";
+import { waitForHealth, type HealthChecks } from "../../../cli/shared/health/waitForHealth";
 import type { StackHosts } from "../../../cli/shared/hosts/stackHosts";
 import { Failure, type FailureCode } from "../../../config/common/failure";
 import { separateLostHosts } from "../../../config/facts/lostHosts";

@@ -1,4 +1,4 @@
-import { newerPatchOf, observe } from "../../../cli/commands/status/observe";
+import { newerPatchOf, observe } from "../../../cli/shared/health/observe";
 import type { StackHosts } from "../../../cli/shared/hosts/stackHosts";
 import type { Values } from "../../../components/steps/steps";
 import { Failure } from "../../../config/common/failure";

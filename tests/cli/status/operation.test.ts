@@ -1,5 +1,5 @@
 import { picture } from "../../../cli/commands/status/picture";
-import { statusOf } from "../../../cli/commands/status/status";
+import { statusOf } from "../../../cli/shared/health/status";
 import { newHolder } from "../../../components/lock/holder";
 import { ObservedCluster } from "../../support/observedCluster";
 import { specOf } from "../../support/spec";

@@ -1,5 +1,5 @@
-import type { HostFacts } from "../../../cli/commands/status/facts";
-import { waitForHealth } from "../../../cli/commands/status/waitForHealth";
+import type { HostFacts } from "../../../cli/shared/health/facts";
+import { waitForHealth } from "../../../cli/shared/health/waitForHealth";
 import type { StackHosts } from "../../../cli/shared/hosts/stackHosts";
 import type { StepParameters } from "../../../components/steps/steps";
 import { Failure } from "../../../config/common/failure";

@@ -1,8 +1,8 @@
 // Faults that come and go, or that only slow things down: lossy links, cuts, and slow disks.
-import type { HostFacts } from "../../../cli/commands/status/facts";
-import { partFactsIn } from "../../../cli/commands/status/partAnswer";
-import type { Status } from "../../../cli/commands/status/status";
-import { waitForHealth } from "../../../cli/commands/status/waitForHealth";
+import type { HostFacts } from "../../../cli/shared/health/facts";
+import { partFactsIn } from "../../../cli/shared/health/partAnswer";
+import type { Status } from "../../../cli/shared/health/status";
+import { waitForHealth } from "../../../cli/shared/health/waitForHealth";
 import type { StackHosts } from "../../../cli/shared/hosts/stackHosts";
 import type { StackSettings } from "../../../config/settings/stackSettings";
 import { ObservedCluster } from "../../support/observedCluster";

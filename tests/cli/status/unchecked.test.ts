@@ -1,4 +1,4 @@
-import type { HostFacts } from "../../../cli/commands/status/facts";
+import type { HostFacts } from "../../../cli/shared/health/facts";
 import { ObservedCluster } from "../../support/observedCluster";
 import { stackFile } from "../../support/stackFile";
 

@@ -1,5 +1,5 @@
-import type { HostFacts } from "../../../cli/commands/status/facts";
-import { waitingIn } from "../../../cli/commands/status/waiting";
+import type { HostFacts } from "../../../cli/shared/health/facts";
+import { waitingIn } from "../../../cli/shared/health/waiting";
 import type { StackHosts } from "../../../cli/shared/hosts/stackHosts";
 import { ObservedCluster } from "../../support/observedCluster";
 import { specOf } from "../../support/spec";

@@ -1,8 +1,8 @@
 import { metricsOf } from "../../../cli/commands/status/metrics";
 import { picture } from "../../../cli/commands/status/picture";
-import { requireSmokeTest } from "../../../cli/commands/status/probe";
-import type { Status } from "../../../cli/commands/status/status";
-import { waitForHealth, type HealthChecks } from "../../../cli/commands/status/waitForHealth";
+import { requireSmokeTest } from "../../../cli/shared/health/probe";
+import type { Status } from "../../../cli/shared/health/status";
+import { waitForHealth, type HealthChecks } from "../../../cli/shared/health/waitForHealth";
 import type { StackHosts } from "../../../cli/shared/hosts/stackHosts";
 import { stackStepFailure } from "../../../cli/shared/hosts/stepFailure";
 import { Failure } from "../../../config/common/failure";

@@ -1,8 +1,8 @@
-import type { HostFacts, WaitingFacts } from "../../../cli/commands/status/facts";
 import { metricsOf } from "../../../cli/commands/status/metrics";
 import { picture } from "../../../cli/commands/status/picture";
-import { statusOf, type Status } from "../../../cli/commands/status/status";
-import { waitingIn } from "../../../cli/commands/status/waiting";
+import type { HostFacts, WaitingFacts } from "../../../cli/shared/health/facts";
+import { statusOf, type Status } from "../../../cli/shared/health/status";
+import { waitingIn } from "../../../cli/shared/health/waiting";
 import type { StackHosts } from "../../../cli/shared/hosts/stackHosts";
 import { Failure } from "../../../config/common/failure";
 import { ObservedCluster } from "../../support/observedCluster";

@@ -16,7 +16,7 @@ jest.mock("../../../cli/shared/project/pulumi", () => ({ runPulumi: async () => 
 jest.mock("../../../cli/shared/terminal/progress", () => ({
   withProgress: (_: string, work: unknown) => work,
 }));
-jest.mock("../../../cli/commands/status/waitForHealth", () => ({
+jest.mock("../../../cli/shared/health/waitForHealth", () => ({
   waitForHealth: async () => ({ state: "degraded" }),
 }));
 

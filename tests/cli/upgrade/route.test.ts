@@ -1,6 +1,6 @@
 import { inc, minor, patch } from "semver";
 
-import { targetRelease, versionsOnRoute } from "../../../cli/commands/upgrade/route";
+import { targetRelease, versionsOnRoute } from "../../../cli/shared/versions/route";
 import { knownMinors } from "../../../config/constants/knownMinors";
 
 describe.each(knownMinors.map(({ newest }) => newest))("with %s as the newest known", (newest) => {

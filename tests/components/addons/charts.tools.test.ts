@@ -2,8 +2,8 @@
 import * as pulumi from "@pulumi/pulumi";
 
 import { appliedManifests } from "../../../cli/commands/drift/appliedManifests";
-import { customNetworkDaemonsOf } from "../../../cli/commands/status/networkDaemons";
 import { downloadsOf } from "../../../cli/shared/downloads/downloads";
+import { customNetworkDaemonsOf } from "../../../cli/shared/health/networkDaemons";
 import { appliedIn, type ClusterState } from "../../../cli/shared/project/state";
 import { knownSecretsIn } from "../../../cli/shared/secrets/knownSecrets";
 import { renderCharts } from "../../../config/charts/renderCharts";

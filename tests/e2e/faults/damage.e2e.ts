@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import path from "node:path";
 
-import type { Cause } from "../../../cli/commands/status/causes";
+import type { Cause } from "../../../cli/shared/health/causes";
 import { shellQuote } from "../../../components/text/assignments";
 import { virtualIp } from "../support/cluster/keepalived";
 import { stackedMembers } from "../support/cluster/stackedEtcd";

@@ -7,7 +7,7 @@ import path from "node:path";
 
 import { parseDocument } from "yaml";
 
-import type { Status } from "../../../cli/commands/status/status";
+import type { Status } from "../../../cli/shared/health/status";
 import { checkout } from "../../../lab/lab";
 import { run } from "../../../lab/process";
 import { reserved } from "../../../lab/stack";

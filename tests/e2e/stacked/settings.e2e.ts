@@ -1,6 +1,6 @@
 import yaml from "js-yaml";
 
-import type { Status } from "../../../cli/commands/status/status";
+import type { Status } from "../../../cli/shared/health/status";
 import { clusterStatus } from "../../../lab/pulumi";
 import {
   certificateNames,
@@ -11,8 +11,8 @@ import { finishedSteps, journal } from "../support/cluster/journal";
 import { containerStarts, lostLeadership, runsWith } from "../support/cluster/staticPods";
 import { eventually } from "../support/eventually";
 import { driftOf } from "../support/hosts/drift";
-import { kubernetes, type Edit } from "../support/suite/stackFile";
 import { controlPlanes, stackedCluster } from "../support/suite/stackedCluster";
+import { kubernetes, type Edit } from "../support/suite/stackFile";
 import { suite } from "../support/suite/suites";
 import { upWhileWriting } from "../support/writes/upWhileWriting";
 

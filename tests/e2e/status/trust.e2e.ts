@@ -1,6 +1,6 @@
 import { spawn } from "node:child_process";
 
-import type { Status } from "../../../cli/commands/status/status";
+import type { Status } from "../../../cli/shared/health/status";
 import { clusterStatus } from "../../../lab/pulumi";
 import { eventually } from "../support/eventually";
 import { expectForgedVersionRefused } from "../support/faults/forgedVersion";

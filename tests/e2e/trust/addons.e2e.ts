@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
 
-import type { Status } from "../../../cli/commands/status/status";
+import type { Status } from "../../../cli/shared/health/status";
 import { ensure } from "../../../lab/build/recipe";
 import { gatewayApiCrds } from "../../../lab/build/recipes/gatewayApi";
 import { checkout } from "../../../lab/lab";

@@ -1,4 +1,4 @@
-import type { Status } from "../../../cli/commands/status/status";
+import type { Status } from "../../../cli/shared/health/status";
 import { clusterStatus } from "../../../lab/pulumi";
 import { addGpuRuntime, gpuDropIn, runGpuPod } from "../support/cluster/gpuDropIn";
 import { expectPodNetwork } from "../support/cluster/podNetwork";

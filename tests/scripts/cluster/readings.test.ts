@@ -1,4 +1,4 @@
-import { factsIn, type HostFacts } from "../../../cli/commands/status/facts";
+import { factsIn, type HostFacts } from "../../../cli/shared/health/facts";
 import { ingressRulesParameter } from "../../../config/addons/ingressRules";
 import { term } from "../../support/applications";
 import { ingressOf } from "../../support/ingresses";

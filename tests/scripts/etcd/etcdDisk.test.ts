@@ -3,7 +3,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 
-import { factsIn, type HostFacts } from "../../../cli/commands/status/facts";
+import { factsIn, type HostFacts } from "../../../cli/shared/health/facts";
 import { Sandbox } from "../../support/sandbox";
 
 const recorded = (name: string): string =>

@@ -11,7 +11,7 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-import { factsIn } from "../../../cli/commands/status/facts";
+import { factsIn } from "../../../cli/shared/health/facts";
 import { scriptsPath } from "../../../components/programs/bundle";
 import { warningsIn } from "../../../components/programs/warnings";
 import { localStorageObjects } from "../../../config/addons/localStorage";

@@ -1,8 +1,8 @@
-import { certificate, datedCertificate, kubeconfigWith } from "../../support/certificate";
-import { issue } from "../../support/companyPki";
-import { factsIn, type HostFacts } from "../../../cli/commands/status/facts";
+import { factsIn, type HostFacts } from "../../../cli/shared/health/facts";
 import type { StepParameters } from "../../../components/steps/steps";
 import type { Role } from "../../../config/facts/topology";
+import { certificate, datedCertificate, kubeconfigWith } from "../../support/certificate";
+import { issue } from "../../support/companyPki";
 import { Sandbox } from "../../support/sandbox";
 import { VerifiedCluster } from "../../support/verifiedCluster";
 

@@ -1,4 +1,4 @@
-import { factsIn, type WaitingFacts } from "../../../cli/commands/status/facts";
+import { factsIn, type WaitingFacts } from "../../../cli/shared/health/facts";
 import { holdBack, offerUpdates, runWithReplacedFiles } from "../../support/heldBack";
 import { HostToPrepare } from "../../support/hostToPrepare";
 import { HostToTearDown } from "../../support/hostToTearDown";

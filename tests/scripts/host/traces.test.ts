@@ -1,4 +1,4 @@
-import { factsIn, type HostFacts } from "../../../cli/commands/status/facts";
+import { factsIn, type HostFacts } from "../../../cli/shared/health/facts";
 import { Sandbox } from "../../support/sandbox";
 
 let machine: Sandbox;

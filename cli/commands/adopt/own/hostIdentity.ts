@@ -3,17 +3,11 @@
 import { asFailure, Failure } from "../../../../config/common/failure";
 import { hostEntriesOf, type HostEntry } from "../../../../config/facts/topology";
 import { pkiFileNamesOf, ownKeyNames } from "../../../../config/sources/ownKeys";
+import { markerIn, type Marker } from "../../../shared/hosts/marker";
 import { forAllHosts } from "../../../shared/hosts/pool";
 import { sectionsIn } from "../../../shared/hosts/sections";
 import { StackHosts } from "../../../shared/hosts/stackHosts";
 import type { Stack } from "../../../shared/project/stack";
-
-/** The marker file that kubeadm-ha leaves on each host: the id of the host's cluster, and its name and role there. */
-export interface Marker {
-  readonly cluster: string;
-  readonly name: string;
-  readonly role: string;
-}
 
 /** What a host of the stack file knows of its cluster. */
 export interface HostIdentity extends HostEntry {
@@ -54,12 +48,4 @@ export function readIdentities(
     const sections = sectionsIn(printed);
     return { ...entry, marker: markerIn(sections.get("marker")), sections };
   });
-}
-
-/** Reads the section `marker` of the step `read-identity`. */
-export function markerIn(text: string | undefined): Marker | undefined {
-  if (text === undefined) return undefined;
-  const field = (key: string): string =>
-    new RegExp(`^${key}=([\\w.-]+)$`, "m").exec(text)?.[1] ?? "";
-  return { cluster: field("cluster"), name: field("name"), role: field("role") };
 }

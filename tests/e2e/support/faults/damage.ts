@@ -1,4 +1,4 @@
-import type { Cause } from "../../../../cli/commands/status/causes";
+import type { Cause } from "../../../../cli/shared/health/causes";
 
 /** Something that breaks on a host, which still answers by SSH. */
 export interface Damage {

@@ -1,6 +1,6 @@
 import type { RepairReport } from "../../../../cli/commands/repair/report";
-import type { Cause } from "../../../../cli/commands/status/causes";
-import type { Status } from "../../../../cli/commands/status/status";
+import type { Cause } from "../../../../cli/shared/health/causes";
+import type { Status } from "../../../../cli/shared/health/status";
 import { attempt, type RunOptions } from "../../../../lab/process";
 import { clusterStatus, productCommand } from "../../../../lab/pulumi";
 import { eventually } from "../eventually";

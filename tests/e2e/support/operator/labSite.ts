@@ -1,8 +1,8 @@
 import { chmodSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import path from "node:path";
 
-import type { Cause } from "../../../../cli/commands/status/causes";
-import type { Status } from "../../../../cli/commands/status/status";
+import type { Cause } from "../../../../cli/shared/health/causes";
+import type { Status } from "../../../../cli/shared/health/status";
 import type { Plan } from "../../../../components/plan/plan";
 import { ensureHostImages } from "../../../../lab/build/artefacts";
 import { containerName, listHosts, type HostContainer } from "../../../../lab/hosts/containers";

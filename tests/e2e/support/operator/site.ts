@@ -1,4 +1,4 @@
-import type { Cause } from "../../../../cli/commands/status/causes";
+import type { Cause } from "../../../../cli/shared/health/causes";
 import type { Outage } from "../applications/podHistory";
 import type { Write } from "../writes/writes";
 import type { Hit, Interruption } from "./draw";

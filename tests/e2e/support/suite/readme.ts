@@ -4,7 +4,7 @@ import path from "node:path";
 import yaml from "js-yaml";
 import { minor } from "semver";
 
-import { knownProposal } from "../../../../cli/commands/init/version";
+import { knownProposal } from "../../../../cli/shared/versions/proposal";
 import { ReleaseServer } from "../../../support/releaseServer";
 import { commandsBelow, withLabPassphrase } from "../runbooks/manual";
 import { settingsOf, type Project } from "./project";

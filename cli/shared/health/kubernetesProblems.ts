@@ -7,7 +7,7 @@
 // these the nodes whose kubelet answers (`workingNodes`), and of these the nodes whose pod network runs (`networkedNodes`).
 import { podNetworkOf } from "../../../components/network/podNetwork";
 import { Failure, failureText } from "../../../config/common/failure";
-import { duration } from "../../shared/terminal/duration";
+import { duration } from "../terminal/duration";
 import { factsOf, isUp, namesOf, type Part } from "./cluster";
 import { isKubeadmAddonEnabled, type Leader } from "./expected";
 import type { PodFacts } from "./facts";

@@ -2,7 +2,7 @@
 // problems, such as ClockWrong. Hosts report times in seconds since 1970, and all durations here are in milliseconds.
 // `answers` has the facts of all hosts but the workers. `hostFactsOf` adds the facts of the workers, which are asked later.
 import { failureText } from "../../../config/common/failure";
-import { duration } from "../../shared/terminal/duration";
+import { duration } from "../terminal/duration";
 import { factsOf, namesOf } from "./cluster";
 import { hostFactsOf } from "./hostFacts";
 import { expiringCertificatesIn } from "./ingressCertificates";

@@ -16,9 +16,9 @@ import {
   volumesDirectoryOf,
 } from "../../../config/facts/topology";
 import type { HostAddress, HostSpec, Spec } from "../../../config/schema/spec";
-import { inPool } from "../../shared/hosts/pool";
-import type { StackHosts } from "../../shared/hosts/stackHosts";
-import { newestUpstreamRelease } from "../../shared/project/upstreamReleases";
+import { inPool } from "../hosts/pool";
+import type { StackHosts } from "../hosts/stackHosts";
+import { newestUpstreamRelease } from "../project/upstreamReleases";
 import { factsOf, isFailedHost } from "./cluster";
 import { volumeProvisioner } from "./expected";
 import { factsIn, type Answers, type HostFacts } from "./facts";

@@ -1,7 +1,7 @@
 // The checks of `kubeadm-ha status` on who belongs to the cluster: hosts that it lacks, hosts that it has given up, and foreign Nodes.
 import { failureText } from "../../../config/common/failure";
 import { hostEntriesOf } from "../../../config/facts/topology";
-import { maintainedHostsOf, outageOf } from "../../shared/hosts/maintainedHosts";
+import { maintainedHostsOf, outageOf } from "../hosts/maintainedHosts";
 import { namesOf } from "./cluster";
 import type { NodeFacts } from "./facts";
 import type { GoneHost } from "./goneHosts";

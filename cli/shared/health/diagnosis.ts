@@ -2,8 +2,8 @@
 // shows the answer, and `kubeadm-ha repair` acts on it.
 import type { Values } from "../../../components/steps/steps";
 import { printableLine } from "../../../components/text/printable";
-import type { StackHosts } from "../../shared/hosts/stackHosts";
-import { redactor } from "../../shared/secrets/redact";
+import type { StackHosts } from "../hosts/stackHosts";
+import { redactor } from "../secrets/redact";
 
 /** The causes that `kubeadm-ha repair` can fix. */
 export type RepairableCode =

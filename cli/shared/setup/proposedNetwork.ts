@@ -4,8 +4,8 @@ import { z } from "zod";
 
 import { ciliumKernel } from "../../../config/constants/cilium";
 import { isKubernetesNode } from "../../../config/facts/topology";
-import type { Overrides } from "../../shared/setup/overrides";
-import type { SurveyedHost } from "../../shared/setup/survey";
+import type { Overrides } from "./overrides";
+import type { SurveyedHost } from "./survey";
 
 /** The nodes whose kernels are too old for Cilium, or lack BTF, the type information that Cilium's eBPF programs need. */
 export function unfitForCilium(hosts: readonly SurveyedHost[]): readonly SurveyedHost[] {

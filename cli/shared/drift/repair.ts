@@ -1,6 +1,6 @@
 // Says how to undo a difference that `kubeadm-ha drift` has found on a host: which steps of `pulumi up` must run again, and the command
 // line for that. `kubeadm-ha repair` repeats the same steps by itself.
-import { shellLine } from "../../shared/terminal/commandFor";
+import { shellLine } from "../terminal/commandFor";
 import type { Difference } from "./hostAnswer";
 
 /** containerd's configuration. */

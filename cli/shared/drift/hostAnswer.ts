@@ -1,6 +1,6 @@
 // Parses a host's answer to `kubeadm-ha drift`. The host compares itself with its baselines: the records in which each step of `pulumi up`
 // has noted what it set up.
-import { redactor } from "../../shared/secrets/redact";
+import { redactor } from "../secrets/redact";
 
 /** One thing on a host that is not as the stack put it there. */
 export interface Difference {
@@ -90,4 +90,34 @@ export function withoutSecrets(diff: string, secrets: readonly string[]): string
     .replace(/^(.\s*(?:- )?value: ).*/gm, "$1[redacted]");
   // A private key spans several lines, so the whole text is redacted once more.
   return redact(lines);
+}
+
+/** A difference in words, without its diff. */
+export function differenceText({ kind, name, expected, found }: Difference): string {
+  switch (kind) {
+    case "file":
+    case "credential":
+      return `${name} ${found === "missing" ? "is missing" : "differs"}`;
+    case "mode":
+      return `${name} has the mode and owner ${found}, not ${expected}`;
+    case "package":
+      return `package ${name} is ${found === "missing" ? found : `${found}, not ${expected}`}`;
+    case "hold":
+      return `package ${name} is not on hold`;
+    case "module":
+      return `kernel module ${name} is not loaded`;
+    case "nftables":
+      return `nftables has no table ${name}`;
+    // For a drop-in (a file that adds to a service's configuration), `found` is a whole sentence about the problem.
+    case "drop-in":
+      return found;
+    // For a static pod's manifest, `found` is, for example, "a second manifest of etcd".
+    case "manifest":
+      return `${name} is ${found}`;
+    case "swap":
+      return "swap is on";
+    case "sysctl":
+    case "unit":
+      return `${kind} ${name} is ${found}, not ${expected}`;
+  }
 }

@@ -2,7 +2,7 @@
 // repairs of hosts that answer, the hosts that do not answer, and those with `gone: true`.
 import { Failure } from "../../../config/common/failure";
 import { quorumOf } from "../../../config/facts/topology";
-import { commandFor, type StackChoice } from "../../shared/terminal/commandFor";
+import { commandFor, type StackChoice } from "../terminal/commandFor";
 import { lacksQuorum } from "./cluster";
 import { cutOffFromEtcd } from "./diagnosis";
 import type { Cause, Observations } from "./observations";

@@ -3,7 +3,7 @@
 import { X509Certificate } from "node:crypto";
 
 import { formatList } from "../../../components/plan/words";
-import { duration } from "../../shared/terminal/duration";
+import { duration } from "../terminal/duration";
 import type { HostFacts } from "./facts";
 import { ingressExpiryMarginOf } from "./limits";
 

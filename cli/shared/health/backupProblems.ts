@@ -1,7 +1,7 @@
 // The checks of `kubeadm-ha status` on etcd's backups. `answers` has the facts that each host has reported, by host name. The facts of a
 // host with an etcd member say when the members last made a backup, in seconds since 1970.
 import { failureText } from "../../../config/common/failure";
-import { duration } from "../../shared/terminal/duration";
+import { duration } from "../terminal/duration";
 import { factsOf } from "./cluster";
 import type { Answers, HostFacts } from "./facts";
 import { isInFuture, maxBackupAgeOf } from "./limits";

@@ -4,7 +4,7 @@ import { Failure, type FailureCode } from "../../../config/common/failure";
 import { hostsOf, managedLoadBalancerOf, type HostEntry } from "../../../config/facts/topology";
 import type { StackSettings } from "../../../config/settings/stackSettings";
 import { sshServerOf } from "../../../config/sources/logins";
-import type { StackHosts } from "../../shared/hosts/stackHosts";
+import type { StackHosts } from "../hosts/stackHosts";
 import { isSlowHost } from "./cluster";
 import { askForPart } from "./observe";
 

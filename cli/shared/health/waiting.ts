@@ -4,9 +4,9 @@
 import { Failure } from "../../../config/common/failure";
 import { volumesDirectoryOf } from "../../../config/facts/topology";
 import type { HostAddress, Spec } from "../../../config/schema/spec";
-import { maintainedHostsOf } from "../../shared/hosts/maintainedHosts";
-import { inPool, loginsAtOnce, Pool } from "../../shared/hosts/pool";
-import type { StackHosts } from "../../shared/hosts/stackHosts";
+import { maintainedHostsOf } from "../hosts/maintainedHosts";
+import { inPool, loginsAtOnce, Pool } from "../hosts/pool";
+import type { StackHosts } from "../hosts/stackHosts";
 import { factsOf, type Cluster } from "./cluster";
 import type { Answers, HostFacts, WaitingFacts } from "./facts";
 import { isVolumeDiskLow } from "./lowDisks";

@@ -1,6 +1,6 @@
 import path from "node:path";
 
-import { packageDirectory } from "../../shared/terminal/packageDirectory";
+import { packageDirectory } from "../terminal/packageDirectory";
 
 /**
  * What can be wrong with a running cluster: the name of each problem and its meaning, in the order in which they are reported.
@@ -98,3 +98,6 @@ export const runbooksFile: string = path.relative(
 export function runbookOf(problem: AlertName, page = runbooksFile): string {
   return `${page}#${problem.toLowerCase()}`;
 }
+
+/** The metric that is 1 for each problem that `kubeadm-ha status` has found. */
+export const problemMetric = "kubeadm_ha_status_problem";

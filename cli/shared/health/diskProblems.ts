@@ -1,7 +1,7 @@
 // The checks of `kubeadm-ha status` on disks: file systems that are nearly full, and disks that are too slow for etcd.
 import { formatList } from "../../../components/plan/words";
-import { shellLine } from "../../shared/terminal/commandFor";
-import { sizeText } from "../../shared/terminal/sizeText";
+import { shellLine } from "../terminal/commandFor";
+import { sizeText } from "../terminal/sizeText";
 import { factsOf } from "./cluster";
 import { runbookOf } from "./clusterProblems";
 import type { Answers } from "./facts";

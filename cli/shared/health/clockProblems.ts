@@ -1,7 +1,7 @@
 // The check of `kubeadm-ha status` on the hosts' clocks. A login takes time, so each clock's offset from this machine's is only known as a
 // range, from `least` to `most` milliseconds. A clock only counts as wrong if its whole range is too far off.
 import { failureText } from "../../../config/common/failure";
-import { duration } from "../../shared/terminal/duration";
+import { duration } from "../terminal/duration";
 import { futureBackups } from "./backupProblems";
 import { futureCertificates } from "./certificateProblems";
 import type { ClockOffset } from "./facts";

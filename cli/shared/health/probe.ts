@@ -5,8 +5,8 @@ import { smokeTestParameters } from "../../../components/render/kubernetes/smoke
 import type { Values } from "../../../components/steps/steps";
 import { asFailure, Failure, splitFix } from "../../../config/common/failure";
 import type { Spec } from "../../../config/schema/spec";
-import type { StackHosts } from "../../shared/hosts/stackHosts";
-import { withProgress } from "../../shared/terminal/progress";
+import type { StackHosts } from "../hosts/stackHosts";
+import { withProgress } from "../terminal/progress";
 
 /** The result of the smoke test. */
 export interface SmokeTestResult {

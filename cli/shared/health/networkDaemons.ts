@@ -5,8 +5,8 @@ import { ignoreFailure } from "../../../config/common/failure";
 import { loadYamlDocuments } from "../../../config/common/yaml";
 import type { Spec } from "../../../config/schema/spec";
 import { readLocalFile } from "../../../config/sources/readLocalFile";
-import type { Stack } from "../../shared/project/stack";
-import { appliedIn } from "../../shared/project/state";
+import type { Stack } from "../project/stack";
+import { appliedIn } from "../project/state";
 
 /** A DaemonSet of a pod network. */
 export interface NetworkDaemon {

@@ -3,11 +3,11 @@ import { warningsIn, withoutWarnings } from "../../../components/programs/warnin
 import type { Step, Values } from "../../../components/steps/steps";
 import { asFailure, type Failure } from "../../../config/common/failure";
 import type { HostSpec } from "../../../config/schema/spec";
-import { onFirstWorkingHost } from "../../shared/hosts/firstHost";
-import { inPool } from "../../shared/hosts/pool";
-import type { StackHosts } from "../../shared/hosts/stackHosts";
-import { warn } from "../../shared/terminal/print";
-import { withProgress } from "../../shared/terminal/progress";
+import { onFirstWorkingHost } from "../hosts/firstHost";
+import { inPool } from "../hosts/pool";
+import type { StackHosts } from "../hosts/stackHosts";
+import { warn } from "../terminal/print";
+import { withProgress } from "../terminal/progress";
 
 /** Runs a step on a host, and shows the warnings that its script has printed. @returns the rest of the script's output. */
 export async function runStep<S extends Step>(

@@ -6,7 +6,7 @@
 // reported, and neither is its Node.
 import { failureText, splitFix } from "../../../config/common/failure";
 import { endpointText, etcdMembersOf, quorumOf } from "../../../config/facts/topology";
-import { duration } from "../../shared/terminal/duration";
+import { duration } from "../terminal/duration";
 import { oldBackups } from "./backupProblems";
 import { certificateProblems } from "./certificateProblems";
 import { clockProblems } from "./clockProblems";

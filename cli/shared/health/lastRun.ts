@@ -1,6 +1,6 @@
 // Reads from Pulumi's history whether the last `pulumi up` or `pulumi destroy` has failed, which `kubeadm-ha status` reports.
 import { Failure } from "../../../config/common/failure";
-import type { Stack } from "../../shared/project/stack";
+import type { Stack } from "../project/stack";
 
 /** The last run of Pulumi that was meant to change the cluster. */
 export interface LastRun {

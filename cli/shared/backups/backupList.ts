@@ -1,9 +1,9 @@
 // Builds the list that `kubeadm-ha backup list` prints. A backup is a snapshot of etcd, or a copy of Pulumi's state or of the stack file.
 // Every name begins with the backup's time, such as 20270301T120000Z. Only a snapshot's name ends with etcd's revision: `-rREVISION.db`.
 import { jsonText } from "../../../config/common/json";
-import { duration } from "../../shared/terminal/duration";
-import { table } from "../../shared/terminal/table";
-import { dateTolerance } from "../status/limits";
+import { dateTolerance } from "../health/limits";
+import { duration } from "../terminal/duration";
+import { table } from "../terminal/table";
 
 /** A backup, and where copies of it are. */
 export interface Backup {

@@ -4,10 +4,10 @@ import { setTimeout as sleep } from "node:timers/promises";
 
 import { nodesOf } from "../../../config/facts/topology";
 import type { Spec } from "../../../config/schema/spec";
-import { inPool } from "../../shared/hosts/pool";
-import type { StackHosts } from "../../shared/hosts/stackHosts";
-import type { Stack } from "../../shared/project/stack";
-import { note } from "../../shared/terminal/print";
+import { inPool } from "../hosts/pool";
+import type { StackHosts } from "../hosts/stackHosts";
+import type { Stack } from "../project/stack";
+import { note } from "../terminal/print";
 import { causesIn, type CauseOptions } from "./causes";
 import { clusterOf, isDown, isTooSlow, isUp } from "./cluster";
 import type { Answers, KubeletCrashes } from "./facts";

@@ -9,8 +9,8 @@ import {
   knownAsOf,
   knownMinors,
 } from "../../../config/constants/knownMinors";
-import { newestUpstreamRelease } from "../../shared/project/upstreamReleases";
-import { say } from "../../shared/terminal/print";
+import { newestUpstreamRelease } from "../project/upstreamReleases";
+import { say } from "../terminal/print";
 
 const timeoutMilliseconds = 3000;
 

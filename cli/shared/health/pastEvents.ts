@@ -1,6 +1,6 @@
 // Finds the hosts that have come and gone in the last hour, from Kubernetes' events and the guards' journals. Such an event explains what
 // users have noticed, but is no problem: it changes neither the state nor the exit code. What kubeadm-ha itself has caused is left out.
-import { duration } from "../../shared/terminal/duration";
+import { duration } from "../terminal/duration";
 import { hostFactsOf } from "./hostFacts";
 import type { Observations } from "./observations";
 
