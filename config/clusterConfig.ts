@@ -6,6 +6,7 @@ import { allAddonsOf } from "./allAddons";
 import { renderCharts, type RenderedCharts } from "./charts/renderCharts";
 import { etcdChecksumsOf } from "./checks/localFileProblems";
 import { warningsOf } from "./checks/warnings";
+import { objectionText } from "./common/failure";
 import { sha256Of } from "./common/sha256";
 import type { Architecture } from "./facts/etcdReleases";
 import type { Spec } from "./schema/spec";
@@ -99,7 +100,7 @@ export interface ClusterConfig extends StackSettings {
 export function resolveConfig(file: StackFile): ClusterConfig {
   const settings = orRunError(() => resolveSettings(file));
   const { spec } = settings;
-  for (const warning of warningsOf(file, spec)) void pulumi.log.warn(warning);
+  for (const warning of warningsOf(file, spec)) void pulumi.log.warn(objectionText(warning));
   const encryptionKey = parseEncryptionKey(file.pki);
   const { apt } = spec.mirror;
   const { cni } = spec.network;

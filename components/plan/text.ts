@@ -121,7 +121,7 @@ export function markdownList(lines: readonly string[]): string {
 export function planMarkdown(plan: Plan): string {
   const objectionBlocks = (heading: string, objections: readonly Objection[]): string[] => {
     const items = objections.map(
-      ({ problem, fix }) => `- ${escaped(problem)}\n  - Fix: ${escaped(fix)}`,
+      ({ problem, fix = "" }) => `- ${escaped(problem)}\n  - Fix: ${escaped(fix)}`,
     );
     return items.length === 0 ? [] : [heading, items.join("\n")];
   };

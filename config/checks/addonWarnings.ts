@@ -1,3 +1,4 @@
+import type { Objection } from "../common/failure";
 import { isTree } from "../common/tree";
 import type { Spec } from "../schema/spec";
 import {
@@ -10,7 +11,7 @@ import {
 import { readManifest, type ManifestObject } from "../sources/manifest";
 
 /** Warns of manifests in the stack file's `addons` that are valid, but do not do what they seem to say. Each warning has its fix. */
-export function addonWarnings(spec: Pick<Spec, "addons">): string[] {
+export function addonWarnings(spec: Pick<Spec, "addons">): Objection[] {
   const addons = addonsOf(spec).map((addon) => {
     const manifest = readManifest(addon.manifest);
     // `skipped` has the Helm hooks in the manifest that are never applied. `objectsOf` gives all other objects, with their namespaces.
@@ -24,12 +25,14 @@ export function addonWarnings(spec: Pick<Spec, "addons">): string[] {
   ]);
 }
 
-function skippedHookWarnings(addon: string, skipped: readonly ManifestObject[]): string[] {
+function skippedHookWarnings(addon: string, skipped: readonly ManifestObject[]): Objection[] {
   if (skipped.length === 0) return [];
   const titles = skipped.map((hook) => `the ${hook.kind} ${hook.name} (${hookAnnotationOf(hook)})`);
   return [
-    `The add-on ${addon} has hooks that Helm runs neither at an installation nor at an upgrade, so they are skipped: ${titles.join(", ")}.\n` +
-      "  fix: delete these objects from the manifest; to have one applied, remove its annotation helm.sh/hook",
+    {
+      problem: `The add-on ${addon} has hooks that Helm runs neither at an installation nor at an upgrade, so they are skipped: ${titles.join(", ")}.`,
+      fix: "delete these objects from the manifest; to have one applied, remove its annotation helm.sh/hook",
+    },
   ];
 }
 
@@ -43,7 +46,7 @@ function accountWarnings(
   addon: string,
   objects: readonly ManifestObject[],
   allAccounts: readonly ManifestObject[],
-): string[] {
+): Objection[] {
   const accountsWithoutNamespace = objects.filter(
     (object) => isServiceAccount(object) && !hasExplicitNamespace(object),
   );
@@ -65,8 +68,10 @@ function accountWarnings(
     );
     if (account === undefined || exists) continue;
     return [
-      `In the add-on ${addon}, the ${binding.kind} ${binding.name} names the ServiceAccount ${account.name} in the namespace ${namespace}, but that account goes to ${account.namespace}, where it lacks these rights.\n` +
-        `  fix: set \`namespace: ${namespace}\` in the add-on's entry, or correct the binding`,
+      {
+        problem: `In the add-on ${addon}, the ${binding.kind} ${binding.name} names the ServiceAccount ${account.name} in the namespace ${namespace}, but that account goes to ${account.namespace}, where it lacks these rights.`,
+        fix: `set \`namespace: ${namespace}\` in the add-on's entry, or correct the binding`,
+      },
     ];
   }
   return [];

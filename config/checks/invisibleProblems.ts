@@ -1,4 +1,5 @@
 // Finds invisible characters, such as a no-break space from a web page, in the keys and values of a stack file.
+import type { Objection } from "../common/failure";
 import type { Problem } from "../common/problem";
 import { invisibleIn, madeVisible, retype, withoutInvisible } from "../sources/invisibleCharacters";
 
@@ -7,7 +8,10 @@ import { invisibleIn, madeVisible, retype, withoutInvisible } from "../sources/i
  * puzzle the user, to whom the setting looks right.
  */
 export function withInvisibleNamed(problems: readonly Problem[], values: unknown): Problem[] {
-  const causes = invisibleCharactersIn(values, "");
+  const causes = invisibleCharactersIn(values, "").map(({ path, problem }) => ({
+    path,
+    message: `${problem}; ${retype}`,
+  }));
   const isAt = (path: string, cause: Problem): boolean =>
     path === cause.path || path.startsWith(`${cause.path}.`);
   const named = problems.map(
@@ -18,20 +22,20 @@ export function withInvisibleNamed(problems: readonly Problem[], values: unknown
 }
 
 /** Warns of invisible characters that pass validation, for example in a component's argument, which can be any text. */
-export function invisibleWarnings(values: unknown): string[] {
-  // A problem's message reads "WHAT; FIX", and a warning has its fix on a line of its own.
-  return invisibleCharactersIn(values, "").map(
-    ({ path, message }) => `${madeVisible(path)}: ${message.replace("; ", ".\n  fix: ")}`,
-  );
+export function invisibleWarnings(values: unknown): Objection[] {
+  return invisibleCharactersIn(values, "").map(({ path, problem }) => ({
+    problem: `${madeVisible(path)}: ${problem}.`,
+    fix: retype,
+  }));
 }
 
-function invisibleCharactersIn(value: unknown, path: string): Problem[] {
+function invisibleCharactersIn(value: unknown, path: string): { path: string; problem: string }[] {
   if (typeof value === "string") {
     // Only a value that is otherwise one line of printable ASCII is reported. Whole files, and texts in other alphabets, have such
     // characters for good reasons.
     const character = invisibleIn(value);
     if (character === undefined || !/^[ -~]*$/.test(withoutInvisible(value))) return [];
-    return [{ path, message: `its value has ${character}; ${retype}` }];
+    return [{ path, problem: `its value has ${character}` }];
   }
   if (Array.isArray(value))
     return value.flatMap((item, i) => invisibleCharactersIn(item, `${path}[${i}]`));
@@ -40,6 +44,6 @@ function invisibleCharactersIn(value: unknown, path: string): Problem[] {
     const here = path === "" ? key : `${path}.${key}`;
     const character = invisibleIn(key);
     if (character === undefined) return invisibleCharactersIn(inner, here);
-    return [{ path: here, message: `this key has ${character}; ${retype}` }];
+    return [{ path: here, problem: `this key has ${character}` }];
   });
 }

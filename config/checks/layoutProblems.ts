@@ -3,6 +3,7 @@
 //
 // `StackText` is the parsed file: `top` has the keys in column 0, and `config` has the keys directly below `config:`. A key there may have
 // the name of the Pulumi project as a prefix. `settingOf` removes that prefix, and returns `undefined` for a key of another project.
+import type { Objection } from "../common/failure";
 import type { Problem } from "../common/problem";
 import { specSchema } from "../schema/spec";
 import { invisibleIn, madeVisible, retype, withoutInvisible } from "../sources/invisibleCharacters";
@@ -32,11 +33,11 @@ export function layoutProblems(text: StackText): Problem[] {
 }
 
 /** Warns of each key in column 0 that Pulumi ignores. That need not be an error: it may be a note, or a key of a newer Pulumi. */
-export function layoutWarnings(text: StackText): string[] {
-  return ignoredKeys(text).map(
-    (key) =>
-      `Pulumi ignores the key ${madeVisible(key)} (${placeOf(key, text, "top")}), because it is not below \`config:\`.\n  fix: indent it if it belongs to a setting; else remove it, or rename it to x-${withoutInvisible(key)}`,
-  );
+export function layoutWarnings(text: StackText): Objection[] {
+  return ignoredKeys(text).map((key) => ({
+    problem: `Pulumi ignores the key ${madeVisible(key)} (${placeOf(key, text, "top")}), because it is not below \`config:\`.`,
+    fix: `indent it if it belongs to a setting; else remove it, or rename it to x-${withoutInvisible(key)}`,
+  }));
 }
 
 /** Reports a setting that is written in two ways, such as `workers` and `PROJECT:workers`. */

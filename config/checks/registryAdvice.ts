@@ -1,3 +1,4 @@
+import type { Objection } from "../common/failure";
 import { setSecretCommand } from "../common/setSecret";
 import {
   registryEntryFor,
@@ -13,7 +14,7 @@ import type { RegistrySpec } from "../schema/registries";
  *
  * @param sources the settings `registries` and `mirror`.
  */
-export function registryAdvice(sources: ImageSources): readonly string[] {
+export function registryAdvice(sources: ImageSources): readonly Objection[] {
   return sources.registries.flatMap((entry, i) => [
     ...aliasAdvice(entry, `registries[${i}]`, sources),
     ...expiryAdvice(entry, `registries[${i}]`),
@@ -30,7 +31,7 @@ function aliasAdvice(
   entry: RegistrySpec,
   path: string,
   { registries, mirror }: ImageSources,
-): string[] {
+): Objection[] {
   const { host, username, mirrors } = entry;
   const mirrorUrls = [...registries.flatMap((other) => other.mirrors ?? []), mirror.images ?? ""];
   // A mirror gets its CA and its login from the entry for the host in its URL. An entry that only serves this purpose may have an alias.
@@ -43,16 +44,22 @@ function aliasAdvice(
   // Passwords are stored by the registry's host, so the password must move to the new name too.
   const passwordFix = `; then run ${setSecretCommand("registryPasswords docker.io")} and \`${removePasswordCommand(host)}\``;
   return [
-    `${path}.host is ${host}, but Docker Hub's images, such as nginx, belong to docker.io. They use neither the mirrors nor the login of this entry.\n  fix: ${change}${username === undefined ? "" : passwordFix}`,
+    {
+      problem: `${path}.host is ${host}, but Docker Hub's images, such as nginx, belong to docker.io. They use neither the mirrors nor the login of this entry.`,
+      fix: `${change}${username === undefined ? "" : passwordFix}`,
+    },
   ];
 }
 
 /** Warns of an entry whose password is a cloud's short-lived token. The fix is a credential provider for the kubelets. */
-function expiryAdvice(entry: RegistrySpec, path: string): string[] {
+function expiryAdvice(entry: RegistrySpec, path: string): Objection[] {
   const expiry = shortLivedLoginReason(entry);
   if (expiry === undefined) return [];
   return [
-    `${path} has a login that will stop working: ${expiry}, and kubeadm-ha does not renew it. Nodes then cannot pull images from ${entry.host}.\n  fix: ${useCredentialProvider}; then run \`${removePasswordCommand(entry.host)}\``,
+    {
+      problem: `${path} has a login that will stop working: ${expiry}, and kubeadm-ha does not renew it. Nodes then cannot pull images from ${entry.host}.`,
+      fix: `${useCredentialProvider}; then run \`${removePasswordCommand(entry.host)}\``,
+    },
   ];
 }
 

@@ -1,5 +1,6 @@
 // Checks a stack file against the limits in config/constants/limits.ts. A stack file's `values` are its settings, not validated yet, and
 // `bytes` is their size in JSON, together with the secrets.
+import type { Objection } from "../common/failure";
 import type { Problem } from "../common/problem";
 import { limits } from "../constants/limits";
 import type { StackFile } from "../sources/stackFile";
@@ -31,17 +32,19 @@ export function sizeProblems({ values, bytes = 0 }: StackFile): Problem[] {
 }
 
 /** Warnings about a stack file that comes close to a limit. */
-export function sizeWarnings({ values: { workers }, bytes = 0 }: StackFile): string[] {
-  const warnings: string[] = [];
+export function sizeWarnings({ values: { workers }, bytes = 0 }: StackFile): Objection[] {
+  const warnings: Objection[] = [];
   if (bytes > limits.settingsWarningBytes) {
-    warnings.push(
-      `The settings have ${kibibytes(bytes)}. On Linux, Pulumi fails with "argument list too long" above ${kibibytes(limits.settingsBytes)}.\n  fix: ${shrinkAdvice}`,
-    );
+    warnings.push({
+      problem: `The settings have ${kibibytes(bytes)}. On Linux, Pulumi fails with "argument list too long" above ${kibibytes(limits.settingsBytes)}.`,
+      fix: shrinkAdvice,
+    });
   }
   if (Array.isArray(workers) && workers.length > limits.workersWarning) {
-    warnings.push(
-      `The cluster has ${workers.length} workers. Above ${limits.workersWarning}, runs take very long and need much memory; kubeadm-ha accepts ${limits.workers}.\n  fix: create several clusters, or follow the advice in kubeadm-ha/docs/reference/performance.md`,
-    );
+    warnings.push({
+      problem: `The cluster has ${workers.length} workers. Above ${limits.workersWarning}, runs take very long and need much memory; kubeadm-ha accepts ${limits.workers}.`,
+      fix: "create several clusters, or follow the advice in kubeadm-ha/docs/reference/performance.md",
+    });
   }
   return warnings;
 }

@@ -1,5 +1,6 @@
 // Reports unquoted values that begin with `!`. YAML reads that as a tag, and Pulumi silently drops it: `run: ! kubectl get job/backup`
 // would arrive as `kubectl get job/backup`.
+import type { Objection } from "../common/failure";
 import type { Problem } from "../common/problem";
 import { settingOf } from "../sources/stackText";
 import { droppedTags, quoteAdvice, type DroppedTag, type StackTag } from "../sources/yamlTags";
@@ -23,13 +24,13 @@ export function tagProblems(tags: readonly StackTag[] = []): Problem[] {
 }
 
 /** Warns of the other tags, such as those in the keys of another project. */
-export function tagWarnings(tags: readonly StackTag[] = []): string[] {
+export function tagWarnings(tags: readonly StackTag[] = []): Objection[] {
   return tags
     .filter((tag) => !reachesSettings(tag))
-    .map(
-      ({ line }) =>
-        `YAML reads the \`!\` in line ${line} of the stack file as a tag, and Pulumi drops it.\n  fix: ${quoteAdvice}`,
-    );
+    .map(({ line }) => ({
+      problem: `YAML reads the \`!\` in line ${line} of the stack file as a tag, and Pulumi drops it.`,
+      fix: quoteAdvice,
+    }));
 }
 
 function reachesSettings({ setting, isAnchored }: StackTag): boolean {

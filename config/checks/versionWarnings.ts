@@ -2,6 +2,7 @@
 // an input of a Pulumi resource.
 import { minor } from "semver";
 
+import type { Objection } from "../common/failure";
 import { ciliumMinors, ciliumVersion, isTestedWithCilium } from "../constants/cilium";
 import { daysToEndOfLife, faultOf, knownMinorOf } from "../constants/knownMinors";
 import { supportedMinors, unknownMinor } from "../constants/versions";
@@ -11,17 +12,11 @@ import type { Spec } from "../schema/spec";
 import { argumentNameProblems } from "./rules/argumentNames";
 import { kubernetesFragmentProblems } from "./rules/fragments";
 
-/** A line about a version or a setting, and what to do about it. */
-export interface VersionWarning {
-  readonly problem: string;
-  readonly fix: string;
-}
-
 /** A version gets a warning from this many days before its end of life. */
 const noticeDays = 90;
 
 /** What `validate`, the plan, `status` and `init` say about the versions in a valid stack file. */
-export function versionWarnings(spec: Spec, now: Date): VersionWarning[] {
+export function versionWarnings(spec: Spec, now: Date): Objection[] {
   return [
     ...unknownMinorWarnings(spec),
     ...endOfLifeWarnings(spec, now),
@@ -31,7 +26,7 @@ export function versionWarnings(spec: Spec, now: Date): VersionWarning[] {
 }
 
 /** Warns of a Kubernetes version that the Cilium project does not test our release of Cilium with. */
-export function podNetworkWarnings({ kubernetes, network }: Spec): VersionWarning[] {
+export function podNetworkWarnings({ kubernetes, network }: Spec): Objection[] {
   if (network.cni.plugin !== "cilium" || isTestedWithCilium(kubernetes.version)) return [];
   const tested = `1.${ciliumMinors.lowest} to 1.${ciliumMinors.highest}`;
   const problem = `the Cilium project tests Cilium ${ciliumVersion} with Kubernetes ${tested}, and not with 1.${minor(kubernetes.version)}`;
@@ -43,7 +38,7 @@ export function podNetworkWarnings({ kubernetes, network }: Spec): VersionWarnin
  * Warns if the cluster runs `unknownMinor`, the first minor version that kubeadm-ha does not support, such as 38 for 1.38. The setting
  * `allowUnknownMinor` can only allow that version, so this also warns if it names another one, as happens after an update of kubeadm-ha.
  */
-function unknownMinorWarnings({ kubernetes }: Spec): VersionWarning[] {
+function unknownMinorWarnings({ kubernetes }: Spec): Objection[] {
   const { version, allowUnknownMinor } = kubernetes;
   const { highest } = supportedMinors;
   if (minor(version) === unknownMinor) {
@@ -56,9 +51,9 @@ function unknownMinorWarnings({ kubernetes }: Spec): VersionWarning[] {
   return [{ problem, fix: "remove this setting" }];
 }
 
-function endOfLifeWarnings(spec: Spec, now: Date): VersionWarning[] {
+function endOfLifeWarnings(spec: Spec, now: Date): Objection[] {
   const { version } = spec.kubernetes;
-  const warnings: VersionWarning[] = [];
+  const warnings: Objection[] = [];
   const clusterProblem = endOfLifeText(version, now);
   if (clusterProblem !== undefined) {
     const updateFirst = minor(version) === supportedMinors.highest ? "update kubeadm-ha, and " : "";
@@ -90,7 +85,7 @@ function endOfLifeText(version: string, now: Date): string | undefined {
 }
 
 /** Warns of a patch release of Kubernetes with a known serious bug. */
-function faultWarnings({ kubernetes: { version } }: Spec): VersionWarning[] {
+function faultWarnings({ kubernetes: { version } }: Spec): Objection[] {
   const fault = faultOf(version);
   if (fault === undefined) return [];
   const fix = `set kubernetes.version to ${fault.fixed} or a later patch release`;
@@ -98,7 +93,7 @@ function faultWarnings({ kubernetes: { version } }: Spec): VersionWarning[] {
 }
 
 /** Warns of the settings that the next minor version would refuse, and of kube-proxy's mode `ipvs`, which Kubernetes is removing. */
-function endingSettingWarnings({ kubernetes }: Spec): VersionWarning[] {
+function endingSettingWarnings({ kubernetes }: Spec): Objection[] {
   const next = minor(kubernetes.version) + 1;
   // This validates the settings again as if the cluster had the next minor version. They are valid for the present version, so each problem
   // is a setting or an argument that the next version removes.

@@ -1,3 +1,4 @@
+import type { Objection } from "../common/failure";
 import { weakenedControls } from "../presets/weakenedControls";
 import type { NamedSpec } from "../schema/spec";
 import { parseSecretFiles } from "../sources/controlPlaneFiles";
@@ -16,7 +17,7 @@ import { tagWarnings } from "./tagProblems";
 import { validPartOf } from "./validPart";
 
 /** Collects all warnings about a valid stack file, each with its fix. */
-export function warningsOf(file: StackFile, spec: NamedSpec): string[] {
+export function warningsOf(file: StackFile, spec: NamedSpec): Objection[] {
   const layout = file.text === undefined ? [] : layoutWarnings(file.text);
   // These warnings are about settings that undo a part of the hardened profile. Files that are still encrypted count as absent.
   const isUnread = file.unreadSecrets?.includes("secretFiles") === true;

@@ -1,9 +1,14 @@
 // The errors and warnings that users see. Each names a problem and its fix.
 
-/** A problem with its fix that is returned, and not thrown: a warning, or a reason why a run must not begin. */
+/**
+ * A problem with its fix that is returned, and not thrown: a warning, a reason why a run must not begin, or what a check has found.
+ * It only becomes text where it is printed, by {@link objectionText}.
+ */
 export interface Objection {
   readonly problem: string;
-  readonly fix: string;
+  readonly fix?: string | undefined;
+  /** The names of the hosts that it concerns, which its text begins with. */
+  readonly hosts?: readonly string[];
 }
 
 /** The kinds of failure that callers can tell apart. Code decides by these codes, and never by the wording of a message. */
@@ -79,20 +84,19 @@ export class Failure extends Error {
 
 const fixLabel = "\n  fix: ";
 
-/** Formats a failure or a warning: `host: problem`, and on the next line the fix. */
+/** Formats an objection: `hosts: problem`, and on the next line the fix. */
+export function objectionText({ problem, fix, hosts = [] }: Objection): string {
+  const where = hosts.length === 0 ? "" : `${hosts.join(", ")}: `;
+  return where + problem + (fix === undefined ? "" : fixLabel + fix);
+}
+
+/** The {@link objectionText} of a problem that is printed at once. */
 export function failureText(problem: string, fix?: string, host?: string): string {
-  return (
-    (host === undefined ? "" : `${host}: `) + problem + (fix === undefined ? "" : fixLabel + fix)
-  );
+  return objectionText({ problem, fix, hosts: host === undefined ? [] : [host] });
 }
 
-/** The text of an objection. */
-export function objectionText({ problem, fix }: Objection): string {
-  return failureText(problem, fix);
-}
-
-/** Splits a text in the layout of {@link failureText} into its problem and its fix. The scripts on hosts print their failures that way. */
-export function splitFix(text: string): { readonly problem: string; readonly fix?: string } {
+/** Splits what a script on a host has printed into its problem and its fix. The scripts use the layout of {@link objectionText}. */
+export function splitFix(text: string): Objection {
   const at = text.lastIndexOf(fixLabel);
   return at < 0
     ? { problem: text }

@@ -5,6 +5,7 @@ import { isDeepStrictEqual } from "node:util";
 
 import { minor as minorOf } from "semver";
 
+import type { Objection } from "../common/failure";
 import { valueAt } from "../common/tree";
 import { hasEntries, ownSettingsOf, pathInEntry, specWithOverrides } from "../facts/ownSettings";
 import { poolEntriesOf, poolOf } from "../facts/pools";
@@ -38,7 +39,7 @@ interface Weakening {
  *
  * @param secretFiles the entries of the secret `secretFiles` whose texts are known.
  */
-export function weakenedControls(spec: Spec, secretFiles: ControlPlaneFiles): string[] {
+export function weakenedControls(spec: Spec, secretFiles: ControlPlaneFiles): Objection[] {
   if (spec.profile !== "hardened") return [];
   const shared = weakeningsOf(spec, secretFiles);
   // Returns all weakenings on a node that has these overrides, including those of the shared settings.
@@ -65,7 +66,10 @@ export function weakenedControls(spec: Spec, secretFiles: ControlPlaneFiles): st
   );
   return [...shared, ...ofPools, ...ofHosts].map(({ cause, id, fix }) => {
     const control = /^\d/.test(id) ? `CIS ${id}` : id;
-    return `${cause} weakens the hardened profile: ${control}.\n  fix: ${fix}; see kubeadm-ha/docs/configure/hardening.md`;
+    return {
+      problem: `${cause} weakens the hardened profile: ${control}.`,
+      fix: `${fix}; see kubeadm-ha/docs/configure/hardening.md`,
+    };
   });
 }
 

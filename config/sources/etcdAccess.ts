@@ -3,6 +3,7 @@
 // `etcdAccessFiles`.
 import type { X509Certificate } from "node:crypto";
 
+import type { Objection } from "../common/failure";
 import type { Problem } from "../common/problem";
 import { etcdAccessFiles } from "../facts/topology";
 import { pkiFilesIn, pkiPathOf, setPkiFileCommand, type PkiFiles } from "./ownKeys";
@@ -61,20 +62,20 @@ export function etcdAccessProblems(file: StackFile): Problem[] {
 }
 
 /** Warns of CAs in their last year, and of a client's certificate in its last 60 days. Nobody but the user can renew them. */
-export function etcdAccessWarnings(file: StackFile): string[] {
+export function etcdAccessWarnings(file: StackFile): Objection[] {
   const { authorities, chain } = parseAccessFiles(pkiFilesIn(file.pki) ?? {});
   const warningsOf = (
     name: string,
     certificates: readonly X509Certificate[],
     days: number,
-  ): string[] =>
+  ): Objection[] =>
     certificates
       .filter(({ validTo }) => Date.parse(validTo) < Date.now() + days * 24 * 3_600_000)
       .slice(0, 1)
-      .map(
-        ({ validTo }) =>
-          `${pkiPathOf(name)} has a certificate that is only valid until ${validTo}. The API servers need a valid one for your etcd, and kubeadm-ha cannot renew it.\n  fix: replace the file with ${setPkiFileCommand(name)}, and run \`pulumi up\``,
-      );
+      .map(({ validTo }) => ({
+        problem: `${pkiPathOf(name)} has a certificate that is only valid until ${validTo}. The API servers need a valid one for your etcd, and kubeadm-ha cannot renew it.`,
+        fix: `replace the file with ${setPkiFileCommand(name)}, and run \`pulumi up\``,
+      }));
   return [
     ...warningsOf(etcdAccessFiles.authorities, authorities, 365),
     ...warningsOf(etcdAccessFiles.certificate, chain, 60),

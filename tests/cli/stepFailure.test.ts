@@ -24,7 +24,10 @@ it.each([
 it("a step's message is read into its parts, which adopt takes as they are", () => {
   const failure = failing(1, "cp1: probe: no DNS\n  fix: look at CoreDNS\n");
   expect(failure).toMatchObject({ host: "cp1", problem: "probe: no DNS", fix: "look at CoreDNS" });
-  expect(obstacleOf(failure)).toMatchObject({ what: "cp1: probe: no DNS", fix: "look at CoreDNS" });
+  expect(obstacleOf(failure)).toMatchObject({
+    problem: "cp1: probe: no DNS",
+    fix: "look at CoreDNS",
+  });
 });
 
 it("a message keeps what another program has printed before the step", () => {

@@ -1,10 +1,10 @@
 import type { Description, Finding } from "../../cli/commands/adopt/description";
+import { withControlPlaneFilesVolume } from "../../components/render/kubernetes/controlPlaneFiles";
 import {
   encryptionArguments,
   encryptionConfiguration,
   encryptionKeyOf,
 } from "../../components/render/kubernetes/encryption";
-import { withControlPlaneFilesVolume } from "../../components/render/kubernetes/controlPlaneFiles";
 import { kubeletVerification } from "../../components/render/kubernetes/kubeadmCluster";
 import { currentReleases, otherReleases } from "../../lab/build/versions";
 import { buildReleasesFirst } from "../support/builtPrograms";
@@ -27,7 +27,7 @@ function build(version: string, cluster?: object, names?: string[]): void {
 function said({ findings }: Description, ...kinds: Finding["kind"][]): string[] {
   return findings
     .filter(({ kind }) => kinds.includes(kind))
-    .map(({ hosts, what }) => `[${hosts.join()}] ${what}`);
+    .map(({ hosts, problem }) => `[${hosts.join()}] ${problem}`);
 }
 
 const kubernetesOf = ({ settings }: Description): any => settings["kubernetes"];

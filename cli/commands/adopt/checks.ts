@@ -3,6 +3,7 @@
 import { existsSync } from "node:fs";
 
 import { warningsOf } from "../../../config/checks/warnings";
+import { splitFix } from "../../../config/common/failure";
 import type { Problem } from "../../../config/common/problem";
 import { valueAt } from "../../../config/common/tree";
 import {
@@ -18,7 +19,7 @@ import { withProgress } from "../../shared/terminal/progress";
 import { unchangeableSettings } from "./basics";
 import type { WholeDescription } from "./describeCluster";
 import type { Finding } from "./description";
-import { findingIn, obstacle, obstacleOf } from "./findings";
+import { note, obstacle, obstacleOf } from "./findings";
 import { openedPortLosses } from "./firewall";
 import type { FoundCluster } from "./foundCluster";
 import { podNetworkLosses } from "./podNetwork";
@@ -54,7 +55,7 @@ export async function checkPlannedStackFile(
         "leave that setting out of --set and --settings",
       ),
     );
-  const warnings = warningsOf(file, settings.spec).map((text) => findingIn("note", text));
+  const warnings = warningsOf(file, settings.spec).map(({ problem, fix }) => note(problem, fix));
   // The hosts are only checked against settings that the takeover could apply.
   const hostFindings =
     forbiddenChanges.length > 0 ? [] : await preflightFindings(settings, sshRoute, connections);
@@ -97,8 +98,8 @@ function obstaclesOfProblem({ path, message }: Problem, { findings }: WholeDescr
       "correct that in the cluster, or in the stack file with --set PATH=VALUE, where null removes a setting";
     return [obstacle(`the stack file would be invalid at ${path}: ${message}`, fix)];
   }
-  const isAboutKey = ({ kind, what }: Finding): boolean =>
-    kind === "obstacle" && what.includes(`/${key}`);
+  const isAboutKey = ({ kind, problem }: Finding): boolean =>
+    kind === "obstacle" && problem.includes(`/${key}`);
   if (findings.some(isAboutKey)) return [];
   // The message is "PROBLEM; FIX". Its FIX is meant for a user who has set the key by hand, so the obstacle gets another fix.
   const [what = ""] = message.split("; ");
@@ -118,7 +119,7 @@ async function preflightFindings(
     const { problems, warnings } = await withProgress("checking the requirements", checking);
     return [
       ...problems.flatMap(unmetRequirements),
-      ...warnings.map((text) => withHostSeparated(findingIn("note", text))),
+      ...warnings.map((text) => findingIn("note", text)),
     ];
   } catch (error) {
     return [obstacleOf(error)];
@@ -132,7 +133,7 @@ async function preflightFindings(
 function unmetRequirements(problem: string): Finding[] {
   const usualFix = "correct that on the host";
   const [heading = "", ...entries] = problem.split("\n  - ");
-  if (entries.length === 0) return [withHostSeparated(findingIn("obstacle", problem, usualFix))];
+  if (entries.length === 0) return [findingIn("obstacle", problem, usualFix)];
   const hosts = /^(\S+): does not meet/m.exec(heading)?.slice(1) ?? [];
   return entries.map((entry) => {
     const [, what = entry, fix = usualFix] = /^(.*?); ([^]*)$/.exec(entry) ?? [];
@@ -140,8 +141,12 @@ function unmetRequirements(problem: string): Finding[] {
   });
 }
 
-/** Moves the host's name out of a text such as "w1: preflight: …" into `hosts`, so that equal findings of several hosts can be merged. */
-function withHostSeparated(finding: Finding): Finding {
-  const [, host, what] = /^(\S+): preflight: ([^]*)$/.exec(finding.what) ?? [];
-  return host === undefined || what === undefined ? finding : { ...finding, hosts: [host], what };
+/**
+ * Turns a message of the preflight script, such as "w1: preflight: …", into a finding. The host's name moves into `hosts`, so that equal
+ * findings of several hosts can be merged.
+ */
+function findingIn(kind: Finding["kind"], printed: string, usualFix?: string): Finding {
+  const { problem: whole, fix = usualFix } = splitFix(printed);
+  const [, host, problem = whole] = /^(\S+): preflight: ([^]*)$/.exec(whole) ?? [];
+  return { kind, hosts: host === undefined ? [] : [host], problem, fix };
 }

@@ -51,12 +51,12 @@ async function kubeletFindings(host: FoundHost): Promise<Finding[]> {
   const [certificate] = "value" in parsed ? parsed.value : [];
   const hosts = [host.name];
   const fix = `let the kubelet use the certificate that it renews: \`ls ${rotatedCertificate} && sed -i -E 's#(client-(certificate|key))-data:.*#\\1: ${rotatedCertificate}#' ${kubeletConf} && systemctl restart kubelet\``;
-  const problem = `${kubeletConf} has a certificate that nothing renews`;
+  const unrenewed = `${kubeletConf} has a certificate that nothing renews`;
   if (certificate === undefined) {
-    return [note(`${problem}; its end could not be read`, fix, hosts)];
+    return [note(`${unrenewed}; its end could not be read`, fix, hosts)];
   }
   const expiry = new Date(certificate.validTo);
   const isSoon = expiry.getTime() - Date.now() < soonDays * 24 * 3600 * 1000;
-  const what = `${problem}, and the kubelet does not start after its end, ${expiry.toISOString().slice(0, 10)}`;
-  return [{ kind: isSoon ? "obstacle" : "note", hosts, what, fix }];
+  const problem = `${unrenewed}, and the kubelet does not start after its end, ${expiry.toISOString().slice(0, 10)}`;
+  return [{ kind: isSoon ? "obstacle" : "note", hosts, problem, fix }];
 }

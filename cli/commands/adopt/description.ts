@@ -1,10 +1,11 @@
 // What `kubeadm-ha adopt` learns about a running cluster: settings for the new stack file, and findings for its report. The "takeover" is
 // the first `pulumi up` with that stack file.
+import type { Objection } from "../../../config/common/failure";
 import type { Tree } from "../../../config/common/tree";
 import type { FoundCluster, FoundHost } from "./foundCluster";
 
-/** Something that the user has to know before the takeover. It never quotes a secret. */
-export interface Finding {
+/** Something that the user has to know before the takeover. It never quotes a secret. Every obstacle and every loss has a fix. */
+export interface Finding extends Objection {
   /**
    * - `obstacle`: the cluster cannot be taken over like this.
    * - `loss`: no setting expresses it, and the takeover would end it. The user must accept that.
@@ -12,12 +13,8 @@ export interface Finding {
    * - `note`: something stays for the user to manage, or changes without a restart.
    */
   readonly kind: "obstacle" | "loss" | "restart" | "note";
-  /** The names of the hosts that it concerns; none for the whole cluster. */
+  /** None for the whole cluster. */
   readonly hosts: readonly string[];
-  /** What was found, as the report prints it. */
-  readonly what: string;
-  /** What to do. Every obstacle and every loss has one. */
-  readonly fix?: string;
 }
 
 /** One subject of a running cluster, in the words of a stack file. */

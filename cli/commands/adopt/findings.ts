@@ -1,27 +1,27 @@
 // Creates and collects findings, the entries of the report of `kubeadm-ha adopt`. The "takeover" is the first `pulumi up` afterwards.
-import { asFailure, failureText, splitFix } from "../../../config/common/failure";
+import { asFailure, failureText } from "../../../config/common/failure";
 import type { Finding } from "./description";
 
 type Hosts = Finding["hosts"];
 
 /** Something that prevents the takeover. */
-export function obstacle(what: string, fix: string, hosts: Hosts = []): Finding {
-  return { kind: "obstacle", hosts, what, fix };
+export function obstacle(problem: string, fix: string, hosts: Hosts = []): Finding {
+  return { kind: "obstacle", hosts, problem, fix };
 }
 
 /** Something that the cluster has now, and would lose in the takeover. */
-export function loss(what: string, fix: string, hosts: Hosts = []): Finding {
-  return { kind: "loss", hosts, what, fix };
+export function loss(problem: string, fix: string, hosts: Hosts = []): Finding {
+  return { kind: "loss", hosts, problem, fix };
 }
 
 /** Something to know that does no harm: a part that the user goes on managing, or a change that needs no restart. */
-export function note(what: string, fix?: string, hosts: Hosts = []): Finding {
-  return { kind: "note", hosts, what, ...(fix !== undefined && { fix }) };
+export function note(problem: string, fix?: string, hosts: Hosts = []): Finding {
+  return { kind: "note", hosts, problem, ...(fix !== undefined && { fix }) };
 }
 
 /** Something that the takeover restarts. */
-export function restart(what: string, hosts: Hosts = []): Finding {
-  return { kind: "restart", hosts, what };
+export function restart(problem: string, hosts: Hosts = []): Finding {
+  return { kind: "restart", hosts, problem };
 }
 
 /** Calls `finding` once, with all `names` joined by commas. Returns no finding if there are no names. */
@@ -37,16 +37,6 @@ export function about(hosts: Hosts, findings: readonly Finding[]): Finding[] {
   return findings.map((finding) => ({ ...finding, hosts }));
 }
 
-/**
- * Turns a warning, or a message of a script, into a finding. Such a text has a problem, and may end with a line `fix: ...`.
- *
- * @param usualFix the fix for a text without that line.
- */
-export function findingIn(kind: Finding["kind"], text: string, usualFix?: string): Finding {
-  const { problem: what, fix = usualFix } = splitFix(text);
-  return { kind, hosts: [], what, ...(fix !== undefined && { fix }) };
-}
-
 /** Turns a Failure (an error meant for the user) into an obstacle, so that the other findings are still shown. Other errors are thrown. */
 export function obstacleOf(error: unknown): Finding {
   const { host, problem, fix = "correct that, and run this command again" } = asFailure(error);
@@ -59,7 +49,7 @@ export function obstacleOf(error: unknown): Finding {
  * @param reason a text or a Failure. Any other error is thrown again.
  */
 export function unchecked(subject: string, reason: unknown): Finding {
-  const why = typeof reason === "string" ? reason : obstacleOf(reason).what;
+  const why = typeof reason === "string" ? reason : obstacleOf(reason).problem;
   return note(`not checked: ${subject} (${why})`);
 }
 
@@ -67,7 +57,7 @@ export function unchecked(subject: string, reason: unknown): Finding {
 export function merged(findings: readonly Finding[]): Finding[] {
   const byText = new Map<string, Finding>();
   for (const finding of findings) {
-    const key = JSON.stringify([finding.kind, finding.what, finding.fix]);
+    const key = JSON.stringify([finding.kind, finding.problem, finding.fix]);
     const hosts = new Set([...(byText.get(key)?.hosts ?? []), ...finding.hosts]);
     byText.set(key, { ...finding, hosts: [...hosts] });
   }
@@ -75,7 +65,7 @@ export function merged(findings: readonly Finding[]): Finding[] {
 }
 
 /** A callback that records one finding. */
-export type Report = (kind: Finding["kind"], what: string, fix?: string) => void;
+export type Report = (kind: Finding["kind"], problem: string, fix?: string) => void;
 
 /** Collects the findings that checks report through a {@link Report} callback. */
 export class Findings {
@@ -83,7 +73,8 @@ export class Findings {
 
   /** Returns a callback that records findings about these hosts, or about the whole cluster if none is named. */
   about(...hosts: Hosts): Report {
-    return (kind, what, fix) => void this.found.push({ kind, hosts, what, ...(fix && { fix }) });
+    return (kind, problem, fix) =>
+      void this.found.push({ kind, hosts, problem, ...(fix && { fix }) });
   }
 
   /** All findings. Equal findings of several hosts are merged into one. */

@@ -59,7 +59,7 @@ function missingFileFindings(file: string, copies: readonly Copy[]): Finding[] {
       {
         kind: "note",
         hosts,
-        what: `the takeover adds ${pkiDirectory}/${file}, which another control plane has`,
+        problem: `the takeover adds ${pkiDirectory}/${file}, which another control plane has`,
       },
     ];
   }

@@ -54,7 +54,7 @@ async function findingsOf(cluster: FoundCluster, daemonSet: unknown): Promise<Fi
       // An obstacle refuses the adoption. A cluster without workers only gets a note, because nothing fails until a worker is added.
       kind: cluster.workers.length > 0 ? "obstacle" : "note",
       hosts: [],
-      what: `the DaemonSet ${namespace}/${textAt(daemonSet, "metadata.name")} asks the API at ${loopbackSource.host}, where a new worker has no proxy`,
+      problem: `the DaemonSet ${namespace}/${textAt(daemonSet, "metadata.name")} asks the API at ${loopbackSource.host}, where a new worker has no proxy`,
       fix: isCalicoConfigMap
         ? `${converting("A proxy on localhost", withEndpoint)}; or ${manualFix}`
         : manualFix,

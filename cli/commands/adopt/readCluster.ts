@@ -96,11 +96,11 @@ export async function readCluster(
     ({ role, address }) => role === "control-plane" && logins.firstAddresses.includes(address),
   );
   if (firstNode === undefined) {
-    const what =
+    const problem =
       "no Node with the label node-role.kubernetes.io/control-plane has an address of this host as its InternalIP";
     const fix =
       "name another control plane, or run `kubectl label node NODE node-role.kubernetes.io/control-plane=`";
-    return refused(...findings, obstacle(what, fix, [logins.first.name]));
+    return refused(...findings, obstacle(problem, fix, [logins.first.name]));
   }
   const hasNoLoadBalancer = isWithoutLoadBalancer(
     configuration,
@@ -115,13 +115,13 @@ export async function readCluster(
   try {
     hosts = (await logins.reach(ordered)).map(view);
   } catch (error) {
-    const { what, fix = "" } = obstacleOf(error);
+    const { problem, fix = "" } = obstacleOf(error);
     // The fix for a wrong machine already names the option --ssh.
     const fixNamesOption = asFailure(error).code === "wrong-machine";
     const optionHint = fixNamesOption
       ? ""
       : "; --ssh NAME=[USER@]ADDRESS[:PORT] gives a node another login";
-    return refused(...findings, obstacle(what, fix + optionHint));
+    return refused(...findings, obstacle(problem, fix + optionHint));
   }
   // `reach` keeps the order of its argument, so the index finds each host's Node object.
   const found = hosts.map((host, i) => ({ ...host, node: ordered[i]?.node ?? {} }));

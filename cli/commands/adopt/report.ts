@@ -1,5 +1,6 @@
 // Prints the report of `kubeadm-ha adopt`: the cluster that it has found, and the findings, grouped by their kind.
 // A finding is something that the user has to know before the takeover.
+import { objectionText } from "../../../config/common/failure";
 import { keyText } from "../../shared/setup/loginKeys";
 import { targetText } from "../../shared/setup/target";
 import { say } from "../../shared/terminal/print";
@@ -53,11 +54,9 @@ export function showFindings(findings: readonly Finding[]): void {
 }
 
 /** Formats a finding as an item of a list: `  - cp1, cp2: WHAT`, and below that `    fix: FIX`. */
-export function linesOf({ hosts, what, fix }: Finding): string[] {
-  const where = hosts.length === 0 ? "" : `${hosts.join(", ")}: `;
-  const text = `${where}${what}${fix === undefined ? "" : `\nfix: ${fix}`}`;
-  // If the text has an indented `fix:` line of its own, that line loses its indentation, so that all fixes align.
-  return text
+export function linesOf(finding: Finding): string[] {
+  // Each line of a fix loses its indentation, so that all fixes align, also one in a quoted failure.
+  return objectionText(finding)
     .split("\n")
     .map((line, i) =>
       printable(`${i === 0 ? "  - " : "    "}${line.replace(/^ {2}fix: /, "fix: ")}`),

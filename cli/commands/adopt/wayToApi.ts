@@ -32,10 +32,10 @@ async function controlPlaneFindings(host: FoundNode): Promise<Finding[]> {
   const hosts = [host.name];
   const manifest = (await host.readFiles([apiServerManifest])).get(apiServerManifest);
   if (manifest === undefined) {
-    const what = `the Node has the label of a control plane, but the host has no ${apiServerManifest}`;
+    const problem = `the Node has the label of a control plane, but the host has no ${apiServerManifest}`;
     return [
       obstacle(
-        what,
+        problem,
         "put the manifest back, or run `kubectl label node NODE node-role.kubernetes.io/control-plane-`",
         hosts,
       ),
@@ -59,8 +59,8 @@ async function controlPlaneFindings(host: FoundNode): Promise<Finding[]> {
     (path) => !manifestTexts.includes(posix.dirname(path)),
   );
   if (unmanagedFiles.length > 0) {
-    const what = `you still manage the load balancer of ${unmanagedFiles.join(", ")}: a new control plane will not get it`;
-    findings.push({ kind: "note", hosts, what });
+    const problem = `you still manage the load balancer of ${unmanagedFiles.join(", ")}: a new control plane will not get it`;
+    findings.push({ kind: "note", hosts, problem });
   }
   return findings;
 }
@@ -69,18 +69,18 @@ async function workerFindings(host: FoundNode, endpoint: string): Promise<Findin
   const hosts = [host.name];
   const files = await host.readFiles([kubeletConf, apiServerManifest]);
   if (files.has(apiServerManifest)) {
-    const what = "the host runs an API server, but its Node lacks the label of a control plane";
+    const problem = "the host runs an API server, but its Node lacks the label of a control plane";
     return [
-      obstacle(what, "kubectl label node NODE node-role.kubernetes.io/control-plane=", hosts),
+      obstacle(problem, "kubectl label node NODE node-role.kubernetes.io/control-plane=", hosts),
     ];
   }
   // `server` becomes the host name or address in the kubeconfig's URL. If none is found, the kubelet counts as using the endpoint.
   const [, server = endpoint] =
     /^\s*server: *["']?https:\/\/([\w.-]+)/m.exec(files.get(kubeletConf) ?? "") ?? [];
   if (server.toLowerCase() === endpoint) return [];
-  const what = `the kubelet reaches the API at ${server}, and not at the endpoint ${endpoint}`;
+  const problem = `the kubelet reaches the API at ${server}, and not at the endpoint ${endpoint}`;
   const fix = `put the endpoint into ${kubeletConf}, and restart the kubelet`;
   // If `server` is the worker itself, the kubelet uses a local proxy. Nobody would keep that proxy's list of API servers up to date.
-  if (await leadsToItself(host, server)) return [obstacle(what, replaceProxy, hosts)];
-  return [note(what, fix, hosts)];
+  if (await leadsToItself(host, server)) return [obstacle(problem, replaceProxy, hosts)];
+  return [note(problem, fix, hosts)];
 }

@@ -37,7 +37,7 @@ export async function examineAfterwards(
   const obsoleteObstacle = uncertifiedEndpoint(
     endpointIn({ controlPlaneEndpoint: plan.endpoint }).host,
   );
-  const findings = examination.findings.filter(({ what }) => what !== obsoleteObstacle);
+  const findings = examination.findings.filter(({ problem }) => problem !== obsoleteObstacle);
   return { ...examination, findings };
 }
 

@@ -1,7 +1,7 @@
 // Works out what `kubeadm-ha convert` must change on each node, and what stands in the way. The command gives a cluster from another
 // installer, such as kubespray, the layout that `kubeadm-ha adopt` expects: programs from packages, and keys in /etc/kubernetes/pki.
 // An annotation of the Node records each node's turn (from its drain until it takes pods again), so an interrupted conversion can go on.
-import { asFailure, Failure, failureText } from "../../../config/common/failure";
+import { asFailure, Failure, failureText, objectionText } from "../../../config/common/failure";
 import type { Tree } from "../../../config/common/tree";
 import { forAllHosts } from "../../shared/hosts/pool";
 import type { NodeFacts } from "../adopt/nodeObjects";
@@ -89,9 +89,7 @@ export async function planConversion(
   const unfit = allNodes.filter(
     (node) => !hasInterruptedDrain(node) && unfitNodeRefusals(node).length > 0,
   );
-  const clusterObstacles = unfit
-    .flatMap(unfitNodeRefusals)
-    .map(({ hosts, what, fix = "" }) => failureText(what, fix, hosts.join()));
+  const clusterObstacles = unfit.flatMap(unfitNodeRefusals).map(objectionText);
   if (certificatesDir !== "" && !canCopy(certificatesDir))
     clusterObstacles.push(keysDirectoryObstacle(certificatesDir));
   const fit = allNodes.filter((node) => !unfit.includes(node));
@@ -153,10 +151,16 @@ export async function planConversion(
 /** Formats a node's obstacles for the user. An outdated package is only an obstacle if the plan uses the distribution's package. */
 function obstaclesOf(node: ReachedNode & Layout, containerdPackage: string): string[] {
   const isTooOld = node.whyPackageIsTooOld !== undefined && containerdPackage === "containerd";
-  const packageObstacle = `${node.whyPackageIsTooOld}\tuse Docker's package on all nodes: --containerd-package containerd.io`;
-  return [...node.obstacles, ...(isTooOld ? [packageObstacle] : [])].map(
-    (text) => `${node.name}: ${text.replace("\t", "\n  fix: ")}`,
-  );
+  // The step prints each obstacle as its problem, a tab, and its fix.
+  const obstacles = node.obstacles.map((line) => {
+    const [problem = "", ...fix] = line.split("\t");
+    return { problem, fix: fix.length === 0 ? undefined : fix.join("\t") };
+  });
+  if (isTooOld) {
+    const fix = "use Docker's package on all nodes: --containerd-package containerd.io";
+    obstacles.push({ problem: `${node.whyPackageIsTooOld}`, fix });
+  }
+  return obstacles.map(({ problem, fix }) => failureText(problem, fix, node.name));
 }
 
 /**

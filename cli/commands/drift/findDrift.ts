@@ -254,9 +254,15 @@ function resultOfHost(name: string, applied: AppliedHost, answer: HostAnswer): C
   ];
   const reasons = [
     applied.missing.length > 0 &&
-      `these steps have never succeeded: ${applied.missing.join(", ")}\n  fix: run \`pulumi up\``,
+      failureText(
+        `these steps have never succeeded: ${applied.missing.join(", ")}`,
+        "run `pulumi up`",
+      ),
     stepsWithoutBaseline.length > 0 &&
-      `these steps have not noted what they put there: ${stepsWithoutBaseline.join(", ")}\n  fix: run the repair, which overwrites manual changes of their files`,
+      failureText(
+        `these steps have not noted what they put there: ${stepsWithoutBaseline.join(", ")}`,
+        "run the repair, which overwrites manual changes of their files",
+      ),
   ].filter((reason) => reason !== false);
   if (reasons.length > 0)
     return { name, state: "incomplete", reason: reasons.join("\n"), differences, repairs };

@@ -139,8 +139,10 @@ const dryRunAdvice =
 
 /** Why an object could not be checked, by the way in which its dry run has failed. */
 const refusals: Readonly<Record<Exclude<Refusal, "invalid">, string>> = {
-  webhook:
-    "a webhook does not answer\n  fix: see why its pod does not run (`kubectl get pods -A`), then try again",
+  webhook: failureText(
+    "a webhook does not answer",
+    "see why its pod does not run (`kubectl get pods -A`), then try again",
+  ),
   denied: failureText("an admission policy or a webhook denies the dry run", dryRunAdvice),
   failed: failureText("the API does not answer for it", `try again; ${dryRunAdvice}`),
 };

@@ -2,7 +2,7 @@
 import { hasFirewall } from "../../../components/render/hosts/firewall";
 import { adviceOf } from "../../../config/checks/advice";
 import { podNetworkWarnings, versionWarnings } from "../../../config/checks/versionWarnings";
-import { objectionText } from "../../../config/common/failure";
+import { objectionText, type Objection } from "../../../config/common/failure";
 import { ciliumKernel } from "../../../config/constants/cilium";
 import { familiesOf } from "../../../config/facts/dualStack";
 import {
@@ -59,34 +59,36 @@ export function showPlan(settings: StackSettings, { hosts, access }: Survey): vo
   const isEndpointTiedToHost =
     spec.endpoint === undefined && managedLoadBalancerOf(spec)?.virtualIp === undefined;
   const hostsUnfitForCilium = unfitForCilium(hosts).map(({ login }) => login.host);
-  const advice: string[] = [];
+  const advice: Objection[] = [];
   if (etcdMembersOf(spec).length === 1) {
-    advice.push("The cluster is not highly available: that takes three control planes.");
+    advice.push({
+      problem: "The cluster is not highly available: that takes three control planes.",
+    });
   }
   if (balancers.length === 1 && isEndpointTiedToHost) {
-    advice.push(
-      `The API's address is that of ${balancers.join()}, and changing it later takes two runs.\n  fix: use --virtual-ip if other hosts should be able to take it over`,
-    );
+    advice.push({
+      problem: `The API's address is that of ${balancers.join()}, and changing it later takes two runs.`,
+      fix: "use --virtual-ip if other hosts should be able to take it over",
+    });
   }
   if (network.cni.plugin === "flannel" && hostsUnfitForCilium.length > 0) {
-    advice.push(
-      `flannel does not enforce NetworkPolicy, and Cilium needs Linux ${ciliumKernel} or later with BTF, unlike that of ${hostsUnfitForCilium.join(", ")}.\n  fix: if you need policies, install another kernel before you create the cluster`,
-    );
+    advice.push({
+      problem: `flannel does not enforce NetworkPolicy, and Cilium needs Linux ${ciliumKernel} or later with BTF, unlike that of ${hostsUnfitForCilium.join(", ")}.`,
+      fix: "if you need policies, install another kernel before you create the cluster",
+    });
   }
-  advice.push(
-    ...adviceOf(spec),
-    ...[...versionWarnings(spec, new Date()), ...podNetworkWarnings(spec)].map(objectionText),
-  );
+  advice.push(...adviceOf(spec), ...versionWarnings(spec, new Date()), ...podNetworkWarnings(spec));
   // A "dead end" is a version of Kubernetes, the chosen one or a coming one, for which some nodes' distribution has too old a containerd.
   // It only matters with the distribution's package, `containerd`, and not with Docker's package `containerd.io`.
   const deadEnd = containerdDeadEnd(hosts, kubernetes.version);
   if (deadEnd !== undefined && spec.containerd.package === "containerd") {
     const nodes = deadEnd.nodes.map(({ login }) => login.host).join(", ");
-    advice.push(
-      `The distribution's containerd of ${nodes} cannot run Kubernetes 1.${deadEnd.minorVersion}, and changing it later drains each node.\n  fix: set containerd.package: containerd.io before you create the cluster; a mirror must have that package, and no node may have the package containerd (kubeadm-ha/docs/configure/containerd.md)`,
-    );
+    advice.push({
+      problem: `The distribution's containerd of ${nodes} cannot run Kubernetes 1.${deadEnd.minorVersion}, and changing it later drains each node.`,
+      fix: "set containerd.package: containerd.io before you create the cluster; a mirror must have that package, and no node may have the package containerd (kubeadm-ha/docs/configure/containerd.md)",
+    });
   }
-  if (advice.length > 0) say(...advice.map((text) => `warning: ${text}`));
+  if (advice.length > 0) say(...advice.map((warning) => `warning: ${objectionText(warning)}`));
 }
 
 function productionText({ profile, protect }: Spec): string {

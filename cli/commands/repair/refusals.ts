@@ -1,6 +1,6 @@
 // The errors with which `kubeadm-ha repair` refuses to begin or gives up, each with what the user can do then.
 // - The `patient` is the host under repair, as Pulumi's state describes it.
-// - A `Finding` names a `part` of that host that does not work, such as the kubelet, and the cause as a `code`.
+// - A `PartFault` names a `part` of that host that does not work, such as the kubelet, and the cause as a `code`.
 // - An action is one thing that the repair does to the host, such as a restart. The `report` lists the actions so far.
 import { Failure } from "../../../config/common/failure";
 import { repairCommand } from "../../shared/drift/repair";
@@ -8,7 +8,7 @@ import {
   cutOffFromEtcd,
   isRepairable,
   manualFixes,
-  type Finding,
+  type PartFault,
 } from "../../shared/health/diagnosis";
 import { commandFor } from "../../shared/terminal/commandFor";
 import { withProgress } from "../../shared/terminal/progress";
@@ -17,7 +17,7 @@ import { partsWithData, type RepairPlan } from "./plan";
 import { inspectMembers, othersSeeQuorum, quorumFailure } from "./withoutQuorum";
 
 /** The causes with which a repair does not begin, because every action would fail or do harm. */
-const obstacles: readonly Finding["code"][] = [
+const obstacles: readonly PartFault["code"][] = [
   // The machine at the host's address is not the one that the stack has prepared.
   "other-machine",
   // `kubeadm-ha maintenance` has not ended on the host.
@@ -34,14 +34,14 @@ const obstacles: readonly Finding["code"][] = [
 ];
 
 /** The cause that keeps a repair from doing anything; `undefined` if there is none. */
-export function obstacleIn(findings: readonly Finding[]): Finding | undefined {
+export function obstacleIn(findings: readonly PartFault[]): PartFault | undefined {
   return findings.find(({ code }) => obstacles.includes(code));
 }
 
 /** Returns the failure for a cause that no action can fix, or that the actions have not fixed. */
 export async function unfixableFailure(
   context: RepairContext,
-  { part, code }: Finding,
+  { part, code }: PartFault,
 ): Promise<Failure> {
   const { patient, options, report } = context;
   const host = patient.name;

@@ -1,7 +1,7 @@
 // The types of the JSON that `kubeadm-ha repair --json` prints.
 import type { Difference } from "../../shared/drift/hostAnswer";
-import type { Finding } from "../../shared/health/diagnosis";
-import type { Problem } from "../../shared/health/problems";
+import type { PartFault } from "../../shared/health/diagnosis";
+import type { PrintedProblem } from "../../shared/health/problems";
 import type { EtcdCopy } from "../../shared/hosts/etcdCopies";
 
 /** The section `restore` that the repair suggests for the stack file, to restore etcd from one of the copies. */
@@ -17,9 +17,9 @@ export interface RepairReport {
   /** `planned` is the result of a dry run that has found something to do. */
   state: "healthy" | "planned" | "repaired" | "failed";
   /** What the diagnosis of the host has found. */
-  readonly findings: Finding[];
+  readonly findings: PartFault[];
   /** The problems that `kubeadm-ha status` had for the host when the repair last asked. */
-  problems: readonly Problem[];
+  problems: readonly PrintedProblem[];
   /** What `kubeadm-ha drift` shows for the host, without the diffs. */
   readonly differences: Omit<Difference, "diff">[];
   /** The planned actions in their order, each with its description for the user, and whether it was carried out. */

@@ -4,6 +4,7 @@ import type { Command } from "commander";
 
 import { formatList } from "../../../components/plan/words";
 import { turnRulesOf } from "../../../components/render/turns/rules";
+import { failureText } from "../../../config/common/failure";
 import type { Spec } from "../../../config/schema/spec";
 import { isNode, maintainedHostsOf } from "../../shared/hosts/maintainedHosts";
 import { StackHosts } from "../../shared/hosts/stackHosts";
@@ -111,6 +112,9 @@ async function restartPods(spec: Spec, turns: Turns, print: (line: string) => vo
   print(
     remaining.length === 0
       ? "no pod depends on an old key"
-      : `warning: these still have pods that may depend on an old key: ${formatList([...new Set(remaining)], 20)}\n  fix: let them finish, or create them again yourself, if they call the Kubernetes API`,
+      : failureText(
+          `warning: these still have pods that may depend on an old key: ${formatList([...new Set(remaining)], 20)}`,
+          "let them finish, or create them again yourself, if they call the Kubernetes API",
+        ),
   );
 }

@@ -1,6 +1,11 @@
 // The output of `kubeadm-ha validate`, as text and as JSON.
 import { sortProblems } from "../../../config/checks/sortProblems";
-import { failureText, splitFix, type Failure } from "../../../config/common/failure";
+import {
+  failureText,
+  objectionText,
+  type Failure,
+  type Objection,
+} from "../../../config/common/failure";
 import { jsonText } from "../../../config/common/json";
 import { InvalidStackFile } from "../../../config/settings/stackSettings";
 import { note, print, warn } from "../../shared/terminal/print";
@@ -12,7 +17,7 @@ export interface ValidationResult {
   readonly verdict: "valid" | "invalid" | "unchecked";
   /** Why the file is invalid. */
   readonly failure?: Failure;
-  readonly warnings?: readonly string[];
+  readonly warnings?: readonly Objection[];
   /** The parts of a valid file that could not be checked. */
   readonly unchecked?: readonly string[];
 }
@@ -25,7 +30,7 @@ export function printResult({
   warnings = [],
   unchecked = [],
 }: ValidationResult): void {
-  warnings.forEach(warn);
+  warnings.map(objectionText).forEach(warn);
   if (failure !== undefined) return note(`error: ${failure.message}`);
   if (verdict === "valid") return print(`${file} is valid\n  not checked: ${unchecked.join(", ")}`);
   note(
@@ -42,7 +47,7 @@ export function resultsJson(results: readonly ValidationResult[]): string {
     file,
     verdict,
     problems: failure === undefined ? [] : jsonProblemsOf(failure),
-    warnings: warnings.map(splitFix),
+    warnings,
     unchecked,
   }));
   return jsonText({ version: 1, files });

@@ -5,7 +5,7 @@ import path from "node:path";
 
 import { versionWarnings } from "../../../config/checks/versionWarnings";
 import { warningsOf } from "../../../config/checks/warnings";
-import { objectionText } from "../../../config/common/failure";
+import type { Objection } from "../../../config/common/failure";
 import { chartsOf } from "../../../config/facts/charts";
 import { InvalidStackFile, resolveSettings } from "../../../config/settings/stackSettings";
 import { secretKeys, type SecretKey, type StackFile } from "../../../config/sources/stackFile";
@@ -43,14 +43,17 @@ export function validateFile(
   const hasEnvironment = file.text !== undefined && "environment" in file.text.top;
   const previousDirectory = process.cwd();
   let hasCharts: boolean;
-  let warnings: string[];
+  let warnings: Objection[];
   // Relative paths in the settings start in the program's directory.
   process.chdir(project.programDirectory);
   try {
     const { spec } = resolveSettings(file, localFiles);
     hasCharts = chartsOf(spec).length > 0;
-    const objections = [...versionWarnings(spec, new Date()), ...virtualIpWarnings(spec)];
-    warnings = [...warningsOf(file, spec), ...objections.map(objectionText)];
+    warnings = [
+      ...warningsOf(file, spec),
+      ...versionWarnings(spec, new Date()),
+      ...virtualIpWarnings(spec),
+    ];
   } catch (error) {
     if (!(error instanceof InvalidStackFile)) throw error;
     const environmentNote =

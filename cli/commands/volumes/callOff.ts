@@ -3,7 +3,7 @@
 // - `live`: pods can mount it.
 // - `outgoing`, and later `sent-to-NODE`: the source's directory during a move, before and after it is handed over to the target.
 // - `incoming`, and later `verified`: the target's copy, before and after it is checked.
-import { asFailure, Failure } from "../../../config/common/failure";
+import { asFailure, Failure, failureText } from "../../../config/common/failure";
 import { warn } from "../../shared/terminal/print";
 import { claimsOf, type Inventory, type Move, type MovingVolume } from "./claims";
 import { deletedClaimsOf, groupOf, isBoundTo } from "./group";
@@ -114,7 +114,10 @@ export async function callOff(site: VolumeSite, plan: CallOffPlan): Promise<void
   if (!hasSource || !site.hasNode(move.to)) return;
   await directories.change("drop-copy", move).catch((error: unknown) => {
     warn(
-      `${move.to} may keep a copy, which no pod uses: ${asFailure(error).problem}\n  fix: delete the directories \`.pvc-*.incoming\` and \`.pvc-*.verified\` beside its volumes`,
+      failureText(
+        `${move.to} may keep a copy, which no pod uses: ${asFailure(error).problem}`,
+        "delete the directories `.pvc-*.incoming` and `.pvc-*.verified` beside its volumes",
+      ),
     );
   });
 }

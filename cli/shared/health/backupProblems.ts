@@ -1,11 +1,10 @@
 // The checks of `kubeadm-ha status` on etcd's backups. `answers` has the facts that each host has reported, by host name. The facts of a
 // host with an etcd member say when the members last made a backup, in seconds since 1970.
-import { failureText } from "../../../config/common/failure";
 import { duration } from "../terminal/duration";
 import { factsOf } from "./cluster";
 import type { Answers, HostFacts } from "./facts";
 import { isInFuture, maxBackupAgeOf } from "./limits";
-import type { Observations } from "./observations";
+import type { Message, Observations } from "./observations";
 
 /** Returns a message if etcd has no backup that is known to be recent enough. `status` reports it as the problem BackupTooOld. */
 export function oldBackups({ spec, answers, now }: Observations): readonly string[] {
@@ -25,7 +24,7 @@ export function oldBackups({ spec, answers, now }: Observations): readonly strin
  * Returns a message for each member whose last backup is dated in the future. Only etcd's present members (`cluster.etcd`) count, because
  * a removed member never makes the new backup that would correct its date.
  */
-export function futureBackups({ spec, answers, cluster, now }: Observations): readonly string[] {
+export function futureBackups({ spec, answers, cluster, now }: Observations): readonly Message[] {
   if (!spec.backup.enabled) return [];
   const times = new Map(
     allFacts(answers).flatMap(({ lastBackups = {} }) => Object.entries(lastBackups)),
@@ -33,11 +32,11 @@ export function futureBackups({ spec, answers, cluster, now }: Observations): re
   return cluster.etcd.flatMap(({ name }) => {
     const time = times.get(name);
     if (time === undefined || !isInFuture(time, now)) return [];
-    return failureText(
-      `its last backup has a date ${duration(time * 1000 - now.getTime())} in the future`,
-      `when the host's clock is right, run \`kubeadm-ha ssh ${name} sudo systemctl start kubeadm-ha-backup\``,
-      name,
-    );
+    return {
+      problem: `its last backup has a date ${duration(time * 1000 - now.getTime())} in the future`,
+      fix: `when the host's clock is right, run \`kubeadm-ha ssh ${name} sudo systemctl start kubeadm-ha-backup\``,
+      hosts: [name],
+    };
   });
 }
 

@@ -1,6 +1,6 @@
 // After `kubeadm-ha status` has found parts that are down (a load balancer, an etcd member, a node), this file asks their hosts why. No
 // other host is asked, so this takes no time in a healthy cluster.
-// A host answers with `Finding`s, each with a `code` such as "no-quorum". A `Cause` is a host's first finding, with advice for the user.
+// A host answers with `PartFault`s, each with a `code` such as "no-quorum". A `Cause` is a host's first finding, with advice for the user.
 import { hostLines } from "../../../components/text/records";
 import { asFailure, Failure } from "../../../config/common/failure";
 import { etcdMembersOf } from "../../../config/facts/topology";
@@ -10,7 +10,7 @@ import { inPool, loginsAtOnce } from "../hosts/pool";
 import type { StackHosts } from "../hosts/stackHosts";
 import { commandFor, type StackChoice } from "../terminal/commandFor";
 import { isDown, isTooSlow, isUp } from "./cluster";
-import { cutOffFromEtcd, diagnose, isRepairable, manualFixes, type Finding } from "./diagnosis";
+import { cutOffFromEtcd, diagnose, isRepairable, manualFixes, type PartFault } from "./diagnosis";
 import { etcdAlarmsOf } from "./etcdAlarms";
 import { stuckMembersIn } from "./existingMembers";
 import { serversOutIn } from "./guardProblems";
@@ -72,7 +72,12 @@ export async function causesIn(
 }
 
 /** Adds to a finding what the user has to do. */
-function withAdvice(seen: Observations, host: string, finding: Finding, stack: StackChoice): Cause {
+function withAdvice(
+  seen: Observations,
+  host: string,
+  finding: PartFault,
+  stack: StackChoice,
+): Cause {
   const { code } = finding;
   // A host that sees no quorum while some member works is only cut off from the others. A repair would not help there.
   if (code === "no-quorum" && seen.cluster.etcd.some(isUp))
@@ -129,7 +134,7 @@ async function findingsOn(
   spec: Spec,
   hosts: Pick<StackHosts, "run">,
   { name, role, address }: MaintainedHost,
-): Promise<readonly Finding[]> {
+): Promise<readonly PartFault[]> {
   const members = etcdMembersOf(spec);
   const hasMember = members.some((member) => member.name === name);
   const MEMBERS = hasMember ? hostLines(members) : "";

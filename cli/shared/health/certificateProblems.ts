@@ -1,17 +1,16 @@
 // The checks of `kubeadm-ha status` on the certificates of the hosts and their kubelets. `status` groups their messages under named
 // problems, such as ClockWrong. Hosts report times in seconds since 1970, and all durations here are in milliseconds.
 // `answers` has the facts of all hosts but the workers. `hostFactsOf` adds the facts of the workers, which are asked later.
-import { failureText } from "../../../config/common/failure";
 import { duration } from "../terminal/duration";
 import { factsOf, namesOf } from "./cluster";
 import { hostFactsOf } from "./hostFacts";
 import { expiringCertificatesIn } from "./ingressCertificates";
 import { unapprovedKubelets } from "./kubernetesProblems";
 import { isInFuture, kubeletExpiryMarginOf, expiryMarginOf } from "./limits";
-import type { Observations } from "./observations";
+import type { Message, Observations } from "./observations";
 
 /** Returns the messages of the problem CertificateExpiresSoon. */
-export function certificateProblems(seen: Observations): readonly string[] {
+export function certificateProblems(seen: Observations): readonly Message[] {
   return [
     ...expiringCertificates(seen),
     ...expiringAuthorities(seen),
@@ -23,25 +22,23 @@ export function certificateProblems(seen: Observations): readonly string[] {
 }
 
 /** The stack file asks for the ingress's default certificate. The other certificates of Ingresses belong to applications. */
-function expiredDefaultCertificate({ spec, readings, now }: Observations): readonly string[] {
+function expiredDefaultCertificate({ spec, readings, now }: Observations): readonly Message[] {
   return expiringCertificatesIn(readings.ingressCertificates, now)
     .filter(({ secret }) => secret === `kube-system/${spec.ingress?.defaultCertificate ?? ""}`)
     .filter(({ expires }) => Date.parse(expires) <= now.getTime())
-    .map(({ secret }) =>
-      failureText(
-        `the ingress's default certificate in the Secret ${secret} has expired`,
-        "renew it: kubeadm-ha/docs/start/first-application.md#if-a-certificate-is-not-renewed",
-      ),
-    );
+    .map(({ secret }) => ({
+      problem: `the ingress's default certificate in the Secret ${secret} has expired`,
+      fix: "renew it: kubeadm-ha/docs/start/first-application.md#if-a-certificate-is-not-renewed",
+    }));
 }
 
 /** Returns the messages about certificates that are not valid yet, which belong to the problem ClockWrong. */
-export function futureCertificates(seen: Observations): readonly string[] {
+export function futureCertificates(seen: Observations): readonly Message[] {
   const { spec, answers, now } = seen;
   return hostFactsOf(seen).flatMap(([host, { kubeletCertificate }]) => {
     const isControlPlane = spec.controlPlanes.some(({ name }) => name === host);
     const isWorker = !answers.has(host);
-    const messagesFor = (what: string, begins: number | undefined): readonly string[] => {
+    const messagesFor = (what: string, begins: number | undefined): readonly Message[] => {
       if (begins === undefined || !isInFuture(begins, now)) return [];
       const problem = `${what} only becomes valid in ${duration(begins * 1000 - now.getTime())}`;
       // A control plane node renews its own certificates. A worker gets a new certificate by a repair.
@@ -50,7 +47,7 @@ export function futureCertificates(seen: Observations): readonly string[] {
       // their dates, and no fix is suggested.
       const fix =
         isControlPlane || isWorker ? `when the host's clock is right, ${renewal}` : undefined;
-      return [failureText(problem, fix, host)];
+      return [{ problem, fix, hosts: [host] }];
     };
     return [
       // `certificatesBegin` is the time from which the host's certificates are valid.
@@ -74,7 +71,7 @@ function expiringCertificates({ spec, answers, now }: Observations): readonly st
   ];
 }
 
-function expiringAuthorities({ answers, now }: Observations): readonly string[] {
+function expiringAuthorities({ answers, now }: Observations): readonly Message[] {
   const expiring = [...answers.keys()].flatMap((name) => {
     const { authority } = factsOf(answers, name);
     if (authority === undefined || authority.noticeBegins * 1000 > now.getTime()) return [];
@@ -83,10 +80,10 @@ function expiringAuthorities({ answers, now }: Observations): readonly string[] 
   if (expiring.length === 0) return [];
   const left = Math.min(...expiring.map((host) => host.left));
   return [
-    failureText(
-      `a CA on ${namesOf(expiring)} ${left > 0 ? `expires in ${duration(left)}` : "has expired"}`,
-      "extend it; `kubeadm-ha plan` names it (kubeadm-ha/docs/operate/replacing-keys.md#extend-the-cas)",
-    ),
+    {
+      problem: `a CA on ${namesOf(expiring)} ${left > 0 ? `expires in ${duration(left)}` : "has expired"}`,
+      fix: "extend it; `kubeadm-ha plan` names it (kubeadm-ha/docs/operate/replacing-keys.md#extend-the-cas)",
+    },
   ];
 }
 
@@ -94,32 +91,34 @@ function expiringAuthorities({ answers, now }: Observations): readonly string[] 
  * Finds components, such as kube-apiserver, that were not restarted after their certificate was replaced. A host that is being changed
  * (`changing`) is skipped, because its restarts follow a little later.
  */
-function staleCertificates(seen: Observations): readonly string[] {
+function staleCertificates(seen: Observations): readonly Message[] {
   return hostFactsOf(seen).flatMap(([host, { staleComponents = [], changing }]) =>
-    (changing ? [] : staleComponents).map((component) =>
-      failureText(
-        `${component} still runs with an older certificate than the one on the disk`,
-        renewalAdvice(host),
-        host,
-      ),
-    ),
+    (changing ? [] : staleComponents).map((component) => ({
+      problem: `${component} still runs with an older certificate than the one on the disk`,
+      fix: renewalAdvice(host),
+      hosts: [host],
+    })),
   );
 }
 
-function expiringKubeletCertificates(seen: Observations): readonly string[] {
+function expiringKubeletCertificates(seen: Observations): readonly Message[] {
   return hostFactsOf(seen).flatMap(([host, { kubeletCertificate }]) => {
     if (kubeletCertificate === undefined) return [];
     const { begins, expires } = kubeletCertificate;
     const timeLeft = expires * 1000 - seen.now.getTime();
     if (timeLeft <= 0)
-      return failureText("the kubelet's client certificate has expired", repairAdvice(host), host);
+      return {
+        problem: "the kubelet's client certificate has expired",
+        fix: repairAdvice(host),
+        hosts: [host],
+      };
     // A kubelet renews its certificate by itself. It is only reported once that renewal is overdue, which depends on the whole validity.
     if (timeLeft >= kubeletExpiryMarginOf((expires - begins) * 1000)) return [];
-    return failureText(
-      `the kubelet has not renewed its client certificate, which expires in ${duration(timeLeft)}`,
-      `run \`kubeadm-ha ssh ${host} sudo systemctl restart kubelet\`, and approve its request if \`kubectl get csr\` shows it as Pending`,
-      host,
-    );
+    return {
+      problem: `the kubelet has not renewed its client certificate, which expires in ${duration(timeLeft)}`,
+      fix: `run \`kubeadm-ha ssh ${host} sudo systemctl restart kubelet\`, and approve its request if \`kubectl get csr\` shows it as Pending`,
+      hosts: [host],
+    };
   });
 }
 

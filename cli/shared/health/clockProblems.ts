@@ -1,13 +1,12 @@
 // The check of `kubeadm-ha status` on the hosts' clocks. A login takes time, so each clock's offset from this machine's is only known as a
 // range, from `least` to `most` milliseconds. A clock only counts as wrong if its whole range is too far off.
-import { failureText } from "../../../config/common/failure";
 import { duration } from "../terminal/duration";
 import { futureBackups } from "./backupProblems";
 import { futureCertificates } from "./certificateProblems";
 import type { ClockOffset } from "./facts";
 import { hostFactsOf } from "./hostFacts";
 import { clockTolerance, dateTolerance } from "./limits";
-import type { Observations } from "./observations";
+import type { Message, Observations } from "./observations";
 
 /** The clock of the machine that runs this command. */
 const localClock: ClockOffset = { least: 0, most: 0 };
@@ -16,30 +15,28 @@ const localClock: ClockOffset = { least: 0, most: 0 };
  * Returns the messages of the problem ClockWrong. They report clocks that differ, and certificates and backups that a wrong clock has
  * dated in the future.
  */
-export function clockProblems(observations: Observations): readonly string[] {
+export function clockProblems(observations: Observations): readonly Message[] {
   const clocks = hostFactsOf(observations).flatMap(([host, { clockOffset }]) =>
     clockOffset === undefined ? [] : [{ host, clockOffset }],
   );
   // A host may differ from the hosts' median by `clockTolerance`, a few seconds. The median may differ from this machine's clock by
   // `dateTolerance`, a few minutes.
   const medianClock = medianOf(clocks.map(({ clockOffset }) => clockOffset));
-  const messages = clocks.flatMap(({ host, clockOffset }) => {
+  const messages: Message[] = clocks.flatMap(({ host, clockOffset }) => {
     const gap = gapBetween(clockOffset, medianClock);
     if (Math.abs(gap) <= clockTolerance) return [];
-    return failureText(
-      `its clock is ${describeGap(gap)} the other hosts' clocks`,
-      `run \`kubeadm-ha ssh ${host} sudo timedatectl set-ntp true\`, and let the host reach its NTP servers`,
-      host,
-    );
+    return {
+      problem: `its clock is ${describeGap(gap)} the other hosts' clocks`,
+      fix: `run \`kubeadm-ha ssh ${host} sudo timedatectl set-ntp true\`, and let the host reach its NTP servers`,
+      hosts: [host],
+    };
   });
   const medianGap = gapBetween(medianClock, localClock);
   if (Math.abs(medianGap) > dateTolerance) {
-    messages.push(
-      failureText(
-        `the hosts' clocks are ${describeGap(medianGap)} the clock of this machine`,
-        "synchronize the clocks that are wrong with `sudo timedatectl set-ntp true`, on this machine or on the hosts",
-      ),
-    );
+    messages.push({
+      problem: `the hosts' clocks are ${describeGap(medianGap)} the clock of this machine`,
+      fix: "synchronize the clocks that are wrong with `sudo timedatectl set-ntp true`, on this machine or on the hosts",
+    });
   }
   // The hosts are far ahead, so this machine's clock may be the wrong one. Correct dates would then seem to be in the future.
   if (medianGap > dateTolerance) return messages;

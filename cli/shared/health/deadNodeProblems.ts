@@ -1,7 +1,6 @@
 // The checks of `kubeadm-ha status` about dead nodes. They use two fields of a node:
 // - `silent`: Kubernetes has not heard from the kubelet for its grace period. The machine may be dead, or only cut off.
 // - `outOfService`: the user has declared with `kubeadm-ha out-of-service` that the machine is off.
-import { failureText } from "../../../config/common/failure";
 import { namesOf } from "./cluster";
 import type { NodeFacts } from "./facts";
 import { groupsBy } from "./kubernetesProblems";
@@ -14,10 +13,10 @@ export const deadNodeRules = {
     nodesInUse(observations).flatMap(({ name, outOfService }) => {
       const pods = observations.readings.stuckPods?.filter(({ node }) => node === name) ?? [];
       if (pods.length === 0 || outOfService) return [];
-      return failureText(
-        `these pods or their volumes stay on ${name}, which may still run them: ${namesOf(pods)}`,
-        `start the machine; or make sure that it is off, and run \`kubeadm-ha out-of-service ${name}\``,
-      );
+      return {
+        problem: `these pods or their volumes stay on ${name}, which may still run them: ${namesOf(pods)}`,
+        fix: `start the machine; or make sure that it is off, and run \`kubeadm-ha out-of-service ${name}\``,
+      };
     }),
   // `localClaims` are the PersistentVolumeClaims whose volumes only one node can use.
   VolumesUnavailable(observations) {
@@ -30,14 +29,14 @@ export const deadNodeRules = {
       if (!hasLeft && !isSilent) return [];
       const follow = "follow kubeadm-ha/docs/operate/volume-backups.md#after-the-death-of-a-node";
       return hasLeft
-        ? failureText(
-            `${name} has left the cluster, but these claims are bound to it: ${namesOf(claims)}`,
-            `unless \`kubeadm-ha volumes list\` finds their data, ${follow}`,
-          )
-        : failureText(
-            `only ${name} has the data of these claims: ${namesOf(claims)}`,
-            `start the machine; or ${follow} before you delete a claim`,
-          );
+        ? {
+            problem: `${name} has left the cluster, but these claims are bound to it: ${namesOf(claims)}`,
+            fix: `unless \`kubeadm-ha volumes list\` finds their data, ${follow}`,
+          }
+        : {
+            problem: `only ${name} has the data of these claims: ${namesOf(claims)}`,
+            fix: `start the machine; or ${follow} before you delete a claim`,
+          };
     });
   },
   NodeOutOfService: (observations) =>
@@ -46,11 +45,14 @@ export const deadNodeRules = {
       .map(({ name, ready }) => {
         const end = `run \`kubeadm-ha out-of-service --end ${name}\``;
         return ready
-          ? failureText(
-              `${name} is back, but takes no pods, because it was declared to be off`,
-              end,
-            )
-          : failureText(`${name} is declared to be off`, `when the machine runs again, ${end}`);
+          ? {
+              problem: `${name} is back, but takes no pods, because it was declared to be off`,
+              fix: end,
+            }
+          : {
+              problem: `${name} is declared to be off`,
+              fix: `when the machine runs again, ${end}`,
+            };
       }),
 } satisfies ProblemRules;
 

@@ -67,7 +67,7 @@ export const cutOffFromEtcd = {
 } as const;
 
 /** A part of a host that fails, and why. */
-export interface Finding {
+export interface PartFault {
   /** Such as `disk`, `containerd`, `kubelet`, `etcd`, `kube-apiserver` or `haproxy`. */
   readonly part: string;
   readonly code: RepairableCode | keyof typeof manualFixes;
@@ -79,7 +79,7 @@ export interface Finding {
 /** What the step `diagnose` has found. */
 export interface Diagnosis {
   /** The root cause comes first, and the parts that depend on it follow. A healthy host has no findings. */
-  readonly findings: readonly Finding[];
+  readonly findings: readonly PartFault[];
   /** The actions that an earlier `kubeadm-ha repair` has begun and not ended; `undefined` unless a repair is unfinished. */
   readonly unfinished: readonly string[] | undefined;
   /** The pods that have files in an `emptyDir` volume, as a map from UID to `namespace/name`. It is empty for a healthy host. */
@@ -87,7 +87,7 @@ export interface Diagnosis {
 }
 
 /** Whether `kubeadm-ha repair` can fix this cause. */
-export function isRepairable(code: Finding["code"]): code is RepairableCode {
+export function isRepairable(code: PartFault["code"]): code is RepairableCode {
   return !Object.hasOwn(manualFixes, code);
 }
 
@@ -107,7 +107,7 @@ export async function diagnose(
 function diagnosisIn(printed: string): Diagnosis {
   // A text may come from a log. `redactor([])` knows no secret, and removes whatever looks like one. Control characters go, too.
   const sanitized = (text: string): string => printableLine(redactor([])(text)).slice(0, 400);
-  const findings: Finding[] = [];
+  const findings: PartFault[] = [];
   const emptyDirs = new Map<string, string>();
   let unfinished: string[] | undefined;
   for (const line of printed.split("\n").filter(Boolean)) {
@@ -120,7 +120,7 @@ function diagnosisIn(printed: string): Diagnosis {
       emptyDirs.set(uid, printableLine(pod));
     } else {
       const [printedCode = "", text = "", error = ""] = fields;
-      const code = printedCode as Finding["code"];
+      const code = printedCode as PartFault["code"];
       findings.push({ part: first, code, text: sanitized(text), error: sanitized(error) || null });
     }
   }
@@ -128,6 +128,6 @@ function diagnosisIn(printed: string): Diagnosis {
 }
 
 /** Formats a finding as a line, with the part's error below it. */
-export function findingLines(host: string, { text, error }: Finding): string[] {
+export function findingLines(host: string, { text, error }: PartFault): string[] {
   return [`${host}: ${text}`, ...(error === null ? [] : [`    ${error}`])];
 }

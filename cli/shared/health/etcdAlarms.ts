@@ -1,8 +1,7 @@
 // Finds etcd's alarms in the errors that the members report, such as `memberID:123 alarm:CORRUPT`, for `kubeadm-ha status`.
-import { failureText } from "../../../config/common/failure";
 import { factsOf } from "./cluster";
 import type { Answers } from "./facts";
-import type { Observations } from "./observations";
+import type { Message, Observations } from "./observations";
 
 /** An alarm of etcd, which all members report. */
 export interface EtcdAlarm {
@@ -29,24 +28,25 @@ export function etcdAlarmsOf(answers: Answers): readonly EtcdAlarm[] {
 }
 
 /** Returns a message for each alarm, which `status` lists under the code EtcdAlarm. NOSPACE is skipped: the code EtcdSpaceLow covers it. */
-export function etcdAlarmProblems({ answers }: Observations): readonly string[] {
+export function etcdAlarmProblems({ answers }: Observations): readonly Message[] {
   return etcdAlarmsOf(answers)
     .filter(({ alarm }) => alarm !== "NOSPACE")
     .map((raised) => {
       const member = describeMember(raised);
       if (raised.alarm !== "CORRUPT") {
-        return failureText(
-          `etcd has raised the alarm ${raised.alarm} for ${member}`,
-          `see what \`kubeadm-ha logs ${raised.host ?? "HOST"} etcd\` says about the alarm`,
-        );
+        return {
+          problem: `etcd has raised the alarm ${raised.alarm} for ${member}`,
+          fix: `see what \`kubeadm-ha logs ${raised.host ?? "HOST"} etcd\` says about the alarm`,
+        };
       }
-      // `failureText` joins a problem and its fix. This fix says how to find the damaged member, so only an unknown host gets it.
-      return failureText(
-        `etcd refuses all writes, because the data of ${member} differ from those of the other members (alarm CORRUPT)`,
-        raised.host === undefined
-          ? "find the member's host with `kubeadm-ha etcd members` and in etcd's logs, and run `kubeadm-ha repair` for that host"
-          : undefined,
-      );
+      // This fix says how to find the damaged member, so only an unknown host gets it.
+      return {
+        problem: `etcd refuses all writes, because the data of ${member} differ from those of the other members (alarm CORRUPT)`,
+        fix:
+          raised.host === undefined
+            ? "find the member's host with `kubeadm-ha etcd members` and in etcd's logs, and run `kubeadm-ha repair` for that host"
+            : undefined,
+      };
     });
 }
 

@@ -2,7 +2,6 @@
 // out" (docs/develop/design.md#the-guards). `kubeadm-ha status` reports such servers, and the guards that do not run.
 // `answers` has each host's facts, by the host's name. `cluster` has the state of each server (a `Part`), which is named after its host.
 // ServerTakenOut and GuardDown are names of problems in the output of `status`.
-import { failureText } from "../../../config/common/failure";
 import { factsOf, isTooSlow, isUp, namesOf, type Cluster, type Part } from "./cluster";
 import type { Answers, Guard, TakenOutReason } from "./facts";
 import { hardwareFixFor } from "./hardwareCauses";
@@ -69,15 +68,13 @@ export function takenOutNote({ answers, cluster }: Observations, part: Part): st
 }
 
 /** Returns the messages of ServerTakenOut. Other problems already name a server that is down, or whose host does not answer. */
-export function serversTakenOut(seen: Observations): readonly string[] {
+export function serversTakenOut(seen: Observations): readonly Message[] {
   return serversOutIn(seen.answers, seen.cluster)
     .filter(({ server }) => isUp(server) || isTooSlow(server))
-    .map((out) =>
-      failureText(
-        `the ${out.kind} on ${out.server.name} is taken out ${byWhom(out)}`,
-        hardwareFixFor(seen, out.server.name) ?? fixFor(out),
-      ),
-    );
+    .map((out) => ({
+      problem: `the ${out.kind} on ${out.server.name} is taken out ${byWhom(out)}`,
+      fix: hardwareFixFor(seen, out.server.name) ?? fixFor(out),
+    }));
 }
 
 /** Returns the messages of the problem GuardDown. */

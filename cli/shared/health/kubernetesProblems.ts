@@ -6,7 +6,7 @@
 // One fault should give one message, so the checks narrow the nodes down in three stages: the nodes that are Ready (`readyNodes`), of
 // these the nodes whose kubelet answers (`workingNodes`), and of these the nodes whose pod network runs (`networkedNodes`).
 import { podNetworkOf } from "../../../components/network/podNetwork";
-import { Failure, failureText } from "../../../config/common/failure";
+import { Failure } from "../../../config/common/failure";
 import { duration } from "../terminal/duration";
 import { factsOf, isUp, namesOf, type Part } from "./cluster";
 import { isKubeadmAddonEnabled, type Leader } from "./expected";
@@ -92,18 +92,16 @@ function nodeNetworkTexts(observations: Observations): readonly Message[] {
   const faultOf = ({ app, pod }: MissingDaemon): string =>
     pod === undefined ? `${app} has no pod` : `${app} is not ready${waitingReasonsOf([pod])}`;
   const faultOn = (fault: string, nodes: readonly { name: string }[]): Message => ({
-    hosts: nodes.map(({ name }) => name),
-    text: `${fault} on ${namesOf(nodes)}`,
+    culprits: nodes.map(({ name }) => name),
+    problem: `${fault} on ${namesOf(nodes)}`,
   });
   // Kubernetes marks the pods of a silent node as not ready, and those that need the API may crash meanwhile.
   const wasCutOff = ({ name, pod }: MissingDaemon): boolean =>
     pod !== undefined && silencesOf(observations, name).length > 0;
   const afterCut = (daemon: MissingDaemon): Message => ({
-    hosts: [daemon.name],
-    text: failureText(
-      `${faultOf(daemon)} on ${daemon.name}, which was cut off from the cluster in the last hour`,
-      `check that host's link; if the pod does not recover within five minutes, run \`kubectl -n ${daemon.pod?.name.replace("/", " delete pod ")}\``,
-    ),
+    culprits: [daemon.name],
+    problem: `${faultOf(daemon)} on ${daemon.name}, which was cut off from the cluster in the last hour`,
+    fix: `check that host's link; if the pod does not recover within five minutes, run \`kubectl -n ${daemon.pod?.name.replace("/", " delete pod ")}\``,
   });
   const others = groupsBy(missing, (daemon) => (wasCutOff(daemon) ? undefined : faultOf(daemon)));
   const texts = [

@@ -3,7 +3,7 @@
 // So `kubeadm-ha status` and `repair` combine the answers of all hosts here.
 import type { HostAddress } from "../../../config/schema/spec";
 import { factsOf } from "./cluster";
-import type { Finding } from "./diagnosis";
+import type { PartFault } from "./diagnosis";
 import type { Answers } from "./facts";
 
 /** A member that must join etcd again, so that all members count the same voters. */
@@ -43,9 +43,9 @@ export function lostVoterText({ host, reportedBy }: LostVoter): string {
  */
 export function withLostVoters(
   host: string,
-  findings: readonly Finding[],
+  findings: readonly PartFault[],
   lostVoters: readonly LostVoter[],
-): readonly Finding[] {
+): readonly PartFault[] {
   const lost =
     lostVoters.find((voter) => voter.host === host) ??
     lostVoters.find(({ reportedBy }) => reportedBy.includes(host));
@@ -53,7 +53,7 @@ export function withLostVoters(
   // The code tells the three cases apart: this host is the lost voter and leads, is the lost voter and follows, or only reports the loss.
   const codeOfVoter = lost.isLeader ? "lost-leader" : "lost-voter";
   const code = lost.host === host ? codeOfVoter : "other-voter-lost";
-  const isSymptom = (finding: Finding): boolean =>
+  const isSymptom = (finding: PartFault): boolean =>
     finding.part === "etcd" && (finding.code === "down" || finding.code === "no-quorum");
   return [
     ...findings.filter((finding) => !isSymptom(finding)),

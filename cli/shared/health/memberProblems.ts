@@ -1,12 +1,11 @@
 // The checks of `kubeadm-ha status` on who belongs to the cluster: hosts that it lacks, hosts that it has given up, and foreign Nodes.
-import { failureText } from "../../../config/common/failure";
 import { hostEntriesOf } from "../../../config/facts/topology";
 import { maintainedHostsOf, outageOf } from "../hosts/maintainedHosts";
 import { namesOf } from "./cluster";
 import type { NodeFacts } from "./facts";
 import type { GoneHost } from "./goneHosts";
 import { hostFactsOf } from "./hostFacts";
-import { hostMessage, type Observations, type ProblemRules } from "./observations";
+import { hostMessage, type Message, type Observations, type ProblemRules } from "./observations";
 
 const standDownCauses = {
   removed: "the cluster has removed it",
@@ -18,15 +17,14 @@ export const memberRules = {
   GoneHostRuns: ({ goneHosts = [] }) =>
     goneHosts
       .filter(({ state }) => state === "runs")
-      .map(({ name, role, hasVirtualIp }) =>
-        failureText(
+      .map(({ name, role, hasVirtualIp }) => ({
+        problem:
           `${name} has \`gone: true\`, but runs${hasVirtualIp ? ", and has the virtual IP" : ""}` +
-            (role === "worker"
-              ? "; its pods may run twice"
-              : "; clients that reach it may use an old copy of the cluster, and lose their writes"),
-          `switch ${name} off now, and erase it before it starts in this network again`,
-        ),
-      ),
+          (role === "worker"
+            ? "; its pods may run twice"
+            : "; clients that reach it may use an old copy of the cluster, and lose their writes"),
+        fix: `switch ${name} off now, and erase it before it starts in this network again`,
+      })),
   HostStoodDown: (seen) =>
     hostFactsOf(seen).flatMap(([name, { stoodDown }]) =>
       stoodDown === undefined
@@ -43,13 +41,17 @@ export const memberRules = {
     const away = hostEntriesOf(spec).flatMap(({ role, host }) =>
       role !== "worker" && host.maintenance ? [host] : [],
     );
-    const textsFor = (lacking: readonly { name: string }[], mark: string, fix: string): string[] =>
+    const messagesFor = (
+      lacking: readonly { name: string }[],
+      mark: string,
+      fix: string,
+    ): Message[] =>
       lacking.length === 0
         ? []
-        : [failureText(`the cluster runs without ${namesOf(lacking)} (\`${mark}: true\`)`, fix)];
+        : [{ problem: `the cluster runs without ${namesOf(lacking)} (\`${mark}: true\`)`, fix }];
     return [
-      ...textsFor(gone, "gone", "run `kubeadm-ha replace HOST` for each"),
-      ...textsFor(
+      ...messagesFor(gone, "gone", "run `kubeadm-ha replace HOST` for each"),
+      ...messagesFor(
         away,
         "maintenance",
         "when a host is back, remove `maintenance` from its entry, and run `pulumi up`",
@@ -59,12 +61,10 @@ export const memberRules = {
   NodeUnknown: (seen) =>
     foreignNodesOf(seen)
       .filter((node) => !isJoinedByHand(seen, node))
-      .map(({ name }) =>
-        failureText(
-          `the cluster has the Node ${name}, which the stack file ${isGone(seen, name) ? "has given up" : "does not have"}`,
-          `if you have just changed the stack file, run \`pulumi up\`; otherwise switch that machine off, and run \`kubectl delete node ${name}\``,
-        ),
-      ),
+      .map(({ name }) => ({
+        problem: `the cluster has the Node ${name}, which the stack file ${isGone(seen, name) ? "has given up" : "does not have"}`,
+        fix: `if you have just changed the stack file, run \`pulumi up\`; otherwise switch that machine off, and run \`kubectl delete node ${name}\``,
+      })),
 } satisfies ProblemRules;
 
 function isGone({ goneHosts = [] }: Observations, node: string): boolean {

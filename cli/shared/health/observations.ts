@@ -1,9 +1,9 @@
 // The input of the rules with which `kubeadm-ha status` finds problems.
-import { failureText } from "../../../config/common/failure";
+import type { Objection } from "../../../config/common/failure";
 import type { NamedSpec } from "../../../config/schema/spec";
 import type { Cluster } from "./cluster";
 import type { ClusterProblem } from "./clusterProblems";
-import type { Finding } from "./diagnosis";
+import type { PartFault } from "./diagnosis";
 import type { Answers, KubeletCrashes } from "./facts";
 import type { GoneHost } from "./goneHosts";
 import type { LastRun } from "./lastRun";
@@ -12,7 +12,7 @@ import type { Readings } from "./readings";
 import type { WaitingAnswers } from "./waiting";
 
 /** Why a part of a host does not work, and what to do. */
-export interface Cause extends Finding {
+export interface Cause extends PartFault {
   readonly host: string;
   /** What the user has to do first; `null` if the command is enough. */
   readonly fix: string | null;
@@ -20,8 +20,14 @@ export interface Cause extends Finding {
   readonly command: string | null;
 }
 
-/** What a rule says of one occurrence of its problem. It names `hosts` if the fault is those hosts' own, and not the cluster's. */
-export type Message = string | { readonly hosts: readonly string[]; readonly text: string };
+/** What a rule says of one occurrence of its problem. Without a fix of its own, it gets the one in fixes.ts. */
+export interface Occurrence extends Objection {
+  /** Only there if the fault is these hosts' own, and not the cluster's. */
+  readonly culprits?: readonly string[];
+}
+
+/** An occurrence. A plain string stands for `{ problem }`. */
+export type Message = string | Occurrence;
 
 /** The rule of a problem. It returns one message for each occurrence, and none if the cluster does not have the problem. */
 export type ProblemRule = (seen: Observations) => readonly Message[];
@@ -31,7 +37,7 @@ export type ProblemRules = Partial<Record<ClusterProblem, ProblemRule>>;
 
 /** Returns the message about a host's own fault, which begins with the host's name. */
 export function hostMessage(host: string, problem: string, fix?: string): Message {
-  return { hosts: [host], text: failureText(problem, fix, host) };
+  return { problem, fix, hosts: [host], culprits: [host] };
 }
 
 /** Everything that `kubeadm-ha status` has learned about a cluster. */

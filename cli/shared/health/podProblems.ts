@@ -5,7 +5,7 @@ import { networkDaemons } from "../../../components/network/daemons";
 import { isUp, namesOf } from "./cluster";
 import type { NodeFacts } from "./facts";
 import { groupsBy, networkedNodes } from "./kubernetesProblems";
-import type { Observations, ProblemRules } from "./observations";
+import type { Message, Observations, ProblemRules } from "./observations";
 
 /** For each problem, a function that returns its messages. There are no messages if all is well. */
 export const podRules = {
@@ -31,7 +31,7 @@ export const podRules = {
     const pods = namesOf(unplacedPods.map((name) => ({ name })));
     return [`no node accepts ordinary pods (${reasons.join("; ")}), and these wait: ${pods}`];
   },
-  PodsUnreachable: unreachablePodTexts,
+  PodsUnreachable: unreachablePodMessages,
 } satisfies ProblemRules;
 
 /** A control plane node's attempt to reach a node through the pod network. */
@@ -53,7 +53,7 @@ function networkPathsOf(observations: Observations): readonly NetworkPath[] {
 }
 
 /** Returns the messages about nodes whose pods cannot be reached through the pod network, each with a fix. */
-function unreachablePodTexts(observations: Observations): readonly string[] {
+function unreachablePodMessages(observations: Observations): readonly Message[] {
   const paths = networkPathsOf(observations);
   const workingPaths = paths.filter(({ works }) => works);
   // A node is cut off if some paths work, but none from or to that node.
@@ -78,7 +78,10 @@ function unreachablePodTexts(observations: Observations): readonly string[] {
         observations.readings.reachedOnlyByIpv4.get(name)?.includes(target.name),
       ),
     );
-    return `the pods on ${namesOf(unreached)} cannot be reached from ${sources}${onlyIpv6Fails ? " by IPv6" : ""}\n  fix: ${networkRestartAdvice(observations, suspects)}`;
+    return {
+      problem: `the pods on ${namesOf(unreached)} cannot be reached from ${sources}${onlyIpv6Fails ? " by IPv6" : ""}`,
+      fix: networkRestartAdvice(observations, suspects),
+    };
   });
 }
 

@@ -4,7 +4,7 @@
 //
 // A rule is silent about what another problem explains. For example, if a stacked etcd member is down, the API server beside it is not
 // reported, and neither is its Node.
-import { failureText, splitFix } from "../../../config/common/failure";
+import { objectionText, splitFix, type Objection } from "../../../config/common/failure";
 import { endpointText, etcdMembersOf, quorumOf } from "../../../config/facts/topology";
 import { duration } from "../terminal/duration";
 import { oldBackups } from "./backupProblems";
@@ -38,14 +38,20 @@ import { maxEtcdQuotaShare } from "./limits";
 import { lossyLinkProblems } from "./lossyLinks";
 import { lostVotersOf, lostVoterText } from "./lostVoters";
 import { memberRules } from "./memberProblems";
-import { hostMessage, type Observations, type ProblemRule } from "./observations";
+import {
+  hostMessage,
+  type Message,
+  type Observations,
+  type Occurrence,
+  type ProblemRule,
+} from "./observations";
 import { podRules } from "./podProblems";
 import { ingressNodeProblems, portProblems } from "./ports";
 import { virtualIpRules } from "./virtualIpProblems";
 import { volumeRules } from "./volumeProblems";
 
-/** Something that is wrong. */
-export interface Problem {
+/** An occurrence of a problem, as `kubeadm-ha status` prints it (docs/reference/json.md). */
+export interface PrintedProblem {
   readonly name: ClusterProblem;
   /** What is wrong, and where. */
   readonly text: string;
@@ -55,6 +61,8 @@ export interface Problem {
   readonly fix: string;
   /** The link to the problem's section in the runbooks. */
   readonly runbook: string;
+  /** The `text` without a fix. The JSON leaves it out. */
+  readonly summary: string;
 }
 
 /** Why an etcd member does not count toward quorum, by the role that its host reports. `silent` means that the member has not answered. */
@@ -80,14 +88,20 @@ const rules: Readonly<Record<ClusterProblem, ProblemRule>> = {
       if (!isFailedHost(answer)) return [];
       const [reason = ""] = answer.problem.split("\n");
       const isMember = cluster.etcd.some((member) => member.name === name);
-      return [failureText(reason + (isMember ? quorumWarning(cluster) : ""), answer.fix, name)];
+      return [
+        {
+          problem: reason + (isMember ? quorumWarning(cluster) : ""),
+          fix: answer.fix,
+          hosts: [name],
+        },
+      ];
     }),
   ...memberRules,
   LinkLossy: lossyLinkProblems,
   LoadBalancerDown: (seen) =>
     seen.cluster.loadBalancers
       .filter(isDown)
-      .map(({ name }) => ({ hosts: [name], text: loadBalancerFaultOf(seen, name) })),
+      .map(({ name }) => ({ ...loadBalancerFaultOf(seen, name), culprits: [name] })),
   ...virtualIpRules,
   LoadBalancerServerDown: ({ answers, cluster }) =>
     cluster.loadBalancers.filter(isUp).flatMap(({ name }) => {
@@ -188,49 +202,58 @@ const rules: Readonly<Record<ClusterProblem, ProblemRule>> = {
     return [`\`pulumi ${lastRun.command}\` failed ${ago} ago`];
   },
   // `probe` is the result of the smoke test, if that has run.
-  ProbeFailed: ({ probe }) => (probe?.failure == null ? [] : [probe.failure]),
-  StatusIncomplete: (seen) => [...slowAnswerTexts(seen), ...uncheckedTexts(seen)],
+  ProbeFailed: ({ probe }) => (probe?.failure == null ? [] : [splitFix(probe.failure)]),
+  StatusIncomplete: (seen) => [...slowAnswerTexts(seen), ...uncheckedMessages(seen)],
 };
 
 /** Everything that is wrong, in the order of {@link clusterProblems}. */
-export function problemsIn(seen: Observations): readonly Problem[] {
+export function problemsIn(seen: Observations): readonly PrintedProblem[] {
   const names = Object.keys(clusterProblems) as ClusterProblem[];
   return names.flatMap((name) =>
-    rules[name](seen).map((message) => {
-      const found = typeof message === "string" ? { text: message } : message;
-      const fix = splitFix(found.text).fix ?? fixes[name];
-      return { name, ...found, fix, runbook: runbookOf(name) };
-    }),
+    rules[name](seen).map((message) =>
+      printed(name, typeof message === "string" ? { problem: message } : message),
+    ),
   );
 }
 
-function loadBalancerFaultOf({ spec, answers }: Observations, name: string): string {
+function printed(name: ClusterProblem, { culprits, ...objection }: Occurrence): PrintedProblem {
+  const json = {
+    name,
+    ...(culprits && { hosts: culprits }),
+    text: objectionText(objection),
+    fix: objection.fix ?? fixes[name],
+    runbook: runbookOf(name),
+  };
+  const summary = objectionText({ ...objection, fix: undefined });
+  return Object.defineProperty({ ...json, summary }, "summary", { enumerable: false });
+}
+
+function loadBalancerFaultOf({ spec, answers }: Observations, name: string): Objection {
   // `loadBalancer.answers` says whether HAProxy or nginx answers on that host.
   const { loadBalancer } = factsOf(answers, name);
-  if (!loadBalancer?.answers) return `${spec.loadBalancer.kind} does not answer on ${name}`;
+  if (!loadBalancer?.answers)
+    return { problem: `${spec.loadBalancer.kind} does not answer on ${name}` };
   const where = `on ${name}, which cannot take over the virtual IP`;
-  if (!loadBalancer.keepalived) return `keepalived does not run ${where}`;
-  if (!loadBalancer.noSocket) return `keepalived is in the state FAULT ${where}`;
-  return failureText(
-    `keepalived has no socket for VRRP ${where}`,
-    `run \`kubeadm-ha ssh ${name} sudo systemctl reload keepalived\``,
-  );
+  if (!loadBalancer.keepalived) return { problem: `keepalived does not run ${where}` };
+  if (!loadBalancer.noSocket) return { problem: `keepalived is in the state FAULT ${where}` };
+  return {
+    problem: `keepalived has no socket for VRRP ${where}`,
+    fix: `run \`kubeadm-ha ssh ${name} sudo systemctl reload keepalived\``,
+  };
 }
 
 /** Reports the API servers that are down although their etcd works: any member of an external etcd, or the member on the same node. */
-function serversDownDespiteEtcd(seen: Observations): readonly string[] {
+function serversDownDespiteEtcd(seen: Observations): readonly Message[] {
   const { spec, cluster } = seen;
   const isExternal = spec.etcd.topology === "external";
   const etcdWorks = ({ name }: Part): boolean =>
     cluster.etcd.some((member) => isUp(member) && (isExternal || member.name === name));
   return cluster.apiServers
     .filter((server) => isDown(server) && etcdWorks(server))
-    .map((server) =>
-      failureText(
-        `the API server on ${server.name} is not ready${takenOutNote(seen, server)}`,
-        hardwareFixFor(seen, server.name),
-      ),
-    );
+    .map((server) => ({
+      problem: `the API server on ${server.name} is not ready${takenOutNote(seen, server)}`,
+      fix: hardwareFixFor(seen, server.name),
+    }));
 }
 
 /** Reports the outage of an etcd that the user manages. `status` does not ask its members, and infers the outage from the API servers. */
@@ -275,16 +298,16 @@ function slowAnswerTexts({ spec, answers, cluster, waiting }: Observations): rea
 }
 
 /** Names what could not be read. If a host has the scripts of an older kubeadm-ha, the message adds how to update them. */
-function uncheckedTexts({ answers, unchecked }: Observations): readonly string[] {
+function uncheckedMessages({ answers, unchecked }: Observations): readonly Message[] {
   if (unchecked.length === 0) return [];
   // The current scripts print both of these fields or neither, so a host with only `waitingPods` has older scripts.
   const isOutdated = [...answers.keys()]
     .map((name) => factsOf(answers, name))
     .some(({ waitingPods, unplacedPods }) => waitingPods && !unplacedPods);
   const fix = isOutdated
-    ? "\n  fix: the hosts have the scripts of an older kubeadm-ha; run `pulumi up`"
-    : "";
-  return [`could not be read: ${unchecked.join(", ")}${fix}`];
+    ? "the hosts have the scripts of an older kubeadm-ha; run `pulumi up`"
+    : undefined;
+  return [{ problem: `could not be read: ${unchecked.join(", ")}`, fix }];
 }
 
 /** Returns the API servers that would be ready if the etcd that the user manages served them. */

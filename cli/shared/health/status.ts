@@ -1,6 +1,7 @@
 // Computes a cluster's status from what the hosts have answered. No host is contacted here: waitForHealth.ts collects the answers.
 import { hasEndedHere, withSafeCharacters, type HeldLock } from "../../../components/lock/holder";
-import { versionWarnings, type VersionWarning } from "../../../config/checks/versionWarnings";
+import { versionWarnings } from "../../../config/checks/versionWarnings";
+import type { Objection } from "../../../config/common/failure";
 import { endpointText } from "../../../config/facts/topology";
 import type { NamedSpec } from "../../../config/schema/spec";
 import { newestBackupOf } from "./backupProblems";
@@ -17,7 +18,7 @@ import type { Cause, Observations } from "./observations";
 import { pastEventsIn, type PastEvent } from "./pastEvents";
 import { portsOf, type PortStatus } from "./ports";
 import type { SmokeTestResult } from "./probe";
-import { problemsIn, type Problem } from "./problems";
+import { problemsIn, type PrintedProblem } from "./problems";
 import { readingsOf } from "./readings";
 import type { Waiting, WaitingAnswers } from "./waiting";
 
@@ -29,7 +30,7 @@ export interface Status extends Cluster {
   /** `unavailable` means that the API does not answer. */
   readonly state: "healthy" | "degraded" | "unavailable";
   readonly endpoint: string;
-  readonly problems: readonly Problem[];
+  readonly problems: readonly PrintedProblem[];
   /** Why parts are down, as their hosts say. Only there if a host has named a cause. */
   readonly causes?: readonly Cause[];
   /** Only there if a command helps, and the causes were asked for. */
@@ -63,7 +64,7 @@ export interface Status extends Cluster {
   /** Only there while kubelets of workers are older than those of the control plane nodes. */
   readonly behind?: readonly Behind[];
   /** Only there while a version or a setting is at or near its end of support, has a known fault, or is unknown. */
-  readonly warnings?: readonly VersionWarning[];
+  readonly warnings?: readonly Objection[];
   /** Only there while the disk of an etcd member is slow. A moment's load can cause that, so it is not listed in `problems`. */
   readonly slowDisks?: readonly SlowDisk[];
   /** Only there if a host has come and gone in the last hour. */
@@ -81,7 +82,7 @@ export interface NextStep {
 }
 
 /** Formats problems for an error message, one on each line. */
-export function problemLines(problems: readonly Problem[]): string {
+export function problemLines(problems: readonly PrintedProblem[]): string {
   return problems.map(({ name, text }) => `  ${name}: ${text}`).join("\n");
 }
 

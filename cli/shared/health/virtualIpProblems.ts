@@ -1,5 +1,4 @@
 // The checks of `kubeadm-ha status` that exactly one machine has the virtual IP, and that this machine belongs to the cluster.
-import { failureText } from "../../../config/common/failure";
 import { endpointOf, managedLoadBalancerOf } from "../../../config/facts/topology";
 import { isApiDown, namesOf } from "./cluster";
 import type { Observations, ProblemRules } from "./observations";
@@ -18,10 +17,10 @@ export const virtualIpRules = {
     if (!cluster.apiAnswers || endpointOf(spec).host !== virtualIp)
       return [`no load balancer has the virtual IP ${virtualIp}`];
     return [
-      failureText(
-        `the API answers at the virtual IP ${virtualIp}, but no load balancer of the stack file has that address`,
-        `unless the address keeps moving, another machine has it: find that with \`arping ${virtualIp}\` on a host, and switch it off`,
-      ),
+      {
+        problem: `the API answers at the virtual IP ${virtualIp}, but no load balancer of the stack file has that address`,
+        fix: `unless the address keeps moving, another machine has it: find that with \`arping ${virtualIp}\` on a host, and switch it off`,
+      },
     ];
   },
   VirtualIpDuplicate(seen) {
@@ -29,7 +28,7 @@ export const virtualIpRules = {
     if (holders.length < 2) return [];
     const gone = (seen.goneHosts ?? []).filter(({ hasVirtualIp }) => hasVirtualIp);
     const fix = gone.length === 0 ? undefined : `switch ${namesOf(gone)} off`;
-    return [failureText(`several load balancers have the virtual IP: ${namesOf(holders)}`, fix)];
+    return [{ problem: `several load balancers have the virtual IP: ${namesOf(holders)}`, fix }];
   },
 } satisfies ProblemRules;
 

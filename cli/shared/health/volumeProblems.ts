@@ -2,7 +2,6 @@
 import { posix } from "node:path";
 
 import { missingVolumeFix } from "../../../components/text/missingVolume";
-import { failureText } from "../../../config/common/failure";
 import { volumesDirectoryOf } from "../../../config/facts/topology";
 import { volumeProvisioner } from "./expected";
 import { hostFactsOf } from "./hostFacts";
@@ -11,12 +10,10 @@ import { hostMessage, type ProblemRules } from "./observations";
 /** For each problem, a function that returns its messages. There are no messages if all is well. */
 export const volumeRules = {
   VolumeMoveUnfinished: ({ readings }) =>
-    (readings.volumeMoves ?? []).map(({ claim, from, to }) =>
-      failureText(
-        `the move of ${claim} from ${from} to ${to} has not ended, so its pods may be down`,
-        `unless it is under way, finish it with \`kubeadm-ha volumes move ${claim} --to ${to}\`, or call it off with \`kubeadm-ha volumes cancel ${claim}\``,
-      ),
-    ),
+    (readings.volumeMoves ?? []).map(({ claim, from, to }) => ({
+      problem: `the move of ${claim} from ${from} to ${to} has not ended, so its pods may be down`,
+      fix: `unless it is under way, finish it with \`kubeadm-ha volumes move ${claim} --to ${to}\`, or call it off with \`kubeadm-ha volumes cancel ${claim}\``,
+    })),
   VolumeDiskMissing: (observations) =>
     hostFactsOf(observations)
       .filter(([, { volumeDiskMissing }]) => volumeDiskMissing)

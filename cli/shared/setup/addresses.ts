@@ -1,6 +1,6 @@
 // Chooses the address at which the other hosts reach each host of a new cluster. One host's address is settled first, and the other hosts
 // take the address from which they reach it.
-import { Failure } from "../../../config/common/failure";
+import { Failure, failureText } from "../../../config/common/failure";
 import type { Role } from "../../../config/facts/topology";
 import { machineAddress } from "../../../config/schema/values";
 import { say } from "../terminal/print";
@@ -57,7 +57,10 @@ export function withAddresses(
     const isBehindNat = best.address === natGuest && host.login.host !== natGuest;
     if ((best.isTunnel || isBehindNat) && others.length > 0) {
       say(
-        `warning: ${name} gets the address of a ${isBehindNat ? "NAT" : "VPN"}, ${listed([best])}; it also has ${listed(others)}.\n  fix: if all hosts, also later ones, reach one of those, choose it with ${option}`,
+        failureText(
+          `warning: ${name} gets the address of a ${isBehindNat ? "NAT" : "VPN"}, ${listed([best])}; it also has ${listed(others)}.`,
+          `if all hosts, also later ones, reach one of those, choose it with ${option}`,
+        ),
       );
     }
     return best.address;

@@ -3,7 +3,7 @@ import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { homedir } from "node:os";
 import path from "node:path";
 
-import { Failure } from "../../../config/common/failure";
+import { Failure, objectionText, type Objection } from "../../../config/common/failure";
 import { isTree } from "../../../config/common/tree";
 import { dnsLabel } from "../../../config/schema/values";
 import { isWorthless, passphraseInEnvironment } from "../../../config/sources/passphrase";
@@ -52,9 +52,8 @@ export async function planStack(
     flag: "--stack NAME",
     proposal: process.env["PULUMI_STACK"] || proposedStack,
   };
-  // `whyTaken` returns two lines: the problem and its fix. The prompt shows only the first.
   const checkName = (answer: string): string | undefined =>
-    checkOf(dnsLabel)(answer) ?? whyTaken(answer, resourceCounts)?.split("\n")[0];
+    checkOf(dnsLabel)(answer) ?? whyTaken(answer, resourceCounts)?.problem;
   const reference = stack ?? (await questions.text(question, checkName)) ?? proposedStack;
   // The name is STACK, ORGANIZATION/STACK or ORGANIZATION/PROJECT/STACK.
   if (!/^(\w[\w.-]*\/){0,2}\w[\w.-]*$/.test(reference)) {
@@ -63,7 +62,7 @@ export async function planStack(
     });
   }
   const taken = whyTaken(reference, resourceCounts);
-  if (taken !== undefined) throw new Failure(taken);
+  if (taken !== undefined) throw new Failure(objectionText(taken));
   const name = path.basename(reference);
   const exists = resourceCountOf(reference, resourceCounts) !== undefined;
   const needsPassphrase = !exists && secretsProvider === "passphrase";
@@ -92,7 +91,7 @@ export async function createStack(
   secrets: Secrets = {},
 ): Promise<void> {
   const { reference, fileName, secretsProvider, passphrase } = stack;
-  if (hasSettings(fileName)) throw new Failure(fileExistsMessage(reference));
+  if (hasSettings(fileName)) throw new Failure(objectionText(existingFileObjection(reference)));
   if (stack.needsLogin) await runPulumi(["login", "--local"]);
   if (passphrase !== undefined) process.env["PULUMI_CONFIG_PASSPHRASE"] = passphrase;
   const initArguments = ["init", reference, `--secrets-provider=${secretsProvider}`];
@@ -160,20 +159,26 @@ function resourceCountOf(
 function whyTaken(
   reference: string,
   resourceCounts: ReadonlyMap<string, number>,
-): string | undefined {
+): Objection | undefined {
   const fileName = stackFileName(path.basename(reference));
-  if (hasSettings(fileName)) return fileExistsMessage(reference);
+  if (hasSettings(fileName)) return existingFileObjection(reference);
   const resources = resourceCountOf(reference, resourceCounts);
   if (resources === undefined) return undefined;
   // An empty stack is only reused if its file is in this directory. Otherwise it may belong to a project in another directory.
   if (resources === 0 && existsSync(fileName)) return undefined;
   const removal =
     resources === 0 ? `, or if no other directory uses it: pulumi stack rm ${reference}` : "";
-  return `Pulumi already has a stack ${reference}\n  fix: choose another name with --stack${removal}`;
+  return {
+    problem: `Pulumi already has a stack ${reference}`,
+    fix: `choose another name with --stack${removal}`,
+  };
 }
 
-function fileExistsMessage(reference: string): string {
-  return `${stackFileName(path.basename(reference))} already exists\n  fix: choose another name with --stack. To begin again before the first \`pulumi up\`, \`pulumi stack rm ${reference}\` removes the stack and this file`;
+function existingFileObjection(reference: string): Objection {
+  return {
+    problem: `${stackFileName(path.basename(reference))} already exists`,
+    fix: `choose another name with --stack. To begin again before the first \`pulumi up\`, \`pulumi stack rm ${reference}\` removes the stack and this file`,
+  };
 }
 
 /** Whether a stack file exists, with more than the lines about its encryption. */

@@ -53,7 +53,7 @@ export function chartWarnings(situation: Situation): Objection[] {
   const cautions = changedCharts(situation).flatMap(({ chart }) => chart.cautions);
   const skipped = removedCharts(situation).filter(({ runsHooks }) => !runsHooks);
   return [
-    ...cautions.map(splitFix).map(({ problem, fix = "" }) => ({ problem, fix })),
+    ...cautions.map(splitFix),
     ...skipped.map(({ name, hookTitles }) => ({
       problem: `the removal of the chart ${name} skips its uninstall hooks, which Helm would run: ${hookTitles}`,
       fix: "to run them, keep the add-on for one more run, with `uninstallHooks: true` below `chart`, and then remove it",

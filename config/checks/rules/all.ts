@@ -1,5 +1,6 @@
 // The list of all validation rules beyond the schema. Each entry names the sections of the stack file that the rule reads, and the rule
 // only runs if those sections are valid. So a mistake in one section does not hide the problems of the others.
+import type { Objection } from "../../common/failure";
 import type { Problem } from "../../common/problem";
 import { anonymousAccessProblems, sshProblems } from "./access";
 import {
@@ -168,9 +169,9 @@ export function ruleProblems(settings: Partial<Settings>): Problem[] {
 }
 
 /** Returns the warning of each conflict, once. It does not look whether `network.allowConflicts` is set. */
-export function conflictWarnings(settings: Partial<Settings>): string[] {
+export function conflictWarnings(settings: Partial<Settings>): Objection[] {
   const conflicts = rules.flatMap((check) => check(settings)).filter(isConflict);
-  return [...new Set(conflicts.map(({ warning }) => warning))];
+  return [...new Map(conflicts.map(({ warning }) => [warning.problem, warning])).values()];
 }
 
 function isConflict(problem: Problem): problem is Conflict {

@@ -1,14 +1,13 @@
 // Checks the user's shell commands in `kubernetes.rollout.beforeNode` and `afterNode`. Bash only parses them here, and never runs them.
 import { spawnSync, type SpawnSyncReturns } from "node:child_process";
 
-import { failureText } from "../../common/failure";
+import type { Objection } from "../../common/failure";
 import type { Problem } from "../../common/problem";
 import { invisibleIn, retype, withoutInvisible } from "../../sources/invisibleCharacters";
 import type { Settings } from "./rule";
 
 /** Something that is wrong with a script, or probably not meant. */
-interface ScriptFinding {
-  readonly what: string;
+interface ScriptFinding extends Objection {
   readonly fix: string;
   /** Whether the script certainly cannot work. That makes the finding an error instead of a warning. */
   readonly isCertain: boolean;
@@ -18,14 +17,14 @@ interface ScriptFinding {
 export function hookProblems(settings: Settings<"kubernetes">): Problem[] {
   return findingsOfAllHooks(settings)
     .filter(({ isCertain }) => isCertain)
-    .map(({ path, what, fix }) => ({ path, message: `${what}; ${fix}` }));
+    .map(({ path, problem, fix }) => ({ path, message: `${problem}; ${fix}` }));
 }
 
 /** Warns of scripts that probably do not check what they are meant to. */
-export function hookWarnings(settings: Settings<"kubernetes">): string[] {
+export function hookWarnings(settings: Settings<"kubernetes">): Objection[] {
   return findingsOfAllHooks(settings)
     .filter(({ isCertain }) => !isCertain)
-    .map(({ path, what, fix }) => failureText(`${path}: ${what}.`, fix));
+    .map(({ path, problem, fix }) => ({ problem: `${path}: ${problem}.`, fix }));
 }
 
 /** Caches the findings, because the rules run several times for one stack file, and each script costs a process. */
@@ -56,9 +55,9 @@ function checkScript(script: string): ScriptFinding[] {
     : "correct the command, and write it as a block after `run: |` if it has ` #`, where YAML ends a value without quotes";
   return [
     {
-      what: `bash cannot parse it: ${error}`,
+      problem: `bash cannot parse it: ${error}`,
       // An invisible character is the likely cause of a syntax error, so its description replaces the general fix.
-      fix: invisible === undefined ? fix : `${invisible.what}; ${invisible.fix}`,
+      fix: invisible === undefined ? fix : `${invisible.problem}; ${invisible.fix}`,
       // This machine may have the bash 3.2 of macOS, which refuses syntax that the hosts' bash knows. Its error is only a warning. That
       // is safe, because a control plane node parses the script again before any node is updated.
       isCertain: bashMajorVersion() >= 4,
@@ -107,7 +106,7 @@ function invisibleFinding(script: string, canBeParsed: boolean): ScriptFinding |
     if (character === undefined || hasOtherAlphabet || isCommentOrEcho) return [];
     const testScript = lines.with(index, line.replace(/[^\t -~]/gu, " ;;; ")).join("\n");
     const isCertain = canBeParsed && syntaxError(testScript) !== undefined;
-    return [{ what: `its line ${index + 1} has ${character}`, fix: retype, isCertain }];
+    return [{ problem: `its line ${index + 1} has ${character}`, fix: retype, isCertain }];
   });
   const certainFinding = findings.find(({ isCertain }) => isCertain);
   if (certainFinding !== undefined) return certainFinding;
@@ -126,8 +125,8 @@ function falsePassFindings(script: string): ScriptFinding[] {
   // their `!` may be part of a condition.
   const negated = lines.filter((line) => /^! /.test(line) && !/&&|\|\|/.test(line));
   const warnings: ScriptFinding[] = [];
-  const warn = (what: string, fix: string): void =>
-    void warnings.push({ what, fix, isCertain: false });
+  const warn = (problem: string, fix: string): void =>
+    void warnings.push({ problem, fix, isCertain: false });
   if (lines.length === 0) {
     warn("it has only a comment, so it always passes", "write the script after `run: |`");
   }

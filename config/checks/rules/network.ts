@@ -3,6 +3,7 @@
 import { Netmask } from "netmask";
 
 import { argumentValues } from "../../common/extraArgs";
+import type { Objection } from "../../common/failure";
 import type { Problem } from "../../common/problem";
 import { familiesOf, ipv6AddressOf } from "../../facts/dualStack";
 import { ipv4 } from "../../schema/values";
@@ -11,7 +12,7 @@ import type { Settings } from "./rule";
 /** A problem that a new cluster should avoid, but that an adopted cluster must live with, because its networks cannot change. */
 export interface Conflict extends Problem {
   /** With the setting `network.allowConflicts`, this warning replaces the error. It names no host, so that equal warnings can be merged. */
-  readonly warning: string;
+  readonly warning: Objection;
 }
 
 /** Checks that the subnets of pods and Services do not overlap. */
@@ -21,7 +22,10 @@ export function subnetOverlapProblems({ network }: Settings<"network">): Conflic
     const services = new Netmask(serviceSubnet);
     if (!pods.contains(services.base) && !services.contains(pods.base)) return [];
     const message = `${serviceSubnet} overlaps with ${section}.podSubnet ${podSubnet}; choose another network`;
-    const warning = `${section}.serviceSubnet ${serviceSubnet} overlaps with ${section}.podSubnet ${podSubnet}. A pod that gets the address of a Service cannot be reached.\n  fix: see that your pod network gives pods no addresses of ${serviceSubnet}`;
+    const warning = {
+      problem: `${section}.serviceSubnet ${serviceSubnet} overlaps with ${section}.podSubnet ${podSubnet}. A pod that gets the address of a Service cannot be reached.`,
+      fix: `see that your pod network gives pods no addresses of ${serviceSubnet}`,
+    };
     return [{ path: `${section}.serviceSubnet`, message, warning }];
   });
 }
@@ -76,18 +80,23 @@ export function addressInSubnetProblems(
   address: string,
 ): Conflict[] {
   const risks = {
-    podSubnet:
-      "A pod that gets such an address hides it from the nodes.\n  fix: keep the hosts' network out of the addresses that your pod network gives to pods",
-    serviceSubnet:
-      "A Service that gets such an address hides it from the nodes.\n  fix: see with `kubectl get services -A` that no Service has one, and choose the clusterIP of new Services yourself",
+    podSubnet: {
+      risk: "A pod that gets such an address hides it from the nodes.",
+      fix: "keep the hosts' network out of the addresses that your pod network gives to pods",
+    },
+    serviceSubnet: {
+      risk: "A Service that gets such an address hides it from the nodes.",
+      fix: "see with `kubectl get services -A` that no Service has one, and choose the clusterIP of new Services yourself",
+    },
   };
   return familiesOf(network).flatMap((family) =>
     (["podSubnet", "serviceSubnet"] as const)
       .filter((key) => new Netmask(family[key]).contains(address))
       .map((key) => {
         const message = `${address} is in ${family.section}.${key} ${family[key]}; choose another subnet or address`;
-        const warning = `${family.section}.${key} ${family[key]} contains the address of a host or of the API's endpoint. ${risks[key]}`;
-        return { path, message, warning };
+        const { risk, fix } = risks[key];
+        const problem = `${family.section}.${key} ${family[key]} contains the address of a host or of the API's endpoint. ${risk}`;
+        return { path, message, warning: { problem, fix } };
       }),
   );
 }
@@ -120,7 +129,10 @@ export function podSubnetCapacityProblems({
     const nodes = controlPlanes.length + workers.length;
     if (nodes <= capacity) return [];
     const message = `${podSubnet} is too small: it has room for ${capacity} nodes (a /${mask} each), but the stack file has ${nodes}`;
-    const warning = `${section}.podSubnet ${message}. The other nodes get no podCIDR.\n  fix: none if your pod network assigns addresses by itself, as Calico and Cilium usually do; flannel starts no pods on those nodes`;
+    const warning = {
+      problem: `${section}.podSubnet ${message}. The other nodes get no podCIDR.`,
+      fix: "none if your pod network assigns addresses by itself, as Calico and Cilium usually do; flannel starts no pods on those nodes",
+    };
     // The `warning` makes this a `Conflict`, which the user can allow. A subnet without room for one node gets none: kubeadm refuses it.
     return [{ path: `${section}.podSubnet`, message, ...(capacity > 0 && { warning }) }];
   });

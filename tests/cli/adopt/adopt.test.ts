@@ -368,7 +368,9 @@ describe("obstacles", () => {
 
   it("those of Nodes, describers, and preflights are shown at once, and equal ones joined", async () => {
     cluster.add("w2", "192.168.1.22").node.status.conditions = [];
-    describes({ findings: [{ kind: "obstacle", hosts: ["cp1"], what: "is odd", fix: "even it" }] });
+    describes({
+      findings: [{ kind: "obstacle", hosts: ["cp1"], problem: "is odd", fix: "even it" }],
+    });
     for (const [name, n] of [
       ["cp1", 11],
       ["cp3", 13],
@@ -520,7 +522,7 @@ describe("the report", () => {
       findings: ["cp1", "w1"].map((name) => ({
         kind: "restart",
         hosts: [name],
-        what: "the kubelet",
+        problem: "the kubelet",
       })),
     });
     const printed = await cluster.adopt();
@@ -534,8 +536,8 @@ describe("the report", () => {
   });
 
   it("a loss must be accepted, and then stands in the file as a comment, whatever it quotes", async () => {
-    const what = "has a\nprotect: false\rb: c\u2028d: e\u001b[2J";
-    describes({ findings: [{ kind: "loss", hosts: ["w1"], what, fix: "remove it" }] });
+    const problem = "has a\nprotect: false\rb: c\u2028d: e\u001b[2J";
+    describes({ findings: [{ kind: "loss", hosts: ["w1"], problem, fix: "remove it" }] });
     expect(await refusal()).toContain("--accept-losses");
     await settings("--accept-losses");
     expect(stackFile()).toContain(

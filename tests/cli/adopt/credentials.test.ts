@@ -29,7 +29,7 @@ it.each([
 it("only notes what cannot be read", async () => {
   const get = () => Promise.reject(new Failure("cp1: no answer", "wait"));
   expect(await found("client-certificate-data: AAAA", get)).toMatchObject([
-    { kind: "note", what: expect.stringMatching(/^not checked: .*\(cp1: no answer\)$/) },
-    { kind: "note", what: expect.stringContaining("could not be read") },
+    { kind: "note", problem: expect.stringMatching(/^not checked: .*\(cp1: no answer\)$/) },
+    { kind: "note", problem: expect.stringContaining("could not be read") },
   ]);
 });

@@ -38,7 +38,7 @@ it.each([
   expect(await findingsOf(pod)).toMatchObject([
     {
       kind: "obstacle",
-      what: expect.stringContaining("kube-system/agent asks the API at"),
+      problem: expect.stringContaining("kube-system/agent asks the API at"),
       fix: expect.stringContaining(fix),
     },
   ]);

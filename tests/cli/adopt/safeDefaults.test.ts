@@ -10,7 +10,7 @@ function settled(kubernetes: object, { entries = {}, set = [] as string[] } = {}
   const { settings, findings } = withSafeDefaults(found, new Overrides([], set));
   const written: any = settings["kubernetes"] ?? {};
   const spec = specOf(stackFile({}, { kubernetes: { ...written, version: "1.37.2" } }));
-  const notes = findings.map(({ hosts, what }) => `${hosts.join()}: ${what}`).join("\n");
+  const notes = findings.map(({ hosts, problem }) => `${hosts.join()}: ${problem}`).join("\n");
   return { written, spec: effectiveSettings(spec), notes };
 }
 

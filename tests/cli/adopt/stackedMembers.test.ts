@@ -11,7 +11,7 @@ const member = (n: number, more = {}) => ({
 async function found(inspect: () => Promise<string>, configuration = {}) {
   const controlPlanes = [1, 2].map((n) => ({ name: `cp${n}`, address: `10.0.0.${n}`, inspect }));
   const { findings } = await describeStackedMembers({ configuration, controlPlanes } as any);
-  return findings.map(({ kind, hosts, what, fix }) => `${kind} ${hosts}: ${what}; ${fix}`);
+  return findings.map(({ kind, hosts, problem, fix }) => `${kind} ${hosts}: ${problem}; ${fix}`);
 }
 const withMembers = (...members: object[]) => found(async () => JSON.stringify({ members }));
 

@@ -66,7 +66,9 @@ async function described(filesOf: (n: number) => Files, numbers = [2, 1, 3], end
   return {
     ...{ pods, secrets, entries: description.entries },
     said: (kind: string) =>
-      description.findings.flatMap((one) => (one.kind === kind ? `${one.hosts}: ${one.what}` : [])),
+      description.findings.flatMap((one) =>
+        one.kind === kind ? `${one.hosts}: ${one.problem}` : [],
+      ),
     /** The files that the stack file gives a host. */
     filesFor: (n: number): Files =>
       Object.fromEntries(

@@ -77,7 +77,7 @@ it.each([
   const { settings, findings } = describePackages([inventory]);
   const { leaves, remarks } = readKubeletArguments(inventory);
   expect([...findings, ...remarks].filter(({ kind }) => kind === "obstacle")).toMatchObject(
-    left.map((text) => ({ what: expect.stringContaining(text) })),
+    left.map((text) => ({ problem: expect.stringContaining(text) })),
   );
   expect(settings).toEqual({ containerd: { package: "containerd.io" } });
   expect(leaves).toEqual([{ keys: ["v"], value: "2" }]);

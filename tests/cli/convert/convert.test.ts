@@ -194,9 +194,9 @@ it("a dry run names all obstacles at once, and those that adopt will meet", asyn
   layouts = { cp1: "obstacle is odd\teven it\nobstacle is old\trenew it\n" };
   failing = "w1 check";
   findings = [
-    { kind: "obstacle", hosts: ["w1"], what: "has swap", fix: "turn it off" },
-    { kind: "loss", hosts: [], what: "a setting ends", fix: "move it" },
-    { kind: "note", hosts: [], what: "a remark" },
+    { kind: "obstacle", hosts: ["w1"], problem: "has swap", fix: "turn it off" },
+    { kind: "loss", hosts: [], problem: "a setting ends", fix: "move it" },
+    { kind: "note", hosts: [], problem: "a remark" },
   ];
   await expect(run({ dryRun: true, endpoint: "api.test:6443" })).rejects.toThrow(
     /^cp3: the Node is not Ready\n.*\n.*cannot be copied.*\n.*\ncp1: is odd\n {2}fix: even it\ncp1: is old\n.*\nit failed$/,
@@ -207,7 +207,7 @@ it("a dry run names all obstacles at once, and those that adopt will meet", asyn
 it("a dry run succeeds if only adopt will meet an obstacle, which may need just an option", async () => {
   await run({ dryRun: true });
   expect(said).toContain("nothing stands in the way of `kubeadm-ha adopt`");
-  findings = [{ kind: "obstacle", hosts: [], what: "no podSubnet", fix: "add --set" }];
+  findings = [{ kind: "obstacle", hosts: [], problem: "no podSubnet", fix: "add --set" }];
   await run({ dryRun: true });
   expect(said).toContain("- no podSubnet");
 });

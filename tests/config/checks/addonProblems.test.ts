@@ -6,6 +6,7 @@ import { addonProblems } from "../../../config/checks/addonProblems";
 import { addonWarnings } from "../../../config/checks/addonWarnings";
 import { localFileProblems } from "../../../config/checks/localFileProblems";
 import { validate } from "../../../config/checks/validate";
+import { objectionText } from "../../../config/common/failure";
 import { stackFile } from "../../support/stackFile";
 
 const folder = mkdtempSync(path.join(tmpdir(), "addons-"));
@@ -155,7 +156,7 @@ describe("warnings", () => {
     ["crd-install", 0],
   ])("of the hook %s: %d", (hook, count) => {
     const manifest = map.replace("a }", `a, annotations: { helm.sh/hook: "${hook}" } }`);
-    expect(addonWarnings({ addons: [{ name: "a", manifest }] })).toEqual(
+    expect(addonWarnings({ addons: [{ name: "a", manifest }] }).map(objectionText)).toEqual(
       Array(count).fill(expect.stringContaining(`skipped: the ConfigMap a (${hook})`)),
     );
   });
@@ -167,7 +168,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata: { name: controller }
 subjects: [{ kind: ServiceAccount, name: controller, namespace: gitops }]`;
-    expect(addonWarnings({ addons: [{ name: "a", manifest }] })).toEqual([
+    expect(addonWarnings({ addons: [{ name: "a", manifest }] }).map(objectionText)).toEqual([
       expect.stringMatching(
         /namespace gitops, but that account goes to default.*\n.*`namespace: gitops`/,
       ),

@@ -1,4 +1,5 @@
 import { adviceOf } from "../../../config/checks/advice";
+import { objectionText } from "../../../config/common/failure";
 import type { SpecInput } from "../../../config/schema/spec";
 import { specOf } from "../../support/spec";
 import { hosts, stackFile, type Shape } from "../../support/stackFile";
@@ -14,7 +15,7 @@ function inZones(prefix: string, base: number, zones: readonly string[]): Entrie
 }
 
 const advice = (shape: Partial<Shape>, more: Partial<SpecInput> = {}): readonly string[] =>
-  adviceOf(specOf(stackFile(shape, more)));
+  adviceOf(specOf(stackFile(shape, more))).map(objectionText);
 
 describe("zones", () => {
   const workers = inZones("w", 100, ["a", "b"]);

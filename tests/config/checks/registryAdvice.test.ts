@@ -1,4 +1,5 @@
 import { warningsOf } from "../../../config/checks/warnings";
+import { objectionText } from "../../../config/common/failure";
 import { resolveSettings } from "../../../config/settings/stackSettings";
 import { stackFileOf } from "../../../config/sources/stackFile";
 import { agent, stackFile } from "../../support/stackFile";
@@ -9,7 +10,7 @@ function warnings(registries: readonly object[], passwords: object = {}): string
     { fileName: "Pulumi.prod.yaml", defaultName: "prod", encryptedKeys: ["registryPasswords"] },
     Object.fromEntries(Object.entries(values).map(([key, one]) => [key, JSON.stringify(one)])),
   );
-  return warningsOf(file, resolveSettings(file, false).spec);
+  return warningsOf(file, resolveSettings(file, false).spec).map(objectionText);
 }
 
 const mirrors = ["https://mirror.example.com"];

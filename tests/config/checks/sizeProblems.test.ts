@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 
 import { sizeProblems, sizeWarnings } from "../../../config/checks/sizeProblems";
+import { objectionText } from "../../../config/common/failure";
 import { limits } from "../../../config/constants/limits";
 import { resolveSettings } from "../../../config/settings/stackSettings";
 import { stackFileOf, type StackFile } from "../../../config/sources/stackFile";
@@ -38,7 +39,9 @@ describe("the size of the settings", () => {
     for (const list of [workers(1800), workers(490, described)]) {
       const file = fileWith({ workers: list });
       expect(sizeProblems(file)).toEqual([]);
-      expect(sizeWarnings(file)[0]).toMatch(/^The settings have 1\d\d KiB.*too long" above 128/);
+      expect(sizeWarnings(file).map(objectionText)[0]).toMatch(
+        /^The settings have 1\d\d KiB.*too long" above 128/,
+      );
     }
   });
 
@@ -55,7 +58,9 @@ describe("the size of the settings", () => {
 
 it("many workers get a warning, and too many are refused before any is validated", () => {
   const fileOf = (count: number): StackFile => fileWith({ workers: Array(count).fill({}) });
-  expect(sizeWarnings(fileOf(1001))).toEqual([expect.stringContaining("has 1001 workers")]);
+  expect(sizeWarnings(fileOf(1001)).map(objectionText)).toEqual([
+    expect.stringContaining("has 1001 workers"),
+  ]);
   expect(sizeProblems(fileOf(limits.workers))).toEqual([]);
   expect(() => resolveSettings(fileOf(limits.workers + 1))).toThrow(
     /a problem.*\n {2}workers: has 5001 entries, and at most 5000 are possible/,

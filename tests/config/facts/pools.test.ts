@@ -1,4 +1,5 @@
 import { adviceOf } from "../../../config/checks/advice";
+import { objectionText } from "../../../config/common/failure";
 import { weakenedControls } from "../../../config/presets/weakenedControls";
 import { resolveSettings } from "../../../config/settings/stackSettings";
 import { stackFileOf } from "../../../config/sources/stackFile";
@@ -119,7 +120,9 @@ it("a pool that weakens the hardened profile gets one warning", () => {
     [{ name: "a", kubelet: { seccompDefault: false } }],
     [{ pool: "a" }, { pool: "a", kubelet: { readOnlyPort: 10255 } }],
   );
-  const warnings = weakenedControls(specOf({ ...file, profile: "hardened" }), {});
+  const warnings = weakenedControls(specOf({ ...file, profile: "hardened" }), {}).map(
+    objectionText,
+  );
   expect(warnings.map((one) => one.split(" ")[0])).toEqual([
     "pools[0].kubelet.seccompDefault",
     "workers[1].kubelet.readOnlyPort",
@@ -128,7 +131,7 @@ it("a pool that weakens the hardened profile gets one warning", () => {
 
 it("a pool's limit above the one for all workers gets a warning", () => {
   const advice = (ofAll: number) =>
-    adviceOf(specOf(withPools([{ name: "a", workersAtOnce: 3 }], [], ofAll)));
+    adviceOf(specOf(withPools([{ name: "a", workersAtOnce: 3 }], [], ofAll))).map(objectionText);
   expect(advice(2)).toEqual([expect.stringMatching(/^pools\[0\]\.workersAtOnce has no effect/)]);
   expect(advice(3)).toEqual([]);
 });

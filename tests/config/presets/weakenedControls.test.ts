@@ -1,6 +1,7 @@
 import { readFileSync } from "node:fs";
 
 import { warningsOf } from "../../../config/checks/warnings";
+import { objectionText } from "../../../config/common/failure";
 import { argumentControls, kubeletControls, otherControls } from "../../../config/presets/controls";
 import { weakenedControls } from "../../../config/presets/weakenedControls";
 import { withProfile } from "../../../config/presets/withProfile";
@@ -18,7 +19,7 @@ const hardened = (own: Kubernetes = {}, more: Partial<SpecInput> = {}): Spec =>
 const idsIn = (warnings: readonly string[]): string[] =>
   warnings.map((one) => /profile: (?:CIS )?(.*)\.\n/.exec(one)?.[1] ?? one);
 const weakened = (own?: Kubernetes, more?: Partial<SpecInput>): string[] =>
-  idsIn(weakenedControls(hardened(own, more), {}));
+  idsIn(weakenedControls(hardened(own, more), {}).map(objectionText));
 const apiServer = (extraArgs: object): Kubernetes => ({ cluster: { apiServer: { extraArgs } } });
 const withFile = (argument: string, content: object): Kubernetes => ({
   ...apiServer({ [argument]: "/etc/kubernetes/files/own.yaml" }),
@@ -35,7 +36,9 @@ it("says nothing without the profile", () => {
 });
 
 it("names the setting, the control and the fix", () => {
-  expect(weakenedControls(hardened(apiServer({ "audit-log-maxage": 7 })), {})).toEqual([
+  expect(
+    weakenedControls(hardened(apiServer({ "audit-log-maxage": 7 })), {}).map(objectionText),
+  ).toEqual([
     "kubernetes.cluster.apiServer.extraArgs.audit-log-maxage weakens the hardened profile: CIS 1.2.17.\n" +
       "  fix: it must be at least 30; see kubeadm-ha/docs/configure/hardening.md",
   ]);
@@ -143,7 +146,9 @@ describe("the user's files", () => {
         { fileName: "Pulumi.prod.yaml", defaultName: "prod", encryptedKeys: [] },
         { secretFiles: JSON.stringify({ "own.yaml": text }) },
       );
-      return warningsOf({ ...file, unreadSecrets: isRead ? [] : ["secretFiles"] }, spec);
+      return warningsOf({ ...file, unreadSecrets: isRead ? [] : ["secretFiles"] }, spec).map(
+        objectionText,
+      );
     };
     expect(warnings([secretbox, { identity: {} }])).toEqual([]);
     expect(idsIn(warnings([{ identity: {} }, secretbox]))).toEqual(["1.2.28"]);
@@ -176,7 +181,9 @@ it("names the entry whose own settings weaken a control, and a shared setting on
     cp2: apiServer({ profiling: true }),
     w1: { kubelet: { seccompDefault: false, rotateCertificates: null } },
   });
-  const warnings = weakenedControls(specOf({ ...file, profile: "hardened" }), {});
+  const warnings = weakenedControls(specOf({ ...file, profile: "hardened" }), {}).map(
+    objectionText,
+  );
   expect(warnings.map((one) => one.split(" ")[0])).toEqual([
     "kubernetes.kubelet.readOnlyPort",
     "controlPlanes[1].cluster.apiServer.extraArgs.profiling",

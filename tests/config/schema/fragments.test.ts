@@ -7,6 +7,7 @@ import { containerdConfig } from "../../../components/render/kubernetes/containe
 import { initConfiguration } from "../../../components/render/kubernetes/kubeadm";
 import { kubeadmCluster } from "../../../components/render/kubernetes/kubeadmCluster";
 import { adviceOf } from "../../../config/checks/advice";
+import { objectionText } from "../../../config/common/failure";
 import { supportedMinors } from "../../../config/constants/versions";
 import { keyTable } from "../../../config/schema/fragments/keyTable";
 import type { Spec, SpecInput } from "../../../config/schema/spec";
@@ -216,7 +217,7 @@ describe("what kubeadm-ha decides", () => {
       clusterName: "prod",
       kubernetesVersion: `v${version}`,
     });
-    expect(adviceOf(specOf(input))).toEqual([
+    expect(adviceOf(specOf(input)).map(objectionText)).toEqual([
       expect.stringContaining("kubernetes.cluster.clusterName has kubeadm's placeholder"),
       expect.stringContaining("kubernetes.cluster.kubernetesVersion has kubeadm's placeholder"),
     ]);
@@ -252,7 +253,7 @@ describe("settings that cannot have their effect", () => {
     expect(problems(yaml)).toEqual([
       "kubernetes.kubelet.memorySwap.swapBehavior: has no effect: kubeadm-ha turns swap off on all nodes; remove this setting",
     ]);
-    expect(adviceOf(specOf(file("kubelet: { failSwapOn: false }")))).toEqual([
+    expect(adviceOf(specOf(file("kubelet: { failSwapOn: false }"))).map(objectionText)).toEqual([
       expect.stringContaining("does not keep swap on"),
     ]);
   });

@@ -1,4 +1,5 @@
 import { warningsOf } from "../../../config/checks/warnings";
+import { objectionText } from "../../../config/common/failure";
 import { InvalidStackFile, resolveSettings } from "../../../config/settings/stackSettings";
 import { parseEtcdAccess } from "../../../config/sources/etcdAccess";
 import { stackFileOf, type StackFile } from "../../../config/sources/stackFile";
@@ -32,7 +33,8 @@ function problemsOf(file: StackFile): string[] {
     return error.problems.map(({ path, message }) => `${path}: ${message}`);
   }
 }
-const warnings = (file: StackFile) => warningsOf(file, resolveSettings(file, false).spec);
+const warnings = (file: StackFile) =>
+  warningsOf(file, resolveSettings(file, false).spec).map(objectionText);
 
 it("accepts etcd's CA without its key, and an even number of control planes", () => {
   expect([problemsOf(fileWith(pki)), warnings(fileWith(pki))]).toEqual([[], []]);

@@ -58,8 +58,8 @@ export async function describeEtcd(
     // The topology cannot change after the takeover, so only `Unmanageable` leads to the fallback `existing`. Any other error, such as a
     // failed login, may be temporary. The command then fails, and the user decides.
     if (!(error instanceof Unmanageable)) {
-      const { what, fix } = obstacleOf(error);
-      throw new Failure(`etcd cannot be taken over: ${what}`, `${fix}; or ${keepExistingFix}`);
+      const { problem, fix } = obstacleOf(error);
+      throw new Failure(`etcd cannot be taken over: ${problem}`, `${fix}; or ${keepExistingFix}`);
     }
     const reasonLines = error.reasons.map((reason) => `\n- ${reason}`).join("");
     const why = `because kubeadm-ha cannot manage it:${reasonLines}`;
@@ -127,7 +127,7 @@ function memberNotes({ host: { name }, service: { unit, data, options } }: Membe
   const memberName = options.get("name") ?? "default";
   if (memberName !== name)
     changes.push(`the member ${memberName} gets this name, and keeps its id`);
-  return changes.map((what) => note([name], what));
+  return changes.map((problem) => note([name], problem));
 }
 
 function unmanagedNote(why: string): Finding {
@@ -195,6 +195,6 @@ function apiServerRestarts(clients: readonly Client[], endpoints: readonly strin
     );
 }
 
-function note(hosts: readonly string[], what: string): Finding {
-  return { kind: "note", hosts, what };
+function note(hosts: readonly string[], problem: string): Finding {
+  return { kind: "note", hosts, problem };
 }

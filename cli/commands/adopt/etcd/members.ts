@@ -93,11 +93,10 @@ async function readMembers(
   const hosts = await cluster
     .reach(wanted.map((member) => ({ ...member, role: "etcd" })))
     .catch((error: unknown) => {
-      // `obstacleOf` splits the error into the problem and its fix. A second fix is added here.
-      const { what, fix } = obstacleOf(error);
+      const { problem, fix } = obstacleOf(error);
       const otherLoginFix =
         "for another login, name the member by its address: --ssh ADDRESS=[USER@]HOST[:PORT]";
-      throw new Failure(what, `${fix}; ${otherLoginFix}`);
+      throw new Failure(problem, `${fix}; ${otherLoginFix}`);
     });
   // All hosts are read to the end, so that the user gets the reasons of all members at once.
   const results = await Promise.allSettled(hosts.map(readMember));

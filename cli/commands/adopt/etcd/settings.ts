@@ -183,10 +183,10 @@ function lossesOf(
   sharedLines: ReadonlyMap<string, string>,
 ): Finding[] {
   const { host } = member;
-  const lossIfAny = (names: readonly string[], what: string, fix: string): Finding[] =>
+  const lossIfAny = (names: readonly string[], problem: string, fix: string): Finding[] =>
     names.length === 0
       ? []
-      : [{ kind: "loss", hosts: [host.name], what: `${what}: ${names.join(", ")}`, fix }];
+      : [{ kind: "loss", hosts: [host.name], problem: `${problem}: ${names.join(", ")}`, fix }];
   const keepable = keepableLines(member);
   const belowHighest = Object.values(numericSettings)
     .filter((numeric) =>

@@ -88,14 +88,14 @@ function etcdCaEffects(spec: Spec): Finding[] {
   const rollingRestart = (
     hosts: readonly { readonly name: string }[],
     hostsForAvailability: number,
-    what: string,
+    problem: string,
   ): Finding[] =>
     findingIfHosts(
       hosts.map(({ name }) => name),
       "restart",
       hosts.length < hostsForAvailability
-        ? `${what}; the API is unavailable meanwhile`
-        : `${what}, one host at a time`,
+        ? `${problem}; the API is unavailable meanwhile`
+        : `${problem}, one host at a time`,
     );
   const newCaText =
     "etcd gets a new CA, because the key of its previous one was only in the state; clients of your own need the new files in /etc/etcd/pki";
@@ -117,8 +117,12 @@ function willRenew({ kubernetes }: Spec, certificate: string): boolean {
   return certificate !== "" && Date.parse(new X509Certificate(certificate).validTo) < limit;
 }
 
-function findingIfHosts(hosts: readonly string[], kind: Finding["kind"], what: string): Finding[] {
-  return hosts.length === 0 ? [] : [{ kind, hosts, what }];
+function findingIfHosts(
+  hosts: readonly string[],
+  kind: Finding["kind"],
+  problem: string,
+): Finding[] {
+  return hosts.length === 0 ? [] : [{ kind, hosts, problem }];
 }
 
 /** What the first run does to workers whose kubelet has another version than the stack file gives them. */
@@ -131,7 +135,7 @@ function kubeletEffects(spec: Spec, hosts: readonly HostIdentity[]): Finding[] {
     return [{ ...kubeletEffect(running, wanted), hosts: [host.name] }];
   });
   // Workers with the same effect share one finding.
-  return groupByNonEmptyKey(effects, ({ what }) => what).flatMap(([, sameEffects]) => {
+  return groupByNonEmptyKey(effects, ({ problem }) => problem).flatMap(([, sameEffects]) => {
     const [first] = sameEffects;
     const workers = sameEffects.flatMap((effect) => effect.hosts);
     return first === undefined ? [] : [{ ...first, hosts: workers }];

@@ -92,17 +92,17 @@ export function firstFormatFindings(
     affected.length === 0 ? [] : [{ ...finding, hosts: affected.map(({ host }) => host.name) }];
   const withRole = (...roles: Role[]): HostIdentity[] =>
     firstFormatHosts.filter(({ role }) => roles.includes(role));
-  const restartFinding = (affected: readonly HostIdentity[], what: string): Finding[] =>
-    findingIfHosts(affected, { kind: "restart", what });
+  const restartFinding = (affected: readonly HostIdentity[], problem: string): Finding[] =>
+    findingIfHosts(affected, { kind: "restart", problem });
   // With fewer hosts than `hostsForAvailability`, restarting one of them makes the API unavailable.
   const rollingRestartFinding = (
     affected: readonly HostIdentity[],
     hostsForAvailability: number,
-    what: string,
+    problem: string,
   ): Finding[] =>
     restartFinding(
       affected,
-      `${what}${affected.length < hostsForAvailability ? "; the API is unavailable meanwhile" : ", one host at a time"}`,
+      `${problem}${affected.length < hostsForAvailability ? "; the API is unavailable meanwhile" : ", one host at a time"}`,
     );
   const nodes = withRole("control-plane", "worker");
   const isOtherCluster =
@@ -112,7 +112,7 @@ export function firstFormatFindings(
       isOtherCluster ? allHosts.filter(({ role }) => role === "control-plane") : [],
       {
         kind: "obstacle",
-        what: "the stack's state is that of another cluster than the one that runs here",
+        problem: "the stack's state is that of another cluster than the one that runs here",
         fix: "correct the addresses in the stack file, or choose the right stack",
       },
     ),
@@ -121,7 +121,7 @@ export function firstFormatFindings(
       [...nodes, ...withRole("etcd")].filter(({ sections }) => !sections.has("member")),
       {
         kind: "obstacle",
-        what: "has not finished its join",
+        problem: "has not finished its join",
         fix: "let `pulumi up` succeed with your previous version of kubeadm-ha first",
       },
     ),
@@ -130,7 +130,7 @@ export function firstFormatFindings(
       if (editedFiles === undefined) return [];
       return findingIfHosts([node], {
         kind: "note",
-        what: `changed after the join, and OVERWRITTEN by the first run: ${editedFiles.join(", ")}`,
+        problem: `changed after the join, and OVERWRITTEN by the first run: ${editedFiles.join(", ")}`,
         fix: "move your edits into the stack file first (kubeadm-ha/docs/operate/changing-settings.md)",
       });
     }),

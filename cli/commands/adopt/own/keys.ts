@@ -43,8 +43,8 @@ export function keysOf(spec: Spec, stackEntries: Files, hosts: readonly HostIden
   const keyNames = ownKeyNames.filter((name) => isStacked || name !== "etcd/ca");
   const added: Record<string, string> = {};
   const findings: Finding[] = [];
-  const reportObstacle = (what: string, fix: string): void =>
-    void findings.push({ kind: "obstacle", hosts: nodeNames, what, fix });
+  const reportObstacle = (problem: string, fix: string): void =>
+    void findings.push({ kind: "obstacle", hosts: nodeNames, problem, fix });
 
   /** Returns the file's text, and reports an obstacle if the nodes that have the file disagree. */
   const commonText = (file: string, texts: readonly (string | undefined)[]): string | undefined => {

@@ -32,7 +32,7 @@ export function reinstalledFindings(hosts: readonly HostIdentity[]): Finding[] {
     .map(({ host }) => ({
       kind: "obstacle",
       hosts: [host.name],
-      what: "has been reinstalled, and the rotation of etcd's CA would wait for it",
+      problem: "has been reinstalled, and the rotation of etcd's CA would wait for it",
       fix: "set `gone: true` in its entry, and remove that again after the first `pulumi up`",
     }));
 }
@@ -74,11 +74,11 @@ function markerFindings(
   { host: { name }, role, marker }: HostIdentity,
 ): Finding[] {
   const hosts = [name];
-  const refusal = (what: string, fix: string): Finding[] => [obstacle(what, fix, hosts)];
+  const refusal = (problem: string, fix: string): Finding[] => [obstacle(problem, fix, hosts)];
   const isReleased = marker !== undefined && marker.cluster.startsWith("released-");
   // `adopt.hosts` lists the hosts that the next run takes over, so they need not have this cluster's marker yet.
   if ((marker === undefined || isReleased) && spec.adopt?.hosts[name] !== undefined) {
-    return [{ kind: "note", hosts, what: "is still to be taken over, as `adopt.hosts` says" }];
+    return [{ kind: "note", hosts, problem: "is still to be taken over, as `adopt.hosts` says" }];
   }
   if (marker === undefined && name === firstControlPlaneOf(spec).name) {
     return refusal(
@@ -87,7 +87,9 @@ function markerFindings(
     );
   }
   if (marker === undefined) {
-    return [{ kind: "note", hosts, what: "is not of this cluster yet, and joins as a new host" }];
+    return [
+      { kind: "note", hosts, problem: "is not of this cluster yet, and joins as a new host" },
+    ];
   }
   if (marker.cluster !== clusterId) {
     return refusal(
@@ -116,15 +118,15 @@ function memberFindings(
   const kind = list === "nodes" ? "node" : "etcd member";
   const members = membersIn(hosts, list);
   if (members.size === 0) {
-    const what = `the cluster's list of ${kind}s cannot be read; \`pulumi up\` removes every ${kind} that the stack file lacks`;
-    return [note(what)];
+    const problem = `the cluster's list of ${kind}s cannot be read; \`pulumi up\` removes every ${kind} that the stack file lacks`;
+    return [note(problem)];
   }
   // `lostHosts` are the entries with `gone: true`.
   const entries = [...hostEntriesOf(spec), ...lostHosts].map(({ host }) => host);
   return [...members].flatMap(([name, { address, generation }]): Finding[] => {
     const entry = entries.find((host) => host.name === name);
-    const obstacle = (what: string, fix: string): Finding[] => [
-      { kind: "obstacle", hosts: [name], what, fix },
+    const obstacle = (problem: string, fix: string): Finding[] => [
+      { kind: "obstacle", hosts: [name], problem, fix },
     ];
     if (entry === undefined) {
       return obstacle(
@@ -169,7 +171,8 @@ function restoreFindings({ spec }: StackSettings, hosts: readonly HostIdentity[]
     {
       kind: "obstacle",
       hosts: [],
-      what: "the section `restore` is not that of the cluster's last restore, so `pulumi up` would replace etcd's data",
+      problem:
+        "the section `restore` is not that of the cluster's last restore, so `pulumi up` would replace etcd's data",
       fix: "remove the section; if you want to restore, add it again after this command",
     },
   ];

@@ -106,8 +106,14 @@ function misplacedNameWarnings(inventory: Inventory, file: string): string[] {
     .misplacedNames()
     .map(({ group, name, is }) =>
       is === "group"
-        ? `${file}: ${name} is a group, but ${group} has it as a host; did you mean [${group}:children]?\n  fix: move ${name} below [${group}:children], or in YAML below that group's \`children:\``
-        : `${file}: ${name} is a host, but ${group} has it as a group, which is empty; did you mean [${group}]?\n  fix: move ${name} below [${group}], or in YAML below that group's \`hosts:\``,
+        ? failureText(
+            `${file}: ${name} is a group, but ${group} has it as a host; did you mean [${group}:children]?`,
+            `move ${name} below [${group}:children], or in YAML below that group's \`children:\``,
+          )
+        : failureText(
+            `${file}: ${name} is a host, but ${group} has it as a group, which is empty; did you mean [${group}]?`,
+            `move ${name} below [${group}], or in YAML below that group's \`hosts:\``,
+          ),
     );
 }
 

@@ -74,7 +74,7 @@ it("finds secrets in a sidecar, and none in its image's digest", () => {
     [{ component: "etcd", path: ["spec", "containers", "a"], value }],
     findings.about(),
   );
-  expect(findings.all.map(({ what }) => what.split(" ")[0])).toEqual([
+  expect(findings.all.map(({ problem }) => problem.split(" ")[0])).toEqual([
     "spec.containers.a.args",
     "spec.containers.a.env.API_TOKEN.value",
   ]);
@@ -96,6 +96,6 @@ it.each([
     ),
   ).toEqual({});
   expect(findings.all).toMatchObject([
-    { kind: "obstacle", what: expect.stringContaining("its name is reserved") },
+    { kind: "obstacle", problem: expect.stringContaining("its name is reserved") },
   ]);
 });

@@ -33,7 +33,7 @@ describe.each(["1.30.3", "1.37.2"])("a manifest of kubeadm %s", (version) => {
   let findings: Findings;
   beforeEach(() => (findings = new Findings()));
 
-  const said = (): string[] => findings.all.map(({ kind, what }) => `${kind}: ${what}`);
+  const said = (): string[] => findings.all.map(({ kind, problem }) => `${kind}: ${problem}`);
 
   /** The fixtures are what that kubeadm renders, without some flags, probes and mounts. */
   function text(component: Component, ...edits: readonly Replacement[]): string {
@@ -112,9 +112,9 @@ describe.each(["1.30.3", "1.37.2"])("a manifest of kubeadm %s", (version) => {
       "kube-apiserver does not see the host's /etc/kubernetes/pki",
     ],
     [api, ["127.0.0.1:2379", "10.0.0.31:2379"], "kube-apiserver does not use the etcd on its host"],
-  ])("is refused for %s with %j", (component, edit, what) => {
+  ])("is refused for %s with %j", (component, edit, problem) => {
     intent(component, edit);
-    expect(said()).toEqual([expect.stringContaining(`obstacle: ${what}`)]);
+    expect(said()).toEqual([expect.stringContaining(`obstacle: ${problem}`)]);
   });
 
   it("is not read if it runs something else, or is no YAML", () => {

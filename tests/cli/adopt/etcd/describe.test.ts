@@ -11,7 +11,7 @@ let cluster: FakeCluster;
 beforeEach(() => (cluster = new FakeCluster()));
 
 const texts = ({ findings }: Description, kind: Finding["kind"]): string[] =>
-  findings.flatMap((one) => (one.kind === kind ? [`${one.hosts.join()}: ${one.what}`] : []));
+  findings.flatMap((one) => (one.kind === kind ? [`${one.hosts.join()}: ${one.problem}`] : []));
 const onAll = (change: (member: FakeMember) => unknown): void => cluster.members.forEach(change);
 const usual = { topology: "external", version: "3.5.37", quotaMib: 2048 };
 
@@ -202,7 +202,7 @@ describe("an etcd that stays the user's", () => {
     expect([secrets, hosts]).toEqual([{ pki }, undefined]);
     expect(findings[0]).toMatchObject({
       kind: "note",
-      what: expect.stringContaining(reason),
+      problem: expect.stringContaining(reason),
       fix: expect.any(String),
     });
   });

@@ -170,7 +170,7 @@ export async function described(fake: FakeCluster = {}): Promise<Description & {
 
 /** The findings of one kind, each as its hosts and its text. */
 export function said({ findings }: Description, kind: Finding["kind"]): string[] {
-  return findings.flatMap((one) => (one.kind === kind ? [`${one.hosts}: ${one.what}`] : []));
+  return findings.flatMap((one) => (one.kind === kind ? [`${one.hosts}: ${one.problem}`] : []));
 }
 
 /** What the user has to accept or to correct. */

@@ -82,6 +82,6 @@ it.each<[FakeNode, string[]]>([
   [{ args: ["--cloud-provider=external", "--node-ip=192.168.1.31"] }, []],
 ])("%j has the findings %j about --node-ip", async (w1, kinds) => {
   const { findings } = await described({ w1 });
-  const about = findings.filter(({ what }) => what.startsWith("the kubelet gets --node-ip"));
+  const about = findings.filter(({ problem }) => problem.startsWith("the kubelet gets --node-ip"));
   expect(about.map(({ kind }) => kind)).toEqual(kinds);
 });

@@ -61,7 +61,7 @@ function found({ spec }: StackSettings, changes: Changes = {}): HostIdentity[] {
 }
 
 const lines = (findings: readonly Finding[]): string[] =>
-  findings.map(({ kind, hosts, what }) => `${kind} ${hosts.join(",")}: ${what}`);
+  findings.map(({ kind, hosts, problem }) => `${kind} ${hosts.join(",")}: ${problem}`);
 const [stacked, external] = [settingsOf(), settingsOf({ etcd: 3, controlPlanes: 2 })];
 
 describe("the hosts and the stack file", () => {

@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 
 import { hookWarnings } from "../../../../config/checks/rules/hooks";
+import { objectionText } from "../../../../config/common/failure";
 import { loadYaml } from "../../../../config/common/yaml";
 import { specOf } from "../../../support/spec";
 import { stackFile } from "../../../support/stackFile";
@@ -18,7 +19,7 @@ const withHook = (run: string) =>
     {},
     { kubernetes: { version: "1.37.2", rollout: { afterNode: [{ name: "a", run }] } } },
   );
-const warningsOf = (run: string) => hookWarnings(specOf(withHook(run)));
+const warningsOf = (run: string) => hookWarnings(specOf(withHook(run))).map(objectionText);
 const typed = (yaml: string) => (loadYaml(yaml) as { run: string }).run;
 
 it.each([

@@ -1,5 +1,6 @@
 import { validate } from "../../../../config/checks/validate";
 import { warningsOf } from "../../../../config/checks/warnings";
+import { objectionText } from "../../../../config/common/failure";
 import { stackFileOf } from "../../../../config/sources/stackFile";
 import { stackFile } from "../../../support/stackFile";
 
@@ -16,7 +17,7 @@ function warningsWith(network: object): string[] {
   const result = validate(values);
   if (!result.ok) throw new Error(JSON.stringify(result.problems));
   const file = stackFileOf({ fileName: "f", defaultName: "prod", encryptedKeys: [] }, {});
-  return warningsOf({ ...file, values }, { ...result.spec, name: "prod" });
+  return warningsOf({ ...file, values }, { ...result.spec, name: "prod" }).map(objectionText);
 }
 
 describe("network.allowConflicts", () => {
