@@ -45,9 +45,9 @@ export function areImagesKnown(version: string): boolean {
 export function expectedImages(
   version: string,
   cluster: Tree,
-  withEtcd: boolean,
+  { withEtcd }: { readonly withEtcd: boolean },
 ): readonly string[] {
-  const images = kubeadmImages(version, cluster, withEtcd);
+  const images = kubeadmImages(version, cluster, { withEtcd });
   if (knownMinorOf(version) !== undefined) return images;
   const [, ...guessedTags] = tagsOf(version);
   return images.filter((image) => !guessedTags.some((tag) => image.endsWith(`:${tag}`)));
@@ -64,7 +64,7 @@ export function stackedEtcdRelease(version: string, cluster: Tree): string | und
 }
 
 function stackedEtcdImage(version: string, cluster: Tree): string {
-  return kubeadmImages(version, cluster, true).at(-1) ?? "";
+  return kubeadmImages(version, cluster, { withEtcd: true }).at(-1) ?? "";
 }
 
 /**
@@ -97,7 +97,7 @@ export function withVersionUpgraded(spec: Spec, version: string): Spec {
 
 /** The pause image of a version, which is the last of kubeadm's images if etcd's is left out. */
 export function sandboxImageOf(version: string, cluster: Tree): string {
-  return kubeadmImages(version, cluster, false).at(-1) ?? "";
+  return kubeadmImages(version, cluster, { withEtcd: false }).at(-1) ?? "";
 }
 
 /**
@@ -118,7 +118,7 @@ export function etcdImageOf(release: string, version: string, cluster: Tree): st
 export function kubeadmImages(
   version: string,
   cluster: Tree,
-  withEtcd: boolean,
+  { withEtcd }: { readonly withEtcd: boolean },
 ): readonly string[] {
   const [, etcd, coredns, pause] = tagsOf(version);
   const settingOr = (path: string, otherwise: string): string => {

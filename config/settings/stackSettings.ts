@@ -58,7 +58,7 @@ export class InvalidStackFile extends Failure {
  * @param checksLocalFiles whether to check what this machine must have: the SSH key, host keys and other files.
  * @throws InvalidStackFile
  */
-export function resolveSettings(file: StackFile, checksLocalFiles = true): StackSettings {
+export function resolveSettings(file: StackFile, { checksLocalFiles = true } = {}): StackSettings {
   const { fileName, defaultName } = file;
   const tooLarge = sizeProblems(file);
   if (tooLarge.length > 0) throw invalidStackFile(fileName, tooLarge);

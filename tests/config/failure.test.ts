@@ -4,6 +4,7 @@ import {
   failureText,
   ignoreFailure,
   joinFailures,
+  objectionText,
   splitFix,
 } from "../../config/common/failure";
 
@@ -13,6 +14,13 @@ it("a message has the host, the problem and the fix", () => {
   );
   expect(new Failure("is full", "make room").message).toBe("is full\n  fix: make room");
   expect(new Failure("is full").message).toBe("is full");
+});
+
+it("an objection's text begins with all its hosts", () => {
+  expect(objectionText({ problem: "is full", fix: "make room", hosts: ["cp1", "w1"] })).toBe(
+    "cp1, w1: is full\n  fix: make room",
+  );
+  expect(objectionText({ problem: "is full", hosts: [] })).toBe("is full");
 });
 
 it("a text is taken apart as it was put together", () => {

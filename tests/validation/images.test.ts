@@ -24,7 +24,7 @@ it.each([
   machine.mount(programsOf(version), "/programs");
   machine.write("/kubeadm.yaml", imagesConfiguration(version, cluster));
   const list = ["/programs/kubeadm", "config", "images", "list", "--config", "/kubeadm.yaml"];
-  expect(kubeadmImages(version, cluster, true)).toEqual(
+  expect(kubeadmImages(version, cluster, { withEtcd: true })).toEqual(
     machine.run(list, "").stdout.trim().split("\n"),
   );
 });

@@ -1,5 +1,4 @@
-// The main flow of `kubeadm-ha adopt`, which prepares a stack for a cluster that already runs. The "takeover" is the first `pulumi up`
-// of that stack: only then does anything change on the hosts.
+// The main flow of `kubeadm-ha adopt`, which prepares a stack for a cluster that already runs.
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 
@@ -24,8 +23,7 @@ import { lossesText } from "./stackFileText";
 
 /**
  * Reads the cluster of the control plane node at `address`, and writes a Pulumi project and a stack file that describe the cluster.
- * Two kinds of findings keep the files from being written. An "obstacle" prevents the takeover. A "loss" is a setting of the cluster that
- * the stack file cannot express, and the user can accept it.
+ * Obstacles keep the files from being written, and so do losses that the user has not accepted.
  *
  * @param address if it is missing, an existing stack file names the hosts, and the command rebuilds that stack's lost state.
  * @throws Failure
@@ -51,7 +49,6 @@ export async function adopt(address: string | undefined, options: AdoptOptions):
     overrides,
   });
   const owningStack = await stackThatOwnsHost(logins, options);
-  // For a cluster that kubeadm-ha already manages, `adoptOwnCluster` only adds the cluster's id and keys to the existing stack file.
   if (owningStack !== undefined) return adoptOwnCluster({ stack: owningStack });
   // This settles the new stack's name, backend and passphrase, and creates nothing yet.
   const stack = await planStack(project, options, questions);

@@ -1,5 +1,4 @@
-// Checks the stack file that `kubeadm-ha adopt` is about to write. Each problem becomes a "finding", an entry of the command's report.
-// A finding is an obstacle if it prevents the takeover, and otherwise a note.
+// Checks the stack file that `kubeadm-ha adopt` is about to write.
 import { existsSync } from "node:fs";
 
 import { warningsOf } from "../../../config/checks/warnings";
@@ -44,8 +43,8 @@ export async function checkPlannedStackFile(
       ...fileConflicts,
       ...problems.flatMap((problem) => obstaclesOfProblem(problem, description)),
     ];
-  // `false` skips the check of local files, because some of them are not written yet.
-  const settings = resolveSettings(file, false);
+  // Some of the local files are not written yet.
+  const settings = resolveSettings(file, { checksLocalFiles: false });
   // The user's --set and --settings may have overridden a value that the takeover cannot change.
   const forbiddenChanges = Object.entries(unchangeableSettings(cluster))
     .filter(([path, value]) => valueAt(settings.spec, path) !== value)
@@ -68,9 +67,9 @@ export async function checkPlannedStackFile(
 
 /** Validates the stack file. A missing local file is no problem if it is one of those that `adopt` will write beside the stack file. */
 function validationProblems(file: StackFile, { files }: WholeDescription): readonly Problem[] {
-  const validate = ({ checksLocalFiles }: { checksLocalFiles: boolean }): readonly Problem[] => {
+  const validate = (options: { checksLocalFiles: boolean }): readonly Problem[] => {
     try {
-      resolveSettings(file, checksLocalFiles);
+      resolveSettings(file, options);
       return [];
     } catch (error) {
       if (error instanceof InvalidStackFile) return error.problems;

@@ -1,5 +1,5 @@
 // Two checks of `kubeadm-ha adopt`: the API must accept the stack's administrator, and each kubelet must still have a valid certificate
-// when the takeover restarts it. The checks return "findings" for the report: an obstacle stops the adoption, and a note only informs.
+// when the takeover restarts it.
 import { certificatesIn } from "../../../config/sources/pem";
 import type { Describer, Finding } from "./description";
 import { note, obstacle, unchecked } from "./findings";

@@ -1,5 +1,4 @@
-// Builds the description of a running cluster for `kubeadm-ha adopt`. A "describer" reads one subject, such as the keys or the kubelets,
-// and returns settings for the stack file and findings for the report. This file runs all describers and merges their results.
+// Builds the description of a running cluster for `kubeadm-ha adopt`. It runs all describers, and merges their results.
 import { isDeepStrictEqual } from "node:util";
 
 import { isTree, type Tree } from "../../../config/common/tree";

@@ -1,10 +1,13 @@
 // What `kubeadm-ha adopt` learns about a running cluster: settings for the new stack file, and findings for its report. The "takeover" is
-// the first `pulumi up` with that stack file.
+// the first `pulumi up` with that stack file: only then does anything change on the hosts.
 import type { Objection } from "../../../config/common/failure";
 import type { Tree } from "../../../config/common/tree";
 import type { FoundCluster, FoundHost } from "./foundCluster";
 
-/** Something that the user has to know before the takeover. It never quotes a secret. Every obstacle and every loss has a fix. */
+/**
+ * Something that the user has to know before the takeover. Some functions call it a remark. It never quotes a secret.
+ * Every obstacle and every loss has a fix.
+ */
 export interface Finding extends Objection {
   /**
    * - `obstacle`: the cluster cannot be taken over like this.

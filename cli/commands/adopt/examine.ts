@@ -29,7 +29,7 @@ export interface ExamineOptions {
 
 /** What `kubeadm-ha adopt` finds out about a cluster. */
 export interface Examination {
-  /** The entries of the report. A finding of the kind "obstacle" prevents the adoption. */
+  /** The entries of the report. */
   readonly findings: readonly Finding[];
   /** Whether all checks could run. */
   readonly isChecked: boolean;
@@ -49,7 +49,6 @@ export async function examine(
   // `isDescribable` says whether a stack file can express the cluster's endpoint and its nodes.
   const { cluster, isDescribable, findings: nodeFindings } = await readCluster(logins, view);
   const obstacles = nodeFindings.filter(({ kind }) => kind === "obstacle");
-  // `merged` joins the findings that differ only in their hosts.
   if (cluster === undefined) return { findings: merged(obstacles), isChecked: false };
   const description = await describeCluster(cluster, overrides, etcdCaKey);
   const text = stackFileText(description, logins, overrides);

@@ -1,4 +1,4 @@
-// Creates and collects findings, the entries of the report of `kubeadm-ha adopt`. The "takeover" is the first `pulumi up` afterwards.
+// Creates and collects findings, the entries of the report of `kubeadm-ha adopt`.
 import { asFailure, failureText } from "../../../config/common/failure";
 import type { Finding } from "./description";
 

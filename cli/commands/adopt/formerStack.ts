@@ -24,7 +24,6 @@ const builtInPrograms = { ingress: "traefik", localStorage: "local-path-provisio
 
 /**
  * Reports what the former stack had installed. For a cluster that kubeadm-ha does not manage, the result is empty.
- * An `obstacle` prevents the adoption, and a `loss` is something that the takeover would end.
  *
  * @param overrides the settings that the user has given with `--set` or `--settings`.
  */

@@ -51,7 +51,7 @@ async function findingsOf(cluster: FoundCluster, daemonSet: unknown): Promise<Fi
   const isCalicoConfigMap = configMapPath(namespace, loopbackSource.map) === calicoEndpoint;
   return [
     {
-      // An obstacle refuses the adoption. A cluster without workers only gets a note, because nothing fails until a worker is added.
+      // A cluster without workers only gets a note, because nothing fails until a worker is added.
       kind: cluster.workers.length > 0 ? "obstacle" : "note",
       hosts: [],
       problem: `the DaemonSet ${namespace}/${textAt(daemonSet, "metadata.name")} asks the API at ${loopbackSource.host}, where a new worker has no proxy`,

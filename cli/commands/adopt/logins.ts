@@ -56,7 +56,6 @@ export class Logins {
     const { host, port } = firstSurveyed.login;
     const name = targetText({ host, port });
     const reader = this.newReader(firstSurveyed.login);
-    // `as` gives the reader a name, an address and a role, and returns the host with which the checks work.
     this.first = reader.as({ name, address: host, role: "control-plane" });
   }
 

@@ -1,6 +1,6 @@
 // The first look of `kubeadm-ha adopt` at a cluster. It reads the Nodes and kubeadm's record (the ConfigMap kubeadm-config) through the
-// host that the user has named, refuses clusters that cannot be adopted at all, and logs in to the other nodes.
-// An "obstacle" is a finding that prevents the takeover. Each function called `…Refusals` returns a list of obstacles.
+// host that the user has named, refuses clusters that cannot be adopted at all, and logs in to the other nodes. Each function called
+// `…Refusals` returns a list of obstacles.
 import { asFailure, Failure } from "../../../config/common/failure";
 import { jsonIn } from "../../../config/common/json";
 import { isTree, type Tree } from "../../../config/common/tree";

@@ -1,5 +1,4 @@
 // Prints the report of `kubeadm-ha adopt`: the cluster that it has found, and the findings, grouped by their kind.
-// A finding is something that the user has to know before the takeover.
 import { objectionText } from "../../../config/common/failure";
 import { keyText } from "../../shared/setup/loginKeys";
 import { targetText } from "../../shared/setup/target";

@@ -64,12 +64,11 @@ export function stackFileText(
     controlPlanes: listOf("control-plane"),
     workers: listOf("worker"),
   };
-  // `withAccess` adds the SSH key and the jump host with which we have logged in.
   const finalSettings = withAccess(overrides.applyTo(described), logins.access);
   return stackText(inOrder(withConflictsAllowed(finalSettings)), docsDirectory(), comments);
 }
 
-/** Returns comments for the end of the stack file that list the accepted losses. A loss is a trait of the cluster that no setting keeps. */
+/** Returns comments for the end of the stack file that list the accepted losses. */
 export function lossesText(losses: readonly Finding[]): string {
   if (losses.length === 0) return "";
   const lines = [

@@ -1,5 +1,4 @@
 // A check of `kubeadm-ha adopt`: each API server must advertise its Node's address, and each worker must reach the API at the endpoint.
-// An `obstacle` is a finding that prevents the takeover, and a `note` only informs. Both take the problem, its fix, and the hosts.
 import { posix } from "node:path";
 
 import { manifestsDirectory } from "../../../config/facts/staticPods";

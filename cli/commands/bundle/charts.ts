@@ -46,7 +46,6 @@ export async function gatherCharts(
       const present = readLocalBytes(path.resolve(directory, file));
       if (present !== undefined && ociDigestOf(present) === chart.digest) continue;
       const logins = { registries: spec.registries, passwords };
-      // `archiveOf` takes the archive from this machine's cache, or downloads it.
       const archive = archiveOf(helm, { ...chart, repository }, logins);
       await writeAtomically(path.join(directory, file), (to) =>
         writeFileSync(to, readFileSync(archive.path)),

@@ -1,5 +1,4 @@
-// `kubeadm-ha bundle check`. A bundle is a directory with the packages, images and charts for a site without internet access, and its
-// manifest.json lists them. The command compares the files with that manifest, and the manifest with what the stack file needs.
+// `kubeadm-ha bundle check`. The command compares the files with manifest.json, and the manifest with what the stack file needs.
 import { gt } from "semver";
 
 import { kubernetesPackages } from "../../../components/render/hosts/packages";

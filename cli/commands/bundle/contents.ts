@@ -1,5 +1,4 @@
 // Writes a bundle's CONTENTS.md: the facts of manifest.json as tables, for the people who carry the bundle to a site or review it there.
-// A bundle is the directory of packages, images and charts with which a cluster is installed without access to the internet.
 import { keyFileOf, layout, type Manifest } from "./manifest";
 
 /** The first line of CONTENTS.md, by which `bundle create` recognizes a directory that it may change. */

@@ -1,6 +1,6 @@
-// `kubeadm-ha bundle create`: fills a directory with all that a site without internet access needs for a cluster: packages, images,
-// etcd's archives, charts, and Pulumi's plugins. Its manifest.json lists every file with its digest.
-// Each `gather…` function downloads one kind of content. `layout` has the names of the bundle's own files, such as CONTENTS.md.
+// `kubeadm-ha bundle create`: fills a directory with all that a site without internet access needs for a cluster: packages, images, etcd's
+// archives, charts, and Pulumi's plugins. Its manifest.json lists every file with its digest. Each `gather…` function downloads one kind of
+// content.
 import { existsSync, mkdirSync, readdirSync } from "node:fs";
 import path from "node:path";
 

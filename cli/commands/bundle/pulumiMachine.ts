@@ -1,5 +1,5 @@
-// A bundle is a directory with everything that a site without internet access needs for a cluster. This file adds the part for the machine
-// that runs Pulumi: the project's npm packages, and their Pulumi plugins. `kubeadm-ha bundle unpack` installs the plugins at the site.
+// Adds to a bundle the part for the machine that runs Pulumi: the project's npm packages, and their Pulumi plugins.
+// `kubeadm-ha bundle unpack` installs the plugins at the site.
 import { createHash } from "node:crypto";
 import { existsSync, readdirSync, realpathSync } from "node:fs";
 import { homedir } from "node:os";

@@ -1,6 +1,5 @@
-// `kubeadm-ha bundle push` runs at a site without internet access. A bundle is a directory with the images, packages and files that the
-// hosts would otherwise download. The command pushes the images into the site's registry, and says what the site's web server and the
-// stack file need.
+// `kubeadm-ha bundle push` runs at a site without internet access. The command pushes the images into the site's registry, and says what
+// the site's web server and the stack file need.
 import { readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 

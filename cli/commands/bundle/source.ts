@@ -173,7 +173,7 @@ function proposal(settings: Tree, plugin: string): Tree {
  */
 function validated(file: StackFile): Spec {
   const checksAllLocalFiles = false;
-  const { spec } = resolveSettings(file, checksAllLocalFiles);
+  const { spec } = resolveSettings(file, { checksLocalFiles: checksAllLocalFiles });
   // `null` says that the secret `sshPrivateKey` is not known here.
   const problems = localFileProblems({ network: spec.network, addons: spec.addons }, null);
   if (problems.length === 0) return spec;

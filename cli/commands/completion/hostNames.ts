@@ -29,7 +29,6 @@ export function hostNames(stack: string): string[] {
     const stacks = chosen === undefined ? stacksOf(project) : [path.basename(chosen)];
     const hosts = stacks.flatMap((defaultName) => {
       const fileName = fileOfStack(project, defaultName);
-      // `sealedStackFile` reads the file without the passphrase, and leaves its secrets encrypted.
       const { values } = sealedStackFile(project, path.resolve(fileName), {
         fileName,
         defaultName,

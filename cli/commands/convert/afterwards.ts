@@ -33,7 +33,7 @@ export async function examineAfterwards(
     .examine(viewAfter(plan))
     .catch((error: unknown) => ({ findings: [obstacleOf(error)], isChecked: false }));
   // The conversion adds the endpoint to the API servers' certificates, and a view cannot show that. So the finding that the certificates
-  // lack the endpoint is dropped. `uncertifiedEndpoint` returns the text of that finding.
+  // lack the endpoint is dropped.
   const obsoleteObstacle = uncertifiedEndpoint(
     endpointIn({ controlPlaneEndpoint: plan.endpoint }).host,
   );
@@ -46,7 +46,7 @@ export function viewAfter(plan: ConversionPlan): View {
   return (host) => {
     // `parts` is what the conversion replaces on this host: any of `containerd`, `kubernetes` and `keys`.
     const parts = plan.nodesToDrain.find(({ name }) => name === host.name)?.parts ?? [];
-    // `inspect` runs a step that only reads the host. The step `read-node` reports the host's programs, and its output is cached here.
+    // The step `read-node` reports the host's programs, and its output is cached here.
     let nodeOutput: Promise<string> | undefined;
     const readNode = (): Promise<string> => (nodeOutput ??= host.inspect("read-node", {}));
     return {

@@ -63,7 +63,6 @@ export function createCommand(): Command {
       const cluster = `the cluster of ${host}`;
       const ask = (question: string): Promise<void> =>
         confirm({ cluster, question, yes: options.yes });
-      // `openCluster` logs in to the control plane node. `convert` prints with `say`, and asks before it changes anything.
       await convert(await openCluster(host, options), options, { say, confirm: ask });
     });
 }

@@ -57,10 +57,7 @@ function namesOf(nodes: ConversionPlan["nodes"]): string {
   return nodes.map(({ name }) => name).join(", ");
 }
 
-/**
- * What will still stop `kubeadm-ha adopt` after the conversion, as lines. An `obstacle` prevents the takeover, and a `loss` needs the
- * user's consent. `isChecked` says whether all checks of `adopt` could run.
- */
+/** What will still stop `kubeadm-ha adopt` after the conversion, as lines. */
 export function adoptionLines({ findings, isChecked }: Examination): string[] {
   const list = (kind: "obstacle" | "loss", heading: string): string[] => {
     const lines = findings.filter((finding) => finding.kind === kind).flatMap(linesOf);

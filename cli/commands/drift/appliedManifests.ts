@@ -27,8 +27,7 @@ export interface AppliedManifest {
  * An add-on with `bootstrap: true` is left out, because it is only installed once, and then belongs to a program such as Flux.
  */
 export function appliedManifests(state: StackState): AppliedManifest[] {
-  // `state.applied` gives the parameters of a step's last success. Despite its name, the step `addons` installs the pod network (CNI).
-  // The step `apply-manifests` installs metrics-server and the add-ons.
+  // Despite its name, the step `addons` installs the pod network (CNI). The step `apply-manifests` installs metrics-server and the add-ons.
   const { CNI_MANIFEST = "", CNI_CHART = "{}" } = state.applied("addons") ?? {};
   // CNI_CHART describes the pod network's Helm chart in JSON, if it has one. Only the chart's namespace is needed here.
   const chart = JSON.parse(CNI_CHART) as Pick<Addon, "namespace">;

@@ -150,7 +150,7 @@ async function checkObjects(
   if (controlPlanesThatAre("skipped").length === spec.controlPlanes.length)
     return unchecked("skipped", "all control planes are in maintenance");
   const appliedState = appliedIn(state);
-  // `applied(STEP)` is `undefined` if the step has never succeeded. `addons`, which installs the pod network, applies the first objects.
+  // `addons`, which installs the pod network, applies the first objects.
   if (appliedState.applied("addons") === undefined)
     return unchecked(
       "incomplete",

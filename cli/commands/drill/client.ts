@@ -77,7 +77,7 @@ export class Client {
   constructor(
     private readonly credentials: ApiCredentials,
     name: string,
-    keepAlive: boolean,
+    { keepAlive }: { readonly keepAlive: boolean },
   ) {
     this.configMapName = `kubeadm-ha-drill-${name}`;
     this.path = `/api/v1/namespaces/kube-system/configmaps/${this.configMapName}`;

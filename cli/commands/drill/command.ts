@@ -56,8 +56,9 @@ async function run(fault: Fault, node: string | undefined, options: Options): Pr
   const { spec } = stack.settings;
   checkArguments(spec, fault, node, options);
   const seconds = faultSecondsOf(fault, spec);
-  // The second argument is the message that Ctrl-C prints.
-  const hosts = new StackHosts(stack, `interrupted; a fault ends after ${seconds} s\n`);
+  const hosts = new StackHosts(stack, {
+    adviceAfterCtrlC: `interrupted; a fault ends after ${seconds} s\n`,
+  });
   // Only the fault `node` also watches applications. It first names those that have all their pods on one node, and a dry run ends there.
   const nodeDrill = fault === "node" ? new NodeDrill(spec, hosts, node) : undefined;
   for (const line of (await nodeDrill?.crowdedApplications()) ?? []) print(line);
@@ -82,12 +83,12 @@ async function run(fault: Fault, node: string | undefined, options: Options): Pr
     const isolates = planned.parameters.PEERS !== "";
     if (isolates) await guardExistingEtcd(spec, hosts, planned.host, "fault");
     await nodeDrill?.begin(planned);
-    // The clients write to the API to measure the downtime. The first one opens a connection for each write, and the others keep theirs
-    // (`true`). There are as many of those as API servers, so that the load balancer probably connects one to the API server that fails.
-    // A node's name is only a label here, and does not tie the client to that node.
+    // The clients write to the API to measure the downtime. The first one opens a connection for each write, and the others keep theirs.
+    // There are as many of those as API servers, so that the load balancer probably connects one to the API server that fails. A node's
+    // name is only a label here, and does not tie the client to that node.
     clients.push(
-      new Client(credentials, "new-connections", false),
-      ...spec.controlPlanes.map(({ name }) => new Client(credentials, name, true)),
+      new Client(credentials, "new-connections", { keepAlive: false }),
+      ...spec.controlPlanes.map(({ name }) => new Client(credentials, name, { keepAlive: true })),
     );
     await runDrill(planned, {
       hosts,

@@ -54,11 +54,10 @@ async function run(
     await confirm({ cluster: spec, question, yes: options.yes });
   }
   const memberHosts = etcdMembersOf(spec);
-  // `hosts` runs scripts by SSH. Its second argument is the message that the user gets after Ctrl-C.
-  const hosts = new StackHosts(
-    stack,
-    action === "defragment" ? "a defragmentation that has begun continues on its host\n" : "",
-  );
+  const hosts = new StackHosts(stack, {
+    adviceAfterCtrlC:
+      action === "defragment" ? "a defragmentation that has begun continues on its host\n" : "",
+  });
   // The script's parameter MEMBERS has a line `NAME ADDRESS` for each member.
   const MEMBERS = hostLines(memberHosts);
   // Both actions list the members. For `defragment`, that only serves to find a host on which etcdctl works.

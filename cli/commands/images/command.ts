@@ -31,7 +31,7 @@ async function run(options: StackOptions & { readonly json?: boolean }): Promise
   const downloads = downloadsOf(
     stack.settings.spec,
     await intermediateOf(stack),
-    // The charts are rendered to find the images in them. The second argument is only for error messages.
+    // The charts are rendered to find the images in them.
     chartsWithoutSecrets(stack.settings.spec, `the stack ${stack.name}`, stack.registryPasswords),
   );
   const json = jsonText(downloads);
@@ -45,7 +45,6 @@ async function run(options: StackOptions & { readonly json?: boolean }): Promise
  */
 async function intermediateOf(stack: Stack): Promise<string | undefined> {
   const cluster = await stack.state().catch(ignoreFailure);
-  // `appliedIn` returns what earlier runs have applied to the cluster.
   return cluster ? pendingIntermediate(appliedIn(cluster), stack.settings.spec) : undefined;
 }
 

@@ -81,7 +81,6 @@ export function createCommand(): Command {
       "a further host that only runs HAProxy, which otherwise runs on the control plane nodes; can be repeated",
       repeated,
     );
-  // `withSetupOptions` adds the options for the SSH login, for further settings (`--set`), and for the stack's secrets.
   return withSetupOptions(command)
     .option(
       "--ignore-requirements",

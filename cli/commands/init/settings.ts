@@ -106,7 +106,6 @@ export function settingsOf(
     workers: entriesOf("worker"),
     ...(Object.keys(ownNetwork).length > 0 && { network: ownNetwork }),
   };
-  // `withAccess` adds the SSH key and the jump host with which we have logged in.
   return withAccess(overrides.applyTo(proposed), access);
 }
 

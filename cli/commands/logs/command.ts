@@ -57,7 +57,6 @@ async function run(
   const stack = await readStack(options);
   const { settings } = stack;
   const parameters = logParameters(namedHost(settings, hostName), settings.spec, log, options);
-  // `watch` runs the step on the host, and passes its output on to the terminal as it comes.
   const exitCode = await new StackHosts(stack).watch(hostName, "show-logs", parameters);
   if (exitCode === exitCodes.noConnection) throw new Failure(`${hostName}: no connection by SSH`);
   if (exitCode === exitCodes.timedOut)

@@ -71,11 +71,10 @@ async function run(names: string[], options: Options): Promise<void> {
     const question = questionOf(spec, names, options);
     await confirm({ cluster: spec, question, yes: options.yes });
   }
-  // `StackHosts` runs steps on the hosts over SSH. Its second argument is the message that the user gets after Ctrl-C.
-  const hosts = new StackHosts(
-    stack,
-    "stopped; a host may be out of service. The next `kubeadm-ha maintenance` returns it to service\n",
-  );
+  const hosts = new StackHosts(stack, {
+    adviceAfterCtrlC:
+      "stopped; a host may be out of service. The next `kubeadm-ha maintenance` returns it to service\n",
+  });
   const wanted = {
     names,
     packages: options.packages === true,

@@ -1,5 +1,5 @@
 // The work of `kubeadm-ha maintenance`. Each host in turn is drained, updated, and rebooted or restarted, and must work again before the
-// next host begins. The time in which a node is drained is its "turn".
+// next host begins.
 //
 // A host goes through the steps `begin-maintenance` (leave service, update, reboot), `verify-host` and `end-maintenance`. `askNeeds` runs
 // the step `plan-maintenance`, which reports what a host needs. Keys in capitals are parameters of these steps. A "call" is one execution

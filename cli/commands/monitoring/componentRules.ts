@@ -1,6 +1,5 @@
-// Alert rules that `kubeadm-ha monitoring` writes for Prometheus. `series(metric, ...matchers)` selects a metric of this cluster, and
-// `ofJob` gives the matcher for a scrape job. The metric `up` is 1 while Prometheus can scrape a target, and otherwise 0.
-// Every target has the label `host`. The imported `host` is the template that prints this label in a summary.
+// Alert rules that `kubeadm-ha monitoring` writes for Prometheus. The metric `up` is 1 while Prometheus can scrape a target, and
+// otherwise 0. Every target has the label `host`.
 import { etcdMembersOf, quorumOf, nodesOf } from "../../../config/facts/topology";
 import type { NamedSpec } from "../../../config/schema/spec";
 import { maxEtcdQuotaShare } from "../../shared/health/limits";

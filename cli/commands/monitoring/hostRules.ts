@@ -1,6 +1,4 @@
-// Alert rules that `kubeadm-ha monitoring` writes for Prometheus. The rules are built from these parts:
-// - `series(metric, ...matchers)` selects a metric of this cluster. The matcher `ofHosts` limits it to the hosts' node exporters.
-// - `host` is the template that Prometheus replaces with the host's name in a summary.
+// Alert rules that `kubeadm-ha monitoring` writes for Prometheus. They use these metrics:
 // - The metric `up` is 1 while Prometheus can scrape a target, and otherwise 0.
 // - The hosts write the metrics `kubeadm_ha_*` into a text file, which their node exporter serves.
 import { haproxyBackend } from "../../../components/render/loadBalancer/haproxy";
@@ -143,7 +141,6 @@ function virtualIpRules(spec: NamedSpec, virtualIp: string): Rules {
   };
 }
 
-/** A guard is our service on a host that keeps requests away from a server that hangs: it "takes the server out". */
 function guardRules(series: SeriesOf): Rules {
   const takenOut = (matcher: string): string => series("kubeadm_ha_server_taken_out", matcher);
   // `ServerTakenOut` ignores servers that are down, unless the reason is `no-etcd`. A host only writes its metrics every two minutes, so it

@@ -1,7 +1,5 @@
-// Alert rules that `kubeadm-ha monitoring` writes for Prometheus. `series(metric, ...matchers)` selects a metric of this cluster.
-// The metric `up` is 1 while Prometheus can scrape a target. In PromQL, `A and on () B` keeps A only if B has any result, and
-// `A unless on () B` only if B has none.
-// The label `host` names the scraped host, and the constant `host` puts that label into a summary. `ofHosts` selects the node exporters.
+// Alert rules that `kubeadm-ha monitoring` writes for Prometheus. The metric `up` is 1 while Prometheus can scrape a target. In PromQL,
+// `A and on () B` keeps A only if B has any result, and `A unless on () B` only if B has none. The label `host` names the scraped host.
 import { podNetworkOf } from "../../../components/network/podNetwork";
 import { nodesOf } from "../../../config/facts/topology";
 import type { NamedSpec } from "../../../config/schema/spec";

@@ -71,7 +71,6 @@ export async function shownPlans(
 
 /** Writes the plans with the cluster's answers and the warnings. */
 export function plansText(plans: readonly ShownPlan[]): string {
-  // `sectionsOf` formats the answers of `--live`, each as a heading and its lines. Without `--live`, it returns nothing.
   const asText = (plan: ShownPlan): string =>
     [
       isRefused(plan) ? refusalText(plan) : planText(plan, plans.length > 1),

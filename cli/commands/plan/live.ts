@@ -1,6 +1,5 @@
 // `kubeadm-ha plan --live` asks the running cluster and its hosts what a run would do to them. During `pulumi preview`, our component
 // stores the questions in the plan's field `run`. This file asks these questions, and formats the answers.
-// A "turn" is the time in which a run takes a node out of service, for example to drain the node or to restart its kubelet.
 import type { Plan } from "../../../components/plan/plan";
 import type { Rollout, WrittenPlan } from "../../../components/plan/rollout";
 import { ignoreFailure } from "../../../config/common/failure";

@@ -10,7 +10,6 @@ import { appliedIn, type ClusterState } from "../../shared/project/state";
  * @throws Failure with the way to finish the change.
  */
 export function refuseHalfDoneChange(cluster: ClusterState): void {
-  // `state.applied(step)` returns the parameters with which a step has last succeeded; `undefined` if it never has.
   const state = appliedIn(cluster);
   // A resource's name begins with that of the cluster's component: `cluster-w1-use-endpoint` is the step `w1-use-endpoint`.
   const steps = cluster.resources.map(

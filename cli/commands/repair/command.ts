@@ -54,11 +54,9 @@ async function run(name: string, options: Options): Promise<void> {
   try {
     const stack = await readStack(options);
     const { spec } = stack.settings;
-    // The "patient" is the host to repair, as Pulumi's state describes it.
     const patient = patientOf(namedHost(stack.settings, name).host, await stack.state());
-    // `StackHosts` runs steps on the hosts over SSH. It prints this advice if a signal, such as Ctrl-C, ends the command.
     const advice = `\nThe repair is not finished. Run \`kubeadm-ha repair ${name}\` again.\n`;
-    const hosts = new StackHosts(stack, options.dryRun ? "" : advice);
+    const hosts = new StackHosts(stack, { adviceAfterCtrlC: options.dryRun ? "" : advice });
     // The cluster's lock is refused while another operation is under way. A dry run changes nothing, and needs no lock.
     if (!options.dryRun) await hosts.lock("kubeadm-ha repair");
     await repair({

@@ -1,4 +1,4 @@
-// Carries out the actions of `kubeadm-ha repair` on the damaged host (the "patient"). Most actions are of one of two kinds:
+// Carries out the actions of `kubeadm-ha repair` on the patient. Most actions are of one of two kinds:
 // - `step:NAME` repeats one of the host's steps as `pulumi up` called it.
 // - A remedy, such as `restart:kubelet`, is a routine of the step `repair`, which gets the remedy's name in the parameter REMEDIES.
 // `patient.values` has the parameters that the step `repair` always needs.

@@ -1,4 +1,4 @@
-// Chooses the gentlest actions that help a damaged host (the "patient"), for `kubeadm-ha repair`. No host is contacted. actions.ts
+// Chooses the gentlest actions that help the patient, for `kubeadm-ha repair`. No host is contacted. actions.ts
 // describes each action: `step:NAME` repeats a step of `pulumi up`, and `metadata` restores the Node's labels and taints.
 import { Failure } from "../../../config/common/failure";
 import type { Difference, HostAnswer } from "../../shared/drift/hostAnswer";

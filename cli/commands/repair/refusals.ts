@@ -1,7 +1,5 @@
 // The errors with which `kubeadm-ha repair` refuses to begin or gives up, each with what the user can do then.
-// - The `patient` is the host under repair, as Pulumi's state describes it.
-// - A `PartFault` names a `part` of that host that does not work, such as the kubelet, and the cause as a `code`.
-// - An action is one thing that the repair does to the host, such as a restart. The `report` lists the actions so far.
+// An action is one thing that the repair does to the host, such as a restart. The `report` lists the actions so far.
 import { Failure } from "../../../config/common/failure";
 import { repairCommand } from "../../shared/drift/repair";
 import {
@@ -62,7 +60,7 @@ export async function unfixableFailure(
       fix: manualFixes[code] + again,
     });
   }
-  // A repair can fix this cause, but its actions have not helped. `commandFor` builds a command line of kubeadm-ha for the same stack.
+  // A repair can fix this cause, but its actions have not helped.
   let fix = `read the error above, and \`${commandFor(options, "logs", host)}\``;
   // With --put-aside, the repair moves the data of etcd, containerd or the kubelet away, so that the part starts without them.
   if (code === "down" && partsWithData.some((name) => name === part)) {

@@ -1,4 +1,4 @@
-// The course of `kubeadm-ha repair`: examine the host (the "patient"), show a plan, ask, act, and examine again, because one fault can
+// The course of `kubeadm-ha repair`: examine the patient, show a plan, ask, act, and examine again, because one fault can
 // hide another.
 //
 // A diagnosis lists the host's faults ("findings"), and a plan lists the actions against them. Some actions "put data aside": they move
@@ -120,10 +120,8 @@ async function nextPlan(
 ): Promise<RepairPlan> {
   const { patient } = context;
   const { findings } = diagnosis;
-  // An obstacle is a finding that rules out any repair.
   const obstacle = obstacleIn(findings);
   if (obstacle !== undefined) throw await unfixableFailure(context, obstacle);
-  // `findDifferences` asks the host how its files differ from what the steps have put there.
   const fullPlan = planRepair(patient, diagnosis, await findDifferences(context), forcedActions);
   const plan = untriedPart(context, fullPlan);
   refuseDuringRestore(context, plan);

@@ -1,6 +1,6 @@
 // What `kubeadm-ha repair` does if etcd has lost quorum. With quorum, a damaged member can drop its data and get them again from the
 // others. Without quorum that is impossible, so the command changes nothing. It finds the newest intact copy of the data, and tells the
-// user how to restore from that copy. `patient` is the host under repair, and `patient.members` are all hosts with an etcd member.
+// user how to restore from that copy. `patient.members` are all hosts with an etcd member.
 import { Failure } from "../../../config/common/failure";
 import { hostsOf, quorumOf } from "../../../config/facts/topology";
 import {

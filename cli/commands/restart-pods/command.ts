@@ -59,7 +59,7 @@ async function run(options: Options): Promise<void> {
   }
   const adviceAfterCtrlC =
     "stopped; a node may be cordoned. The next `kubeadm-ha restart-pods` goes on there\n";
-  const hosts = new StackHosts(stack, adviceAfterCtrlC);
+  const hosts = new StackHosts(stack, { adviceAfterCtrlC });
   // The rules say which applications a turn may interrupt. `--may-interrupt` and `--emergency` loosen those of the stack file.
   const rules = withOverrides(turnRulesOf(spec), options);
   const turns = new NodeTurns(spec, hosts, caller, rules, print);

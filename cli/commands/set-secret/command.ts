@@ -57,7 +57,6 @@ async function run(
   const value = await readValue(secret);
   const { text } = readPulumiYaml(file, stackFile.fileName);
   const secrets = { [secret]: entry === undefined ? value : { [entry]: value } };
-  // `withSecrets` returns the file's text with the encrypted value added.
   writePrivateFile(file, await withSecrets(text, options.stack ?? name, secrets));
   // `writePrivateFile` has made the file private, so it gets its previous permissions back.
   chmodSync(file, mode);

@@ -57,6 +57,5 @@ export async function report(
 function formatStatus(status: Status, { json, metrics }: StatusOptions): string {
   if (json) return jsonText(status);
   if (metrics) return metricsOf(status);
-  // `picture` formats the status for a terminal. `withPrintableTexts` first makes the texts that come from hosts safe to print.
   return picture(withPrintableTexts(status), new Date(), (color, text) => styleText(color, text));
 }

@@ -97,7 +97,6 @@ export async function collect(
     addSections("cluster", () => describeCluster(spec, hosts)),
   ]);
   await withProgress("reading the cluster's objects", readingCluster);
-  // `inPool` limits how many hosts are read at the same time.
   const readingHosts = inPool(hostsToDescribe, (entry) =>
     addSections(`hosts/${entry.host.name}`, () =>
       hosts.run(entry.host.name, "describe-host", hostParameters(entry, spec), hostTimeoutSignal()),

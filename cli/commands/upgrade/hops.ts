@@ -72,9 +72,12 @@ function specWith(file: StackFile, version: string, previous: string | undefined
   };
   let spec: Spec;
   try {
-    // `false` skips the checks of local files, because etcd's checksums are checked later, for all hops at once. `unreadSecrets` skips
-    // the check of the contents of the secret `pki`.
-    spec = resolveSettings({ ...file, values, unreadSecrets: ["pki"] }, false).spec;
+    // The local files are not checked, because etcd's checksums are checked later, for all hops at once. `unreadSecrets` skips the check of
+    // the contents of the secret `pki`.
+    spec = resolveSettings(
+      { ...file, values, unreadSecrets: ["pki"] },
+      { checksLocalFiles: false },
+    ).spec;
   } catch (error) {
     if (!(error instanceof InvalidStackFile)) throw error;
     throw refusal(error.problems.map(({ path, message }) => `${path}: ${message}`));

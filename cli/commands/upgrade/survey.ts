@@ -1,6 +1,5 @@
 // Before `kubeadm-ha upgrade` changes anything, this file asks the hosts whether they can download the packages, images and archives for
 // the whole upgrade. It also asks the cluster whether clients use APIs that the target version removes.
-// An upgrade's "route" is its list of "hops". Each hop is one run of `pulumi up`, such as the one from 1.34 to 1.35.
 import { minor, valid } from "semver";
 
 import { kubernetesRepository, mirrorSource } from "../../../components/render/hosts/apt";

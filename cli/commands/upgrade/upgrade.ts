@@ -65,7 +65,6 @@ export async function upgrade(wanted: string, options: UpgradeOptions): Promise<
     );
   }
   const file = new EditableStackFile(stackFile.fileName, stackFile.text?.project ?? "");
-  // `cluster` has the cluster's resources in Pulumi's state, and `state` tells from them which parameters each step has last applied.
   const cluster = await stack.state();
   const state = appliedIn(cluster);
   // `position.verified` is the version that has last passed the smoke test. `position.begun` is the version of an unfinished upgrade.
@@ -111,7 +110,7 @@ export async function upgrade(wanted: string, options: UpgradeOptions): Promise<
   const question = "Only the last minor version can be rolled back. Go on?";
   await confirm({ cluster: spec, question, yes: options.yes });
 
-  // The cluster's lock is held across all runs, so that nobody gets in between. `lock.confirm` checks that it has not been lost.
+  // The cluster's lock is held across all runs, so that nobody gets in between.
   const lock = await hosts.lock("kubeadm-ha upgrade");
   const { configFile } = options;
   const flags = [...stackFlags, ...(configFile === undefined ? [] : ["--config-file", configFile])];
@@ -160,7 +159,7 @@ interface UpgradeRequest {
   readonly state: StackState;
 }
 
-/** Chooses the route, and asks the hosts what they cannot download for it. A hop is one run of the route, with its settings. */
+/** Chooses the route, and asks the hosts what they cannot download for it. */
 async function reportOf(request: UpgradeRequest, survey: UpgradeSurvey): Promise<UpgradeReport> {
   const { target, via, position } = request;
   const from = position.verified;
@@ -205,7 +204,7 @@ async function previewFirstRun(
 ): Promise<{ plans: Plan[]; downloads: Gaps | undefined }> {
   const plans = await plansOf(draft);
   let downloads: Gaps | undefined;
-  // `gapsOf` asks each host what it cannot download for a run. The first plan that is not refused and gives an answer counts.
+  // The first plan that is not refused and gives an answer counts.
   for (const { run, refusals } of plans)
     if (run && refusals.length === 0) downloads ??= await gapsOf(run, draft);
   return { plans, downloads };

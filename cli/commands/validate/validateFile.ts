@@ -47,7 +47,7 @@ export function validateFile(
   // Relative paths in the settings start in the program's directory.
   process.chdir(project.programDirectory);
   try {
-    const { spec } = resolveSettings(file, localFiles);
+    const { spec } = resolveSettings(file, { checksLocalFiles: localFiles });
     hasCharts = chartsOf(spec).length > 0;
     warnings = [
       ...warningsOf(file, spec),

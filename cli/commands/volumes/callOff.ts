@@ -107,9 +107,8 @@ export async function callOff(site: VolumeSite, plan: CallOffPlan): Promise<void
   if (rebinds) await claims.bind(move, "from");
   // "put-back" makes the source's directories `live` again.
   if (site.hasNode(move.from)) await directories.change("put-back", move);
-  // `restart` replaces the pods that have waited for the volumes.
   if (hasSource) await claims.restart(move, "from");
-  // `forget` deletes the cluster's record of the move. The target's copy is deleted last, and only if the source has the data.
+  // The target's copy is deleted last, and only if the source has the data.
   await claims.forget(move);
   if (!hasSource || !site.hasNode(move.to)) return;
   await directories.change("drop-copy", move).catch((error: unknown) => {

@@ -103,10 +103,10 @@ async function openSession(
       throw new Failure(`${name} is no node of Kubernetes, and has no volumes`);
   }
   // The text is shown if the user interrupts the command.
-  const hosts = new StackHosts(
-    stack,
-    "stopped; no data are lost. If a move has begun, its pods may be down: `kubeadm-ha volumes list` says how to finish it, or to call it off\n",
-  );
+  const hosts = new StackHosts(stack, {
+    adviceAfterCtrlC:
+      "stopped; no data are lost. If a move has begun, its pods may be down: `kubeadm-ha volumes list` says how to finish it, or to call it off\n",
+  });
   const site = volumeSiteOf(stack.settings.spec, hosts, options);
   return { site, lock: () => hosts.lock("kubeadm-ha volumes") };
 }

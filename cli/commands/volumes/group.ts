@@ -1,5 +1,4 @@
 // Finds the groups of local volumes that `kubeadm-ha volumes` must move together: a pod can only run on a node that has all its volumes.
-// A claim is a PersistentVolumeClaim, written `NAMESPACE/NAME`. The `Inventory` has the cluster's local volumes, pods and unfinished moves.
 import { Failure } from "../../../config/common/failure";
 import { claimsOf, type Inventory, type Move, type PodWithClaims } from "./claims";
 import type { LocalVolume } from "./volume";

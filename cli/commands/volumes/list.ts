@@ -1,6 +1,4 @@
 // `kubeadm-ha volumes list` shows the local volumes, and checks that each node really has the data of its PersistentVolumeClaims.
-// `inventory` is what the Kubernetes API says about the volumes. `site` gives access to the stack's nodes and their directories.
-// A "move" is the work of `kubeadm-ha volumes move`, which takes a volume to another node. The cluster has a record of it until it ends.
 import { lostVolumeFix } from "../../../components/text/missingVolume";
 import { asFailure, Failure, failureText } from "../../../config/common/failure";
 import { inPool } from "../../shared/hosts/pool";

@@ -1,9 +1,6 @@
 // Moves local volumes to another node for `kubeadm-ha volumes`: stop the pods, copy and verify the data, bind the claims to the copy, start
 // the pods, and only then delete the source. At each moment, pods can mount a volume on at most one node, and that node has the newest
 // data (docs/develop/design.md#moving-a-volume).
-//
-// A "claim" here is a PersistentVolumeClaim. The `site` has the tools: `site.claims` acts through the Kubernetes API, and
-// `site.directories` renames, copies and deletes directories on the nodes (the step volume-directories explains its actions).
 import { formatList } from "../../../components/plan/words";
 import { asFailure, Failure } from "../../../config/common/failure";
 import { print } from "../../shared/terminal/print";

@@ -1,7 +1,5 @@
 // The part of `kubeadm-ha volumes move` and `empty` that handles several moves of local volumes: it plans all of them, formats the plans,
 // and carries them out one at a time. plan.ts and move.ts handle a single move.
-// A `VolumeSite` has the stack's settings and the access to the cluster. An `Inventory` lists the cluster's local volumes, their pods, and
-// the moves that have begun. A claim is a PersistentVolumeClaim, written `namespace/name`.
 import { setTimeout as sleep } from "node:timers/promises";
 
 import { formatList } from "../../../components/plan/words";

@@ -1,5 +1,4 @@
-// Plans the move of a local volume to another node, for `kubeadm-ha volumes move`: what is still to do, and whether that is safe. A claim
-// is a PersistentVolumeClaim here. `site` reaches the cluster and the nodes, and `inventory` lists the cluster's volumes, pods and moves.
+// Plans the move of a local volume to another node, for `kubeadm-ha volumes move`: what is still to do, and whether that is safe.
 //
 // The cluster keeps a record of an unfinished move, but a restore of etcd can undo that record. So only the volume's directories on the
 // nodes say where the data are. Pods can only mount a `live` directory, and a move takes the directories through these states:

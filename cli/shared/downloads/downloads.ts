@@ -105,7 +105,7 @@ export function releaseDownloads(
   // An external etcd comes as an archive, and so needs no image.
   const needsEtcdImage = etcd.topology !== "external";
   const images = new Set([
-    ...expectedImages(version, cluster, needsEtcdImage),
+    ...expectedImages(version, cluster, { withEtcd: needsEtcdImage }),
     // The version of the sandbox image, `pause`, follows a node's kubelet.
     ...olderKubeletVersionsOf(spec).map((kubelet) => sandboxImageOf(kubelet, cluster)),
     ...(etcd.topology === "stacked"

@@ -64,7 +64,7 @@ export function hostDownloadsOf(
   }
   // `KUBEADM_IMAGES` lists which of kubeadm's images this host needs. Its names are separated by `|`, so it is a regular expression.
   const imagesOfRole = new RegExp(`/(${parameters["KUBEADM_IMAGES"] ?? ""}):`);
-  const kubeadmImagesWithEtcd = expectedImages(version, cluster, true);
+  const kubeadmImagesWithEtcd = expectedImages(version, cluster, { withEtcd: true });
   const images = [
     ...kubeadmImagesWithEtcd.filter((image) => imagesOfRole.test(image)),
     ...`${parameters["SANDBOX_IMAGE"] ?? ""}\n${parameters["IMAGES"] ?? ""}`

@@ -1,5 +1,5 @@
-// The checks of `kubeadm-ha status` on etcd's backups. `answers` has the facts that each host has reported, by host name. The facts of a
-// host with an etcd member say when the members last made a backup, in seconds since 1970.
+// The checks of `kubeadm-ha status` on etcd's backups. The facts of a host with an etcd member say when the members last made a backup, in
+// seconds since 1970.
 import { duration } from "../terminal/duration";
 import { factsOf } from "./cluster";
 import type { Answers, HostFacts } from "./facts";

@@ -1,6 +1,5 @@
 // After `kubeadm-ha status` has found parts that are down (a load balancer, an etcd member, a node), this file asks their hosts why. No
 // other host is asked, so this takes no time in a healthy cluster.
-// A host answers with `PartFault`s, each with a `code` such as "no-quorum". A `Cause` is a host's first finding, with advice for the user.
 import { hostLines } from "../../../components/text/records";
 import { asFailure, Failure } from "../../../config/common/failure";
 import { etcdMembersOf } from "../../../config/facts/topology";
@@ -63,8 +62,6 @@ export async function causesIn(
     if (rootCause === undefined || rootCause.code === "other-voter-lost") return [];
     return [withAdvice(seen, host.name, rootCause, options)];
   });
-  // `stuckMembersIn` adds the members of an existing etcd that accept connections and serve nothing. `withoutSymptoms` drops the causes
-  // that may only follow from a sick etcd member or API server.
   return withoutSymptoms(seen, [
     ...stuckMembersIn(seen),
     ...withHardwareCauses(seen, causes.flat()),

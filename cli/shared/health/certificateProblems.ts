@@ -1,6 +1,5 @@
 // The checks of `kubeadm-ha status` on the certificates of the hosts and their kubelets. `status` groups their messages under named
 // problems, such as ClockWrong. Hosts report times in seconds since 1970, and all durations here are in milliseconds.
-// `answers` has the facts of all hosts but the workers. `hostFactsOf` adds the facts of the workers, which are asked later.
 import { duration } from "../terminal/duration";
 import { factsOf, namesOf } from "./cluster";
 import { hostFactsOf } from "./hostFacts";

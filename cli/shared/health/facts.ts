@@ -1,5 +1,4 @@
 // The facts that a host reports about itself and the cluster, from which `kubeadm-ha status` finds all problems.
-// - A guard is our service on a host that keeps requests away from a server that hangs: it "takes the server out".
 // - A claim is a PersistentVolumeClaim.
 // - "If the host was asked for it" marks a fact that a host only collects if the step's parameter PARTS requests it.
 import { z } from "zod";

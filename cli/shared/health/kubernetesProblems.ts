@@ -1,7 +1,5 @@
 // The checks of `kubeadm-ha status` on Kubernetes' own components: the leaders of the control plane, the kubelets, the pod network's
-// DaemonSets and CoreDNS. All checks read `Observations`, and mostly these two of its fields:
-// - `cluster` lists the nodes, API servers and etcd members. Each is a `Part`: a host's name with a state such as "up" or "maintenance".
-// - `readings` has what the control plane nodes have read from the Kubernetes API. A field is `undefined` if none of them could read it.
+// DaemonSets and CoreDNS.
 //
 // One fault should give one message, so the checks narrow the nodes down in three stages: the nodes that are Ready (`readyNodes`), of
 // these the nodes whose kubelet answers (`workingNodes`), and of these the nodes whose pod network runs (`networkedNodes`).

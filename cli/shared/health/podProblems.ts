@@ -1,6 +1,4 @@
 // The checks of `kubeadm-ha status` for what keeps applications from running although the cluster's own components work.
-// Each check gets the `Observations`: `spec` has the settings, `cluster` says which hosts work, and `readings` has what the control plane
-// nodes have read from the Kubernetes API or have tested.
 import { networkDaemons } from "../../../components/network/daemons";
 import { isUp, namesOf } from "./cluster";
 import type { NodeFacts } from "./facts";
@@ -13,7 +11,7 @@ export const podRules = {
     const nodes = (readings.nodes ?? []).filter(({ name }) =>
       cluster.nodes.some((node) => node.name === name && isUp(node)),
     );
-    // `pressure` lists conditions such as DiskPressure. `groupsBy` leaves out the items whose key is `undefined`: here the healthy nodes.
+    // `pressure` lists conditions such as DiskPressure.
     return [...groupsBy(nodes, ({ pressure }) => pressure?.join(" and "))].map(
       ([pressure, affected]) => `${pressure} on ${namesOf(affected)}`,
     );

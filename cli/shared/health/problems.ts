@@ -1,6 +1,5 @@
 // The rules with which `kubeadm-ha status` finds problems in what the hosts have reported (`Observations`). clusterProblems.ts has the
-// meaning of each problem. A "part" is one load balancer, API server, etcd member or node. A part that is too slow to answer counts neither
-// as up nor as down. `answers` has each host's report or failure, and `factsOf(answers, name)` returns the report of one host.
+// meaning of each problem.
 //
 // A rule is silent about what another problem explains. For example, if a stacked etcd member is down, the API server beside it is not
 // reported, and neither is its Node.
@@ -136,7 +135,6 @@ const rules: Readonly<Record<ClusterProblem, ProblemRule>> = {
     if (lacksQuorum(cluster)) return [];
     return cluster.etcd.filter(isDown).map((member) => {
       const role = factsOf(answers, member.name).etcd?.role ?? "silent";
-      // `takenOutNote` adds whether a guard has taken the member out of service, and why.
       return `the etcd member on ${member.name} ${noVoteReasons[role] ?? ""}${takenOutNote(seen, member)}${quorumWarning(cluster)}`;
     });
   },

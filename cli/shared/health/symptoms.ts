@@ -38,7 +38,6 @@ function hasSickEtcdMember({ answers, cluster }: Observations, causes: readonly 
   // The code "existing-member" stands for a sick member of an etcd that the user manages.
   if (causes.some(({ code }) => code === "existing-member")) return true;
   return cluster.etcd.some((member) => {
-    // `factsOf` returns what a host has reported about itself. `isTooSlow` means that a server has not answered in time.
     const hasAnswered = factsOf(answers, member.name).etcd !== undefined;
     const acceptsConnections = hasAnswered || isTooSlow(member);
     if (!acceptsConnections) return false;

@@ -128,10 +128,7 @@ async function askSlowHostsAgain(
   return { ...input, answers, kubeletCrashes, lastRun, now: new Date() };
 }
 
-/**
- * Asks a host again whose guard still blocks a server that works now. A guard is the service that keeps requests away from a server that
- * hangs, and it needs some time to notice a recovery.
- */
+/** Asks a host again whose guard still blocks a server that works now. A guard needs some time to notice a recovery. */
 async function askGuardsAgain(
   hosts: Pick<StackHosts, "run">,
   daemons: readonly NetworkDaemon[],

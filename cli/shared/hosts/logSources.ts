@@ -57,7 +57,6 @@ export function logsOf(role: Role, spec: Spec): ReadonlyMap<string, LogSource> {
       ...(balancer.kind === "nginx" && { files }),
     });
   }
-  // A guard is a service of ours that takes a sick server out: an API server, a node behind a forwarded port, or a member of etcd.
   const guards: string[] = [];
   if (hasApiGuard(spec, balancer)) guards.push("kubeadm-ha-guard-api");
   if (balancer !== undefined && hasNodeGuard(spec)) guards.push("kubeadm-ha-guard-nodes");

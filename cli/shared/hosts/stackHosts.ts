@@ -48,12 +48,12 @@ export class StackHosts {
   private clusterLock: ClusterLock | undefined;
 
   /**
-   * @param advice what to tell the user if a signal, such as Ctrl-C, ends this process.
+   * @param adviceAfterCtrlC what to tell the user if a signal, such as Ctrl-C, ends this process.
    * @throws Failure if the stack needs an SSH agent, and there is none.
    */
   constructor(
     private readonly stack: Pick<Stack, "settings" | "sshPrivateKey">,
-    advice = "",
+    { adviceAfterCtrlC = "" } = {},
   ) {
     const noAgent = stack.settings.spec.ssh.agent ? missingSshAgent() : undefined;
     if (noAgent !== undefined) throw new Failure(noAgent);
@@ -63,7 +63,7 @@ export class StackHosts {
       // Unlike a death by signal, `process.exit` runs the exit listeners. 130 is the usual exit code after Ctrl-C. The listener is added
       // with `on`, not `once`. Otherwise a second signal during `runAtExit` would kill the process before ssh's files are deleted.
       process.on(signal, () => {
-        process.stderr.write(advice);
+        process.stderr.write(adviceAfterCtrlC);
         process.exit(130);
       });
     }
@@ -99,7 +99,7 @@ export class StackHosts {
     values: Values<S>,
     timeLimit?: AbortSignal,
   ): Promise<string> {
-    // A step's definition says whether the step disturbs its host. `confirm` throws if this process no longer holds the lock.
+    // A step's definition says whether the step disturbs its host.
     if (steps[step].disturbs) await this.clusterLock?.confirm();
     return this.call(host, { step, ...stepCall(this.account(host), step, values) }, timeLimit);
   }
@@ -115,7 +115,6 @@ export class StackHosts {
     child.stdin.write(input);
     return {
       input: child.stdin,
-      // `ownBytes` and `ownOutput` drop what the login shell has printed before the step began.
       output: ownBytes(child.stdout),
       failure: ended.then((result) =>
         result.code === 0 || child.killed

@@ -1,5 +1,5 @@
-// Turns a step (one of our scripts) that has failed on a host into a Failure. This is the only place that reads the messages of ssh, sudo
-// and bash. Callers decide by the Failure's `code`, such as "unreachable". The `code` of an `SshResult` is the exit code.
+// Turns a step that has failed on a host into a Failure. This is the only place that reads the messages of ssh, sudo and bash. Callers
+// decide by the Failure's `code`, such as "unreachable". The `code` of an `SshResult` is the exit code.
 import { ownOutput } from "../../../components/programs/ownOutput";
 import { Failure, splitFix } from "../../../config/common/failure";
 import type { SshResult } from "./sshClient";
@@ -65,7 +65,6 @@ export function stepFailure(host: string, step: string, result: SshResult): Fail
     host: problemNamesHost ? undefined : host,
     fix,
     code: isSudoRefusal ? "sudo-refused" : undefined,
-    // `ownOutput` drops what the login shell has printed before the step began.
     printed: ownOutput(result.stdout),
   });
 }

@@ -1,5 +1,4 @@
-// Reads from Pulumi's state which steps `pulumi up` has completed on each host. A baseline is a step's record, kept on the host, of what
-// the step has set up there. `kubeadm-ha drift` compares a host with its baselines.
+// Reads from Pulumi's state which steps `pulumi up` has completed on each host.
 import type { Role } from "../../../config/facts/topology";
 import type { ClusterState } from "./state";
 

@@ -1,5 +1,5 @@
 // Writes SSH logins into the settings of a new stack file, for `kubeadm-ha init` and `adopt`, which have tested these logins. What most
-// hosts share goes into the top-level `ssh`, and each host's `ssh` keeps only what differs. A `Tree` is a plain object of settings.
+// hosts share goes into the top-level `ssh`, and each host's `ssh` keeps only what differs.
 import { merge } from "../../../components/text/merge";
 import { isTree, valueAt, type Tree } from "../../../config/common/tree";
 import type { SshLogin } from "../../../config/sources/logins";

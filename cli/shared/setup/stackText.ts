@@ -85,8 +85,8 @@ export function plannedStackFile(
   { fileName, name }: Pick<NewStack, "fileName" | "name">,
   secrets: Secrets = {},
 ): StackFile {
-  // The second argument is the name of the Pulumi project.
-  const parsed = parseStackText(yamlText, "kubeadm-ha");
+  const projectName = "kubeadm-ha";
+  const parsed = parseStackText(yamlText, projectName);
   // Pulumi passes every setting to the program as a string, and a list or a map as JSON.
   const passedValues = Object.entries({ ...parsed?.config, ...secrets }).map(
     ([key, value]) => [key, typeof value === "string" ? value : JSON.stringify(value)] as const,

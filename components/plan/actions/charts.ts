@@ -49,7 +49,7 @@ function changeHookActions({ name, chart, change }: ChangedChart, hasCluster: bo
 
 /** Warns of the uninstall hooks that a removal skips, and of what Helm could render differently in a new or changed chart. */
 export function chartWarnings(situation: Situation): Objection[] {
-  // A caution is a text that says what Helm could render differently. `splitFix` separates its problem from its advice.
+  // A caution is a text that says what Helm could render differently.
   const cautions = changedCharts(situation).flatMap(({ chart }) => chart.cautions);
   const skipped = removedCharts(situation).filter(({ runsHooks }) => !runsHooks);
   return [

@@ -46,7 +46,7 @@ function clientOf(keepAlive: boolean): Client {
   const cluster = { server, "certificate-authority-data": encoded.cert };
   const user = { "client-certificate-data": encoded.cert, "client-key-data": encoded.key };
   const kubeconfig = JSON.stringify({ clusters: [{ cluster }], users: [{ user }] });
-  return new Client(apiCredentialsOf(kubeconfig), "a", keepAlive);
+  return new Client(apiCredentialsOf(kubeconfig), "a", { keepAlive });
 }
 
 async function until(isTrue: () => boolean): Promise<void> {

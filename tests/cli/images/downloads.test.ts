@@ -17,7 +17,7 @@ const folder = mkdtempSync(path.join(tmpdir(), "images-"));
 afterAll(() => rmSync(folder, { recursive: true }));
 
 it.each(allReleases)("has the lab's tags of $version", ({ version, tags, etcd }) => {
-  expect(kubeadmImages(version, {}, true).slice(-3)).toEqual([
+  expect(kubeadmImages(version, {}, { withEtcd: true }).slice(-3)).toEqual([
     `registry.k8s.io/coredns/coredns:${tags.coredns}`,
     `registry.k8s.io/pause:${tags.pause}`,
     `registry.k8s.io/etcd:${Object.keys(etcd)[0]}`,

@@ -329,6 +329,7 @@ it("a Ready node whose network pod cannot start is asked, and names its damaged 
   answers = { w1: "containerd\tdamaged\tcontainerd's data are damaged\tinvalid database\n" };
   const status = await look();
   expect(status.problems).toMatchObject([{ name: "NodeNetworkDown", hosts: ["w1"] }]);
+  expect(Object.keys(status.problems[0])).toEqual(["name", "hosts", "text", "fix", "runbook"]);
   expect(textOf(status)).toContain(
     "Causes:\n  w1: containerd's data are damaged\n    invalid database\n\nTo repair w1, run:\n  kubeadm-ha repair w1\n",
   );

@@ -10,7 +10,9 @@ function warnings(registries: readonly object[], passwords: object = {}): string
     { fileName: "Pulumi.prod.yaml", defaultName: "prod", encryptedKeys: ["registryPasswords"] },
     Object.fromEntries(Object.entries(values).map(([key, one]) => [key, JSON.stringify(one)])),
   );
-  return warningsOf(file, resolveSettings(file, false).spec).map(objectionText);
+  return warningsOf(file, resolveSettings(file, { checksLocalFiles: false }).spec).map(
+    objectionText,
+  );
 }
 
 const mirrors = ["https://mirror.example.com"];

@@ -111,7 +111,9 @@ it("a pool may have empty sections, and a lost worker leaves its pool", () => {
   const file = withPools([{ name: "a", labels: null, kubelet: null }], [{ pool: "a", gone: true }]);
   const texts = Object.entries({ ...file, ...agent }).map(([k, v]) => [k, JSON.stringify(v)]);
   const names = { fileName: "Pulumi.a.yaml", defaultName: "a", encryptedKeys: [] };
-  const { spec, lostHosts } = resolveSettings(stackFileOf(names, Object.fromEntries(texts)), false);
+  const { spec, lostHosts } = resolveSettings(stackFileOf(names, Object.fromEntries(texts)), {
+    checksLocalFiles: false,
+  });
   expect([spec.workers.length, lostHosts.length]).toEqual([0, 1]);
 });
 

@@ -26,7 +26,7 @@ function fileWith(files: object, more: object = {}): StackFile {
 
 function problemsOf(file: StackFile): string[] {
   try {
-    resolveSettings(file, false);
+    resolveSettings(file, { checksLocalFiles: false });
     return [];
   } catch (error) {
     if (!(error instanceof InvalidStackFile)) throw error;
@@ -34,7 +34,7 @@ function problemsOf(file: StackFile): string[] {
   }
 }
 const warnings = (file: StackFile) =>
-  warningsOf(file, resolveSettings(file, false).spec).map(objectionText);
+  warningsOf(file, resolveSettings(file, { checksLocalFiles: false }).spec).map(objectionText);
 
 it("accepts etcd's CA without its key, and an even number of control planes", () => {
   expect([problemsOf(fileWith(pki)), warnings(fileWith(pki))]).toEqual([[], []]);

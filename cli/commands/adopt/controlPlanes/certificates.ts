@@ -122,7 +122,7 @@ export function certificateNameSettings(
 
 /**
  * Reports the certificates that the takeover replaces on a node, because they lack a name or expire too early. It predicts what
- * components/scripts/control-plane/kubeadm-certificates.sh will do. A "note" only informs, and an "obstacle" prevents the takeover.
+ * components/scripts/control-plane/kubeadm-certificates.sh will do.
  *
  * @param certSANs the extra names of the API server in the stack file.
  * @returns the components that restart because of a renewal.

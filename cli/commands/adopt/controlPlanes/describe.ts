@@ -3,10 +3,8 @@
 // rest into each node's entry.
 //
 // Words used here:
-// - An `intent` is a static pod as it should be after the takeover. A `Change` pairs it with the pod that runs now.
 // - An "extra" is a flag, a volume or a variable that kubeadm's `extraArgs`, `extraVolumes` or `extraEnvs` can express.
 // - An "edit" is any other difference from kubeadm's default pod. It needs a patch.
-// - A "finding" is an entry of the report that `adopt` prints. A `report` is a callback that records a finding.
 import type { KubeadmCluster } from "../../../../components/render/kubernetes/kubeadmCluster";
 import { merge } from "../../../../components/text/merge";
 import { valueAt, type Tree } from "../../../../config/common/tree";
@@ -51,7 +49,7 @@ import { withFilesVolume, withPortableVolumes } from "./volumes";
  */
 export const describeControlPlanes: Describer = async (cluster) => {
   const findings = new Findings();
-  // `recorded` has the settings from kubeadm-config that no manifest shows. `about()` without hosts reports on the whole cluster.
+  // `recorded` has the settings from kubeadm-config that no manifest shows.
   const recorded = recordedSettings(cluster, findings.about());
   const reading = await readControlPlaneNodes(cluster, findings);
   // If a node could not be read, the findings say why.

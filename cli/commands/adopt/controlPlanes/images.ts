@@ -29,7 +29,7 @@ function imageOf(staticPod: StaticPod): Image {
 /** The tag of etcd's image that this version of kubeadm uses, according to our own table. etcd's image is last in the list. */
 function predictedEtcdTag(version: string): string {
   const withEtcd = true;
-  return parseImage(kubeadmImages(version, {}, withEtcd).at(-1)).tag;
+  return parseImage(kubeadmImages(version, {}, { withEtcd }).at(-1)).tag;
 }
 
 /** The repository that most of these pods use. One must be chosen, because kubeadm's setting applies to all control plane nodes. */
@@ -93,7 +93,7 @@ export function imageSettings(
  *
  * @param intent the pod as it should be after the takeover. So far it has the running image. Its `reasons` say why it will restart.
  * @param rendered the pod that kubeadm renders from the new stack file's settings.
- * @param report adds a finding. An `obstacle` prevents the takeover, and a `loss` is a change that the user must accept.
+ * @param report adds a finding.
  */
 export function withRenderedImage(intent: Intent, rendered: StaticPod, report: Report): Intent {
   const runningImage = String(containerOf(intent)["image"]);

@@ -115,7 +115,7 @@ export class Renderer {
         .join(""),
     };
     const key = JSON.stringify(parameters);
-    // `inspect` runs the step on the host. The step prints a named section for kubeadm's version, and one for each manifest.
+    // The step prints a named section for kubeadm's version, and one for each manifest.
     const answer = this.answers.get(key) ?? host.inspect("render-manifests", parameters);
     this.answers.set(key, answer);
     const sections = sectionsIn(await answer);

@@ -54,8 +54,7 @@ function secretFieldsOf({ path, value }: Edit): readonly string[] {
 }
 
 /**
- * Reports values that look like secrets. A stack cannot encrypt a flag or a variable, so each is reported as a "loss": a finding that
- * keeps `adopt` from writing the stack file until the user removes its cause, or passes `--accept-losses`.
+ * Reports values that look like secrets. A stack cannot encrypt a flag or a variable, so each is reported as a loss.
  *
  * @param extras the flags, variables and volumes that go into the components' `extraArgs`, `extraEnvs` and `extraVolumes`.
  * @param edits the other changes of the components' static pods, which go into `patches`.

@@ -1,7 +1,7 @@
 // `kubeadm-ha adopt` must write settings with which a control plane node keeps its static pods. This file finds those settings by comparing
-// two pods: the `intent`, which is the running pod as it should be after the takeover, and the pod that kubeadm renders.
-// A difference becomes an "extra" (`extraArgs`, `extraVolumes`, `extraEnvs`) if kubeadm has one for it, and otherwise part of a patch.
-// A `StaticPod` has its lists as objects, by each item's name. So the volume `certs` has the path ["spec", "volumes", "certs"].
+// two pods: the `intent`, and the pod that kubeadm renders. A difference becomes an "extra" (`extraArgs`, `extraVolumes`, `extraEnvs`) if
+// kubeadm has one for it, and otherwise part of a patch. A `StaticPod` has its lists as objects, by each item's name. So the volume `certs`
+// has the path ["spec", "volumes", "certs"].
 import { isDeepStrictEqual } from "node:util";
 
 import { merge } from "../../../../components/text/merge";

@@ -2,9 +2,6 @@
 // starts on a new control plane node.
 // For example, a volume that only provided an audit policy is dropped, because the stack now delivers that file. The volume of the audit
 // log stays, and its type `Directory` becomes `DirectoryOrCreate`.
-//
-// An `Intent` is a static pod as it should be after the adoption. In its `pod`, lists such as `volumes` have become objects with keys.
-// `withPodChanges(intent, containerFields, volumes)` merges changes into the pod, and `null` removes a key.
 import { posix } from "node:path";
 
 import { valueAt } from "../../../../config/common/tree";

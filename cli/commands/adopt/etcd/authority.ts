@@ -16,7 +16,7 @@ import { Unmanageable } from "./unmanageable";
 
 /**
  * Returns the CA's certificate and key as entries of the secret `pki`. The findings name each member that trusts further CAs today. That
- * trust is a "loss": something that the takeover ends.
+ * trust is a loss.
  *
  * @param members etcd's members, each with its certificates for clients (`server`) and for other members (`peer`).
  * @param clients the API servers, each with the files of its --etcd-certfile (`certificate`) and --etcd-cafile (`authorities`).
@@ -109,7 +109,6 @@ async function keyOnHosts(
   clients: readonly Client[],
 ): Promise<string> {
   const places = [
-    // `pathIn` returns the file that this option of etcd names in the user's systemd service.
     ...members.map(({ host, service }) => ({ host, path: pathIn(service, "trusted-ca-file") })),
     ...clients.map(({ host, authorities: { path } }) => ({ host, path })),
   ];

@@ -48,7 +48,6 @@ async function readClient(host: FoundHost): Promise<Client> {
     );
   }
   const read = async (flag: string): Promise<HostFile> => {
-    // `hostLocationOf` translates the path in the container into the path on the host.
     const path = hostLocationOf(pod, flagOf(pod, flag) ?? "")?.path ?? "";
     const text = (await host.readFiles([path])).get(path);
     if (text !== undefined) return { path, text };

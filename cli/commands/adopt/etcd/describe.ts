@@ -1,8 +1,5 @@
 // Decides what `kubeadm-ha adopt` does with an external etcd. If our systemd service can replace the user's, kubeadm-ha manages etcd from
 // then on (`etcd.topology: external`). Otherwise the user keeps managing it, and the stack only connects to it (`existing`).
-//
-// The result has settings for the stack file, and "findings" for the user's report: an `obstacle` prevents the takeover, a `restart`
-// announces a restart, and a `note` only informs. A `Client` is an API server, with the endpoints and files by which it reaches etcd.
 import { z } from "zod";
 
 import { etcdReleases } from "../../../../components/render/hosts/packages";

@@ -27,7 +27,6 @@ export interface Service {
 
 /** Parses the script's output. @returns `undefined` if the host has no etcd that systemd runs. */
 export function serviceIn(printed: string): Service | undefined {
-  // The output is divided into named sections, such as `unit` and `arguments`. `sectionsIn` returns the text of each, by its name.
   const sections = sectionsIn(printed);
   const text = (name: string): string => sections.get(name)?.trim() ?? "";
   const lines = (name: string): string[] => (text(name) === "" ? [] : text(name).split("\n"));

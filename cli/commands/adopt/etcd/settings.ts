@@ -1,7 +1,7 @@
 // Translates the options and systemd directives of a user's etcd service into the section `etcd` of a stack file, for `kubeadm-ha adopt`.
 // For example, `--quota-backend-bytes` becomes `quotaMib`, `--max-request-bytes` becomes a variable in `service.Environment`, and the
-// directive `Nice` becomes `service.Nice`. Whatever the section cannot express is reported to the user as a "loss".
-// "Our unit" is the systemd unit that kubeadm-ha installs in place of the user's. A member's `service` describes the user's unit.
+// directive `Nice` becomes `service.Nice`. Whatever the section cannot express is reported to the user as a loss. "Our unit" is the systemd
+// unit that kubeadm-ha installs in place of the user's. A member's `service` describes the user's unit.
 import { isIPv4 } from "node:net";
 
 import { etcdEnvironment, etcdUnit } from "../../../../components/render/etcd/member";

@@ -1,5 +1,4 @@
 // Reads the nodes' apt sources for `kubeadm-ha adopt`, to find out where upgrades and new nodes will get the packages of Kubernetes.
-// An `Inventory` is what `adopt` has read from one node: its files, and named sections of command output, which `part(name)` returns.
 import { isDeepStrictEqual } from "node:util";
 
 import { mirror } from "../../../../config/schema/mirror";

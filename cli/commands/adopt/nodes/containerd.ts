@@ -1,10 +1,7 @@
 // Translates a node's containerd configuration into `containerd.settings`, for `kubeadm-ha adopt`. The first `pulumi up` replaces
 // config.toml with ours, so whatever differs from ours must become a setting, or be reported. The node's drop-ins in conf.d stay.
 //
-// A "leaf" is one setting, such as the keys ["containerd", "snapshotter"] with the value "overlayfs". A "dump" is the output of
-// `containerd config dump`, divided into the leaves of the CRI plugin (`cri`) and all `others`. The `inventory` is what the node has
-// printed about itself. "Remarks" are findings for the report: an `obstacle` prevents the takeover, a `loss` is something that the takeover
-// would end, and a `note` only informs. `findingIfAny` makes one finding for a list of names, or none for an empty list.
+// A "dump" is the output of `containerd config dump`, divided into the leaves of the CRI plugin (`cri`) and all `others`.
 import { isDeepStrictEqual } from "node:util";
 
 import {
@@ -171,8 +168,8 @@ function isSecret(leaf: Leaf): boolean {
 }
 
 function pauseImageOf({ version, configuration }: FoundCluster): string {
-  // `false` leaves out etcd's image. The pause image is then the last of kubeadm's images.
-  return kubeadmImages(version, configuration, false).at(-1) ?? "";
+  // Without etcd's image, the pause image is the last of kubeadm's images.
+  return kubeadmImages(version, configuration, { withEtcd: false }).at(-1) ?? "";
 }
 
 /** Keeps a custom pause image (`sandbox_image`). Another tag of kubeadm's image is dropped, or that tag would outlast all upgrades. */

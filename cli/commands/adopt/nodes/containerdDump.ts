@@ -1,8 +1,5 @@
 // Parses the output of `containerd config dump` for `kubeadm-ha adopt`. containerd 1 keeps the CRI's settings in one plugin, and
 // containerd 2 in three. Both layouts are converted to that of containerd 1, which the stack file's `containerd.settings` uses too.
-//
-// A `Leaf` is one setting, such as { keys: ["cni", "bin_dir"], value: "/opt/cni/bin" }. `leafPathOf` joins its keys with dots, and
-// `isAt(leaf, "cni")` says whether the setting is at that path or below it.
 import { parse } from "smol-toml";
 
 import { isTree, type Tree } from "../../../../config/common/tree";

@@ -54,11 +54,13 @@ function settingsFor(
   if (!isFromKubeadm && kubeadmApi(version) !== "v1beta3") return { disabled: true };
   const [, imageRepository, imageTag] = /^(.+)\/coredns:([\w.-]+)$/.exec(image) ?? [];
   if (imageTag === undefined) return undefined;
-  // The first candidate with which kubeadm would pull the image wins (`false` leaves etcd's image out of kubeadm's list).
-  // A CoreDNS from another installer needs a pinned tag, or the next upgrade would replace it.
+  // The first candidate with which kubeadm would pull the image wins. A CoreDNS from another installer needs a pinned tag, or the next
+  // upgrade would replace it.
   return [{}, { imageTag }, { imageRepository }, { imageRepository, imageTag }]
     .filter((dns) => isFromKubeadm || "imageTag" in dns)
-    .find((dns) => kubeadmImages(version, { ...configuration, dns }, false).includes(image));
+    .find((dns) =>
+      kubeadmImages(version, { ...configuration, dns }, { withEtcd: false }).includes(image),
+    );
 }
 
 /** Announces a restart if all CoreDNS pods share a node: `pulumi up` then restarts one pod (`spread_coredns` in reconcile-members.sh). */

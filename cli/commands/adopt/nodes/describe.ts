@@ -1,6 +1,6 @@
-// For `kubeadm-ha adopt`, turns what runs on the nodes into settings of the stack file, and into findings for the report ("remarks").
-// Each node's settings are read as "leaves". A leaf is one value with the keys that lead to it, such as `evictionHard`, `memory.available`.
-// The leaves that all nodes share go into the stack file's common sections, and the others into the nodes' own entries.
+// For `kubeadm-ha adopt`, turns what runs on the nodes into settings of the stack file, and into findings for the report. Each
+// node's settings are read as leaves. The leaves that all nodes share go into the stack file's common sections, and the others into the
+// nodes' own entries.
 import { minor } from "semver";
 
 import { listAt, type Tree } from "../../../../config/common/tree";
@@ -84,7 +84,6 @@ export const describeNodes: Describer = async (cluster) => {
         ),
         ...preparationRemarks,
         ...nodes.flatMap(({ inventory, containerd }) =>
-          // `about` attributes the findings to this node.
           about([inventory.host.name], imageRemarks(inventory, containerd, cluster, addonSettings)),
         ),
         ...(first
@@ -118,7 +117,6 @@ async function readNode(
   });
   // A `base_runtime_spec` that only limits open files is replaced by that limit, `openFiles`.
   const containerd = await withoutRuntimeSpec(inventory, readContainerd(inventory, cluster));
-  // `dropRefusedSettings` drops what a stack file would refuse, and adds a finding for that.
   const settings = {
     kubelet: dropRefusedSettings("kubernetes.kubelet", { ...found, leaves }, version),
     kubeletArguments: dropRefusedSettings(

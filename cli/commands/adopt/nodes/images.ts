@@ -72,7 +72,7 @@ function wantedImages(
   const clusterSetting = (key: string): unknown =>
     addons.map((addon) => valueAt(addon, `kubernetes.cluster.${key}`)).find(Boolean);
   const planned = { ...configuration, dns: clusterSetting("dns"), proxy: clusterSetting("proxy") };
-  const all = kubeadmImages(version, planned, !isStacked(configuration));
+  const all = kubeadmImages(version, planned, { withEtcd: !isStacked(configuration) });
   return host.role === "worker"
     ? all.filter((image) => /\/(coredns|kube-proxy|pause):/.test(image))
     : all;

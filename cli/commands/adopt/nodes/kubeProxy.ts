@@ -20,10 +20,7 @@ import { yamlTree } from "./yamlTree";
 const keysWithMeaningfulZero =
   /^(oomScoreAdj|.*\.masqueradeBit|iptables\.localhostNodePorts|conntrack\.(maxPerCore|min|tcp(Established|CloseWait)Timeout))$/;
 
-/**
- * Returns kube-proxy's settings, and findings of three kinds. An `obstacle` refuses the adoption. A `loss` is an edit that the takeover
- * ends, which the user must accept. A `restart` announces that the takeover restarts kube-proxy.
- */
+/** Returns kube-proxy's settings, and its findings. */
 export async function describeKubeProxy(cluster: FoundCluster): Promise<Description> {
   const daemonSet = await cluster.get("/apis/apps/v1/namespaces/kube-system/daemonsets/kube-proxy");
   if (daemonSet === undefined) return describeAbsent("proxy", cluster);
@@ -45,8 +42,7 @@ export async function describeKubeProxy(cluster: FoundCluster): Promise<Descript
     );
     return { settings: {}, findings: [notKubeadms] };
   }
-  // A "leaf" is one setting: its keys and its value. `dropRefusedSettings` keeps the leaves that a stack file accepts, and has a loss in
-  // `remarks` for each other leaf. `unknownKeys` are the kept keys that a stack file only accepts if `allowUnknownKeys` lists them.
+  // `unknownKeys` are the kept keys that a stack file only accepts if `allowUnknownKeys` lists them.
   const defaults = leavesOf(kubeadmDefaults(cluster));
   const custom = leavesOf(proxyConfig).filter((leaf) => !isUnset(leaf) && !isAmong(leaf, defaults));
   const {
@@ -54,8 +50,8 @@ export async function describeKubeProxy(cluster: FoundCluster): Promise<Descript
     remarks,
     unknown: unknownKeys,
   } = dropRefusedSettings("kubernetes.kubeProxy", { leaves: custom, remarks: [] }, cluster.version);
-  // kube-proxy's image is the fourth in the list, after the three control plane components. `false` leaves etcd's image out.
-  const image = kubeadmImages(cluster.version, cluster.configuration, false)[3] ?? "";
+  // kube-proxy's image is the fourth in the list, after the three control plane components.
+  const image = kubeadmImages(cluster.version, cluster.configuration, { withEtcd: false })[3] ?? "";
   const losses = [
     ...remarks,
     ...configMapLosses(cluster, data, proxyConfig),

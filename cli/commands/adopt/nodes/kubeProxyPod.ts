@@ -59,7 +59,7 @@ function kubeadmSpec(image: string): Tree {
 
 /** Returns the paths of the fields that differ from kubeadm's. The values are left out, because an environment variable may be secret. */
 export function editsOf(daemonSet: Tree, image: string): string[] {
-  // A "leaf" is one field with its path. Empty fields, and those with 0 or false, count as missing.
+  // Empty fields, and those with 0 or false, count as missing.
   const fieldsOf = (spec: unknown): Leaf[] =>
     leavesOf(byNames(spec) as Tree).filter((leaf) => !isZero(leaf.value) && !isRestart(leaf));
   const actual = fieldsOf(valueAt(daemonSet, "spec"));

@@ -1,6 +1,5 @@
 // Translates a node's kubelet configuration into the setting `kubelet`, for `kubeadm-ha adopt`. It keeps what differs from the file that
-// kubeadm would write anyway. A "leaf" is one setting: its keys and its value. "Remarks" are the findings for the user's report: an
-// obstacle stops the adoption, a loss is something that the takeover ends, and a note only informs.
+// kubeadm would write anyway.
 import { kubeletConfiguration } from "../../../../components/render/kubernetes/kubeadm";
 import { isTree, listAt, valueAt, type Tree } from "../../../../config/common/tree";
 import { addressIn, cidr } from "../../../../config/schema/values";

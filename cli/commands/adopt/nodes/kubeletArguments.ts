@@ -1,8 +1,5 @@
 // Translates the command line of a node's kubelet into the setting `kubeletArguments`, for `kubeadm-ha adopt`, and reports the arguments
 // that cannot be kept. They come from the running process, and from two environment files: kubeadm's and the user's.
-//
-// An `Inventory` is what a node has reported about itself. There are three kinds of findings: an `obstacle` prevents the takeover, a `loss`
-// is something that the takeover ends, and a `note` only informs. `findingIfAny` makes one finding for a list, unless the list is empty.
 import { listAt } from "../../../../config/common/tree";
 import { canonicalList } from "../../../../config/schema/ipv6";
 import { kubernetes } from "../../../../config/schema/kubernetes";
@@ -74,7 +71,6 @@ export function readKubeletArguments(inventory: Inventory, isDualStack = false):
     ([name]) =>
       !(coveredElsewhere.includes(name) || name in fixedArguments || name in thresholdArguments),
   );
-  // Each argument that fits becomes a "leaf": one setting, with its keys and its value.
   const fitsStackFile = ([name, value]: readonly [string, string]): boolean =>
     kubernetes.shape.kubeletArguments.safeParse({ [name]: value }).success;
   const leaves = custom.filter(fitsStackFile).map(([name, value]) => ({ keys: [name], value }));

@@ -10,7 +10,7 @@ import { linesOf, type Inventory } from "./inventory";
  * whether containerd is the distribution's or Docker's, which must be the same on all nodes.
  *
  * @param nodes what each node has reported about itself. `facts("package")` lists its installed packages.
- * @returns settings for the stack file, and findings. An `obstacle` prevents the adoption, and a `note` only informs.
+ * @returns settings for the stack file, and findings.
  */
 export function describePackages(nodes: readonly Inventory[]): Description {
   const nodesWithPackage = (name: string): string[] =>
@@ -24,7 +24,6 @@ export function describePackages(nodes: readonly Inventory[]): Description {
   return {
     settings: withDockerPackage.length > 0 ? { containerd: { package: "containerd.io" } } : {},
     findings: [
-      // `about` attributes findings to the named hosts.
       ...nodes.flatMap((node) => about([node.host.name], programFindings(node))),
       ...(withSystemPackage.length > 0 && withDockerPackage.length > 0
         ? about(withDockerPackage, [mixedPackages])

@@ -1,6 +1,5 @@
 // Runs the settings that `kubeadm-ha adopt` has found on a node through the validation of stack files. A setting that the validation
-// refuses is dropped. The report lists it as a "loss": something that the takeover would end.
-// A "leaf" is one setting with its path and its value, such as `evictionHard.nodefs.available` and "5%".
+// refuses is dropped. The report lists it as a loss.
 import { argumentNameProblems } from "../../../../config/checks/rules/argumentNames";
 import { decidedSettingProblems } from "../../../../config/checks/rules/decidedSettings";
 import {

@@ -2,8 +2,7 @@
 // may have them in files below certs.d, or in the older sections `registry.mirrors`, `configs` and `auths` of config.toml.
 // The settings apply to all nodes. So a mirror of docker.io only becomes an entry of `registries` if every node has that mirror.
 //
-// Everything else goes into the report as a finding. A `note` only informs the user, a `loss` is something that the takeover would end,
-// and an `obstacle` prevents the takeover. `findingIfAny` makes one finding for a list of names, and none for an empty list.
+// Everything else goes into the report as a finding.
 import { X509Certificate } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
 

@@ -1,8 +1,5 @@
 // The findings of `kubeadm-ha adopt` about a node's operating system: what the first `pulumi up` changes there, such as swap, sysctls and
 // proxies, and what a new machine would lack.
-//
-// A finding, or "remark", is an entry of the report that `adopt` prints. An `obstacle` prevents the takeover, a `loss` is something that
-// the takeover would end, and a `note` only informs. Each takes a text, and may take a fix as its second argument.
 import type { Finding } from "../description";
 import { loss, findingIfAny, note, obstacle } from "../findings";
 import { filesOfNeeds, linesOf, type Inventory } from "./inventory";
@@ -29,7 +26,6 @@ export const preparationRemarks: readonly Finding[] = [
  * @param inventory what read-node.sh has found on the node. `facts(KIND)` lists the values of one kind, such as the swap devices.
  */
 export function systemRemarks(inventory: Inventory): Finding[] {
-  // `findingIfAny` gives no finding for an empty list. Otherwise it gives one finding, and passes the values to the callback as a text.
   return [
     ...findingIfAny(inventory.facts("swap"), (list) =>
       loss(

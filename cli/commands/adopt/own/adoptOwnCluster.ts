@@ -93,7 +93,6 @@ export async function adoptOwnCluster(options: OwnClusterOptions): Promise<void>
     secrets,
   );
   writeFileSync(fileName, await withProgress("encrypting the keys", newText));
-  // `effectsOf` predicts what the first `pulumi up` will restart or change.
   report(stack, clusterId, [...findings, ...effectsOf(settings, keys, hosts)]);
   sayNext(stack, hasPreviousState);
 }

@@ -1,6 +1,5 @@
 // The part of `kubeadm-ha adopt` for a cluster that version 0.1.0 has built. Its state and the files on its hosts have "format 1", which
 // later versions cannot manage. Such a cluster gets a new id and an empty state, and the next `pulumi up` converts its hosts.
-// A host's `sections` are the named parts of what the step `read-identity` has printed there.
 import { isOfFirstFormat, nameIn } from "../../../../components/state/urns";
 import { sha256Of } from "../../../../config/common/sha256";
 import type { Role } from "../../../../config/facts/topology";

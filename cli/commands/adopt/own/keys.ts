@@ -70,7 +70,6 @@ export function keysOf(spec: Spec, stackEntries: Files, hosts: readonly HostIden
     else reportObstacle(`no control plane has ${path}`, "put a copy of the file there");
   }
   // A key that the stack lacks is added. A key that the stack has is compared with the nodes' key by its certificate or public key.
-  // `parseOwnKeys` takes the JSON text of a secret `pki`, and returns the keys by name.
   const onHosts = parseOwnKeys(JSON.stringify(filesOnHosts));
   const inStack = parseOwnKeys(JSON.stringify(stackEntries));
   for (const name of keyNames) {

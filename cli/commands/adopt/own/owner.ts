@@ -1,6 +1,5 @@
 // Before `kubeadm-ha adopt` rebuilds a lost state, this file checks that the hosts form one cluster, and that the stack file describes that
-// cluster as it is now. The evidence is each host's marker (a file with its cluster's id, its name and its role), and the member lists.
-// A host's `sections` are the named parts of what the step `read-identity` has printed there. A finding "obstacle" stops `adopt`.
+// cluster as it is now. The evidence is each host's marker, and the member lists.
 import { restoreId } from "../../../../components/state/restoreProgress";
 import { firstControlPlaneOf, hostEntriesOf } from "../../../../config/facts/topology";
 import type { StackSettings } from "../../../../config/settings/stackSettings";

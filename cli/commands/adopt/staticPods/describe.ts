@@ -146,7 +146,6 @@ function reportEffects(context: Context, pod: StaticPodSpec, copies: readonly Fo
   const { hosts, findings, secrets, values } = context;
   for (const [i, host] of hosts.entries()) {
     const staticPodValues = values.ofHosts.get(host.name);
-    // `podFor` fills in the host's placeholders, and `withSecrets` the secrets.
     const { manifest, files } = podFor(pod, { ...host, staticPodValues }, hosts);
     const current = copies[i];
     const changed: string[] = [];
@@ -162,7 +161,6 @@ function reportEffects(context: Context, pod: StaticPodSpec, copies: readonly Fo
       findings.about(host.name)("restart", what);
     }
   }
-  // Without a host's name, `about` reports for the whole cluster.
   const report = findings.about();
   const text = [pod.manifest, ...pod.files.map((file) => file.text)].join("\n");
   report(

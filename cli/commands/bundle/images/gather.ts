@@ -1,6 +1,6 @@
-// Downloads container images from their registries ("origins") for `kubeadm-ha bundle create`. A bundle is a directory of downloads, from
-// which a registry without internet access (the "mirror") is filled later. Each image's directory is named after the image's digest.
-// So an interrupted command can resume without a record of its progress, and one request shows whether a tag points to a new image.
+// Downloads container images from their registries ("origins") for `kubeadm-ha bundle create`. A registry without internet access (the
+// "mirror") is filled from them later. Each image's directory is named after the image's digest. So an interrupted command can resume
+// without a record of its progress, and one request shows whether a tag points to a new image.
 import { mkdir, rename, rm } from "node:fs/promises";
 import path from "node:path";
 
@@ -41,7 +41,6 @@ export function gatherImages(
     const files = new Set<string>();
 
     const wanted = [...new Set(sources)].map((source) => ({ source }));
-    // `forEachImage` collects the failures. "downloaded" completes its error message: "2 of 9 images cannot be downloaded".
     const images = await forEachImage(wanted, "downloaded", async ({ source }) => {
       const digest = await digestToCopy(skopeo, source, architectures).catch((error: unknown) =>
         previousDigestOrThrow(directory, previous, source, error),

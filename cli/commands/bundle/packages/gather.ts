@@ -1,5 +1,4 @@
 // Downloads the Debian packages for `kubeadm-ha bundle create`, with their dependencies, and lays them out as a signed apt repository.
-// A bundle is the directory that carries all downloads to a site without internet access. `layout.apt` is the repository's place in it.
 import fs from "node:fs";
 import path from "node:path";
 

@@ -1,6 +1,5 @@
-// A bundle is the directory of downloads that `kubeadm-ha bundle` makes for a site without internet access. This file writes and verifies
-// the apt index of its packages, as a flat repository. Each index is signed with a new key, whose private part is destroyed at once, so
-// that the key can never sign anything else.
+// Writes and verifies the apt index of a bundle's packages, as a flat repository. Each index is signed with a new key, whose private part
+// is destroyed at once, so that the key can never sign anything else.
 import fs from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";

@@ -4,8 +4,6 @@ import { keyFileFrom, notImportedLine, Section, type HostList } from "./hostList
 
 /** Reads the hosts of a k0sctl.yaml for `kubeadm-ha init --from`, and lists the hosts and settings that are not imported. */
 export function k0sctlHosts(manifest: unknown, file: string): HostList {
-  // A `Section` is one map of the file. It remembers which keys were read, so that the others can be reported as not imported.
-  // `text`, `address`, `section` and `list` count a key as read, and `peek` does not. `target` makes an SSH login from host, user and port.
   const top = new Section(manifest, file);
   top.markAsRead("apiVersion", "kind");
   const skippedHosts: string[] = [];

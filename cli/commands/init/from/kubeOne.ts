@@ -4,7 +4,6 @@ import { keyFileFrom, notImportedLine, Section, type HostList } from "./hostList
 
 /** Reads the hosts of a KubeOne manifest for `kubeadm-ha init --from`, and lists the settings that are not imported. */
 export function kubeOneHosts(manifest: unknown, file: string): HostList {
-  // A `Section` wraps one map of the YAML, and remembers which keys were read. The unread keys are reported as not imported.
   const top = new Section(manifest, file);
   top.markAsRead("apiVersion", "kind");
   const controlPlanes = top.section("controlPlane").list("hosts");

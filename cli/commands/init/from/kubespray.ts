@@ -32,8 +32,6 @@ export function kubesprayHosts(inventory: Inventory, file: string): HostList {
   }
   const variables = inventory.variables();
   const directory = path.dirname(absolutePath(file));
-  // A `Section` has one host's variables, and tracks which of them were read, so that the others can be reported as not imported. Its
-  // methods `text` and `address` read the first of the named variables that has a value. `peek` leaves a variable marked as unread.
   const sectionOf = (name: string): Section => {
     const builtIn = { inventory_hostname: name, inventory_dir: directory };
     return new Section(withReferences(variables.get(name) ?? {}, builtIn), `${file}: ${name}`);
