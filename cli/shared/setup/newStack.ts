@@ -3,7 +3,7 @@ import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { homedir } from "node:os";
 import path from "node:path";
 
-import { Failure, objectionText, type Objection } from "../../../config/common/failure";
+import { Failure, type Objection } from "../../../config/common/failure";
 import { isTree } from "../../../config/common/tree";
 import { dnsLabel } from "../../../config/schema/values";
 import { isWorthless, passphraseInEnvironment } from "../../../config/sources/passphrase";
@@ -62,7 +62,7 @@ export async function planStack(
     });
   }
   const taken = whyTaken(reference, resourceCounts);
-  if (taken !== undefined) throw new Failure(objectionText(taken));
+  if (taken !== undefined) throw new Failure(taken.problem, taken.fix);
   const name = path.basename(reference);
   const exists = resourceCountOf(reference, resourceCounts) !== undefined;
   const needsPassphrase = !exists && secretsProvider === "passphrase";
@@ -91,7 +91,10 @@ export async function createStack(
   secrets: Secrets = {},
 ): Promise<void> {
   const { reference, fileName, secretsProvider, passphrase } = stack;
-  if (hasSettings(fileName)) throw new Failure(objectionText(existingFileObjection(reference)));
+  if (hasSettings(fileName)) {
+    const { problem, fix } = existingFileObjection(reference);
+    throw new Failure(problem, fix);
+  }
   if (stack.needsLogin) await runPulumi(["login", "--local"]);
   if (passphrase !== undefined) process.env["PULUMI_CONFIG_PASSPHRASE"] = passphrase;
   const initArguments = ["init", reference, `--secrets-provider=${secretsProvider}`];
