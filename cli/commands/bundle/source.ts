@@ -27,9 +27,9 @@ import {
 import { sealedStackFile } from "../../shared/project/sealedStackFile";
 import { readStack, type StackOptions } from "../../shared/project/stack";
 import { Overrides } from "../../shared/setup/overrides";
+import { podNetworkFor } from "../../shared/setup/proposedNetwork";
 import { warn } from "../../shared/terminal/print";
-import { podNetworkFor } from "../init/podNetwork";
-import { knownProposal } from "../init/version";
+import { knownProposal } from "../../shared/versions/proposal";
 
 /** The options that choose the settings. */
 export interface SourceOptions extends StackOptions {
@@ -173,7 +173,7 @@ function proposal(settings: Tree, plugin: string): Tree {
  */
 function validated(file: StackFile): Spec {
   const checksAllLocalFiles = false;
-  const { spec } = resolveSettings(file, checksAllLocalFiles);
+  const { spec } = resolveSettings(file, { checksLocalFiles: checksAllLocalFiles });
   // `null` says that the secret `sshPrivateKey` is not known here.
   const problems = localFileProblems({ network: spec.network, addons: spec.addons }, null);
   if (problems.length === 0) return spec;

@@ -4,6 +4,14 @@
 import { asFailure, Failure, failureText } from "../../../config/common/failure";
 import { hostsOf } from "../../../config/facts/topology";
 import type { HostSpec, Spec } from "../../../config/schema/spec";
+import { hostAnswerIn, type Difference, type HostAnswer } from "../../shared/drift/hostAnswer";
+import {
+  containerdFile,
+  isManualUpgrade,
+  repairCommand,
+  resourcesThatUndo,
+  type RepairTarget,
+} from "../../shared/drift/repair";
 import { onFirstWorkingHost } from "../../shared/hosts/firstHost";
 import { inPool } from "../../shared/hosts/pool";
 import type { StackHosts } from "../../shared/hosts/stackHosts";
@@ -12,15 +20,7 @@ import { appliedIn, type ClusterState } from "../../shared/project/state";
 import { knownSecretsIn } from "../../shared/secrets/knownSecrets";
 import { commandFor } from "../../shared/terminal/commandFor";
 import { appliedManifests } from "./appliedManifests";
-import { hostAnswerIn, type Difference, type HostAnswer } from "./hostAnswer";
 import { compareObjects, type CheckedObjects, type ObjectDrift } from "./objectDrift";
-import {
-  containerdFile,
-  isManualUpgrade,
-  repairCommand,
-  resourcesThatUndo,
-  type RepairTarget,
-} from "./repair";
 
 /** What was found on a host. */
 export interface HostDrift {
@@ -150,7 +150,7 @@ async function checkObjects(
   if (controlPlanesThatAre("skipped").length === spec.controlPlanes.length)
     return unchecked("skipped", "all control planes are in maintenance");
   const appliedState = appliedIn(state);
-  // `applied(STEP)` is `undefined` if the step has never succeeded. `addons`, which installs the pod network, applies the first objects.
+  // `addons`, which installs the pod network, applies the first objects.
   if (appliedState.applied("addons") === undefined)
     return unchecked(
       "incomplete",
@@ -254,9 +254,15 @@ function resultOfHost(name: string, applied: AppliedHost, answer: HostAnswer): C
   ];
   const reasons = [
     applied.missing.length > 0 &&
-      `these steps have never succeeded: ${applied.missing.join(", ")}\n  fix: run \`pulumi up\``,
+      failureText(
+        `these steps have never succeeded: ${applied.missing.join(", ")}`,
+        "run `pulumi up`",
+      ),
     stepsWithoutBaseline.length > 0 &&
-      `these steps have not noted what they put there: ${stepsWithoutBaseline.join(", ")}\n  fix: run the repair, which overwrites manual changes of their files`,
+      failureText(
+        `these steps have not noted what they put there: ${stepsWithoutBaseline.join(", ")}`,
+        "run the repair, which overwrites manual changes of their files",
+      ),
   ].filter((reason) => reason !== false);
   if (reasons.length > 0)
     return { name, state: "incomplete", reason: reasons.join("\n"), differences, repairs };

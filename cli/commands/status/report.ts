@@ -4,15 +4,15 @@ import { styleText } from "node:util";
 
 import { withPrintableTexts } from "../../../components/text/printable";
 import { jsonText } from "../../../config/common/json";
+import { withGoneLogins } from "../../shared/health/goneHosts";
+import type { Status } from "../../shared/health/status";
+import { waitForHealth } from "../../shared/health/waitForHealth";
 import { StackHosts } from "../../shared/hosts/stackHosts";
 import type { ChosenStack, StackOptions } from "../../shared/project/configuration";
 import { readStack } from "../../shared/project/stack";
 import { withProgress } from "../../shared/terminal/progress";
-import { withGoneLogins } from "./goneHosts";
 import { metricsOf } from "./metrics";
 import { picture } from "./picture";
-import type { Status } from "./status";
-import { waitForHealth } from "./waitForHealth";
 
 /** The options of `kubeadm-ha status`. */
 export interface StatusOptions extends StackOptions {
@@ -57,6 +57,5 @@ export async function report(
 function formatStatus(status: Status, { json, metrics }: StatusOptions): string {
   if (json) return jsonText(status);
   if (metrics) return metricsOf(status);
-  // `picture` formats the status for a terminal. `withPrintableTexts` first makes the texts that come from hosts safe to print.
   return picture(withPrintableTexts(status), new Date(), (color, text) => styleText(color, text));
 }

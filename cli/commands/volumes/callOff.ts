@@ -3,7 +3,7 @@
 // - `live`: pods can mount it.
 // - `outgoing`, and later `sent-to-NODE`: the source's directory during a move, before and after it is handed over to the target.
 // - `incoming`, and later `verified`: the target's copy, before and after it is checked.
-import { asFailure, Failure } from "../../../config/common/failure";
+import { asFailure, Failure, failureText } from "../../../config/common/failure";
 import { warn } from "../../shared/terminal/print";
 import { claimsOf, type Inventory, type Move, type MovingVolume } from "./claims";
 import { deletedClaimsOf, groupOf, isBoundTo } from "./group";
@@ -107,14 +107,16 @@ export async function callOff(site: VolumeSite, plan: CallOffPlan): Promise<void
   if (rebinds) await claims.bind(move, "from");
   // "put-back" makes the source's directories `live` again.
   if (site.hasNode(move.from)) await directories.change("put-back", move);
-  // `restart` replaces the pods that have waited for the volumes.
   if (hasSource) await claims.restart(move, "from");
-  // `forget` deletes the cluster's record of the move. The target's copy is deleted last, and only if the source has the data.
+  // The target's copy is deleted last, and only if the source has the data.
   await claims.forget(move);
   if (!hasSource || !site.hasNode(move.to)) return;
   await directories.change("drop-copy", move).catch((error: unknown) => {
     warn(
-      `${move.to} may keep a copy, which no pod uses: ${asFailure(error).problem}\n  fix: delete the directories \`.pvc-*.incoming\` and \`.pvc-*.verified\` beside its volumes`,
+      failureText(
+        `${move.to} may keep a copy, which no pod uses: ${asFailure(error).problem}`,
+        "delete the directories `.pvc-*.incoming` and `.pvc-*.verified` beside its volumes",
+      ),
     );
   });
 }

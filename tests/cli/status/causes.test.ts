@@ -1,7 +1,7 @@
-import { nextStepOf } from "../../../cli/commands/status/nextStep";
 import { picture } from "../../../cli/commands/status/picture";
-import { observationsOf, statusOf, type Status } from "../../../cli/commands/status/status";
-import { waitForHealth } from "../../../cli/commands/status/waitForHealth";
+import { nextStepOf } from "../../../cli/shared/health/nextStep";
+import { observationsOf, statusOf, type Status } from "../../../cli/shared/health/status";
+import { waitForHealth } from "../../../cli/shared/health/waitForHealth";
 import type { StackHosts } from "../../../cli/shared/hosts/stackHosts";
 import { stackStepFailure } from "../../../cli/shared/hosts/stepFailure";
 import { Failure } from "../../../config/common/failure";
@@ -329,6 +329,7 @@ it("a Ready node whose network pod cannot start is asked, and names its damaged 
   answers = { w1: "containerd\tdamaged\tcontainerd's data are damaged\tinvalid database\n" };
   const status = await look();
   expect(status.problems).toMatchObject([{ name: "NodeNetworkDown", hosts: ["w1"] }]);
+  expect(Object.keys(status.problems[0])).toEqual(["name", "hosts", "text", "fix", "runbook"]);
   expect(textOf(status)).toContain(
     "Causes:\n  w1: containerd's data are damaged\n    invalid database\n\nTo repair w1, run:\n  kubeadm-ha repair w1\n",
   );
