@@ -1,8 +1,8 @@
-// Checks the stack file that `kubeadm-ha adopt` is about to write. Each problem becomes a "finding", an entry of the command's report.
-// A finding is an obstacle if it prevents the takeover, and otherwise a note.
+// Checks the stack file that `kubeadm-ha adopt` is about to write.
 import { existsSync } from "node:fs";
 
 import { warningsOf } from "../../../config/checks/warnings";
+import { splitFix } from "../../../config/common/failure";
 import type { Problem } from "../../../config/common/problem";
 import { valueAt } from "../../../config/common/tree";
 import {
@@ -18,7 +18,7 @@ import { withProgress } from "../../shared/terminal/progress";
 import { unchangeableSettings } from "./basics";
 import type { WholeDescription } from "./describeCluster";
 import type { Finding } from "./description";
-import { findingIn, obstacle, obstacleOf } from "./findings";
+import { note, obstacle, obstacleOf } from "./findings";
 import { openedPortLosses } from "./firewall";
 import type { FoundCluster } from "./foundCluster";
 import { podNetworkLosses } from "./podNetwork";
@@ -43,8 +43,8 @@ export async function checkPlannedStackFile(
       ...fileConflicts,
       ...problems.flatMap((problem) => obstaclesOfProblem(problem, description)),
     ];
-  // `false` skips the check of local files, because some of them are not written yet.
-  const settings = resolveSettings(file, false);
+  // Some of the local files are not written yet.
+  const settings = resolveSettings(file, { checksLocalFiles: false });
   // The user's --set and --settings may have overridden a value that the takeover cannot change.
   const forbiddenChanges = Object.entries(unchangeableSettings(cluster))
     .filter(([path, value]) => valueAt(settings.spec, path) !== value)
@@ -54,7 +54,7 @@ export async function checkPlannedStackFile(
         "leave that setting out of --set and --settings",
       ),
     );
-  const warnings = warningsOf(file, settings.spec).map((text) => findingIn("note", text));
+  const warnings = warningsOf(file, settings.spec).map(({ problem, fix }) => note(problem, fix));
   // The hosts are only checked against settings that the takeover could apply.
   const hostFindings =
     forbiddenChanges.length > 0 ? [] : await preflightFindings(settings, sshRoute, connections);
@@ -67,9 +67,9 @@ export async function checkPlannedStackFile(
 
 /** Validates the stack file. A missing local file is no problem if it is one of those that `adopt` will write beside the stack file. */
 function validationProblems(file: StackFile, { files }: WholeDescription): readonly Problem[] {
-  const validate = ({ checksLocalFiles }: { checksLocalFiles: boolean }): readonly Problem[] => {
+  const validate = (options: { checksLocalFiles: boolean }): readonly Problem[] => {
     try {
-      resolveSettings(file, checksLocalFiles);
+      resolveSettings(file, options);
       return [];
     } catch (error) {
       if (error instanceof InvalidStackFile) return error.problems;
@@ -97,8 +97,8 @@ function obstaclesOfProblem({ path, message }: Problem, { findings }: WholeDescr
       "correct that in the cluster, or in the stack file with --set PATH=VALUE, where null removes a setting";
     return [obstacle(`the stack file would be invalid at ${path}: ${message}`, fix)];
   }
-  const isAboutKey = ({ kind, what }: Finding): boolean =>
-    kind === "obstacle" && what.includes(`/${key}`);
+  const isAboutKey = ({ kind, problem }: Finding): boolean =>
+    kind === "obstacle" && problem.includes(`/${key}`);
   if (findings.some(isAboutKey)) return [];
   // The message is "PROBLEM; FIX". Its FIX is meant for a user who has set the key by hand, so the obstacle gets another fix.
   const [what = ""] = message.split("; ");
@@ -118,7 +118,7 @@ async function preflightFindings(
     const { problems, warnings } = await withProgress("checking the requirements", checking);
     return [
       ...problems.flatMap(unmetRequirements),
-      ...warnings.map((text) => withHostSeparated(findingIn("note", text))),
+      ...warnings.map((text) => findingIn("note", text)),
     ];
   } catch (error) {
     return [obstacleOf(error)];
@@ -132,7 +132,7 @@ async function preflightFindings(
 function unmetRequirements(problem: string): Finding[] {
   const usualFix = "correct that on the host";
   const [heading = "", ...entries] = problem.split("\n  - ");
-  if (entries.length === 0) return [withHostSeparated(findingIn("obstacle", problem, usualFix))];
+  if (entries.length === 0) return [findingIn("obstacle", problem, usualFix)];
   const hosts = /^(\S+): does not meet/m.exec(heading)?.slice(1) ?? [];
   return entries.map((entry) => {
     const [, what = entry, fix = usualFix] = /^(.*?); ([^]*)$/.exec(entry) ?? [];
@@ -140,8 +140,12 @@ function unmetRequirements(problem: string): Finding[] {
   });
 }
 
-/** Moves the host's name out of a text such as "w1: preflight: …" into `hosts`, so that equal findings of several hosts can be merged. */
-function withHostSeparated(finding: Finding): Finding {
-  const [, host, what] = /^(\S+): preflight: ([^]*)$/.exec(finding.what) ?? [];
-  return host === undefined || what === undefined ? finding : { ...finding, hosts: [host], what };
+/**
+ * Turns a message of the preflight script, such as "w1: preflight: …", into a finding. The host's name moves into `hosts`, so that equal
+ * findings of several hosts can be merged.
+ */
+function findingIn(kind: Finding["kind"], printed: string, usualFix?: string): Finding {
+  const { problem: whole, fix = usualFix } = splitFix(printed);
+  const [, host, problem = whole] = /^(\S+): preflight: ([^]*)$/.exec(whole) ?? [];
+  return { kind, hosts: host === undefined ? [] : [host], problem, fix };
 }

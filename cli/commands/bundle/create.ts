@@ -1,6 +1,6 @@
-// `kubeadm-ha bundle create`: fills a directory with all that a site without internet access needs for a cluster: packages, images,
-// etcd's archives, charts, and Pulumi's plugins. Its manifest.json lists every file with its digest.
-// Each `gather…` function downloads one kind of content. `layout` has the names of the bundle's own files, such as CONTENTS.md.
+// `kubeadm-ha bundle create`: fills a directory with all that a site without internet access needs for a cluster: packages, images, etcd's
+// archives, charts, and Pulumi's plugins. Its manifest.json lists every file with its digest. Each `gather…` function downloads one kind of
+// content.
 import { existsSync, mkdirSync, readdirSync } from "node:fs";
 import path from "node:path";
 
@@ -18,7 +18,7 @@ import { unknownReleaseWarning } from "../../shared/downloads/downloads";
 import { packageVersion } from "../../shared/terminal/packageDirectory";
 import { print, warn } from "../../shared/terminal/print";
 import { withProgress } from "../../shared/terminal/progress";
-import { minorsBetween, requireOnTheWay, versionsOnRoute } from "../upgrade/route";
+import { minorsBetween, requireOnTheWay, versionsOnRoute } from "../../shared/versions/route";
 import { gatherArchives } from "./archives";
 import { gatherCharts } from "./charts";
 import { contentsOf, purposeOf, sizeText, title } from "./contents";

@@ -1,5 +1,5 @@
 // The work of `kubeadm-ha maintenance`. Each host in turn is drained, updated, and rebooted or restarted, and must work again before the
-// next host begins. The time in which a node is drained is its "turn".
+// next host begins.
 //
 // A host goes through the steps `begin-maintenance` (leave service, update, reboot), `verify-host` and `end-maintenance`. `askNeeds` runs
 // the step `plan-maintenance`, which reports what a host needs. Keys in capitals are parameters of these steps. A "call" is one execution
@@ -14,6 +14,7 @@ import { asFailure, Failure, ignoreFailure } from "../../../config/common/failur
 import { sha256Of } from "../../../config/common/sha256";
 import { endpointOf, managedLoadBalancerOf } from "../../../config/facts/topology";
 import type { Spec } from "../../../config/schema/spec";
+import { requireSmokeTest } from "../../shared/health/probe";
 import { guardExistingEtcd } from "../../shared/hosts/existingEtcd";
 import {
   availableLoadBalancersOf,
@@ -28,7 +29,6 @@ import { inPool } from "../../shared/hosts/pool";
 import type { StackHosts } from "../../shared/hosts/stackHosts";
 import { withProgress } from "../../shared/terminal/progress";
 import type { NodeTurns } from "../../shared/turns/nodeTurns";
-import { requireSmokeTest } from "../status/probe";
 import { askNeeds, mayReboot, needsWork, type Needs } from "./needs";
 
 /** What to do on each host. */

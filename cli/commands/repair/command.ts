@@ -3,13 +3,13 @@ import { Option, type Command } from "commander";
 
 import { asFailure } from "../../../config/common/failure";
 import { jsonText } from "../../../config/common/json";
+import { waitForHealth } from "../../shared/health/waitForHealth";
 import { namedHost } from "../../shared/hosts/namedHost";
 import { StackHosts } from "../../shared/hosts/stackHosts";
 import { readStack } from "../../shared/project/stack";
 import { stackCommand } from "../../shared/terminal/commandLine";
 import { confirm, yesOption } from "../../shared/terminal/confirm";
 import { note, print } from "../../shared/terminal/print";
-import { waitForHealth } from "../status/waitForHealth";
 import type { RepairOptions } from "./context";
 import { patientOf } from "./patient";
 import { partsWithData } from "./plan";
@@ -54,11 +54,9 @@ async function run(name: string, options: Options): Promise<void> {
   try {
     const stack = await readStack(options);
     const { spec } = stack.settings;
-    // The "patient" is the host to repair, as Pulumi's state describes it.
     const patient = patientOf(namedHost(stack.settings, name).host, await stack.state());
-    // `StackHosts` runs steps on the hosts over SSH. It prints this advice if a signal, such as Ctrl-C, ends the command.
     const advice = `\nThe repair is not finished. Run \`kubeadm-ha repair ${name}\` again.\n`;
-    const hosts = new StackHosts(stack, options.dryRun ? "" : advice);
+    const hosts = new StackHosts(stack, { adviceAfterCtrlC: options.dryRun ? "" : advice });
     // The cluster's lock is refused while another operation is under way. A dry run changes nothing, and needs no lock.
     if (!options.dryRun) await hosts.lock("kubeadm-ha repair");
     await repair({

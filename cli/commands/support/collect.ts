@@ -16,6 +16,7 @@ import {
   type HostEntry,
 } from "../../../config/facts/topology";
 import type { Spec } from "../../../config/schema/spec";
+import { waitForHealth } from "../../shared/health/waitForHealth";
 import { onFirstWorkingHost } from "../../shared/hosts/firstHost";
 import { logsOf } from "../../shared/hosts/logSources";
 import { inPool } from "../../shared/hosts/pool";
@@ -28,7 +29,6 @@ import { knownSecretsIn } from "../../shared/secrets/knownSecrets";
 import { redactor } from "../../shared/secrets/redact";
 import { packageVersion } from "../../shared/terminal/packageDirectory";
 import { withProgress } from "../../shared/terminal/progress";
-import { waitForHealth } from "../status/waitForHealth";
 import { resourcesText, runsText, settingsText } from "./stackFacts";
 
 /**
@@ -97,7 +97,6 @@ export async function collect(
     addSections("cluster", () => describeCluster(spec, hosts)),
   ]);
   await withProgress("reading the cluster's objects", readingCluster);
-  // `inPool` limits how many hosts are read at the same time.
   const readingHosts = inPool(hostsToDescribe, (entry) =>
     addSections(`hosts/${entry.host.name}`, () =>
       hosts.run(entry.host.name, "describe-host", hostParameters(entry, spec), hostTimeoutSignal()),

@@ -1,4 +1,5 @@
 import { adviceOf } from "../../../config/checks/advice";
+import { objectionText } from "../../../config/common/failure";
 import { weakenedControls } from "../../../config/presets/weakenedControls";
 import { resolveSettings } from "../../../config/settings/stackSettings";
 import { stackFileOf } from "../../../config/sources/stackFile";
@@ -110,7 +111,9 @@ it("a pool may have empty sections, and a lost worker leaves its pool", () => {
   const file = withPools([{ name: "a", labels: null, kubelet: null }], [{ pool: "a", gone: true }]);
   const texts = Object.entries({ ...file, ...agent }).map(([k, v]) => [k, JSON.stringify(v)]);
   const names = { fileName: "Pulumi.a.yaml", defaultName: "a", encryptedKeys: [] };
-  const { spec, lostHosts } = resolveSettings(stackFileOf(names, Object.fromEntries(texts)), false);
+  const { spec, lostHosts } = resolveSettings(stackFileOf(names, Object.fromEntries(texts)), {
+    checksLocalFiles: false,
+  });
   expect([spec.workers.length, lostHosts.length]).toEqual([0, 1]);
 });
 
@@ -119,7 +122,9 @@ it("a pool that weakens the hardened profile gets one warning", () => {
     [{ name: "a", kubelet: { seccompDefault: false } }],
     [{ pool: "a" }, { pool: "a", kubelet: { readOnlyPort: 10255 } }],
   );
-  const warnings = weakenedControls(specOf({ ...file, profile: "hardened" }), {});
+  const warnings = weakenedControls(specOf({ ...file, profile: "hardened" }), {}).map(
+    objectionText,
+  );
   expect(warnings.map((one) => one.split(" ")[0])).toEqual([
     "pools[0].kubelet.seccompDefault",
     "workers[1].kubelet.readOnlyPort",
@@ -128,7 +133,7 @@ it("a pool that weakens the hardened profile gets one warning", () => {
 
 it("a pool's limit above the one for all workers gets a warning", () => {
   const advice = (ofAll: number) =>
-    adviceOf(specOf(withPools([{ name: "a", workersAtOnce: 3 }], [], ofAll)));
+    adviceOf(specOf(withPools([{ name: "a", workersAtOnce: 3 }], [], ofAll))).map(objectionText);
   expect(advice(2)).toEqual([expect.stringMatching(/^pools\[0\]\.workersAtOnce has no effect/)]);
   expect(advice(3)).toEqual([]);
 });

@@ -1,8 +1,5 @@
 // Decides what `kubeadm-ha adopt` does with an external etcd. If our systemd service can replace the user's, kubeadm-ha manages etcd from
 // then on (`etcd.topology: external`). Otherwise the user keeps managing it, and the stack only connects to it (`existing`).
-//
-// The result has settings for the stack file, and "findings" for the user's report: an `obstacle` prevents the takeover, a `restart`
-// announces a restart, and a `note` only informs. A `Client` is an API server, with the endpoints and files by which it reaches etcd.
 import { z } from "zod";
 
 import { etcdReleases } from "../../../../components/render/hosts/packages";
@@ -58,8 +55,8 @@ export async function describeEtcd(
     // The topology cannot change after the takeover, so only `Unmanageable` leads to the fallback `existing`. Any other error, such as a
     // failed login, may be temporary. The command then fails, and the user decides.
     if (!(error instanceof Unmanageable)) {
-      const { what, fix } = obstacleOf(error);
-      throw new Failure(`etcd cannot be taken over: ${what}`, `${fix}; or ${keepExistingFix}`);
+      const { problem, fix } = obstacleOf(error);
+      throw new Failure(`etcd cannot be taken over: ${problem}`, `${fix}; or ${keepExistingFix}`);
     }
     const reasonLines = error.reasons.map((reason) => `\n- ${reason}`).join("");
     const why = `because kubeadm-ha cannot manage it:${reasonLines}`;
@@ -127,7 +124,7 @@ function memberNotes({ host: { name }, service: { unit, data, options } }: Membe
   const memberName = options.get("name") ?? "default";
   if (memberName !== name)
     changes.push(`the member ${memberName} gets this name, and keeps its id`);
-  return changes.map((what) => note([name], what));
+  return changes.map((problem) => note([name], problem));
 }
 
 function unmanagedNote(why: string): Finding {
@@ -195,6 +192,6 @@ function apiServerRestarts(clients: readonly Client[], endpoints: readonly strin
     );
 }
 
-function note(hosts: readonly string[], what: string): Finding {
-  return { kind: "note", hosts, what };
+function note(hosts: readonly string[], problem: string): Finding {
+  return { kind: "note", hosts, problem };
 }

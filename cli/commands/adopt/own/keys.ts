@@ -43,8 +43,8 @@ export function keysOf(spec: Spec, stackEntries: Files, hosts: readonly HostIden
   const keyNames = ownKeyNames.filter((name) => isStacked || name !== "etcd/ca");
   const added: Record<string, string> = {};
   const findings: Finding[] = [];
-  const reportObstacle = (what: string, fix: string): void =>
-    void findings.push({ kind: "obstacle", hosts: nodeNames, what, fix });
+  const reportObstacle = (problem: string, fix: string): void =>
+    void findings.push({ kind: "obstacle", hosts: nodeNames, problem, fix });
 
   /** Returns the file's text, and reports an obstacle if the nodes that have the file disagree. */
   const commonText = (file: string, texts: readonly (string | undefined)[]): string | undefined => {
@@ -70,7 +70,6 @@ export function keysOf(spec: Spec, stackEntries: Files, hosts: readonly HostIden
     else reportObstacle(`no control plane has ${path}`, "put a copy of the file there");
   }
   // A key that the stack lacks is added. A key that the stack has is compared with the nodes' key by its certificate or public key.
-  // `parseOwnKeys` takes the JSON text of a secret `pki`, and returns the keys by name.
   const onHosts = parseOwnKeys(JSON.stringify(filesOnHosts));
   const inStack = parseOwnKeys(JSON.stringify(stackEntries));
   for (const name of keyNames) {

@@ -32,8 +32,6 @@ export function kubesprayHosts(inventory: Inventory, file: string): HostList {
   }
   const variables = inventory.variables();
   const directory = path.dirname(absolutePath(file));
-  // A `Section` has one host's variables, and tracks which of them were read, so that the others can be reported as not imported. Its
-  // methods `text` and `address` read the first of the named variables that has a value. `peek` leaves a variable marked as unread.
   const sectionOf = (name: string): Section => {
     const builtIn = { inventory_hostname: name, inventory_dir: directory };
     return new Section(withReferences(variables.get(name) ?? {}, builtIn), `${file}: ${name}`);
@@ -106,8 +104,14 @@ function misplacedNameWarnings(inventory: Inventory, file: string): string[] {
     .misplacedNames()
     .map(({ group, name, is }) =>
       is === "group"
-        ? `${file}: ${name} is a group, but ${group} has it as a host; did you mean [${group}:children]?\n  fix: move ${name} below [${group}:children], or in YAML below that group's \`children:\``
-        : `${file}: ${name} is a host, but ${group} has it as a group, which is empty; did you mean [${group}]?\n  fix: move ${name} below [${group}], or in YAML below that group's \`hosts:\``,
+        ? failureText(
+            `${file}: ${name} is a group, but ${group} has it as a host; did you mean [${group}:children]?`,
+            `move ${name} below [${group}:children], or in YAML below that group's \`children:\``,
+          )
+        : failureText(
+            `${file}: ${name} is a host, but ${group} has it as a group, which is empty; did you mean [${group}]?`,
+            `move ${name} below [${group}], or in YAML below that group's \`hosts:\``,
+          ),
     );
 }
 
