@@ -26,6 +26,7 @@ unset {http,https,all,no}_proxy {HTTP,HTTPS,ALL,NO}_PROXY
 # Exception for CLUSTER_ID: see HOST_NAME.
 # Exception for KUBERNETES_VERSION: it and ETCD_TOPOLOGY say what kind of cluster this is, which nearly every part of a node must know.
 # Exception for ETCD_TOPOLOGY: see KUBERNETES_VERSION.
+# Exception for READ_SECONDS: it is the time limit of every single reading of `status`, down to the requests of curl and etcdctl.
 # Exception for STEP: every message names the step that runs.
 STEP=${STEP:-step}
 # Exception for WITHOUT_LOCK: a step that sets it to `yes` need not bring lock.sh.
