@@ -35,8 +35,7 @@ export function allAddonsOf(
     ...(network.cni.plugin !== "none" && { wait: true }),
   });
   if (ingress?.enabled) {
-    // Traefik's objects depend on whether the user's add-ons bring the Gateway API's CRDs, or ingress-nginx's IngressClass. An add-on's
-    // contents list its `objects`, and the `apis` that its CRDs serve. A rendered chart has its contents already. Other add-ons are parsed.
+    // Traefik's objects depend on whether the user's add-ons bring the Gateway API's CRDs, or ingress-nginx's IngressClass.
     const contentsOf = (addon: Addon): AddonContents =>
       charts?.addons.get(addon.name)?.contents ?? cachedContents(addon);
     const hasGateways = (addon: Addon): boolean =>

@@ -106,7 +106,6 @@ export function resolveConfig(file: StackFile): ClusterConfig {
   const { cni } = spec.network;
   const etcdAccess = parseEtcdAccess(file.pki);
   const passwords = parseRegistryPasswords(file.registryPasswords);
-  // `chartSecrets` has secret values for Helm charts. They may be set but unknown, as in a preview. `renderCharts` then gets `undefined`.
   const areSecretsUnknown = file.unreadSecrets?.includes("chartSecrets") === true;
   const secrets = areSecretsUnknown ? undefined : parseChartSecrets(file.chartSecrets);
   const charts = orRunError(() =>
@@ -116,7 +115,6 @@ export function resolveConfig(file: StackFile): ClusterConfig {
     ...settings,
     sshPrivateKey: sshPrivateKey(spec, file.sshPrivateKey),
     aptKey: apt && readLocalFile(apt.keyFile)?.trim(),
-    // Each chart has two renderings. The `applied` one has the real secrets, and the other one has dummy values for previews.
     cniManifest:
       cni.plugin === "manifest" ? readLocalFile(cni.file) : charts.network?.applied.manifest,
     addons: allAddonsOf(spec, charts, "applied", settings.lostHosts),

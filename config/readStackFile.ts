@@ -61,8 +61,7 @@ function textAndTagsOf(file: StackFile): Pick<StackFile, "text" | "tags"> {
   const tags = stackTagsIn(contents, pulumi.getProject());
   const passed = passedSettingsOf(file);
   if (contents !== "" && text && isSourceOf(text, passed)) return { text, tags };
-  // The text does not match, but its tags may still matter. YAML reads the `!` in `run: ! kubectl` as a tag, and Pulumi silently drops it,
-  // so that the program gets `kubectl`. The user must be told. A tag is kept if Pulumi has passed the tagged value at the tag's path.
+  // The text does not match, but its tags may still matter. A tag is kept if Pulumi has passed the tagged value at the tag's path.
   const passedValueAt = (path: StackTag["setting"]): unknown =>
     path?.reduce<unknown>((parent, key) => (parent as Tree | undefined)?.[key], passed);
   const wasPassed = ({ setting, value }: StackTag): boolean =>

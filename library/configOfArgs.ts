@@ -66,9 +66,8 @@ export async function configOfArgs(
   return {
     ...config,
     ...unreadSecretsAsOutputs(args, config, secrets.unread),
-    // These are the awaited arguments, without the secrets. The state stores them, because no stack file has them.
+    // The state stores the arguments, because no stack file has them.
     args: values,
-    // For each host, these are the user's resources that create its machine, such as a cloud's VM.
     createdBy: resourcesByHost(settled, hostNames),
   };
 }
@@ -123,7 +122,6 @@ function unreadKeys(pki: NonNullable<HighlyAvailableClusterArgs["pki"]>): GivenK
   const isPending = pulumi.Output.isInstance(pki) || pki instanceof Promise;
   const names = ownKeyNames.filter((name) => isPending || `${name}.key` in pki);
   const privateKey = pulumi.secret(pki).apply(() => "mocked");
-  // `publicPart` stands for the key's certificate or public key, which is no secret.
   const key = { privateKey, publicPart: pulumi.unsecret(privateKey) };
   return new Map(names.map((name) => [name, key]));
 }

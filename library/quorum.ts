@@ -17,12 +17,12 @@ import type { StackSettings } from "../config/settings/stackSettings";
  * @throws RunError for such a run, unless the run also restores etcd.
  */
 export function refuseLossOfEtcd(name: string, state: StackState, settings: StackSettings): void {
-  // Each run stores a record of its settings, which says which machine is behind each host's name. This compares the last with the next.
+  // Each run stores a record of its settings. This compares the last with the next.
   const previousRecord = state.settings;
   const presentRecord = recordOf(settings);
   // Before the step `init` has created the cluster, there is no data to lose.
   if (previousRecord === undefined || !state.has("init")) return;
-  // A record's `restore` is the setting `restore.reason`. A new reason starts a restore, which brings the data back from a copy.
+  // A new `restore.reason` starts a restore, which brings the data back from a copy.
   const startsRestore =
     presentRecord.restore !== undefined && presentRecord.restore !== previousRecord.restore;
   if (startsRestore) return;
@@ -41,7 +41,7 @@ export function refuseLossOfEtcd(name: string, state: StackState, settings: Stac
     ),
   );
   const remaining = members.filter((member) => !replaced.includes(member));
-  // `absent` has the remaining members that are down already. `lostHosts` has the entries with `gone: true`, which `spec` lacks.
+  // `absent` has the remaining members that are down already.
   const absent = [...settings.lostHosts, ...hostEntriesOf(settings.spec)]
     .filter(({ host }) => host.gone || host.maintenance)
     .map(({ host }) => host.name)

@@ -12,7 +12,6 @@ import { entryPoints, gatewayGroup } from "./traefik";
 
 /** Returns the Kubernetes objects of all policies: each policy, and its binding. */
 export function ingressPolicies(settings: IngressSpec, kubernetesVersion: string): object[] {
-  // `annotations` has the rules for Traefik's own IngressClass. `nginx` is set if Traefik also serves the class of ingress-nginx.
   const { className, isDefault, own: healthIngress, annotations, nginx } = ingressRulesOf(settings);
   // If Traefik's class is the default, Traefik also serves Ingresses that name no class. The empty string stands for those.
   const classes = isDefault ? [className, ""] : [className];
@@ -133,7 +132,6 @@ function listenerPolicy(): object[] {
  * Refuses a Secret or a ConfigMap that has a file's path in place of a certificate or a key. Traefik would read that file in its own pod,
  * and an endless file would kill all of Traefik's pods.
  *
- * @param resource `secrets` or `configmaps`.
  * @param keys the keys of the object's `data` to check.
  * @param isPath gets the CEL expression for a value, and returns the CEL condition that the value is a path.
  */

@@ -38,7 +38,6 @@ export function localStorageObjects(spec: Spec, directory: string): object[] {
       metadata: { ...metadata, name: helperAccount },
       automountServiceAccountToken: false,
     },
-    // `read` has the verbs get, list and watch.
     ...grant("Role", name, [
       { apiGroups: [""], resources: ["pods"], verbs: [...read, ...write] },
       { apiGroups: [""], resources: ["configmaps", "pods/log"], verbs: read },

@@ -26,7 +26,7 @@ export interface Archive {
  * Takes a chart's archive from its file, from the cache or from its repository. The archive must have the digest in the stack file, so the
  * result does not depend on what this machine has cached.
  *
- * @throws ChartFault, whose second argument names the chart's setting that is at fault, such as `digest`.
+ * @throws ChartFault
  */
 export function archiveOf(helm: Helm, chart: ChartSpec, logins: RegistryLogins): Archive {
   const { file, name, version, digest: pinnedDigest } = chart;
@@ -34,7 +34,6 @@ export function archiveOf(helm: Helm, chart: ChartSpec, logins: RegistryLogins):
   const chartLabel = file ?? `${name ?? ""} ${version ?? ""}`;
   if (bytes === undefined)
     throw new ChartFault(whyUnreadable(chartLabel) ?? "cannot be read", "file");
-  // Helm gets a copy of the archive in its private working directory.
   const path = helm.write("chart.tgz", bytes);
   const files = unpack(bytes);
   const archiveVersion = versionIn(files);

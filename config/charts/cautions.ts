@@ -46,7 +46,6 @@ function renderUpgrade({ helm, entry, archive, call }: ChartWithValues): Renderi
     ...call,
     isUpgrade: true,
   });
-  // `renderingOf` takes Helm's output for an installation and for an upgrade. This one output serves as both.
   return error ?? renderingOf(stdout, stdout);
 }
 
@@ -109,8 +108,6 @@ function lookupCautions(
   shown: Rendering,
   checksUpgrade: boolean,
 ): string[] {
-  // `outsideLookups` are the calls that look for objects which the chart does not create. `changesFromOwnObjects` says how the rendering
-  // changes if the other calls find the chart's own Secrets and ConfigMaps.
   const { outsideLookups, changesFromOwnObjects, whyIncomplete } = lookupsOf(
     chart,
     shown,
@@ -131,8 +128,8 @@ function lookupCautions(
 }
 
 /**
- * Says which objects a template could change or add if its `lookup` found something. `source` is the template's path, and `wanted` names
- * the object that it looks for. Returns `undefined` if the template is a hook that never runs.
+ * Says which objects a template could change or add if its `lookup` found something. Returns `undefined` if the template is a hook that
+ * never runs.
  */
 function describeLookup(
   { source, wanted }: Lookup,

@@ -68,7 +68,6 @@ export class ChartCopy {
       values: this.rewritten(call.values),
       valuesFile: withActions(valuesFileOf(entry), this.rewrite),
     });
-    // `renderingOf` takes Helm's output for an installation and for an upgrade. This one output serves as both.
     return (
       error ?? withoutSkippedHooks(renderingOf(stdout, stdout, entry.chart.uninstallHooks), entry)
     );

@@ -22,8 +22,6 @@ const dockerHub = "https://index.docker.io/v1/";
 /**
  * Downloads a chart's archive from its repository or its registry.
  *
- * @param helm runs `helm` with a private temporary directory. `helm.path` names a file there. `helm.write` writes a file, and
- *   returns its path.
  * @throws ChartFault if the download fails.
  */
 export function downloadChart(

@@ -1,4 +1,4 @@
-// Runs Helm on the user's machine, for the Helm charts that a stack file names. A `ChartFault` is an error about such a chart.
+// Runs Helm on the user's machine, for the Helm charts that a stack file names.
 import { spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

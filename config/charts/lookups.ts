@@ -42,7 +42,6 @@ const maxTemplates = 12;
  * because a helper template only sees the argument that it was given. A call is reported for the template in whose rendering it runs. If
  * that template passes the result on, as through `.Values`, the templates that use the result are not reported.
  *
- * @param subject the chart's archive, its entry in the stack file, and its values.
  * @param ordinaryRendering the rendering of the unchanged chart, which tells which Secrets and ConfigMaps are the chart's own.
  * @param checksUpgrade whether the chart is also rendered as an upgrade, which can take other branches.
  */
@@ -51,7 +50,6 @@ export function lookupsOf(
   ordinaryRendering: Rendering,
   checksUpgrade: boolean,
 ): Lookups {
-  // In this copy of the chart, every action has gone through `redirectToStub`.
   const copy = new ChartCopy(subject, redirectToStub);
   const ownByArguments = madeUpOwnObjects(ordinaryRendering, subject.entry.namespace);
   const hasOwnObjects = Object.keys(ownByArguments).length > 0;

@@ -203,7 +203,7 @@ function addonOf(
     documents.map(({ text }) => text).join("");
   const events = hookEvents.filter((event) => rendering[event].length > 0);
   // The revision is a digest of the parsed documents, because another release of Helm may print them with other white space. It covers the
-  // objects and the hooks around an installation or upgrade (`changeEvents`).
+  // objects and the hooks around an installation or upgrade.
   const contents = (["objects", ...changeEvents] as const).map((part) =>
     rendering[part].flatMap(({ text }) => valuesInYaml12(text)),
   );

@@ -74,7 +74,6 @@ export function renderCharts(spec: Spec, access: ChartAccess): RenderedCharts {
     ]);
     return charts;
   } finally {
-    // This deletes Helm's private working directory.
     helm.remove();
   }
 }

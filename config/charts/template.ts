@@ -1,4 +1,4 @@
-// Renders one of the stack file's charts with `helm template`, on the user's machine. A `ChartEntry` is the add-on that names the chart.
+// Renders one of the stack file's charts with `helm template`, on the user's machine.
 import type { ChartEntry } from "../facts/charts";
 import { readLocalFile } from "../sources/readLocalFile";
 import type { Archive } from "./archive";

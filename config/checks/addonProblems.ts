@@ -32,7 +32,6 @@ export function addonProblems({ addons }: Settings<"addons">): Problem[] {
     if (objects.length + faults.length === 0) {
       messages.push(`${file ?? name} has no objects; to remove an add-on, delete its entry`);
     }
-    // `objectsOf` gives the add-on's namespace to the objects that have none, so the comparison sees them as they are applied.
     for (const object of objectsOf(addon, { objects, faults })) {
       const place = placeOf(object.line);
       const title = `the ${object.kind} ${object.name}`;

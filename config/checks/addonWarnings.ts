@@ -14,7 +14,6 @@ import { readManifest, type ManifestObject } from "../sources/manifest";
 export function addonWarnings(spec: Pick<Spec, "addons">): Objection[] {
   const addons = addonsOf(spec).map((addon) => {
     const manifest = readManifest(addon.manifest);
-    // `skipped` has the Helm hooks in the manifest that are never applied. `objectsOf` gives all other objects, with their namespaces.
     const skipped = manifest.objects.filter((object) => isSkipped(addon, object));
     return { name: addon.name, skipped, objects: objectsOf(addon, manifest) };
   });

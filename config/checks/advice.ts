@@ -38,7 +38,6 @@ function zoneAdvice(spec: Spec): readonly Objection[] {
   const zones = zonesOf(hostsOf(spec));
   if (zones.length < 2) return [];
 
-  // `etcd.hosts` are the stack file's hosts with a member, and `etcd.size` is the number of all members.
   const etcd = etcdPlacementOf(spec);
   return [
     ...zoneFailureAdvice("etcd members", etcd.hosts, quorumOf(etcd.size), "three", etcd.size),

@@ -1,6 +1,6 @@
 // Checks the user's configuration files for the API server, such as an audit policy, against config/facts/apiServerFiles.ts. An API server
 // that cannot parse one of its files does not start. No message here quotes a file's values, which may be secret.
-// A "fault" is the text that says what is wrong with a file. A `Problem` adds the path of the setting, for the user's report.
+// A "fault" is the text that says what is wrong with a file.
 import { YAMLException } from "js-yaml";
 import { minor as minorOf } from "semver";
 
@@ -50,13 +50,10 @@ function problemsOnNode(spec: Spec, secretFiles: ControlPlaneFiles): Problem[] {
     .join();
   const server: ApiServer = { version, args: new Map(argumentList), gates };
   const problems: Problem[] = [];
-  // `argument` is a flag that names a file, such as `authentication-config`, and `format` says what the API server demands of that file.
   for (const [argument, format] of Object.entries(apiServerFiles)) {
     const file = server.args.get(argument);
-    // The API server reads some files only if a second argument is set too.
     const lacksSecondArgument = format.readWith !== undefined && !server.args.get(format.readWith);
     if (!file || lacksSecondArgument) continue;
-    // `excludes` matches the arguments that cannot be combined with this file.
     const conflictingArguments = [...server.args.keys()].filter((name) =>
       format.excludes?.test(name),
     );
@@ -73,7 +70,6 @@ function problemsOnNode(spec: Spec, secretFiles: ControlPlaneFiles): Problem[] {
     // The argument may name a file that the stack does not provide, and whose text is therefore unknown.
     if (name === undefined) continue;
     const text = providedFiles[name];
-    // `sealedValue` stands in for a secret that has not been decrypted.
     if (text === undefined || text === sealedValue) continue;
     // The user can switch the check of a file off.
     if (allowUnknownKeys.includes(`kubernetes.files.${name}`)) continue;
@@ -103,7 +99,6 @@ function faultsIn(
   server: ApiServer,
   isSecret: boolean,
 ): string[] {
-  // A "strict" API server refuses unknown fields and repeated keys in this file. `strictFrom` is the first minor version that does.
   const isStrict = minorOf(server.version) >= (format.strictFrom ?? Infinity);
   let content: Tree;
   try {
@@ -114,23 +109,19 @@ function faultsIn(
     // js-yaml's types promise a `mark`, but not every error has one.
     const line = (error.mark as typeof error.mark | undefined)?.line;
     const place = line === undefined ? "" : ` in or before its line ${line + 1}`;
-    // `publicReason` gives the parser's reason without any text from the file.
     return [`it is not valid YAML${place}: ${publicReason(error)}`];
   }
-  // A format without a `kind` only has to be YAML.
   if (format.kind === undefined) return [];
   // Kubernetes finds these two fields in any mix of uppercase and lowercase.
   const [kind, apiVersion] = ["kind", "apiversion"].map(
     (name) => Object.entries(content).find(([key]) => key.toLowerCase() === name)?.[1],
   );
-  // Some files have an older or shorter form, which needs no `kind` and is not checked further.
   if (format.hasOtherForm?.({ ...content, kind, apiVersion })) return [];
   if (kind !== format.kind) return [`it needs \`kind: ${format.kind}\``];
   if (!hasKnownFormats(server.version)) return [];
 
   const faults: string[] = [];
   const usableApiVersions = namesInVersion(format.apiVersions, server);
-  // Before the minor version `versionedFrom`, the API server ignores this file's apiVersion.
   const checksApiVersion = minorOf(server.version) >= (format.versionedFrom ?? 0);
   if (checksApiVersion && !usableApiVersions.some((name) => name === apiVersion)) {
     faults.push(
@@ -230,7 +221,6 @@ function valueFault(field: Field, format: ApiServerFile, { args }: ApiServer): s
   if (needsHttps && typeof value === "string" && !isHttpsOrEmpty(value)) {
     return `${path} must begin with https://`;
   }
-  // `excludesWith` maps the path of a field to the argument that must not be set beside it.
   const conflictingArgument = new Map(Object.entries(format.excludesWith ?? {})).get(path);
   if (conflictingArgument === undefined || value === null || !args.has(conflictingArgument))
     return undefined;

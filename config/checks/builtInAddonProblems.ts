@@ -18,7 +18,6 @@ export function builtInAddonProblems(
   contents?: readonly AddonContents[],
 ): Problem[] {
   if (!settings.ingress?.enabled && !settings.localStorage?.enabled) return [];
-  // `shown.manifest` lists an add-on's objects as a preview shows them. Only the values of Secrets and large schemas are left out there.
   return (contents ?? addonsOf(settings).map(cachedContents)).flatMap(({ shown }, index) =>
     (shown["manifest"] ?? [])
       .flatMap((object) => conflictOf(object, settings) ?? [])

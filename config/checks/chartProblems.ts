@@ -40,7 +40,6 @@ export function renderedChartProblems(
   const firstAppearances = new Map<string, { readonly index: number; readonly digest: string }>();
   const problems: Problem[] = [];
   for (const [index, addon] of addons.entries()) {
-    // Only a chart has a Helm release.
     const isChart = addon.release !== undefined;
     for (const [apiVersion, kind, namespace, name, digest, traits] of objects[index] ?? []) {
       // A cluster-scoped object is listed with its add-on's namespace. The key drops that, so that it is the same in all add-ons.

@@ -1,8 +1,5 @@
 // Finds mistakes in the text of `Pulumi.<stack>.yaml` that make Pulumi silently drop a setting, such as a key that is not indented below
 // `config:`. kubeadm-ha never gets such a setting, so the schema cannot report it.
-//
-// `StackText` is the parsed file: `top` has the keys in column 0, and `config` has the keys directly below `config:`. A key there may have
-// the name of the Pulumi project as a prefix. `settingOf` removes that prefix, and returns `undefined` for a key of another project.
 import type { Objection } from "../common/failure";
 import type { Problem } from "../common/problem";
 import { specSchema } from "../schema/spec";
@@ -91,7 +88,6 @@ function invisibleKeyProblems(text: StackText): Problem[] {
     (key) => !settingOf(key, text.project),
   );
   return [...ignoredKeys(text), ...keysOfOtherProjects].flatMap((key) => {
-    // `character` describes the invisible character for the message. It is `undefined` if the key has none.
     const character = invisibleIn(key);
     // `path` is the setting that the user meant. To get it, remove the character, the project's prefix, and anything after a colon.
     const [path = ""] = withoutInvisible(key).replace(`${text.project}:`, "").trim().split(":");

@@ -25,7 +25,6 @@ export function localFileProblems(
   settings: Partial<Settings>,
   secretKey: string | null | undefined,
 ): Problem[] {
-  // `rule(names, check)` makes a check that is skipped unless the named settings are valid. `settings` lacks the invalid ones.
   const checks: readonly Rule[] = [
     rule(["ssh"], ({ ssh }) => sshKeyProblems(ssh, secretKey)),
     rule(["ssh", "hosts"], hostKeyProblems),
@@ -37,7 +36,6 @@ export function localFileProblems(
     ),
     rule(["etcd", "kubernetes"], checksumProblems),
     rule(["addons"], addonProblems),
-    // The next three check the add-ons' files: for a clash with a built-in add-on, a chart's `valuesFile`, and a second metrics-server.
     rule(["addons", "ingress", "localStorage"], builtInAddonProblems),
     chartFileProblems,
     rule(["metricsServer", "addons"], (valid) => secondMetricsProblems(valid, "file")),

@@ -9,11 +9,7 @@ import {
 } from "../facts/registries";
 import type { RegistrySpec } from "../schema/registries";
 
-/**
- * Warns of entries in the setting `registries` that are valid, but do not do what they seem to.
- *
- * @param sources the settings `registries` and `mirror`.
- */
+/** Warns of entries in the setting `registries` that are valid, but do not do what they seem to. */
 export function registryAdvice(sources: ImageSources): readonly Objection[] {
   return sources.registries.flatMap((entry, i) => [
     ...aliasAdvice(entry, `registries[${i}]`, sources),

@@ -1,5 +1,4 @@
-// Checks a stack file against the limits in config/constants/limits.ts. A stack file's `values` are its settings, not validated yet, and
-// `bytes` is their size in JSON, together with the secrets.
+// Checks a stack file against the limits in config/constants/limits.ts.
 import type { Objection } from "../common/failure";
 import type { Problem } from "../common/problem";
 import { limits } from "../constants/limits";

@@ -39,7 +39,7 @@ const hostLists: readonly {
  * The placeholders are not in that list, so no rule reports their made-up name and address from there.
  */
 export function validPartOf(input: unknown): Partial<Settings> {
-  // `isTree` tests for a plain object. The copy keeps the placeholders out of the caller's input.
+  // The copy keeps the placeholders out of the caller's input.
   const values = isTree(input) ? { ...input } : {};
   const hosts: HostEntry[] = [];
   // The first pass does two things with each list: it collects the valid entries in `hosts`, and puts placeholders into `values`.

@@ -26,8 +26,6 @@ export function validate(input: unknown, validSections = validPartOf(input)): Va
     ...ruleProblems(validSections),
   ];
   if (!parsed.success || problems.length > 0) return { ok: false, problems };
-  // Workers get their pools' settings. The settings for other programs ("fragments") are converted to the forms that those programs read.
   const completed = withReadFragments(withPoolsApplied(parsed.data));
-  // In a rollback, a stacked etcd is pinned to its present release.
   return { ok: true, spec: withEtcdPinned(completed) };
 }

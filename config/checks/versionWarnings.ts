@@ -35,8 +35,8 @@ export function podNetworkWarnings({ kubernetes, network }: Spec): Objection[] {
 }
 
 /**
- * Warns if the cluster runs `unknownMinor`, the first minor version that kubeadm-ha does not support, such as 38 for 1.38. The setting
- * `allowUnknownMinor` can only allow that version, so this also warns if it names another one, as happens after an update of kubeadm-ha.
+ * Warns if the cluster runs {@link unknownMinor}. The setting `allowUnknownMinor` can only allow that version, so this also warns if it
+ * names another one, as happens after an update of kubeadm-ha.
  */
 function unknownMinorWarnings({ kubernetes }: Spec): Objection[] {
   const { version, allowUnknownMinor } = kubernetes;
@@ -60,7 +60,6 @@ function endOfLifeWarnings(spec: Spec, now: Date): Objection[] {
     const fix = `${updateFirst}upgrade to a later minor version (kubeadm-ha/docs/operate/upgrades.md)`;
     warnings.push({ problem: clusterProblem, fix });
   }
-  // A pool of workers is "held" if its `kubeletVersion` keeps its kubelets at an older version than the cluster's.
   for (const { pool, kubeletVersion } of heldPoolsOf(spec)) {
     const poolProblem = endOfLifeText(kubeletVersion, now);
     // A pool on the cluster's own minor version would only repeat the cluster's warning.

@@ -19,7 +19,7 @@ import { validPartOf } from "./validPart";
 /** Collects all warnings about a valid stack file, each with its fix. */
 export function warningsOf(file: StackFile, spec: NamedSpec): Objection[] {
   const layout = file.text === undefined ? [] : layoutWarnings(file.text);
-  // These warnings are about settings that undo a part of the hardened profile. Files that are still encrypted count as absent.
+  // Files that are still encrypted count as absent.
   const isUnread = file.unreadSecrets?.includes("secretFiles") === true;
   const weakened = weakenedControls(spec, isUnread ? {} : parseSecretFiles(file.secretFiles));
   return [

@@ -1,6 +1,6 @@
 // To move a running cluster to another API endpoint, the user describes the old load balancer in `formerLoadBalancer`. The old endpoint
 // keeps working while that section is there. The former load balancer is "shared" if it runs on the hosts of the present one, and
-// "separate" otherwise. A load balancer is "managed" if kubeadm-ha installs it.
+// "separate" otherwise.
 import type { ManagedLoadBalancerSpec, Spec } from "../schema/spec";
 
 type LoadBalancers = Pick<Spec, "loadBalancer" | "formerLoadBalancer">;
@@ -25,7 +25,6 @@ export function sharedFormerBalancerOf(spec: LoadBalancers): ManagedLoadBalancer
   // A former load balancer that lists hosts is separate.
   if (former === undefined || former.hosts.length > 0) return undefined;
   const present = spec.loadBalancer;
-  // Only the kinds that kubeadm-ha installs have the field `hosts`.
   const isPresentManaged = "hosts" in present;
   // Both must be in the same place: on the control plane nodes, or on the present load balancer's own hosts.
   const sharesHosts = isPresentManaged && present.onControlPlanes === former.onControlPlanes;

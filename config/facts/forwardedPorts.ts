@@ -52,7 +52,6 @@ function portsOfIngress({ ingress }: Pick<Spec, "ingress">): PortEntry[] {
     exempt: ingress.trustedProxies ?? [],
     silentSeconds: 30,
   };
-  // The load balancer's health check of each node.
   const check = { port: ingressPorts.health, path: "/" };
   const shared = { pool, maxConnections, idleSeconds, clients, check, proxyProtocol: true };
   return [

@@ -34,7 +34,6 @@ const etcdTagSetting = "etcd.local.imageTag";
 /** Whether {@link kubeadmImages} is certain for a version. A later patch release may have another etcd, CoreDNS or pause image. */
 export function areImagesKnown(version: string): boolean {
   const known = knownMinorOf(version);
-  // `compared` is the newest patch release whose source code was compared with the table above.
   return known !== undefined && lte(version, known.compared);
 }
 

@@ -1,7 +1,7 @@
 import type { HostSpec, Spec } from "../schema/spec";
 import { hostEntriesOf, type HostEntry } from "./topology";
 
-/** Takes the hosts with `gone: true`, which are lost for good, out of the settings, and returns them as a list of their own. */
+/** Takes the hosts with `gone: true` out of the settings, and returns them as a list of their own. */
 export function separateLostHosts<S extends Spec>(
   spec: S,
 ): { readonly spec: S; readonly lostHosts: readonly HostEntry[] } {

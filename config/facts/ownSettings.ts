@@ -1,5 +1,4 @@
-// A node's entry in the stack file can override the settings that all nodes share, such as `workers[0].kubelet` over
-// `kubernetes.kubelet`. Those overrides are the node's "own settings", and this file merges them over the shared ones.
+// Merges a node's own settings over those that all nodes share, such as `workers[0].kubelet` over `kubernetes.kubelet`.
 import { argumentsOf } from "../common/extraArgs";
 import { isTree, valueAt, withValue, type Tree } from "../common/tree";
 import type { HostAddress, OwnSettings, Spec } from "../schema/spec";

@@ -59,8 +59,6 @@ export function withPoolsApplied(spec: Spec): Spec {
 /**
  * Returns a worker's entry as if the user had written the pool's settings into it. Even the order of the keys must be the same, because
  * steps and digests get the entry as text, and another text would run steps again.
- *
- * `NodeNeeds` are the pool's `packages`, `kernelModules` and `sysctls`.
  */
 function withPool(worker: WorkerSpec, pool: PoolSpec | undefined): WorkerSpec & NodeNeeds {
   if (pool === undefined) return worker;

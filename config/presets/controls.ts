@@ -71,7 +71,6 @@ export const argumentControls: Readonly<Record<Component, readonly Control[]>> =
     control("1.2.14", "enable-admission-plugins", must.having("NodeRestriction")),
     control("1.2.15", "profiling", must.off, false),
     control("1.2.16", "audit-log-path", must.given, `${auditDirectory}/audit.log`),
-    // `must.keeping(30)` accepts 30 or more, and also 0, which means no limit.
     control("1.2.17", "audit-log-maxage", must.keeping(30), 30),
     control("1.2.18", "audit-log-maxbackup", must.keeping(10), 10),
     control("1.2.19", "audit-log-maxsize", must.keeping(100), 100),

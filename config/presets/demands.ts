@@ -1,5 +1,5 @@
-// The tests that `profile: hardened` applies to a setting's value, such as an argument of the API server. controls.ts lists the profile's
-// requirements, the "controls", and imports this file as `must`. So the tests read as `must.off` or `must.atLeast(1)`.
+// The tests that `profile: hardened` applies to a setting's value, such as an argument of the API server. controls.ts imports this file as
+// `must`. So the tests read as `must.off` or `must.atLeast(1)`.
 import { isTree, listAt, valueAt } from "../common/tree";
 import { loadYaml } from "../common/yaml";
 import { controlPlaneFilesPath, type ControlPlaneFiles } from "../sources/controlPlaneFiles";
@@ -70,8 +70,8 @@ export const strongCiphers: Demand = {
 };
 
 /**
- * A demand on the file that an argument names. `isMetBy` gets the parsed YAML, in which `valueAt` and `listAt` look up paths with dots.
- * A file that is not among the user's `files`, or is not YAML, cannot be checked, and passes.
+ * A demand on the file that an argument names. `isMetBy` gets the parsed YAML. A file that is not among the user's `files`, or is not YAML,
+ * cannot be checked, and passes.
  */
 function fileDemand(text: string, isMetBy: (content: unknown) => boolean): Demand {
   return {

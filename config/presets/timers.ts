@@ -19,7 +19,7 @@ export function timersOf(spec: Pick<Spec, "failover" | "kubernetes">): Timers {
   const electionTimers = hasUsersElectionTimes(spec) ? defaultTimers : preset;
   const usersNodeLease = spec.kubernetes.kubelet["nodeLeaseDurationSeconds"];
   return {
-    // `lease` is the duration of a node's Lease. The kubelet treats 0 and an empty value as "use the default".
+    // The kubelet treats 0 and an empty value as "use the default".
     lease:
       usersNodeLease === undefined ? preset.lease : Number(usersNodeLease) || defaultTimers.lease,
     grace: usersSeconds("controllerManager", "node-monitor-grace-period") ?? preset.grace,

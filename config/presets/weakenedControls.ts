@@ -1,6 +1,5 @@
-// With `profile: hardened`, the user's settings still win. This file warns where they break a control, which is one numbered rule of the
-// CIS Kubernetes Benchmark (controls.ts). It checks the settings of all nodes, those of each pool of workers, and each node's own settings.
-// A control has the `name` of a setting, a `demand` that the setting must meet, and the `value` that the profile sets, if it sets any.
+// With `profile: hardened`, the user's settings still win. This file warns where they break a control (controls.ts). It checks the settings
+// of all nodes, those of each pool of workers, and each node's own settings.
 import { isDeepStrictEqual } from "node:util";
 
 import { minor as minorOf } from "semver";
@@ -50,7 +49,6 @@ export function weakenedControls(spec: Spec, secretFiles: ControlPlaneFiles): Ob
     return [...weakeningsOf(nodeSpec, secretFiles), ...rotationWeakenings(overrides)];
   };
   // Returns only the weakenings that the `settings` of the pool or host at `path` add to the shared and the `inherited` settings.
-  // `pathInEntry` turns a cause such as `kubernetes.kubelet.readOnlyPort` into `workers[0].kubelet.readOnlyPort`.
   const addedAt = (path: string, settings: OwnSettings, inherited?: OwnSettings): Weakening[] => {
     const reported = [...shared, ...weakeningsWith(inherited)];
     return weakeningsWith(settings)
@@ -164,7 +162,6 @@ function anonymousAccessWeakenings(spec: Spec): Weakening[] {
     const fix = `upgrade to 1.${limitsAnonymousFrom}, which can limit anonymous access to ${healthPaths.join(", ")}`;
     return [weakeningAt("kubernetes.version", "1.2.1", fix)];
   }
-  // This is the name of a user's argument with which the API server would not start beside the profile's authentication file.
   const name = authenticationConflict(spec);
   if (name === undefined) return [];
   const fix =

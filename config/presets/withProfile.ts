@@ -17,13 +17,12 @@ import {
 
 /**
  * Applies `profile: hardened`. It adds arguments of the control plane, settings of the kubelet, and files, wherever the user has set none.
- * The values come from controls.ts, where a "control" is one requirement of the CIS Kubernetes Benchmark.
+ * The values come from controls.ts.
  */
 export function withProfile<S extends Spec>(spec: S): S {
   if (spec.profile !== "hardened") return spec;
   const { kubernetes } = spec;
   const controls = kubeletControls.map(([control]) => control);
-  // A control without a `value` is met by the default, so nothing is set for it.
   const kubeletValues = controls.flatMap(({ name, value }) =>
     value === undefined ? [] : [[name, value] as const],
   );

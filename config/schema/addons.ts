@@ -1,5 +1,4 @@
-// The schema of the stack file's sections `addons` and `addonsMayDelete`. The `describe` texts are the settings' documentation for users,
-// and "it" in them is the add-on.
+// The schema of the stack file's sections `addons` and `addonsMayDelete`.
 import { z } from "zod";
 
 import { chart } from "./chart";

@@ -59,7 +59,6 @@ export const backup = z
         "How many days the repository keeps snapshots. Days without a backup do not count.",
       ),
   })
-  // A stack file without this section is read like an empty section, and so gets all the defaults above.
   .prefault({});
 
 /** A restore of etcd. */

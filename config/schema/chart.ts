@@ -54,7 +54,6 @@ export const chart = z
         "The release name, after which most charts name their objects. Default: the add-on's `name`, or `pod-network`.",
       )
       .meta({ examples: ["cert-manager"] }),
-    // `fragment` accepts a map with any contents.
     values: fragment
       .optional()
       .describe(

@@ -1,4 +1,4 @@
-// The schema of the stack file's section `etcd`. The texts in `describe` and the examples in `meta` are documentation for users.
+// The schema of the stack file's section `etcd`.
 import { z } from "zod";
 
 import { host } from "./hosts";
@@ -116,7 +116,6 @@ export const externalEtcd = z.strictObject({
         )
         .meta({ examples: [["etcd.example.com"]] }),
     })
-    // Unlike `default`, `prefault` parses its value, so that a missing section gets the defaults of the keys above.
     .prefault({})
     .describe(
       "Certificates of the members and of etcd's clients. A generated CA is valid for ten years.",

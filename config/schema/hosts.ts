@@ -1,5 +1,4 @@
 // The schema of a host's entry in the stack file: a load balancer or etcd host, a worker, or a control plane node.
-// The texts in `describe`, and the examples in `meta`, become the reference manual and the editor's help.
 import { z } from "zod";
 
 import { ipv6Address } from "./ipv6";
@@ -139,7 +138,6 @@ export const node = z.strictObject({
       "Taints of the Node, in addition to kubeadm's. A stack file may also write them as kubectl does: `dedicated=database:NoSchedule`.",
     )
     .meta({ examples: [[{ key: "dedicated", value: "database", effect: "NoSchedule" }]] }),
-  // These are a node's own settings, such as `kubelet`, which are merged over those of all nodes.
   ...nodeSettings,
 });
 

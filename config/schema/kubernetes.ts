@@ -1,6 +1,4 @@
 // The schema of the stack file's sections `kubernetes` and `containerd`.
-// A `fragment` is a free-form piece of another program's configuration, whose keys other rules check later. Zod's `prefault`
-// is a default that is itself parsed, so that a missing section gets the defaults of its keys. The manual shows each `describe` text.
 import { z } from "zod";
 
 import { kubeadmValidityHours, supportedMinors, unknownMinor } from "../constants/versions";

@@ -1,5 +1,4 @@
-// The schema of the stack file's sections `loadBalancer` and `formerLoadBalancer`. With zod's `prefault({})`, a section that is left out is
-// parsed as an empty one, so its keys get their defaults.
+// The schema of the stack file's sections `loadBalancer` and `formerLoadBalancer`.
 import { z } from "zod";
 
 import { forwardedPorts } from "./forwardedPorts";

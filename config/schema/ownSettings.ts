@@ -1,4 +1,4 @@
-// The schema of a node's "own settings": the keys in its entry that override the settings which all nodes share.
+// The schema of a node's own settings.
 import { kubeletArguments } from "./kubernetes";
 import { staticPodValues } from "./staticPods";
 import { fragment } from "./values";

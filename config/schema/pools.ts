@@ -1,4 +1,4 @@
-// The schema of a pool of workers in the stack file. The texts in `describe` and the examples in `meta` are documentation for users.
+// The schema of a pool of workers in the stack file.
 import { z } from "zod";
 
 import { kubeletSkew } from "../constants/versions";

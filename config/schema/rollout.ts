@@ -104,6 +104,5 @@ export const rollout = z
       )
       .meta({ examples: [true] }),
   })
-  // A missing section is parsed as `{}`, so that the defaults above apply.
   .prefault({})
   .describe("How changes are applied to nodes that run pods.");

@@ -1,4 +1,4 @@
-// The schema of the stack file's section `ssh`. The texts in `describe` and the `examples` are the users' documentation of each setting.
+// The schema of the stack file's section `ssh`.
 import { z } from "zod";
 
 import { hostOrAddress, linuxUser, localPath, port, sshHostKey } from "./values";

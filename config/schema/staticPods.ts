@@ -1,5 +1,4 @@
-// The schema of the stack file's section `staticPods`: the user's own static pods on the control plane nodes, such as kube-vip. Their texts
-// may have placeholders, such as `{{host.address}}` or `{{values.priority}}`, which config/facts/staticPods.ts fills in for each node.
+// The schema of the stack file's section `staticPods`: the user's own static pods on the control plane nodes, such as kube-vip.
 import { z } from "zod";
 
 import { machineAddress } from "./values";

@@ -84,7 +84,6 @@ export function settingsIn(record: SettingsRecord): StackSettings | undefined {
   const validation = validate(expandShortForms({ name, ...args }));
   if (!validation.ok) return undefined;
   const logins = new Map(machines.map((machine) => [machine.name, machine.login]));
-  // Hosts with `gone: true` are moved out of the settings, into a list of their own.
   return { ...separateLostHosts({ ...validation.spec, name }), logins, bastion };
 }
 

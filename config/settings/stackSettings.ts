@@ -69,18 +69,14 @@ export function resolveSettings(file: StackFile, { checksLocalFiles = true } = {
   ];
   const hasTextProblem = ({ path }: Problem): boolean =>
     textProblems.some((other) => other.path === path);
-  // Short forms are written out: for example, a `workers:` without items, or a taint in kubectl's notation.
   const values = expandShortForms(file.values);
-  // `validSections` has the top-level sections that pass the schema. The checks below run on them even if other sections are invalid, so
-  // that the user sees all problems at once.
+  // The checks below run on `validSections` even if other sections are invalid, so that the user sees all problems at once.
   const validSections = validPartOf(values);
-  // `validate` checks `values` against the schema. Its second argument is what the rules beyond the schema get to see.
   const validation = validate(values, {
     ...validSections,
     name: validSections.name ?? defaultName,
   });
   const settingProblems = validation.ok ? [] : validation.problems;
-  // `localFileProblems` takes `null` for an SSH key whose value is not known, and `undefined` if the stack has no key.
   const sshKey = isKnown(file, "sshPrivateKey") ? file.sshPrivateKey : null;
   const fileProblems = checksLocalFiles ? localFileProblems(validSections, sshKey) : [];
   const problems = [
@@ -99,7 +95,6 @@ export function resolveSettings(file: StackFile, { checksLocalFiles = true } = {
       lineOf === undefined || hasTextProblem(problem)
         ? problem
         : { ...problem, line: lineOf(problem.path) };
-    // A problem that comes from an invisible character is reworded to name that character.
     throw invalidStackFile(fileName, withInvisibleNamed(problems, file.values).map(withLine));
   }
   const { spec } = validation;
@@ -141,7 +136,6 @@ function secretContentProblems(
   if (isKnown(file, "chartSecrets")) {
     problems.push(...chartSecretsProblems(chartsOf(validSections), file.chartSecrets));
   }
-  // These two check the secret `pki`: the CAs and keys that the user brings, and the client certificate for an existing etcd.
   problems.push(...ownKeysProblems(file, etcd?.topology));
   if (etcd?.topology === "existing") problems.push(...etcdAccessProblems(file));
   return problems;

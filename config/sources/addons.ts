@@ -116,7 +116,7 @@ export function isSkipped({ skippedHooks = [] }: Addon, object: ManifestObject):
   return skippedHooks.includes(hookAnnotationOf(object));
 }
 
-/** Returns the annotation `helm.sh/hook`, such as `pre-install,pre-upgrade`; empty if there is none. `value` is the parsed object. */
+/** Returns the annotation `helm.sh/hook`, such as `pre-install,pre-upgrade`; empty if there is none. */
 export function hookAnnotationOf({ value }: ManifestObject): string {
   const annotations = valueAt(value, "metadata.annotations");
   const hook = isTree(annotations) ? annotations["helm.sh/hook"] : undefined;

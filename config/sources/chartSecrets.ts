@@ -45,7 +45,6 @@ export function chartSecretsProblems(
   text: string | undefined,
 ): Problem[] {
   const setCommand = (name: string): string => setSecretCommand(`chartSecrets ${name}`);
-  // A missing secret gives an empty map, and an invalid one gives `undefined`.
   const secrets = namedTextsIn(text);
   if (secrets === undefined) {
     const message = `must have a text for each name; remove it, and add each value with ${setCommand("NAME")}`;

@@ -16,7 +16,7 @@ export const encryptionFile = "kubeadm-ha-encryption.yaml";
 /** The contents of files on the control plane nodes, by name. */
 export type ControlPlaneFiles = Readonly<Record<string, string>>;
 
-/** Parses the decrypted JSON of `secretFiles`. Its schema, `fileTexts`, maps names to texts. A missing or invalid secret has no files. */
+/** Parses the decrypted JSON of `secretFiles`. A missing or invalid secret has no files. */
 export function parseSecretFiles(text: string | undefined): ControlPlaneFiles {
   return fileTexts.safeParse(jsonIn(text ?? "{}")).data ?? {};
 }

@@ -1,6 +1,5 @@
 // Reads and checks the CA, the client certificate and the key with which the API servers log in to an etcd that the user runs
-// (`etcd.topology: existing`). All three are entries of the secret `pki`, which maps file names to PEM texts. Their names are in
-// `etcdAccessFiles`.
+// (`etcd.topology: existing`). All three are entries of the secret `pki`, under the names in `etcdAccessFiles`.
 import type { X509Certificate } from "node:crypto";
 
 import type { Objection } from "../common/failure";
@@ -30,7 +29,6 @@ export function parseEtcdAccess(text: string | undefined): EtcdAccess | undefine
 export function etcdAccessProblems(file: StackFile): Problem[] {
   // A secret that was not decrypted still shows its files' names, unless it is encrypted as a whole. Only the names are checked then.
   const isUndecrypted = file.unreadSecrets?.includes("pki") === true;
-  // A missing secret counts as one without files.
   const files = pkiFilesIn(file.pki);
   // `ownKeysProblems` (ownKeys.ts) reports a secret that cannot be parsed.
   if (files === undefined) return [];

@@ -1,6 +1,6 @@
-// Reads and checks the secret `pki`, in which users can supply their own CAs and service account key instead of generated ones. The
-// secret maps file names, such as `ca.crt` and `ca.key`, to texts in PEM. It can also have the key that encrypts Secrets, and the client
-// certificate for an existing etcd. A "mistake" is the text of a problem, without its path.
+// Reads and checks the secret `pki`, in which users can supply their own CAs and service account key instead of generated ones. The secret
+// maps file names, such as `ca.crt` and `ca.key`, to texts in PEM. It can also have the key that encrypts Secrets, and the client
+// certificate for an existing etcd.
 import { createPublicKey, type KeyObject, type X509Certificate } from "node:crypto";
 
 import { z } from "zod";

@@ -1,6 +1,5 @@
 // Writes the lines ("actions") and warnings of a plan about Helm charts: which hooks run, and where Helm itself could give another result.
 // kubeadm-ha renders and applies charts without Helm. addons.ts has the lines about the charts' objects.
-// A `Situation` has what earlier runs have applied (`state`), and what the stack file asks for (`wanted`).
 import type { KnownChart } from "../../../config/charts/renderCharts";
 import { splitFix, type Objection } from "../../../config/common/failure";
 import type { ListedObject } from "../../../config/sources/addonContents";
@@ -21,7 +20,6 @@ export function hookActions(situation: Situation): Action[] {
   );
   const removalActions = removedCharts(situation).flatMap(({ name, hookTitles, runsHooks }) => {
     const text = `RUN THE UNINSTALL HOOKS of the chart ${name}, which may delete data: ${hookTitles}`;
-    // The empty list says that the action concerns no particular host.
     return runsHooks ? action("delete", text, [], { erases: true }) : [];
   });
   return [...changeActions, ...removalActions];
@@ -49,7 +47,6 @@ function changeHookActions({ name, chart, change }: ChangedChart, hasCluster: bo
 
 /** Warns of the uninstall hooks that a removal skips, and of what Helm could render differently in a new or changed chart. */
 export function chartWarnings(situation: Situation): Objection[] {
-  // A caution is a text that says what Helm could render differently.
   const cautions = changedCharts(situation).flatMap(({ chart }) => chart.cautions);
   const skipped = removedCharts(situation).filter(({ runsHooks }) => !runsHooks);
   return [
@@ -74,13 +71,11 @@ function changedCharts({ state, wanted: { addons, charts } }: Situation): Change
   const previousAddons = [network, ...appliedAddons(state).summaries];
   const wantedCharts = [charts?.network ?? [], [...(charts?.addons.values() ?? [])]].flat();
   return wantedCharts.flatMap((chart): ChangedChart[] => {
-    // `chart.applied` is the wanted add-on, in the form in which this run sends it to the hosts.
     const { name, namespace, release } = chart.applied;
     const before = previousAddons.find(
       (addon) => addon.release?.name === release?.name && addon.namespace === namespace,
     );
     if (before === undefined) return [{ name, chart, change: "install" }];
-    // An add-on with `bootstrap: true` is only installed once, and never upgraded.
     const isLeftAlone = addons.some((addon) => addon.bootstrap && addon.release === release);
     // If the add-on had `bootstrap: true` until now, the state does not know which revision the cluster has, so it counts as changed.
     const isSame = !before.bootstrap && before.release?.revision === release?.revision;
@@ -107,7 +102,6 @@ interface RemovedChart {
 
 /** Names the hooks. If there are Jobs or Pods, the other hooks are mostly their accounts and roles, and are left out. */
 function hookTitlesOf(hooks: readonly ListedObject[]): string {
-  // A listed object is `[apiVersion, kind, namespace, name, …]`.
   const workloads = hooks.filter(([, kind]) => kind === "Job" || kind === "Pod");
   const titles = (workloads.length > 0 ? workloads : hooks).map(
     ([, kind, , name]) => `${kind}/${name}`,

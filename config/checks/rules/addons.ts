@@ -53,7 +53,6 @@ export function secondMetricsProblems(
 ): Problem[] {
   return addons.flatMap((addon, index) => {
     if (!metricsServer || addon[source] === undefined) return [];
-    // This parses the one add-on into its Kubernetes objects.
     const objects = addonsOf({ addons: [addon] }).flatMap((parsed) => objectsOf(parsed));
     const apiService = objects.find(takesMetricsApi);
     if (apiService === undefined) return [];

@@ -73,7 +73,6 @@ import { workerNameProblems } from "./servingCertificates";
 import { staticPodProblems } from "./staticPods";
 import { ipvsProblems, kubernetesVersionProblems, rollbackProblems } from "./versions";
 
-// "hosts" is no section of the stack file. It stands for the valid entries of all lists of hosts (`Settings` in rule.ts).
 const rules: readonly Rule[] = [
   rule(["kubernetes"], kubernetesVersionProblems),
   rule(["kubernetes"], rollbackProblems),
@@ -153,9 +152,8 @@ const rules: readonly Rule[] = [
 /** Runs all rules, which mostly find settings that do not fit together. `settings` has only the sections that have passed the schema. */
 export function ruleProblems(settings: Partial<Settings>): Problem[] {
   const { allowConflicts = false, cni } = settings.network ?? {};
-  // A "conflict" is a problem with the subnets, such as an overlap, that `network.allowConflicts` turns into a warning.
-  // That setting is meant for an adopted cluster, whose subnets cannot change. An adopted cluster keeps its own pod network, so the message
-  // only suggests the setting with `plugin: none`.
+  // `network.allowConflicts` is meant for an adopted cluster, whose subnets cannot change. An adopted cluster keeps its own pod network, so
+  // the message only suggests the setting with `plugin: none`.
   const adoptionHint =
     cni?.plugin === "none" ? "; if the cluster runs already, set network.allowConflicts: true" : "";
   return rules

@@ -97,7 +97,7 @@ export function networkingProblems({
   kubernetes,
   network,
 }: Settings<"kubernetes" | "network">): Problem[] {
-  // With dual stack, kubeadm's subnet is a list such as `10.244.0.0/16,fd00::/56`. `canonicalList` normalizes the spelling of IPv6.
+  // With dual stack, kubeadm's subnet is a list such as `10.244.0.0/16,fd00::/56`.
   return (["podSubnet", "serviceSubnet", "dnsDomain"] as const).flatMap((key) =>
     refuseUnless(
       kubernetes,

@@ -18,7 +18,6 @@ export function ipv6AddressProblems({ network, hosts }: Settings<"network" | "ho
   const message = isDual
     ? "is missing; with network.ipv6, every control plane and worker needs its IPv6 address"
     : "has no effect without network.ipv6; remove it, or give a new cluster that section (kubeadm-ha/docs/configure/pod-networks.md#dual-stack)";
-  // A host with `gone: true` is lost for good, and is not checked. `path` is the place of a host's entry, such as `workers[0]`.
   const nodes = hosts.filter(({ role, host }) => isKubernetesNode(role) && !host.gone);
   return nodes.flatMap(({ path, host }) => {
     const hasIpv6Address = ipv6AddressOf(host) !== undefined;

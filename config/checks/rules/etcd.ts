@@ -1,5 +1,4 @@
-// Validation rules for the sections `etcd`, `backup` and `restore`. `Settings<…>` names the sections that a rule reads. `hosts` is no
-// section of the stack file: it lists the valid entries of all hosts, each with its role.
+// Validation rules for the sections `etcd`, `backup` and `restore`.
 import { lt } from "semver";
 
 import type { Problem } from "../../common/problem";
@@ -14,7 +13,6 @@ export function stackedEtcdCountProblems(
 ): Problem[] {
   const { length: count } = settings.controlPlanes;
   if (settings.etcd.topology !== "stacked" || count % 2 === 1) return [];
-  // A host with `gone: true` is lost for good, and about to leave the list. The number is not checked while there is such a host.
   if (hasGoneHost(settings, "control-plane")) return [];
   const message = `${count} control planes with stacked etcd: an even number of etcd members tolerates no more failures than ${count - 1}; use 1, 3, 5 or 7`;
   return [{ path: "controlPlanes", message }];

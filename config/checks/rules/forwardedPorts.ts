@@ -1,6 +1,4 @@
 // Validation rules for the ports that the load balancers forward to the nodes: `loadBalancer.ports`, and the two ports of `ingress`.
-// `portEntriesOf` lists all those ports, each with its `path` in the stack file. A port's "owner" is whatever already uses its number, in
-// words for a message. `managedLoadBalancerOf` gives the load balancer's settings, or `undefined` if the user runs the load balancer.
 import type { Problem } from "../../common/problem";
 import { sharedFormerBalancerOf } from "../../facts/formerLoadBalancer";
 import { portEntriesOf } from "../../facts/forwardedPorts";

@@ -1,4 +1,4 @@
-// Validation rules for the "fragments": the parts of other programs' configurations in the stack file, such as `kubernetes.kubelet`.
+// Validation rules for the fragments, such as `kubernetes.kubelet`.
 import type { Problem } from "../../common/problem";
 import { asTree, isTree, valueAt } from "../../common/tree";
 import { readContainerd, readKubernetes } from "../../schema/fragments/fragments";
@@ -6,7 +6,6 @@ import type { Settings } from "./rule";
 
 /** Checks that kubeadm, the kubelet and kube-proxy understand each of their settings, and that each setting can take effect. */
 export function kubernetesFragmentProblems({ kubernetes }: Settings<"kubernetes">): Problem[] {
-  // `readKubernetes` converts the fragments to the form that the programs get, and reports problems such as unknown keys.
   const { settings, problems } = readKubernetes(kubernetes);
   const path = "kubelet.memorySwap.swapBehavior";
   const swap = valueAt(settings, path) ?? "";
@@ -17,7 +16,6 @@ export function kubernetesFragmentProblems({ kubernetes }: Settings<"kubernetes"
 
 /** Checks that containerd understands each of its settings, and that they fit the generated settings over which they are merged. */
 export function containerdProblems({ containerd }: Settings<"containerd">): Problem[] {
-  // `converted` is the whole section `containerd` after conversion. Its key `settings` has the fragment.
   const { settings: converted, problems } = readContainerd(containerd);
   const settingAt = (path: string): unknown => valueAt(converted.settings, path);
   const conflicts: [path: string, message: string][] = [];

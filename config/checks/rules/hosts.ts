@@ -1,5 +1,4 @@
-// Validation rules that keep one machine from having two entries in the stack file. `hosts` lists the valid entries of all roles, each
-// with its `path` in the file, such as `workers[0]`. A host with `gone: true` is lost for good, and is about to be removed.
+// Validation rules that keep one machine from having two entries in the stack file.
 import type { Problem } from "../../common/problem";
 import { ipv6AddressOf } from "../../facts/dualStack";
 import type { HostSpec } from "../../schema/spec";

@@ -1,5 +1,4 @@
-// Validation rules for pools of workers that hold their kubelets at an older version (`kubeletVersion`). Each rule returns problems, with
-// the path of a setting in the stack file. `Settings<"pools">` is the stack file with only the sections that are named.
+// Validation rules for pools of workers that hold their kubelets at an older version (`kubeletVersion`).
 import { gt, minor } from "semver";
 
 import type { Problem } from "../../common/problem";
@@ -41,7 +40,6 @@ export function heldKubeletProblems(
     if (kubeletVersion === undefined) return [];
     // `kubeletVersionProblems` reports a version that is not allowed at all.
     if (skewProblem(kubeletVersion, settings.kubernetes.version) !== undefined) return [];
-    // In this copy of the settings, `kubernetes.version` is the pool's version.
     const settingsAtPoolVersion = specWithOverrides(settings, { kubeletVersion });
     return kubeletProblems(settingsAtPoolVersion)
       .filter(({ path }) => !reportedPaths.has(path))

@@ -1,6 +1,4 @@
-// Validation rules for the section `loadBalancer` and the setting `endpoint`. Each rule gets the sections that its `Settings<…>` names.
-// `hosts` is no section: it lists the hosts of all roles, each with its path in the stack file. A "managed" load balancer is one that
-// kubeadm-ha installs (`haproxy` or `nginx`), as opposed to the kinds `existing` and `none`.
+// Validation rules for the section `loadBalancer` and the setting `endpoint`.
 import type { Problem } from "../../common/problem";
 import { isOfFormerLoadBalancer } from "../../facts/formerLoadBalancer";
 import {
@@ -44,7 +42,7 @@ export function usedPorts({
   loadBalancer,
   etcd,
 }: Settings<"loadBalancer" | "etcd">): readonly number[] {
-  // `metricsPorts.host` is the port of the host's metrics exporter. It is reserved even without `monitoring`, which may be added later.
+  // `metricsPorts.host` is reserved even without `monitoring`, which may be added later.
   if (!loadBalancerOnControlPlanes({ loadBalancer })) return [metricsPorts.host];
   const ofEtcd = etcd.topology === "stacked" ? Object.values(etcdPorts) : [];
   return [apiServerPort, ...Object.values(metricsPorts), ...nodeHealthPorts, ...ofEtcd];
@@ -55,7 +53,6 @@ export function loadBalancerPortProblems({
   loadBalancer,
   etcd,
 }: Settings<"loadBalancer" | "etcd">): Problem[] {
-  // Only a load balancer that kubeadm-ha installs has the key `hosts`.
   if (!("hosts" in loadBalancer)) return [];
   const { kind, port } = loadBalancer;
   const used = usedPorts({ loadBalancer, etcd });
@@ -97,7 +94,6 @@ export function missingLoadBalancerProblems({
   loadBalancer,
   hosts,
 }: Settings<"loadBalancer" | "hosts">): Problem[] {
-  // An entry with `gone: true` stands for a machine that no longer exists.
   const count = hosts.filter(({ role, host }) => role === "control-plane" && !host.gone).length;
   if (loadBalancer.kind !== "none" || count < 2) return [];
   const message = `is none, but ${count} control planes need a load balancer, such as { kind: haproxy, onControlPlanes: true, port: 8443, virtualIp: a free address }; see kubeadm-ha/docs/operate/endpoint.md`;
@@ -110,7 +106,6 @@ export function missingLoadBalancerProblems({
  */
 function servesEndpoint(entry: HostEntry, loadBalancer: Settings["loadBalancer"]): boolean {
   if (loadBalancer.kind === "none") return entry.role === "control-plane";
-  // The role is `load-balancer`, or it is `control-plane` and the load balancer runs on those nodes.
   const balances = loadBalancerOfRole(entry.role, { loadBalancer }) !== undefined;
   return balances && !isOfFormerLoadBalancer(entry);
 }

@@ -1,4 +1,4 @@
-// Validation rules for hosts with `gone: true`, which marks a machine that is permanently lost.
+// Validation rules for hosts with `gone: true`.
 import type { Problem } from "../../common/problem";
 import { isOfFormerLoadBalancer } from "../../facts/formerLoadBalancer";
 import type { Role } from "../../facts/topology";

@@ -1,5 +1,4 @@
-// Validation rules for hosts with `maintenance: true`, which stay in the cluster, but may be down and are not contacted. A host with
-// `gone: true` is lost for good. `hosts` lists the hosts of all roles, each with the `path` of its entry, such as `workers[0]`.
+// Validation rules for hosts with `maintenance: true`, which stay in the cluster, but may be down and are not contacted.
 import type { Problem } from "../../common/problem";
 import { isOfFormerLoadBalancer } from "../../facts/formerLoadBalancer";
 import { etcdHostsOf, isEtcdEndpoint, loadBalancerHostsOf, quorumOf } from "../../facts/topology";

@@ -1,5 +1,4 @@
-// Validation rules for the subnets of the pods and the Services. `familiesOf` gives these two subnets for IPv4, and with dual stack also
-// for IPv6. Its `section` is where the stack file has them: `network` for IPv4, and `network.ipv6` for IPv6.
+// Validation rules for the subnets of the pods and the Services.
 import { Netmask } from "netmask";
 
 import { argumentValues } from "../../common/extraArgs";

@@ -1,5 +1,5 @@
 // Checks the packages and sysctls that the user asks for on nodes (`NodeNeeds`), in the section `nodes` and in pools. It refuses those that
-// conflict with what kubeadm-ha or Kubernetes sets up. `Settings<"a" | "b">` is the stack file with only the sections `a` and `b`.
+// conflict with what kubeadm-ha or Kubernetes sets up.
 import type { Problem } from "../../common/problem";
 import { poolEntriesOf } from "../../facts/pools";
 import { conntrackSysctlsOf, lowestSysctls, requiredSysctlsOf } from "../../facts/sysctls";
@@ -55,12 +55,10 @@ function conflictOf(
     if (required !== undefined && String(required) !== value)
       return `${component} needs the value ${required}; remove this entry`;
   }
-  // `lowestSysctls` has the inotify limits, which kubeadm-ha raises whenever the kubelet starts.
   const lowest = lowestSysctls[name];
   // The comparison is negated so that a value that is not a number is refused too.
   if (lowest !== undefined && !(Number(value) >= lowest))
     return `kubeadm-ha raises this limit to ${lowest} for the pods; set at least that, or remove this entry`;
-  // kube-proxy sets the conntrack sysctls at each start. For such a sysctl, `key` is the setting of kube-proxy that decides its value.
   const key = conntrackSysctlsOf(settings)[name];
   return key && `kube-proxy overwrites this value; set kubernetes.kubeProxy.${key} instead`;
 }

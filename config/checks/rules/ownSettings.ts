@@ -1,5 +1,5 @@
-// Validation rules for "own settings": the keys in a node's entry or in a pool that override the shared settings, such as
-// `workers[0].kubelet`. The rules for the shared settings run again on the merged result, and only their new problems are reported.
+// Validation rules for the own settings of nodes and pools. The rules for the shared settings run again on the merged result, and only
+// their new problems are reported.
 import { isDeepStrictEqual } from "node:util";
 
 import { argumentsOf } from "../../common/extraArgs";
@@ -25,18 +25,16 @@ import { patchProblems } from "./patches";
 import { podAddressProblems } from "./podNetwork";
 import type { Settings } from "./rule";
 
-/** `Settings<…>` picks the named sections of the stack file. The section `hosts` lists all entries, each with its path in the file. */
 type SharedSettings = Settings<"kubernetes" | "containerd" | "etcd" | "network">;
 
 const componentRules = [decidedSettingProblems, kubernetesFragmentProblems, argumentNameProblems];
 const kubeletAndContainerdRules = [...componentRules, podAddressProblems, containerdProblems];
 const controlPlaneRules = [...componentRules, anonymousAccessProblems, localEtcdProblems];
 
-/** Checks the own settings of each node that is in no pool. A pool is a group of workers with common settings. */
+/** Checks the own settings of each node that is in no pool. */
 export function ownSettingProblems(settings: SharedSettings & Settings<"hosts">): Problem[] {
   return settings.hosts.flatMap(({ path, host }) => {
     if (poolNameOf(host) !== undefined) return [];
-    // As an `Entry`, a host of any role has the optional keys of the own settings.
     const entry: Entry = host;
     return [
       ...kubeletAndContainerdProblems(settings, path, entry),
@@ -123,7 +121,7 @@ function setsEncryption({ kubernetes }: SharedSettings): boolean {
 }
 
 /**
- * Lists the paths in a node's `cluster` that one node may not set. `ownClusterPaths` has the allowed paths, such as `apiServer.extraArgs`.
+ * Lists the paths in a node's `cluster` that one node may not set.
  *
  * @param parent the path of `tree`, with a dot at its end; empty at the top.
  */

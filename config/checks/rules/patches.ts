@@ -29,7 +29,6 @@ export function patchProblems(
   earlier: Tree = {},
 ): Problem[] {
   const problemsOfPatch = (pod: string, patch: unknown): PatchProblem[] => {
-    // `component` is the pod's section in kubeadm's configuration, such as `apiServer` for `kube-apiserver`.
     const [, component] = Object.entries(staticPods).find(([name]) => name === pod) ?? [];
     if (component === undefined)
       return [["", `unknown key; known keys: ${Object.keys(staticPods).join(", ")}`]];

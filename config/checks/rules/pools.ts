@@ -1,4 +1,4 @@
-// Validation rules for the names of `pools`, the groups of workers that share settings.
+// Validation rules for the names of `pools`.
 import { nearestKey } from "../../common/nearestKey";
 import type { Problem } from "../../common/problem";
 import { poolNameOf } from "../../facts/pools";

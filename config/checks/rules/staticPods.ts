@@ -1,6 +1,5 @@
-// Validation rules for the user's `staticPods`. Their manifests and files can have placeholders, such as `{{host.address}}`,
-// `{{values.NAME}}` and `{{secret.NAME}}` (config/facts/staticPods.ts). The pods are checked once for each control plane node, after
-// `podFor` has filled in all placeholders but the secrets for that node. A `path` in a problem is a setting's place in the stack file.
+// Validation rules for the user's `staticPods`. The pods are checked once for each control plane node, after `podFor` has filled in all
+// placeholders but the secrets for that node.
 import { YAMLException } from "js-yaml";
 
 import type { Problem } from "../../common/problem";
@@ -154,8 +153,6 @@ function placeholderProblems(
   path: string,
   text: string,
 ): Problem[] {
-  // `{{values.zone}}` has the kind `values` and the name `zone`. The kind `host` stands for this node. A line with `each` is repeated for
-  // every control plane node, and a line with `peer` for every other one.
   return [...text.matchAll(placeholders)].flatMap(([placeholder, kind, name = ""]) => {
     if (kind === "secret") return [];
     const message =

@@ -14,7 +14,6 @@ export function kubernetesVersionProblems({
   const minor = minorOf(version);
   const { lowest, highest } = supportedMinors;
   if (minor >= lowest && minor <= highest) return [];
-  // `unknownMinor` is the minor version after the highest supported one. The user allows it by setting `allowUnknownMinor` to that number.
   if (minor === unknownMinor && minor === allowUnknownMinor) return [];
   const message =
     minor < lowest

@@ -1,5 +1,5 @@
-// A "fragment" is a part of another program's configuration in the stack file, such as `kubernetes.kubelet`. To "read" a fragment is to
-// check it against its program's keys, and to convert it to the program's types: for example, `maxPods: "50"` becomes 50.
+// To "read" a fragment is to check it against its program's keys, and to convert it to the program's types: for example, `maxPods: "50"`
+// becomes 50.
 import type { Problem } from "../../common/problem";
 import { valueAt, without, type Tree } from "../../common/tree";
 import { kubeadmApi } from "../../constants/versions";
@@ -103,7 +103,7 @@ export function withReadFragments(spec: Spec): Spec {
   };
 }
 
-/** Converts the fragments in the own settings of a node, or of a pool (a group of workers with common settings). */
+/** Converts the fragments in the own settings of a node, or of a pool. */
 function withReadOverrides<N extends OwnSettings>({ kubernetes, containerd }: Spec, node: N): N {
   const { cluster, kubelet, containerdSettings } = node;
   const version = node.kubeletVersion ?? kubernetes.version;

@@ -1,6 +1,5 @@
-// Walks a "fragment" (the user's part of another program's configuration, such as `kubernetes.kubelet`) along that program's key table.
-// It reports unknown keys and wrong types, and converts each value to the type that the program expects.
-// The key table (keyTable.ts) is a tree of `Key` nodes, each with a type, its children, and the Kubernetes versions that have it.
+// Walks a fragment along its program's key table (keyTable.ts). It reports unknown keys and wrong types, and converts each value to the
+// type that the program expects.
 import { nearestKey } from "../../common/nearestKey";
 import { isTree, type Tree } from "../../common/tree";
 import { kubeadmApi } from "../../constants/versions";
@@ -54,7 +53,7 @@ export function readFragment(fragment: Fragment, input: Tree, context: FragmentC
 /**
  * Reads one value. A wrong value is reported, and gives `undefined`. A list or a map is returned even if some of its entries are wrong.
  *
- * @param key the value's node in the key table. Its `key.path` has `*` for the items of lists and maps.
+ * @param key the value's node in the key table.
  * @param path the value's real path, with indexes and names, for messages.
  */
 function readValue(input: unknown, key: Key, path: string, context: FragmentContext): unknown {
@@ -137,7 +136,6 @@ function readList(
   path: string,
   context: FragmentContext,
 ): unknown[] {
-  // `requiredKeys` has the keys that each item needs, by the list's own name, such as `extraVolumes`.
   const listName = key.path.slice(key.path.lastIndexOf(".") + 1);
   const required = requiredKeys[listName] ?? [];
   return input.map((item, i) => {
@@ -167,7 +165,6 @@ function readMap(input: Tree, key: Key, path: string, context: FragmentContext):
     if (itemKey.type !== "text") return readValue(value, itemKey, childPath, context);
     const text = valueOrReport(readText(value), childPath, context);
     if (typeof text !== "string" || limitedMap?.values === undefined) return text;
-    // `values` has a description of the valid values for the message, and a test for them.
     const [description, isValid] = limitedMap.values;
     if (isValid(text)) return text;
     return valueOrReport({ problem: `must be ${description}` }, childPath, context);
