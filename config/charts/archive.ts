@@ -6,7 +6,7 @@ import { entriesSync } from "tar";
 
 import { ociDigestOf } from "../common/sha256";
 import { valueAt } from "../common/tree";
-import { loadYaml } from "../common/yaml";
+import { tryLoadYaml } from "../common/yaml";
 import type { ChartSpec } from "../schema/chart";
 import { readLocalBytes, whyUnreadable } from "../sources/readLocalFile";
 import { chartCache, writeToCache } from "./cache";
@@ -103,12 +103,8 @@ function unpack(archive: Uint8Array): ReadonlyMap<string, string> {
 
 /** Returns the version in Chart.yaml; `undefined` if that file is missing, is invalid, or has no version. */
 function versionIn(files: Archive["files"]): string | undefined {
-  try {
-    // The failsafe schema reads every value as text, so the version 1.10 does not become the number 1.1.
-    const chart = loadYaml(files.get("Chart.yaml") ?? "", { schema: FAILSAFE_SCHEMA, json: true });
-    const version = valueAt(chart, "version");
-    return typeof version === "string" ? version : undefined;
-  } catch {
-    return undefined;
-  }
+  // The failsafe schema reads every value as text, so the version 1.10 does not become the number 1.1.
+  const chart = tryLoadYaml(files.get("Chart.yaml") ?? "", { schema: FAILSAFE_SCHEMA, json: true });
+  const version = valueAt(chart, "version");
+  return typeof version === "string" ? version : undefined;
 }

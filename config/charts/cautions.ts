@@ -1,6 +1,7 @@
 // kubeadm-ha renders a chart with `helm template`, which knows neither the cluster nor the release's history. `helm upgrade` knows both, so
 // it can give other objects if a chart uses `lookup`, `.Release.IsUpgrade` or `.Release.Revision`. This file renders such a chart again
 // as Helm would see it, and turns the differences into warnings ("cautions") for the plan.
+import type { Objection } from "../common/failure";
 import { tokensOf, usesWord } from "./actions";
 import { ChartCopy, templatesOf, withoutSkippedHooks, type ChartWithValues } from "./chartCopy";
 import { changesBetween, abbreviatedList, describePlace, type Change } from "./differences";
@@ -18,27 +19,30 @@ const checkAdvice = "check these objects in `pulumi preview --diff`";
 const helmAdvice = "or install the chart with Helm itself";
 
 /**
- * Returns the warnings for a chart, each with its fix. A chart that uses none of the three features is not rendered again.
+ * Returns the warnings for a chart. A chart that uses none of the three features is not rendered again.
  *
  * @param shown the chart's ordinary rendering, as users see it. It has placeholders for the secret values, and is the same each time.
  */
-export function cautionsOf(chart: ChartWithValues, shown: Rendering): string[] {
+export function cautionsOf(chart: ChartWithValues, shown: Rendering): Objection[] {
   const templates = templatesOf(chart);
   // The chart is only rendered as an upgrade if it asks whether it is one. If that works, the other checks render it as an upgrade too.
   const upgrade = usesWord(templates, upgradeWord) ? renderUpgrade(chart) : undefined;
   const canCheckUpgrade = upgrade !== undefined && !isHelmError(upgrade);
 
-  const cautions: string[] = [];
+  const cautions: Objection[] = [];
   if (usesWord(templates, lookupWord))
     cautions.push(...lookupCautions(chart, shown, canCheckUpgrade));
   if (upgrade !== undefined) cautions.push(...upgradeCautions(shown, upgrade));
   if (usesWord(templates, revisionWord))
     cautions.push(...revisionCautions(chart, shown, canCheckUpgrade));
 
-  // Each caution is the rest of a sentence, such as "is always rendered as for an installation. ...".
+  // Each caution's problem is the rest of a sentence, such as "is always rendered as for an installation. ...".
   const { addon } = chart.entry;
   const owner = addon ? `add-on ${addon}` : "pod network";
-  return cautions.map((caution) => `The chart of the ${owner} ${caution}`);
+  return cautions.map(({ problem, fix }) => ({
+    problem: `The chart of the ${owner} ${problem}`,
+    fix,
+  }));
 }
 
 function renderUpgrade({ helm, entry, archive, call }: ChartWithValues): Rendering | HelmError {
@@ -46,11 +50,11 @@ function renderUpgrade({ helm, entry, archive, call }: ChartWithValues): Renderi
     ...call,
     isUpgrade: true,
   });
-  return error ?? renderingOf(stdout, stdout);
+  return error ?? renderingOf(stdout);
 }
 
 /** Warns of the objects that change if `.Release.IsUpgrade` is true. */
-function upgradeCautions(installation: Rendering, upgrade: Rendering | HelmError): string[] {
+function upgradeCautions(installation: Rendering, upgrade: Rendering | HelmError): Objection[] {
   return differenceCautions(installation, upgrade, {
     limitation: "is always rendered as for an installation",
     fix: "set values with which the chart does not ask for `.Release.IsUpgrade` or `.Release.IsInstall`",
@@ -58,7 +62,11 @@ function upgradeCautions(installation: Rendering, upgrade: Rendering | HelmError
 }
 
 /** Warns of the objects that change if `.Release.Revision` is 2 instead of 1. */
-function revisionCautions(chart: ChartWithValues, shown: Rendering, isUpgrade: boolean): string[] {
+function revisionCautions(
+  chart: ChartWithValues,
+  shown: Rendering,
+  isUpgrade: boolean,
+): Objection[] {
   // Helm has no flag for the revision, so `ChartCopy` rewrites each `{{ }}` action in a copy of the chart. A copy lacks some files, such as
   // `crds/`. To compare like with like, revision 1 comes from an unchanged copy, and only from `shown` if that copy cannot be rendered.
   const firstRevision = new ChartCopy(chart, (action) => action).render(isUpgrade);
@@ -85,11 +93,10 @@ function differenceCautions(
   ourRendering: Rendering,
   helmsRendering: Rendering | HelmError,
   { limitation, fix }: { readonly limitation: string; readonly fix: string },
-): string[] {
+): Objection[] {
   if (isHelmError(helmsRendering)) {
-    return [
-      `${limitation}. Helm's upgrade may have other objects and hooks, and cannot be rendered without the cluster: ${helmsRendering}\n  fix: ${fix}, ${helmAdvice}`,
-    ];
+    const problem = `${limitation}. Helm's upgrade may have other objects and hooks, and cannot be rendered without the cluster: ${helmsRendering}`;
+    return [{ problem, fix: `${fix}, ${helmAdvice}` }];
   }
   const changes = changesBetween(ourRendering, helmsRendering, [
     "objects",
@@ -97,9 +104,8 @@ function differenceCautions(
     "post-upgrade",
   ]);
   if (changes.length === 0) return [];
-  return [
-    `${limitation}. In an upgrade, Helm would ${describeChanges(changes)}.\n  fix: ${checkAdvice}; ${fix}, ${helmAdvice}`,
-  ];
+  const problem = `${limitation}. In an upgrade, Helm would ${describeChanges(changes)}.`;
+  return [{ problem, fix: `${checkAdvice}; ${fix}, ${helmAdvice}` }];
 }
 
 /** Warns of calls of `lookup` whose result could matter. @param checksUpgrade whether the chart is also rendered as an upgrade. */
@@ -107,7 +113,7 @@ function lookupCautions(
   chart: ChartWithValues,
   shown: Rendering,
   checksUpgrade: boolean,
-): string[] {
+): Objection[] {
   const { outsideLookups, changesFromOwnObjects, whyIncomplete } = lookupsOf(
     chart,
     shown,
@@ -122,9 +128,9 @@ function lookupCautions(
   if (whyIncomplete !== undefined)
     sentences.push(`Not all of its calls were checked: ${whyIncomplete}.`);
   if (sentences.length === 0) return [];
-  return [
-    `reads the cluster with \`lookup\`, which finds nothing here. ${sentences.join(" ")}\n  fix: ${checkAdvice}; give the chart what it looks for in its values, ${helmAdvice}`,
-  ];
+  const problem = `reads the cluster with \`lookup\`, which finds nothing here. ${sentences.join(" ")}`;
+  const fix = `${checkAdvice}; give the chart what it looks for in its values, ${helmAdvice}`;
+  return [{ problem, fix }];
 }
 
 /**

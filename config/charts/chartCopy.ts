@@ -3,7 +3,7 @@
 import { mkdirSync, mkdtempSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 
-import { isTree } from "../common/tree";
+import { mapStrings } from "../common/tree";
 import type { ChartEntry } from "../facts/charts";
 import { withActions } from "./actions";
 import type { Archive } from "./archive";
@@ -65,22 +65,11 @@ export class ChartCopy {
       isUpgrade,
       skipsSchema: true,
       includesCrds: false,
-      values: this.rewritten(call.values),
+      values: mapStrings(call.values, (text) => withActions(text, this.rewrite)),
       valuesFile: withActions(valuesFileOf(entry), this.rewrite),
     });
-    return (
-      error ?? withoutSkippedHooks(renderingOf(stdout, stdout, entry.chart.uninstallHooks), entry)
-    );
-  }
-
-  /** Rewrites the actions in all strings of the chart's values. */
-  private rewritten(value: unknown): unknown {
-    if (typeof value === "string") return withActions(value, this.rewrite);
-    if (Array.isArray(value)) return value.map((item) => this.rewritten(item));
-    if (!isTree(value)) return value;
-    return Object.fromEntries(
-      Object.entries(value).map(([key, item]) => [key, this.rewritten(item)]),
-    );
+    const runsUninstallHooks = entry.chart.uninstallHooks;
+    return error ?? withoutSkippedHooks(renderingOf(stdout, { runsUninstallHooks }), entry);
   }
 }
 

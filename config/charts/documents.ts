@@ -2,7 +2,7 @@
 // lists the events at which the hook runs, such as `pre-install`.
 import { parse } from "node:path";
 
-import { isTree, valueAt } from "../common/tree";
+import { asTree, valueAt } from "../common/tree";
 import { hookAnnotationOf, uninstallEvents, type HookEvent } from "../sources/addons";
 import { readManifest, type ManifestObject } from "../sources/manifest";
 
@@ -29,8 +29,7 @@ export type Rendering = Readonly<Record<"objects" | HookEvent, readonly ChartDoc
  */
 export function renderingOf(
   installed: string,
-  upgraded: string,
-  runsUninstallHooks = false,
+  { upgraded = installed, runsUninstallHooks = false } = {},
 ): Rendering {
   const runningEvents = runsUninstallHooks ? /install|upgrade|delete/i : /install|upgrade/i;
   const documents = documentsIn(installed, runningEvents);
@@ -142,8 +141,8 @@ function hooksOf(event: HookEvent, documents: readonly ChartDocument[]): ChartDo
 }
 
 function weightOf({ objects }: ChartDocument): number {
-  const annotations = valueAt(objects[0]?.value, "metadata.annotations");
-  const weight = isTree(annotations) ? String(annotations["helm.sh/hook-weight"]) : "";
+  const annotations = asTree(valueAt(objects[0]?.value, "metadata.annotations"));
+  const weight = String(annotations["helm.sh/hook-weight"]);
   return /^[-+]?\d+$/.test(weight) ? Number(weight) : 0;
 }
 

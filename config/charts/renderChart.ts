@@ -3,6 +3,7 @@
 // A chart's values can use secrets, written as `{{secret.NAME}}`. A template can encode or hash a secret, so nobody could remove all its
 // traces from the output. The chart is therefore rendered in two forms. Users see the "shown" form, for which Helm gets a fixed text, the
 // stand-in, for each secret. Only the hosts get the "applied" form, which has the real secrets.
+import type { Objection } from "../common/failure";
 import { sha256Of } from "../common/sha256";
 import type { ChartEntry } from "../facts/charts";
 import { apisDefinedBy, changeEvents, hookEvents, type Addon } from "../sources/addons";
@@ -36,7 +37,7 @@ export interface RenderedChart {
   /** The add-on with {@link standIn} for each entry of `chartSecrets`. */
   readonly shown: Addon;
   /** Warnings for the plan where `helm upgrade` could give other objects, for example because of `lookup`. They contain no secrets. */
-  readonly cautions: readonly string[];
+  readonly cautions: readonly Objection[];
 }
 
 const separateSecretAdvice =

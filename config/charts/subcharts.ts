@@ -1,7 +1,7 @@
 // Finds the file in a chart's archive from which Helm has rendered a template. Helm's output names a subchart by its alias or its name,
 // and not by its directory.
 import { valueAt } from "../common/tree";
-import { loadYaml } from "../common/yaml";
+import { tryLoadYaml } from "../common/yaml";
 import type { Archive } from "./archive";
 
 /**
@@ -22,12 +22,8 @@ export function templateFileOf(source: string, files: Archive["files"]): string 
 
 /** Parses a YAML file of a chart. It returns `undefined` for a missing file, and for a file that Helm accepts but our parser refuses. */
 export function yamlIn(text: string | undefined): unknown {
-  try {
-    // With `json: true`, a duplicate key is no error.
-    return loadYaml(text ?? "", { json: true });
-  } catch {
-    return undefined;
-  }
+  // With `json: true`, a duplicate key is no error.
+  return tryLoadYaml(text ?? "", { json: true });
 }
 
 /** Finds a subchart's directory in the archive. `key` is the subchart's alias or its name, and `parent` is the parent chart's directory. */

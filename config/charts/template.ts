@@ -61,7 +61,10 @@ export function renderWithHelm(
   const asUpgrade = readsIsUpgrade ? run({ isUpgrade: true }) : asInstall;
   // Some charts fail in an upgrade because Helm's `lookup` does not find their Secret. Their hooks then come from the installation.
   const forUpgradeHooks = asUpgrade.error === undefined ? asUpgrade : asInstall;
-  return renderingOf(asInstall.stdout, forUpgradeHooks.stdout, entry.chart.uninstallHooks);
+  return renderingOf(asInstall.stdout, {
+    upgraded: forUpgradeHooks.stdout,
+    runsUninstallHooks: entry.chart.uninstallHooks,
+  });
 }
 
 /** Runs `helm template`. @param path the chart's archive or directory. */

@@ -36,8 +36,7 @@ export function addonProblems({ addons }: Settings<"addons">): Problem[] {
       const place = placeOf(object.line);
       const title = `the ${object.kind} ${object.name}`;
       const key = [object.group, object.kind, object.namespace, object.name].join("/");
-      const first = firstAppearances.get(key) ?? { place, object };
-      firstAppearances.set(key, first);
+      const first = firstAppearances.getOrInsert(key, { place, object });
       if (!isDeepStrictEqual(first.object.value, object.value)) {
         messages.push(`${place}: ${title} differs from that in ${first.place}; keep one of them`);
       }

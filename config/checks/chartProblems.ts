@@ -45,8 +45,7 @@ export function renderedChartProblems(
       // A cluster-scoped object is listed with its add-on's namespace. The key drops that, so that it is the same in all add-ons.
       const scope = clusterScopedKinds.includes(kind) ? "" : namespace;
       const key = [groupOf(apiVersion), kind, scope, name].join("/");
-      const first = firstAppearances.get(key) ?? { index, digest };
-      firstAppearances.set(key, first);
+      const first = firstAppearances.getOrInsert(key, { index, digest });
       // The problem is reported at a chart: at this add-on, or else at the add-on that had the object first.
       const path = `addons[${isChart ? index : first.index}].chart`;
       if (isChart && metricsServer && traits?.takesMetricsApi) {

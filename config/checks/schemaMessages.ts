@@ -54,6 +54,5 @@ function entries(count: number | bigint): string {
 
 /** Joins values as "a, b or c". */
 function choice(values: readonly string[]): string {
-  const [last = "", ...others] = [...values].reverse();
-  return others.length === 0 ? last : `${others.reverse().join(", ")} or ${last}`;
+  return new Intl.ListFormat("en-GB", { type: "disjunction" }).format(values);
 }

@@ -43,3 +43,20 @@ export function without(tree: Tree, path: string): Tree {
   if (Object.keys(inner).length > 0) return { ...tree, [first]: inner };
   return Object.fromEntries(Object.entries(tree).filter(([key]) => key !== first));
 }
+
+/** Returns a copy of an object with each value converted. */
+export function mapValues<From, To>(
+  object: Readonly<Record<string, From>>,
+  convert: (value: From, key: string) => To,
+): Record<string, To> {
+  return Object.fromEntries(
+    Object.entries(object).map(([key, value]) => [key, convert(value, key)]),
+  );
+}
+
+/** Returns a copy of a value with each string converted, at any depth. Keys stay as they are. */
+export function mapStrings(value: unknown, convert: (text: string) => string): unknown {
+  if (typeof value === "string") return convert(value);
+  if (Array.isArray(value)) return value.map((item) => mapStrings(item, convert));
+  return isTree(value) ? mapValues(value, (item) => mapStrings(item, convert)) : value;
+}

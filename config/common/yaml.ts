@@ -32,6 +32,15 @@ export function loadYaml(text: string, options?: LoadOptions): unknown {
   throw new YAMLException("expected a single document in the stream, but found more");
 }
 
+/** Like {@link loadYaml}, but `undefined` for a text that our parser refuses. */
+export function tryLoadYaml(text: string, options?: LoadOptions): unknown {
+  try {
+    return loadYaml(text, options);
+  } catch {
+    return undefined;
+  }
+}
+
 /** Returns an error's reason without the name of an alias or a tag. YAML takes an unquoted password such as `*abc` for such a name. */
 export function publicReason(error: YAMLException): string {
   // js-yaml puts such a name after a double quote, after `!<` or after a colon, so the reason is cut there.

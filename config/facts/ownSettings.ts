@@ -128,14 +128,8 @@ function mergedArgumentMap(shared: unknown, own: Tree, normalize: Normalize): Tr
  */
 function mergedList(shared: unknown, own: unknown, normalize: Normalize): unknown[] {
   const nameOf = (item: unknown): string => normalize(valueAt(item, "name"));
-  const itemsByName = new Map<string, readonly unknown[]>();
-  for (const list of [shared, own]) {
-    const items: readonly unknown[] = Array.isArray(list) ? list : [];
-    for (const name of items.map(nameOf)) {
-      const namesakes = items.filter((item) => nameOf(item) === name);
-      // A Map keeps the position of a key that is set again.
-      itemsByName.set(name, namesakes);
-    }
-  }
-  return [...itemsByName.values()].flat();
+  const byName = (list: unknown): Map<string, unknown[]> =>
+    Map.groupBy(Array.isArray(list) ? list : [], nameOf);
+  // A Map keeps the position of a key that is set again.
+  return [...new Map([...byName(shared), ...byName(own)]).values()].flat();
 }

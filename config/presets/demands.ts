@@ -1,7 +1,7 @@
 // The tests that `profile: hardened` applies to a setting's value, such as an argument of the API server. controls.ts imports this file as
 // `must`. So the tests read as `must.off` or `must.atLeast(1)`.
 import { isTree, listAt, valueAt } from "../common/tree";
-import { loadYaml } from "../common/yaml";
+import { tryLoadYaml } from "../common/yaml";
 import { controlPlaneFilesPath, type ControlPlaneFiles } from "../sources/controlPlaneFiles";
 import { healthPaths, rosterPath } from "./files";
 
@@ -80,19 +80,11 @@ function fileDemand(text: string, isMetBy: (content: unknown) => boolean): Deman
       const path = items.at(-1) ?? "";
       const [, fileText] =
         Object.entries(files).find(([name]) => path === `${controlPlaneFilesPath}/${name}`) ?? [];
-      const content = fileText === undefined ? undefined : tryParseYaml(fileText);
+      const content = fileText === undefined ? undefined : tryLoadYaml(fileText);
       // An empty argument names no file at all, and so fails.
       return path !== "" && (content === undefined || isMetBy(content));
     },
   };
-}
-
-function tryParseYaml(text: string): unknown {
-  try {
-    return loadYaml(text);
-  } catch {
-    return undefined;
-  }
 }
 
 /** An AuthenticationConfiguration that allows anonymous requests only for the health checks and the roster. */

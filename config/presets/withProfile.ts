@@ -2,7 +2,7 @@ import { dump } from "js-yaml";
 import { minor as minorOf } from "semver";
 
 import { argumentValues } from "../common/extraArgs";
-import { valueAt, type Tree } from "../common/tree";
+import { listAt, valueAt, type Tree } from "../common/tree";
 import type { Spec } from "../schema/spec";
 import { controlPlaneFilesPath } from "../sources/controlPlaneFiles";
 import { usersArgumentsOf, withArguments, type Arguments } from "./arguments";
@@ -83,8 +83,7 @@ function withAddedArguments(spec: Spec, component: Component): Tree {
 function withAuditVolume(apiServer: Tree): Tree {
   const paths = argumentValues(apiServer, "audit-log-path");
   if (!paths.some((path) => String(path).startsWith(`${auditDirectory}/`))) return apiServer;
-  const { extraVolumes } = apiServer;
-  const volumes: readonly unknown[] = Array.isArray(extraVolumes) ? extraVolumes : [];
+  const volumes = listAt(apiServer, "extraVolumes");
   if (volumes.some((existing) => valueAt(existing, "mountPath") === auditDirectory))
     return apiServer;
   const volume = {

@@ -113,7 +113,7 @@ export const localPath = z
   .string()
   .min(1)
   .max(4096)
-  .refine((text) => !hasControlCharacter(text), "must be a path without control characters");
+  .refine((text) => !/[\x00-\x1f\x7f]/.test(text), "must be a path without control characters");
 
 /** A label or taint key: an optional DNS prefix and a slash, then a name of at most 63 characters. */
 export const labelKey = z
@@ -147,10 +147,6 @@ export function addressIn(network: string, index: number): string {
 
 function specialKindOf(address: string): string | undefined {
   return specialNetworks.find(([network]) => new Netmask(network).contains(address))?.[1];
-}
-
-function hasControlCharacter(text: string): boolean {
-  return [...text].some((character) => character < " " || character === "\u007f");
 }
 
 /** The public key of an SSH server. */

@@ -1,7 +1,7 @@
 // Summarizes an add-on's manifest: the identity and the digest of each object and of each Helm hook, and a copy without secrets for the
 // preview. Parsing megabytes of CRDs takes seconds, so the cache of charts stores this summary.
 import { sha256Of } from "../common/sha256";
-import { isTree, valueAt, type Tree } from "../common/tree";
+import { asTree, isTree, mapValues, valueAt, type Tree } from "../common/tree";
 import type { GroupKind } from "../facts/kinds";
 import {
   apisDefinedBy,
@@ -60,36 +60,27 @@ const maxShownSchemaLength = 2000;
  */
 export function readContents(addon: Addon, addonToShow = addon): AddonContents {
   const parts = partsOf(addon);
-  const { manifest = [], ...hooks } = mapObjects(parts, (object) =>
-    listedObjectOf(object, addon.namespace),
+  const { manifest = [], ...hooks } = mapValues(parts, (objects) =>
+    objects.map((object) => listedObjectOf(object, addon.namespace)),
   );
   const shownParts = addonToShow === addon ? parts : partsOf(addonToShow);
   return {
     objects: manifest,
     hooks,
     apis: apisDefinedBy(parts["manifest"] ?? []),
-    shown: mapObjects(shownParts, previewOf),
+    shown: mapValues(shownParts, (objects) => objects.map(previewOf)),
   };
 }
 
 /** An add-on's objects under the key `manifest`, and its Helm hooks under the name of their event, such as `pre-install`. */
-type Parts<T> = Record<string, T[]>;
+type Parts = Record<string, ManifestObject[]>;
 
-function partsOf(addon: Addon): Parts<ManifestObject> {
-  const parts: Parts<ManifestObject> = { manifest: objectsOf(addon) };
+function partsOf(addon: Addon): Parts {
+  const parts: Parts = { manifest: objectsOf(addon) };
   for (const event of hookEvents) {
     if (addon.release?.hooks[event] !== undefined) parts[event] = hooksOf(addon, event);
   }
   return parts;
-}
-
-function mapObjects<T>(
-  parts: Parts<ManifestObject>,
-  convert: (object: ManifestObject) => T,
-): Parts<T> {
-  return Object.fromEntries(
-    Object.entries(parts).map(([part, objects]) => [part, objects.map(convert)]),
-  );
 }
 
 const contentsByText = new Map<string, AddonContents>();
@@ -98,9 +89,7 @@ const contentsByText = new Map<string, AddonContents>();
 export function cachedContents(addon: Addon): AddonContents {
   const { namespace, skippedHooks, manifest, release } = addon;
   const key = JSON.stringify([namespace, skippedHooks, manifest, release?.hooks]);
-  const contents = contentsByText.get(key) ?? readContents(addon);
-  contentsByText.set(key, contents);
-  return contents;
+  return contentsByText.getOrInsertComputed(key, () => readContents(addon));
 }
 
 /**
@@ -115,8 +104,7 @@ export function listedObjectOf(
 ): ListedObject {
   const { kind, name, value } = object;
   const defined = kindDefinedBy(object);
-  const annotations = valueAt(value, "metadata.annotations");
-  const policy = isTree(annotations) ? annotations["helm.sh/resource-policy"] : undefined;
+  const policy = asTree(valueAt(value, "metadata.annotations"))["helm.sh/resource-policy"];
   const isClusterScoped = valueAt(value, "spec.scope") === "Cluster";
   const traits: ObjectTraits = {
     ...(defined && { defines: { ...defined, isClusterScoped } }),

@@ -5,7 +5,7 @@
 // - A chart's hooks are kept apart from its manifest, in `release.hooks`, and run at their events.
 // - A plain manifest, such as the saved output of `helm template`, has no events. Its hooks for an installation or an upgrade are applied
 //   like any other object. Those that are only for tests, deletions or rollbacks are left out, through `skippedHooks`.
-import { isTree, valueAt } from "../common/tree";
+import { asTree, valueAt } from "../common/tree";
 import { clusterScopedKinds, isCustom, type GroupKind } from "../facts/kinds";
 import type { Spec } from "../schema/spec";
 import { readManifest, type ManifestObject } from "./manifest";
@@ -118,8 +118,7 @@ export function isSkipped({ skippedHooks = [] }: Addon, object: ManifestObject):
 
 /** Returns the annotation `helm.sh/hook`, such as `pre-install,pre-upgrade`; empty if there is none. */
 export function hookAnnotationOf({ value }: ManifestObject): string {
-  const annotations = valueAt(value, "metadata.annotations");
-  const hook = isTree(annotations) ? annotations["helm.sh/hook"] : undefined;
+  const hook = asTree(valueAt(value, "metadata.annotations"))["helm.sh/hook"];
   return typeof hook === "string" ? hook : "";
 }
 

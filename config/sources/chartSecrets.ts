@@ -1,7 +1,7 @@
 // Reads and checks the secret `chartSecrets`, whose entries fill the placeholders `{{secret.NAME}}` in the values of Helm charts.
 import type { Problem } from "../common/problem";
 import { setSecretCommand } from "../common/setSecret";
-import { isTree } from "../common/tree";
+import { mapStrings } from "../common/tree";
 import type { ChartEntry } from "../facts/charts";
 import { placeholderNamesIn, withSecrets } from "../facts/staticPods";
 import { namedTextsIn } from "./namedTexts";
@@ -27,12 +27,7 @@ export function secretNamesIn(values: unknown): string[] {
 
 /** Returns a copy of a chart's values in which these secrets fill their placeholders. */
 export function valuesWith(values: unknown, secrets: ChartSecrets): unknown {
-  if (typeof values === "string") return withSecrets(values, secrets);
-  if (Array.isArray(values)) return values.map((item) => valuesWith(item, secrets));
-  if (!isTree(values)) return values;
-  return Object.fromEntries(
-    Object.entries(values).map(([key, item]) => [key, valuesWith(item, secrets)]),
-  );
+  return mapStrings(values, (text) => withSecrets(text, secrets));
 }
 
 /**

@@ -2,7 +2,7 @@
 // Secrets, for previews.
 import { YAMLException, type Schema } from "js-yaml";
 
-import { isTree, type Tree } from "../common/tree";
+import { asTree, isTree, mapValues, type Tree } from "../common/tree";
 import {
   exceedsAliasLimit,
   ExcessiveAliases,
@@ -101,17 +101,14 @@ function documentsOf(text: string): string[] {
 }
 
 function parseCached(document: string): ParsedDocument {
-  let parsed = documentCache.get(document);
-  if (parsed === undefined) {
+  return documentCache.getOrInsertComputed(document, () => {
     let isAmbiguous = false;
     const schema = yaml12.extend({ implicit: kubectlScalars(() => (isAmbiguous = true)) });
     const manifest = readDocument(document, schema);
     const values = manifest.objects.map(({ value }) => value);
     // An alias is written `*name`, so a document without a star cannot expand.
-    parsed = { ...manifest, isAmbiguous, size: document.includes("*") ? expandedSize(values) : 0 };
-    documentCache.set(document, parsed);
-  }
-  return parsed;
+    return { ...manifest, isAmbiguous, size: document.includes("*") ? expandedSize(values) : 0 };
+  });
 }
 
 /** Parses one document into its objects and faults. A `List` gives its items, and an empty document gives nothing. */
@@ -181,10 +178,6 @@ export function withoutSecretData(value: unknown): unknown {
 const secretMask = "[secret]";
 const publicKeys = ["apiVersion", "kind", "metadata", "type", "immutable"];
 
-function mapValues(tree: Tree, convert: (value: unknown, key: string) => unknown): Tree {
-  return Object.fromEntries(Object.entries(tree).map(([key, value]) => [key, convert(value, key)]));
-}
-
 /** @returns the object, or what is wrong with it. */
 function objectOf(value: unknown, line: number): ManifestObject | string {
   if (!isTree(value)) return "this is no object of Kubernetes; separate objects by a line ---";
@@ -193,7 +186,7 @@ function objectOf(value: unknown, line: number): ManifestObject | string {
     return "an object needs an apiVersion and a kind, such as apps/v1 and Deployment; render a chart or a template first";
   }
   if (apiVersion.startsWith("kustomize.")) return "render this with `kubectl kustomize` first";
-  const { name, namespace: writtenNamespace } = isTree(metadata) ? metadata : ({} as Tree);
+  const { name, namespace: writtenNamespace } = asTree(metadata);
   if (!matches(name, /^[^\s/%]+( [^\s/%]+)*$/)) return `the ${kind} needs a metadata.name, as text`;
   const lacksNamespace = (writtenNamespace ?? "") === "";
   const namespace = lacksNamespace ? "default" : writtenNamespace;

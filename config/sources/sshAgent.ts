@@ -1,6 +1,7 @@
 import { once } from "node:events";
 import { connect } from "node:net";
 
+import { failureText } from "../common/failure";
 import { shellPath } from "./shellPath";
 
 /**
@@ -13,9 +14,11 @@ export function mayHaveSshAgent(): boolean {
 
 /** The error message for a command that is about to connect with `ssh.agent` but has no agent; `undefined` if one may be running. */
 export function missingSshAgent(): string | undefined {
-  return mayHaveSshAgent()
-    ? undefined
-    : 'ssh.agent is set, but no SSH agent is running ($SSH_AUTH_SOCK is not set)\n  fix: start one and add your key with `eval "$(ssh-agent)" && ssh-add`, then try again';
+  if (mayHaveSshAgent()) return undefined;
+  return failureText(
+    "ssh.agent is set, but no SSH agent is running ($SSH_AUTH_SOCK is not set)",
+    'start one and add your key with `eval "$(ssh-agent)" && ssh-add`, then try again',
+  );
 }
 
 /** Whether $SSH_AUTH_SOCK names a socket at which nothing listens. Pulumi's plugin then fails even with a private key, unlike `ssh`. */

@@ -7,6 +7,7 @@ import { createSync } from "tar";
 
 import { Helm } from "../../config/charts/helm";
 import { renderCharts } from "../../config/charts/renderCharts";
+import { objectionText } from "../../config/common/failure";
 import { Charts } from "../support/charts";
 import { specOf } from "../support/spec";
 import { stackFile } from "../support/stackFile";
@@ -20,7 +21,7 @@ type Files = Readonly<Record<string, string>>;
 function cautionsOf(chart: object): string {
   const spec = specOf(stackFile({}, { addons: [{ name: "shop", namespace: "shop", chart }] }));
   const access = { fileName: "the file", passwords: {}, secrets: { a: "sesame" } };
-  return renderCharts(spec, access).addons.get("shop")!.cautions.join("\n");
+  return renderCharts(spec, access).addons.get("shop")!.cautions.map(objectionText).join("\n");
 }
 
 const object = (kind: string, name: string, data = "{}"): string =>

@@ -1,7 +1,7 @@
 // Writes the lines ("actions") and warnings of a plan about Helm charts: which hooks run, and where Helm itself could give another result.
 // kubeadm-ha renders and applies charts without Helm. addons.ts has the lines about the charts' objects.
 import type { KnownChart } from "../../../config/charts/renderCharts";
-import { splitFix, type Objection } from "../../../config/common/failure";
+import type { Objection } from "../../../config/common/failure";
 import type { ListedObject } from "../../../config/sources/addonContents";
 import { uninstallEvents, type Addon } from "../../../config/sources/addons";
 import { removedReleases } from "../../render/addons/due";
@@ -50,7 +50,7 @@ export function chartWarnings(situation: Situation): Objection[] {
   const cautions = changedCharts(situation).flatMap(({ chart }) => chart.cautions);
   const skipped = removedCharts(situation).filter(({ runsHooks }) => !runsHooks);
   return [
-    ...cautions.map(splitFix),
+    ...cautions,
     ...skipped.map(({ name, hookTitles }) => ({
       problem: `the removal of the chart ${name} skips its uninstall hooks, which Helm would run: ${hookTitles}`,
       fix: "to run them, keep the add-on for one more run, with `uninstallHooks: true` below `chart`, and then remove it",

@@ -35,8 +35,7 @@ function findingsOfAllHooks({
 }: Settings<"kubernetes">): (ScriptFinding & { path: string })[] {
   return (["beforeNode", "afterNode"] as const).flatMap((setting) =>
     (kubernetes.rollout[setting] ?? []).flatMap(({ run }, i) => {
-      const findings = findingsByScript.get(run) ?? checkScript(run);
-      findingsByScript.set(run, findings);
+      const findings = findingsByScript.getOrInsertComputed(run, checkScript);
       const path = `kubernetes.rollout.${setting}[${i}].run`;
       return findings.map((finding) => ({ ...finding, path }));
     }),

@@ -1,6 +1,6 @@
 // Validation rules for the user's strategic merge patches of kubeadm's static pods (`kubernetes.patches`, and `patches` of one node).
 import type { Problem } from "../../common/problem";
-import { isTree, valueAt, type Tree } from "../../common/tree";
+import { isTree, listAt, valueAt, type Tree } from "../../common/tree";
 import { staticPods } from "../../facts/ownSettings";
 import type { Settings } from "./rule";
 
@@ -35,7 +35,7 @@ export function patchProblems(
     if (pod === "etcd" && etcd.topology !== "stacked")
       return [["", "is only for stacked etcd; remove it"]];
     if (!isTree(patch)) return [["", "must be a part of a Pod, with metadata or spec"]];
-    const earlierContainers = containersOf(earlier[pod]).map((container) =>
+    const earlierContainers = listAt(earlier[pod], "spec.containers").map((container) =>
       valueAt(container, "name"),
     );
     const extraArgsPath = `${parent}.cluster.${component}.extraArgs`;
@@ -96,7 +96,7 @@ function containerProblems(
     command: `would replace all arguments; set ${extraArgsPath} instead`,
     args: `set ${extraArgsPath} instead`,
   };
-  return containersOf(patch).flatMap((container, i): PatchProblem[] => {
+  return listAt(patch, "spec.containers").flatMap((container, i): PatchProblem[] => {
     const path = `.spec.containers[${i}]`;
     const name = valueAt(container, "name");
     if (!name) return [[`${path}.name`, `is missing; the component's container is ${pod}`]];
@@ -110,9 +110,4 @@ function containerProblems(
     if (earlierContainers.includes(name) || valueAt(container, "image")) return [];
     return [[`${path}.name`, `must be ${pod}, or the container needs an image of its own`]];
   });
-}
-
-function containersOf(patch: unknown): readonly unknown[] {
-  const list = valueAt(patch, "spec.containers");
-  return Array.isArray(list) ? list : [];
 }

@@ -1,5 +1,5 @@
 import type { Problem } from "../../common/problem";
-import { valueAt } from "../../common/tree";
+import { listAt } from "../../common/tree";
 import { ipv6AddressOf } from "../../facts/dualStack";
 import { requestsServingCertificates } from "../../facts/servingCertificates";
 import { readKubernetes } from "../../schema/fragments/fragments";
@@ -14,8 +14,7 @@ import type { Settings } from "./rule";
 export function workerNameProblems(settings: Settings<"kubernetes" | "hosts">): Problem[] {
   const kubernetes = readKubernetes(settings.kubernetes).settings;
   if (!requestsServingCertificates({ kubernetes })) return [];
-  const certSANs = valueAt(kubernetes, "cluster.apiServer.certSANs");
-  const usersNames = Array.isArray(certSANs) ? certSANs.map(String) : [];
+  const usersNames = listAt(kubernetes, "cluster.apiServer.certSANs").map(String);
   const apiNames = usersNames.map((name) => canonicalAddress(name).toLowerCase());
   // Every API server's certificate has the names of the Service `kubernetes`, up to kubernetes.default.svc.cluster.local.
   const serviceName = /^kubernetes(\.default(\.svc(\..+)?)?)?$/;

@@ -1,7 +1,7 @@
 // Walks a fragment along its program's key table (keyTable.ts). It reports unknown keys and wrong types, and converts each value to the
 // type that the program expects.
 import { nearestKey } from "../../common/nearestKey";
-import { isTree, type Tree } from "../../common/tree";
+import { isTree, mapValues, type Tree } from "../../common/tree";
 import { kubeadmApi } from "../../constants/versions";
 import { choices, durations, limitedMaps, requiredKeys, runcOptions } from "./choices";
 import { keyTable, parentPathsOfKey, type Fragment, type Key } from "./keyTable";
@@ -169,9 +169,7 @@ function readMap(input: Tree, key: Key, path: string, context: FragmentContext):
     if (isValid(text)) return text;
     return valueOrReport({ problem: `must be ${description}` }, childPath, context);
   };
-  return Object.fromEntries(
-    Object.entries(input).map(([name, value]) => [name, readEntry(name, value, `${path}.${name}`)]),
-  );
+  return mapValues(input, (value, name) => readEntry(name, value, `${path}.${name}`));
 }
 
 /** Picks the most likely advice for an unknown key: another place, another spelling, quotes around a value, or `allowUnknownKeys`. */
