@@ -1,5 +1,4 @@
-// The work of `kubeadm-ha drift`. Each step of `pulumi up` leaves a baseline on its host: a record of the files, packages and services
-// that it has set up. This file lets the hosts compare themselves with their baselines, compares the cluster's objects with their
+// The work of `kubeadm-ha drift`. It lets the hosts compare themselves with their baselines, compares the cluster's objects with their
 // manifests, and finds the commands that undo the differences.
 import { asFailure, Failure, failureText } from "../../../config/common/failure";
 import { hostsOf } from "../../../config/facts/topology";
@@ -84,7 +83,6 @@ export async function findDrift(source: DriftSource, names: readonly string[]): 
       `there is no host ${unknown.join(", ")}`,
       `choose one of ${allNames.join(", ")}`,
     );
-  // These secrets are removed from the diffs of files.
   const secrets = knownSecretsIn(source.state, source.spec);
   const chosenNames = allNames.filter((name) => names.length === 0 || names.includes(name));
   const checked = await inPool(chosenNames, (name) =>
@@ -156,7 +154,6 @@ async function checkObjects(
       "incomplete",
       failureText("no run has got as far as the pod network", "run `pulumi up`"),
     );
-  // `compareObjects` calls this function to have a control plane node compare the manifests with the cluster.
   const ask = async (APPLIED_MANIFESTS: string): Promise<string> => {
     const controlPlanes = controlPlanesThatAre("clean", "drifted");
     if (controlPlanes.length === 0)
@@ -244,7 +241,6 @@ function resultOfHost(name: string, applied: AppliedHost, answer: HostAnswer): C
   const differences = withoutDuplicates(findings.map(({ difference }) => difference)).map(
     (difference) => ({ ...difference, ...noteOn(difference, answer) }),
   );
-  // `withBaseline` has the steps that have written a baseline according to the state. A baseline has the name of its step.
   const stepsWithoutBaseline = applied.withBaseline.filter((step) => !answer.baselines.has(step));
   const repairs = [
     ...findings.flatMap(({ baseline, difference }) =>

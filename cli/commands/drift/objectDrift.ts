@@ -65,7 +65,6 @@ export async function compareObjects(
     namespace,
   }));
   const printed = manifests.length === 0 ? "" : await runComparison(JSON.stringify(parameter));
-  // There is one answer for each object, with the result of its dry run. Its `source` is the index of the object's manifest.
   const answers = objectAnswersIn(printed);
   const nameOf = objectNamer(manifests);
   const differences: ObjectDifference[] = [];
@@ -76,7 +75,6 @@ export async function compareObjects(
   for (const answer of answers) {
     const manifest = manifests[answer.source];
     if (manifest === undefined || answer.result === "same") continue;
-    // `manager` is our field manager for this manifest. `step` is the Pulumi resource that applies the manifest.
     const { owner, addon, manager, step } = manifest;
     const object = { name: nameOf(answer), owner, ...(addon !== undefined && { addon }) };
     const addDifference = (how: Omit<ObjectDifference, keyof NamedObject>): void => {
@@ -157,7 +155,6 @@ function isTakenOver({ managers }: ChangedField, ourManager: string): boolean {
 
 /** Whether the field also differs in a cluster that nobody has touched. */
 function differsByDesign(answer: ObjectAnswer, { path, isOmittedZero }: ChangedField): boolean {
-  // A controller that writes a custom resource back often leaves out the fields that are `false`, `0` or empty.
   if (isOmittedZero && isCustom(groupKindOf(answer))) return true;
   // Our step `addons`, which installs the pod network, raises `maxUnavailable` of that network's DaemonSet if a node is down.
   return (

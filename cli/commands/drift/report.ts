@@ -1,5 +1,4 @@
-// The text that `kubeadm-ha drift` prints in a terminal. Drift is whatever differs from what the stack has put on a host, or from the
-// Kubernetes objects that it has applied. A host is `skipped` if it is in maintenance, and `incomplete` if not everything could be checked.
+// The text that `kubeadm-ha drift` prints in a terminal.
 import { withPrintableTexts } from "../../../components/text/printable";
 import { differenceText } from "../../shared/drift/hostAnswer";
 import type { Drift, HostDrift } from "./findDrift";
@@ -26,7 +25,6 @@ export function driftReport(drift: Drift, paint: Paint): string {
     .filter(({ state }) => state !== "clean")
     .map((host) => aboutHost(host, paint));
   const summaryLines = [summary.join(", ")];
-  // `objects` is null if the user has only asked about some hosts.
   if (objects !== null) {
     paragraphs.push(...aboutObjects(objects, paint));
     summaryLines.push(...objectSummary(objects));
@@ -68,7 +66,6 @@ function aboutObjects(
       ...fieldLines(fields),
       ...(note === undefined ? [] : [`  ${paint("yellow", "note")}: ${note}`]),
     ]),
-    // Fields that other programs have taken over are no drift. `managers` are those programs' field managers.
     ...ignored.flatMap(({ fields, managers, ...object }) => [
       `not counted as drift: ${title(object)} has fields that ${managers.join(", ")} has set`,
       ...fieldLines(fields),

@@ -1,5 +1,5 @@
-// `kubeadm-ha drill` causes a fault on purpose, and measures for how long the Kubernetes API is down. This file has the client that does
-// the measuring on the user's machine: it writes to the API all the time, and the downtime is the longest gap between two successes.
+// The client with which `kubeadm-ha drill` measures the downtime of the Kubernetes API, on the user's machine: it writes to the API all the
+// time, and the downtime is the longest gap between two successes.
 import { Agent, request } from "node:https";
 import { setTimeout as sleep } from "node:timers/promises";
 

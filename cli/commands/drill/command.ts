@@ -78,8 +78,7 @@ async function run(fault: Fault, node: string | undefined, options: Options): Pr
       waitForHealth(stack, hosts, Date.now() + limits.health * 1000),
     );
     const planned = planFault(fault, spec, statusBefore, node);
-    // `PEERS` has the addresses from which the fault disconnects the host. If the user manages etcd, a member may run on that host. So
-    // `guardExistingEtcd` checks before the fault that etcd keeps its quorum, and after the fault that the member serves again.
+    // If the user manages etcd, a member may run on the host that the fault disconnects.
     const isolates = planned.parameters.PEERS !== "";
     if (isolates) await guardExistingEtcd(spec, hosts, planned.host, "fault");
     await nodeDrill?.begin(planned);
@@ -101,7 +100,6 @@ async function run(fault: Fault, node: string | undefined, options: Options): Pr
       watch: nodeDrill && (() => nodeDrill.report(planned, print)),
       print,
     });
-    // The drill of a node has also failed if Kubernetes has not replaced the test pod that ran there.
     nodeDrill?.requireReplica();
   } finally {
     await Promise.all(clients.map((client) => client.stop()));

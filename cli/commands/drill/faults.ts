@@ -56,7 +56,6 @@ export interface PlannedFault {
  */
 export function planFault(fault: Fault, spec: Spec, status: Status, node = ""): PlannedFault {
   requireHealth(status);
-  // Each of these lists has a `Part` for each server of its kind. A part has the name of its host.
   const { loadBalancers, apiServers, etcd } = status;
   const quorum = quorumOf(etcd.length);
   const balancer = managedLoadBalancerOf(spec);

@@ -1,6 +1,5 @@
-// `kubeadm-ha drill` causes a fault on purpose, and measures the API's downtime. Its fault `node` disconnects a node, and this file
-// measures what applications notice of that. The measuring is done on a host, by the step `watch-drill`, whose parameter ACTION says what
-// to do. drill/command.ts calls the methods below in the order in which they stand here.
+// Measures what applications notice when `kubeadm-ha drill node` disconnects a node. The measuring is done on a host, by the step
+// `watch-drill`, whose parameter ACTION says what to do. drill/command.ts calls the methods below in the order in which they stand here.
 import { Failure } from "../../../config/common/failure";
 import type { Spec } from "../../../config/schema/spec";
 import type { StackHosts } from "../../shared/hosts/stackHosts";
@@ -52,10 +51,7 @@ export class NodeDrill {
     return crowdedLines(crowdedIn(printed), this.node);
   }
 
-  /**
-   * Creates the test pods, and starts their clients. {@link report} removes both, or else the end of this process does. `host` is the node
-   * that will be disconnected, and `seconds` is the duration of the fault.
-   */
+  /** Creates the test pods, and starts their clients. {@link report} removes both, or else the end of this process does. */
   async begin({ host, seconds }: PlannedFault): Promise<void> {
     const { spec, hosts, watcher } = this;
     this.cancelCleanup = hosts.runAtExit(watcher, "watch-drill", { ACTION: "end" });
@@ -80,7 +76,6 @@ export class NodeDrill {
 
   /** @throws Failure if the single replica has not come back during the fault. */
   requireReplica(): void {
-    // `replica` is the number of seconds after which the application with the single replica answered again.
     if (this.costs?.replica !== undefined) return;
     throw new Failure(
       "no other node has replaced the test pod during the fault",

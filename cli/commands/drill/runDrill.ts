@@ -21,10 +21,7 @@ export const limits = {
 /** What a drill needs. */
 export interface DrillContext {
   readonly hosts: Pick<StackHosts, "run">;
-  /**
-   * The clients on this machine that keep writing to the API. A client's `problem` says why it has not written yet. `downtimeSince` gives
-   * its longest time without a write, in seconds.
-   */
+  /** The clients on this machine that keep writing to the API. */
   readonly clients: readonly Pick<Client, "problem" | "downtimeSince">[];
   /** Waits until the cluster is healthy, at most until `deadline` (milliseconds since 1970). It returns the last status either way. */
   readonly waitForHealth: (deadline: number) => Promise<Status>;

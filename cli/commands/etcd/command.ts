@@ -47,7 +47,6 @@ async function run(
     throw new Failure("--json is only for members");
   const stack = await readStack(options);
   const { spec } = stack.settings;
-  // The two texts complete the error message: what kubeadm-ha does not do for an etcd that the user manages, and the fix.
   refuseExistingEtcd(spec, "neither checks nor changes its members", "use etcdctl");
   if (action === "defragment") {
     const question = "Each etcd member stops answering while it is defragmented. Go on?";
@@ -58,7 +57,6 @@ async function run(
     adviceAfterCtrlC:
       action === "defragment" ? "a defragmentation that has begun continues on its host\n" : "",
   });
-  // The script's parameter MEMBERS has a line `NAME ADDRESS` for each member.
   const MEMBERS = hostLines(memberHosts);
   // Both actions list the members. For `defragment`, that only serves to find a host on which etcdctl works.
   const { host, printed } = await onFirstWorkingHost(
@@ -71,7 +69,6 @@ async function run(
   );
   if (action === "defragment") return defragment(hosts, spec, host.name);
   const members = membersIn(printed, memberHosts);
-  // `version` is the version of the JSON output's format.
   const json = jsonText({ version: 1, members });
   write(options.json === true ? json : memberTable(members));
 }

@@ -31,7 +31,6 @@ async function run(options: StackOptions & { readonly json?: boolean }): Promise
   const downloads = downloadsOf(
     stack.settings.spec,
     await intermediateOf(stack),
-    // The charts are rendered to find the images in them.
     chartsWithoutSecrets(stack.settings.spec, `the stack ${stack.name}`, stack.registryPasswords),
   );
   const json = jsonText(downloads);

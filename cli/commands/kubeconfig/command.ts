@@ -63,7 +63,6 @@ export function createCommand(): Command {
 }
 
 async function run(options: Options): Promise<void> {
-  // Without --user there is no person, and the administrator's kubeconfig is wanted.
   const person = personOf(options);
   const stack = await readStack(options);
   const text = person === undefined ? await stack.kubeconfig() : await issue(person, stack);

@@ -13,7 +13,7 @@ import { lists, type Fields, type List } from "./entries";
 
 /**
  * A user's kubeconfig, edited so that its comments and its other contents stay. Like kubectl, this class reads only the first YAML
- * document, and only the last value of a repeated key. A `List` is `clusters`, `users` or `contexts`, and an entry is a named item there.
+ * document, and only the last value of a repeated key.
  */
 export class KubeconfigFile {
   private readonly document: Document;
@@ -58,7 +58,6 @@ export class KubeconfigFile {
     const kubeconfig = this.value() as Partial<Record<List, (Fields | null)[] | null>>;
     const entry = kubeconfig[list]?.find((candidate) => candidate?.["name"] === name);
     if (!entry) return undefined;
-    // `lists` says under which key an entry has its fields: `cluster` in the list `clusters`, and so on.
     const fieldsKey = lists[list];
     return (entry[fieldsKey] ?? {}) as Fields;
   }

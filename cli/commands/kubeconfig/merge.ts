@@ -1,6 +1,5 @@
 // `kubeadm-ha kubeconfig --merge` adds the cluster to the files that kubectl reads, without touching the entries of other clusters.
-// A kubeconfig has three lists of named entries: `clusters`, `users` and `contexts`. A `List` is one of those three words, and `Fields` is
-// the content of one entry. "Incoming" and "ours" mean the stack's kubeconfig, which has one cluster and one user.
+// "Incoming" and "ours" mean the stack's kubeconfig, which has one cluster and one user.
 import { existsSync, mkdirSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { homedir } from "node:os";
 import path from "node:path";

@@ -96,7 +96,6 @@ export function logParameters(
     });
   }
   if (!/^(\d{1,9}|all)$/.test(lines)) throw new Failure(`--lines ${lines}: write a number, or all`);
-  // JOURNAL selects entries of the systemd journal, and LOG_FILES names files.
   return {
     JOURNAL: source.journal?.join(" ") ?? "",
     LOG_FILES: source.files?.join(" ") ?? "",

@@ -80,9 +80,7 @@ async function run(names: string[], options: Options): Promise<void> {
     packages: options.packages === true,
     always: options.reboot === "always",
   };
-  // The rules say which applications a drain may interrupt. `--may-interrupt` and `--emergency` loosen those of the stack file.
   const rules = withOverrides(turnRulesOf(spec), options);
-  // `turns` drains a node and returns it to service, with the same steps as `pulumi up`.
   const turns = new NodeTurns(spec, hosts, caller, rules, print);
   if (options.dryRun !== true) {
     await hosts.lock(caller);
@@ -96,7 +94,6 @@ async function run(names: string[], options: Options): Promise<void> {
 
 /** Builds the question for `confirm`. @throws Failure for an unknown host name, before the user is asked to confirm anything. */
 function questionOf(spec: Spec, names: readonly string[], { reboot }: Options): string {
-  // `maintainedHostsOf` leaves out the hosts with `maintenance: true`. The list names at most 10 hosts.
   const hosts = formatList(
     chosenHosts(maintainedHostsOf(spec), names).map(({ name }) => name),
     10,

@@ -40,8 +40,6 @@ export async function previewMaintenance(
   turns: Pick<NodeTurns, "preview">,
 ): Promise<MaintenancePreview> {
   const wanted = chosenHosts(maintainedHostsOf(spec), options.names);
-  // With `--packages` ("yes"), the host counts all available updates. Otherwise ("held") it counts only the packages that its automatic
-  // updates leave to this command.
   const PACKAGES = options.packages ? "yes" : "held";
   const answers = await inPool(wanted, async (host) => ({
     host,
@@ -73,7 +71,6 @@ export async function previewMaintenance(
       restarts: reboot ? [] : restarts,
       apiAway: outageOf(spec, host) ?? null,
     })),
-    // Each drain is one turn. The cluster says which applications these turns would interrupt.
     ...(await turns.preview({ turns: drains })),
   };
 }
@@ -91,7 +88,6 @@ export function maintenanceLines(preview: MaintenancePreview): string[] {
   });
   return [
     ...(hostLines.length === 0 ? ["no host has anything to do"] : hostLines),
-    // `withMayInterrupt` words the advice on how to accept an interruption.
     ...previewLines(preview, withMayInterrupt),
   ];
 }

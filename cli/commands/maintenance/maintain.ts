@@ -1,9 +1,8 @@
 // The work of `kubeadm-ha maintenance`. Each host in turn is drained, updated, and rebooted or restarted, and must work again before the
 // next host begins.
 //
-// A host goes through the steps `begin-maintenance` (leave service, update, reboot), `verify-host` and `end-maintenance`. `askNeeds` runs
-// the step `plan-maintenance`, which reports what a host needs. Keys in capitals are parameters of these steps. A "call" is one execution
-// of the command.
+// A host goes through the steps `begin-maintenance` (leave service, update, reboot), `verify-host` and `end-maintenance`. A "call" is one
+// execution of the command.
 import { setTimeout as sleep } from "node:timers/promises";
 
 import { warningsIn, withoutWarnings } from "../../../components/programs/warnings";
@@ -51,7 +50,6 @@ const defaultRebootWait: RebootWait = { limit: 20 * 60_000, pause: 2000 };
 /**
  * Maintains the hosts of a stack, one at a time. The hosts and their Nodes record the progress, so a call continues an interrupted call.
  *
- * @param turns drains and uncordons nodes, and lists the nodes whose turns have not ended.
  * @param print gets a line for each thing that happens.
  * @throws Failure at the first host that cannot be maintained, and if the cluster does not work in the end.
  */
@@ -180,7 +178,6 @@ class Maintenance {
   private async maintainHost(host: MaintainedHost): Promise<void> {
     const { spec, options, hosts, print } = this;
     const { name } = host;
-    // `yes` stands for all updates of the operating system, and `held` for those that its automatic updates hold back for this command.
     const PACKAGES = options.packages ? "yes" : "held";
     const asking = askNeeds(hosts, host, {
       PACKAGES,
@@ -194,7 +191,7 @@ class Maintenance {
     if (outageReason !== undefined)
       print(`${name}: warning: ${outageReason}, so the API is unavailable while it restarts`);
     await this.verifyLoadBalancers(host);
-    // If the user manages etcd, a member may run on this host. This check fails unless etcd keeps its quorum without the host.
+    // If the user manages etcd, a member may run on this host.
     await guardExistingEtcd(spec, hosts, name, "restart");
     if (isNode(host)) {
       print(`${name}: draining`);

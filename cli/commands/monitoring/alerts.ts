@@ -37,7 +37,6 @@ export function alertsOf(
 ): readonly Alert[] {
   const kubernetesRules = { ...componentRules(spec), ...nodeAndPodRules(spec) };
   const ownRules = { ...hostRules(spec), ...kubernetesRules };
-  // Both tables map a problem's name to its description. `alertOnlyProblems` only show over time, so `status` cannot report them.
   const meanings: Readonly<Record<AlertName, string>> = {
     ...clusterProblems,
     ...alertOnlyProblems,

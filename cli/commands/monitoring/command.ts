@@ -54,7 +54,6 @@ async function run({ out: directory, runbooks, ...options }: Options): Promise<v
       "add `monitoring: { scrapers: [ADDRESS] }` with the address of your Prometheus, and run `pulumi up`",
     );
   }
-  // This is the stack's output `monitoring`: the certificate and the key with which Prometheus reads the metrics.
   const access = await stack.monitoringAccess();
   if (access === undefined)
     throw new Failure("the last `pulumi up` ran without `monitoring`", "run `pulumi up`");

@@ -19,7 +19,7 @@ export function componentRules(spec: NamedSpec): Rules {
     // Watches and connections such as `kubectl exec` stay open on purpose.
     'verb!~"WATCH|CONNECT"',
   );
-  // `ofHosts` matches the hosts' node exporters. A host whose exporter does not answer only gets the alert HostUnreachable.
+  // A host whose exporter does not answer only gets the alert HostUnreachable.
   const onReachableHost = `and on (host) ${series("up", ofHosts)} == 1`;
   const notReadyCount = `sum(${series("node_collector_unhealthy_nodes_in_zone")})`;
   const nodeTargets = series(
@@ -134,7 +134,6 @@ function memberRules(spec: NamedSpec, onReachableHost: string): Rules {
 function existingEtcdRules(spec: NamedSpec): Rules {
   return {
     EtcdNoMajority: {
-      // For this etcd, `etcdHealthOf` has a series for each API server, which is 1 while etcd serves that server.
       expr: `max(${etcdHealthOf(spec)}) == 0`,
       for: "1m",
       severity: "critical",

@@ -24,7 +24,6 @@ const percentile99 = (buckets: string, label: string): string =>
 
 /** Returns what the dashboard shows, in the order in which requests flow. */
 function panelsOf(spec: NamedSpec): readonly Panel[] {
-  // `series("up", 'job="x"')` gives the selector `up{cluster="prod",job="x"}`, which only matches this cluster.
   const series = seriesOf(spec);
   const balancer = managedLoadBalancerOf(spec);
   const managesEtcd = spec.etcd.topology !== "existing";

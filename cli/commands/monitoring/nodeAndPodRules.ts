@@ -47,7 +47,6 @@ export function nodeAndPodRules(spec: NamedSpec): Rules {
     withoutNetwork.push(nodesWithoutPod("kube-proxy") + ifAnyNodeHasIt);
   }
   return {
-    // A component only gets this alert if it elects its leader with the default lease. The user's arguments can change that.
     ...(usesLease(spec, jobs.controllerManager) && {
       ControllerManagerMissing: noLeader(jobs.controllerManager),
     }),

@@ -44,8 +44,6 @@ async function run(name: string, options: Options): Promise<void> {
     await endDeclaration(node);
     return print(`${name} takes pods again`);
   }
-  // `declareOff` checks that the node does not answer, and sets the taint. In between, it calls this function with the pods that wait for
-  // the node. `confirm` throws unless the user agrees.
   await declareOff(node, (pods) => {
     const freed =
       pods.length === 0

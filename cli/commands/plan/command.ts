@@ -60,8 +60,6 @@ export async function shownPlans(
   options: StackOptions & Pick<Options, "live">,
 ): Promise<ShownPlan[]> {
   const plans: ShownPlan[] = [];
-  // Each plan comes with a field `run`, which is not printed. It describes the planned run, so that `--live` can ask the cluster about it.
-  // The field is missing for a cluster that the Pulumi program no longer creates.
   for (const { run, ...plan } of await withProgress("running the preview", plansOf(options))) {
     const asksCluster = options.live === true && run !== undefined && !isRefused(plan);
     plans.push({ ...plan, ...(asksCluster && (await answersFor(run, options))) });

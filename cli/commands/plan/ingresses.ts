@@ -76,7 +76,6 @@ export function findingsOf(
   });
   return [
     ...served.flatMap((ingress) => findingsOfIngress(ingress, question, externalServices)),
-    // A path is shadowed if Traefik may rank it below a shorter path (`by`), which then gets its requests.
     ...shadowedPaths(served).map(({ ingress, path, by }) =>
       differenceFinding(
         ingress,
@@ -108,7 +107,6 @@ function findingsOfIngress(
   );
   const findings: Omit<IngressFinding, "ingress">[] = [];
   for (const [annotation, value] of Object.entries(allAnnotations)) {
-    // An annotation blocks the run if a rule refuses it. Otherwise `differenceOf` may know how Traefik treats the annotation differently.
     const rule = refused.find((candidate) => refuses(candidate, ingress, annotation, value));
     const difference = annotation.startsWith(nginxAnnotationPrefix)
       ? differenceOf(annotation.slice(nginxAnnotationPrefix.length), {

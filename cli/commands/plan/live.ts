@@ -33,7 +33,7 @@ export interface LiveAnswers {
    * Traefik serve that class. With its value `beside`, this field is always there. With `instead`, it is there if the run changes Traefik.
    */
   readonly ingresses?: readonly IngressFinding[] | undefined;
-  /** The packages, images and archives that the hosts cannot get (gaps). Only there if the run downloads from a mirror, or rolls back. */
+  /** The run's gaps. Only there if the run downloads from a mirror, or rolls back. */
   readonly downloads?: Gaps | undefined;
 }
 
@@ -108,8 +108,7 @@ async function askAboutTurns(
   rollout: Rollout,
   connect: () => Promise<Connected>,
 ): Promise<TurnPreview> {
-  // `leaving` nodes are drained and then removed. `lost` nodes are gone or reinstalled, so they get no turn, but their volumes matter.
-  // `joining` nodes join before any node leaves, and so can take pods.
+  // `lost` nodes get no turn, but their volumes matter.
   const { leaving, lost, joining, rules } = rollout;
   const emptyPreview: TurnPreview = { turns: [], volumes: [], unfinished: [] };
   if (rollout.turns.length + leaving.length + lost.length === 0) return emptyPreview;
@@ -138,7 +137,6 @@ async function askAboutTurns(
 }
 
 function turnLines(preview: TurnPreview): string[] {
-  // The callback words the advice on how to allow the interruption of the named applications.
   return previewLines(
     preview,
     (names) => `set kubernetes.rollout.mayInterrupt: [${names.join(", ")}]`,

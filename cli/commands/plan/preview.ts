@@ -33,7 +33,7 @@ export interface PreviewStep {
 export interface Preview {
   /** A plan for each cluster that the program creates. */
   readonly plans: readonly WrittenPlan[];
-  /** What the engine would do. The list is empty if a plan has refusals (reasons to reject the change), because no run would begin. */
+  /** What the engine would do. The list is empty if a plan has refusals, because no run would begin. */
   readonly steps: readonly PreviewStep[];
 }
 

@@ -49,7 +49,6 @@ export function createCommand(): Command {
 }
 
 async function run(name: string, options: Options): Promise<void> {
-  // `repair` fills this report in as it goes. With --json, the report is printed even after a failure.
   const report = emptyReport(name);
   try {
     const stack = await readStack(options);
@@ -57,7 +56,7 @@ async function run(name: string, options: Options): Promise<void> {
     const patient = patientOf(namedHost(stack.settings, name).host, await stack.state());
     const advice = `\nThe repair is not finished. Run \`kubeadm-ha repair ${name}\` again.\n`;
     const hosts = new StackHosts(stack, { adviceAfterCtrlC: options.dryRun ? "" : advice });
-    // The cluster's lock is refused while another operation is under way. A dry run changes nothing, and needs no lock.
+    // A dry run changes nothing, and needs no lock.
     if (!options.dryRun) await hosts.lock("kubeadm-ha repair");
     await repair({
       spec,

@@ -12,7 +12,7 @@ export interface RepairOptions extends StackOptions, ForcedActions {
   readonly dryRun?: true;
 }
 
-/** What a repair works with. `patient` is the host that is repaired. */
+/** What a repair works with. */
 export interface RepairContext {
   readonly spec: Spec;
   readonly hosts: Pick<StackHosts, "run" | "repeat">;

@@ -1,5 +1,5 @@
-// The read-only part of `kubeadm-ha repair`. It asks the damaged host (the `patient`) two questions: what does not work (the diagnosis,
-// a list of findings), and what differs from the stack. The answers are printed with `say`, and collected in the command's `report`.
+// The read-only part of `kubeadm-ha repair`. It asks the patient two questions: what does not work (the diagnosis), and what differs from
+// the stack.
 import { setTimeout as pause } from "node:timers/promises";
 
 import { asFailure, Failure } from "../../../config/common/failure";
@@ -50,7 +50,7 @@ export async function examineAgain(context: RepairContext): Promise<Diagnosis> {
 }
 
 /**
- * Compares the host with its baselines, the records of what the steps have set up, and shows the differences.
+ * Compares the host with its baselines, and shows the differences.
  *
  * @returns `undefined` if kubeadm-ha's scripts on the host do not work.
  */
@@ -66,7 +66,6 @@ export async function findDifferences(context: RepairContext): Promise<HostAnswe
   }
   // The empty list is for secrets to remove from the files' diffs, which are not shown here.
   const answer = hostAnswerIn(printed, []);
-  // `baselines` has the differences from each step's baseline.
   for (const { kind, name, expected, found } of [...answer.baselines.values()].flat()) {
     const difference = { kind, name, expected, found };
     report.differences.push(difference);
@@ -83,11 +82,10 @@ async function diagnoseHost(context: RepairContext, waitSeconds: string): Promis
   const WAIT_SECONDS = lostVoters.some(({ host }) => host === patient.name) ? "" : waitSeconds;
   const values = { ...patient.values, CLUSTER_ID: patient.clusterId, WAIT_SECONDS };
   const diagnosis = await diagnose(hosts, patient.name, values);
-  // The finding about a lost voter replaces its symptoms, such as "etcd is down".
   return { ...diagnosis, findings: withLostVoters(patient.name, diagnosis.findings, lostVoters) };
 }
 
-/** Finds the lost voters: etcd members that other members no longer count as voters. Nobody is asked if the damaged host has no member. */
+/** Finds the lost voters. Nobody is asked if the damaged host has no member. */
 async function askForLostVoters({
   spec,
   hosts,

@@ -1,7 +1,5 @@
-// Describes the "patient": the host that `kubeadm-ha repair` works on. The description comes from Pulumi's state and not from the stack
-// file, so that a repair never applies an edit that is still waiting for `pulumi up`.
-//
-// `applied("w1-prepare")`, a method of `StackState`, returns the parameters with which that step last succeeded, or else `undefined`.
+// Describes the patient of `kubeadm-ha repair`. The description comes from Pulumi's state and not from the stack file, so that a repair
+// never applies an edit that is still waiting for `pulumi up`.
 import { unfinishedOf } from "../../../components/plan/unfinished";
 import { lastSnapshotParameters } from "../../../components/state/restoreProgress";
 import type { StackHost, StackState } from "../../../components/state/state";

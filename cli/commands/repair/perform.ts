@@ -1,7 +1,6 @@
 // Carries out the actions of `kubeadm-ha repair` on the patient. Most actions are of one of two kinds:
 // - `step:NAME` repeats one of the host's steps as `pulumi up` called it.
 // - A remedy, such as `restart:kubelet`, is a routine of the step `repair`, which gets the remedy's name in the parameter REMEDIES.
-// `patient.values` has the parameters that the step `repair` always needs.
 import { warningsIn } from "../../../components/programs/warnings";
 import { joinCredentialParameters } from "../../../components/render/keys/issuedKubeconfigs";
 import type { Values } from "../../../components/steps/steps";
@@ -22,7 +21,7 @@ export async function checkActions(
   const risky = actions.filter((action) => action === "containerd" || action === "etcd");
   if (risky.length === 0) return;
   const { spec, hosts, patient, say } = context;
-  // An existing etcd, which the user manages, may have a member on this host too. This throws unless that etcd can do without the member.
+  // An existing etcd, which the user manages, may have a member on this host too.
   if (risky.includes("containerd")) await guardExistingEtcd(spec, hosts, patient.name, "restart");
   const values = { ...patient.values, REMEDIES: risky.join(" "), ONLY_CHECK: "yes" } as const;
   for (const text of warningsIn(await hosts.run(patient.name, "repair", values)))
@@ -40,7 +39,6 @@ export async function performAction(context: RepairContext, action: Action): Pro
   const { hosts, patient } = context;
   if (action === "metadata") return applyMetadata(context);
   const step = stepOf(action);
-  // The recorded call has the command line and the input with which the step last succeeded on this host.
   const recordedCall = step === undefined ? undefined : patient.callOf(step);
   if (recordedCall === undefined)
     return applyRemedies(context, action, await valuesFor(context, action));
@@ -68,7 +66,7 @@ async function applyRemedies(
   if (result instanceof Failure) throw result;
 }
 
-/** Returns the further parameters that a remedy needs. `state.applied(STEP)` gives the parameters with which STEP last succeeded. */
+/** Returns the further parameters that a remedy needs. */
 async function valuesFor(
   context: RepairContext,
   action: Action,
@@ -117,7 +115,6 @@ async function issueJoinCredential(context: RepairContext): Promise<string> {
 async function applyMetadata(context: RepairContext): Promise<void> {
   const { hosts, patient } = context;
   const { applied: state } = patient;
-  // The remedy "registration" makes sure that the Node exists.
   await applyRemedies(context, "registration");
   const lastReconciliation = state.applied("reconcile-members") ?? {};
   // NODES has a line for each node, which begins with its name. Only this host's line is passed on, so no other Node changes.

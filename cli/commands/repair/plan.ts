@@ -1,5 +1,4 @@
-// Chooses the gentlest actions that help the patient, for `kubeadm-ha repair`. No host is contacted. actions.ts
-// describes each action: `step:NAME` repeats a step of `pulumi up`, and `metadata` restores the Node's labels and taints.
+// Chooses the gentlest actions that help the patient, for `kubeadm-ha repair`. No host is contacted. actions.ts describes each action.
 import { Failure } from "../../../config/common/failure";
 import type { Difference, HostAnswer } from "../../shared/drift/hostAnswer";
 import { isManualUpgrade, stepsThatUndo } from "../../shared/drift/repair";
@@ -7,7 +6,7 @@ import { isRepairable, type RepairableCode, type Diagnosis } from "../../shared/
 import { actionNames, staticPodRestarts, stepOf, type Action } from "./actions";
 import { hasEtcdMember, type Patient } from "./patient";
 
-/** The parts of a host whose data a repair can "put aside": move into a directory where they stay until the user deletes them. */
+/** The parts of a host whose data a repair can put aside. */
 export const partsWithData = ["etcd", "containerd", "kubelet"] as const;
 
 /** The options with which the user asks for actions, even if the diagnosis finds no need for them. */
@@ -25,10 +24,7 @@ export interface RepairPlan {
   readonly leftToPulumi: readonly string[];
 }
 
-/**
- * The actions for each part whose data are damaged. The actions `containerd` and `etcd` put that part's data aside, and `checkpoints` does
- * so with the kubelet's checkpoints. `step:prepare` then pulls the images again, and `step:join` repeats the etcd member's join.
- */
+/** The actions for each part whose data are damaged. `step:prepare` pulls the images again. */
 const actionsForDamage: Readonly<Record<string, readonly Action[]>> = {
   containerd: ["containerd", "step:prepare"],
   kubelet: ["checkpoints"],
@@ -49,10 +45,8 @@ const actionsForCause: Readonly<Record<RepairableCode, (part: string) => readonl
   // `binaries` restores corrupt binaries from their packages. An external etcd has no package, so `prepare` installs it from its archive.
   binary: (part) => [part === "etcd" ? "step:prepare" : "binaries", ...restartOf(part)],
   damaged: (part) => actionsForDamage[part] ?? [],
-  // The action `credential` puts the kubelet's certificates aside, and lets the node join again.
   credential: () => ["credential", "metadata"],
   certificate: () => ["certificates", "restart:etcd", ...staticPodRestarts],
-  // A lost voter is an etcd member that some other members no longer count as a voter. It must join again.
   "lost-voter": () => ["etcd", "step:join"],
   // If the lost voter is the leader, another member must lead first, so that the others can show that they have quorum without it. The
   // next diagnosis then finds `lost-voter`.
@@ -134,8 +128,7 @@ function mayRepeat(step: string, patient: Patient, drift: HostAnswer | undefined
   const differences = [...(drift?.baselines.values() ?? [])].flat();
   // After a manual upgrade, a repeated step could take the control plane back to an older minor version. Only a run checks for that.
   if (differences.some(isManualUpgrade)) return false;
-  // `patient.unfinished` is what the last `pulumi up` has left unfinished on this host: a change, or a restore of etcd. That run may have
-  // installed other packages or keys, which the step's old parameters would not fit.
+  // An unfinished run may have installed other packages or keys, which the step's old parameters would not fit.
   if (patient.unfinished === "change") return !versionedSteps.includes(step);
   if (patient.unfinished === "restore") return step === "prepare";
   return true;

@@ -1,5 +1,4 @@
 // The errors with which `kubeadm-ha repair` refuses to begin or gives up, each with what the user can do then.
-// An action is one thing that the repair does to the host, such as a restart. The `report` lists the actions so far.
 import { Failure } from "../../../config/common/failure";
 import { repairCommand } from "../../shared/drift/repair";
 import {
@@ -62,7 +61,6 @@ export async function unfixableFailure(
   }
   // A repair can fix this cause, but its actions have not helped.
   let fix = `read the error above, and \`${commandFor(options, "logs", host)}\``;
-  // With --put-aside, the repair moves the data of etcd, containerd or the kubelet away, so that the part starts without them.
   if (code === "down" && partsWithData.some((name) => name === part)) {
     const command = commandFor(options, "repair", host, "--put-aside", part);
     fix += `; if the data of ${part} may be the cause, run \`${command}\``;
@@ -77,7 +75,6 @@ export async function unfixableFailure(
  * @throws Failure
  */
 export function refuseDuringRestore({ patient }: RepairContext, { actions }: RepairPlan): void {
-  // The action `etcd` puts the member's data aside, so that it joins again. `restart:etcd` restarts the member with the data that it has.
   const startsEtcd = actions.includes("etcd") || actions.includes("restart:etcd");
   if (patient.unfinished !== "restore" || !startsEtcd) return;
   throw new Failure("a restore has not ended, and may have stopped this member", {
@@ -100,8 +97,6 @@ export function leftToPulumiFailure(
       fix: `after a manual upgrade, set kubernetes.version, and run \`pulumi up\`; otherwise run the command that \`${commandFor(options, "drift", host)}\` prints`,
     });
   }
-  // `repairCommand` builds the `pulumi up` that repeats the steps. It needs the name of the cluster's component, which Pulumi's state
-  // (`applied`) has. `configFile` is only named again because the type requires that key, even if it is `undefined`.
   const target = { ...options, configFile: options.configFile, component: applied.cluster };
   const resources = plan.leftToPulumi.map((step) => `${host}-${step}`);
   return new Failure(

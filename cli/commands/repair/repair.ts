@@ -1,9 +1,7 @@
 // The course of `kubeadm-ha repair`: examine the patient, show a plan, ask, act, and examine again, because one fault can
 // hide another.
 //
-// A diagnosis lists the host's faults ("findings"), and a plan lists the actions against them. Some actions "put data aside": they move
-// damaged data to another directory instead of deleting them. During a repair, a marker file on the host says that it is unfinished.
-// `context.report` collects all that the repair finds and does.
+// During a repair, a marker file on the host says that it is unfinished.
 import { ignoreFailure } from "../../../config/common/failure";
 import type { Diagnosis } from "../../shared/health/diagnosis";
 import { withProgress } from "../../shared/terminal/progress";
@@ -23,7 +21,6 @@ function remediesOf({ actions }: RepairPlan): readonly Action[] {
   return actions.filter((action) => action !== "metadata");
 }
 
-/** `leftToPulumi` are steps that the host needs, but that only `pulumi up` may repeat now. */
 function isNeeded({ actions, leftToPulumi }: RepairPlan): boolean {
   return actions.length + leftToPulumi.length > 0;
 }
@@ -40,7 +37,7 @@ export async function repair(context: RepairContext): Promise<void> {
   const diagnosis = await examine(context);
   let plan = await nextPlan(context, diagnosis, options);
   if (!isNeeded(plan)) {
-    // An interrupted repair may have left its marker on the host. "end" removes the marker.
+    // An interrupted repair may have left its marker on the host.
     if (diagnosis.unfinished !== undefined && !options.dryRun)
       await setRepairMarker(context, "end");
     plan = await planForProblems(context);
@@ -133,7 +130,6 @@ async function nextPlan(
   // A lost quorum explains more than any other finding.
   const cause = noQuorum ?? findings[0];
   if (cause !== undefined && hasNothingToTry) throw await unfixableFailure(context, cause);
-  // The host checks that the actions risk neither etcd's quorum nor the last good copy of its data.
   await checkActions(context, plan.actions);
   await showPlan(context, plan, diagnosis);
   return plan;

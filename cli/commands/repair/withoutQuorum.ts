@@ -1,6 +1,6 @@
 // What `kubeadm-ha repair` does if etcd has lost quorum. With quorum, a damaged member can drop its data and get them again from the
 // others. Without quorum that is impossible, so the command changes nothing. It finds the newest intact copy of the data, and tells the
-// user how to restore from that copy. `patient.members` are all hosts with an etcd member.
+// user how to restore from that copy.
 import { Failure } from "../../../config/common/failure";
 import { hostsOf, quorumOf } from "../../../config/facts/topology";
 import {
@@ -14,7 +14,6 @@ import { inPool } from "../../shared/hosts/pool";
 import type { RepairContext } from "./context";
 import type { RepairReport } from "./report";
 
-/** The state of all copies of etcd's data (`copies`), and the stack file's section `restore` that selects the best one, or `null`. */
 type WithoutQuorum = NonNullable<RepairReport["withoutQuorum"]>;
 
 /** Whether any other member's host reaches a healthy member. If so, etcd has quorum, and the host under repair is only cut off. */

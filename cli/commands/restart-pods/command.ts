@@ -1,5 +1,4 @@
-// `kubeadm-ha restart-pods` restarts the pods that may still use an old CA or key during a rotation. The nodes take turns: in a node's
-// turn, its pods are evicted, and their applications must recover before the next node begins.
+// `kubeadm-ha restart-pods` restarts the pods that may still use an old CA or key during a rotation. The nodes take turns.
 import type { Command } from "commander";
 
 import { formatList } from "../../../components/plan/words";
@@ -60,7 +59,6 @@ async function run(options: Options): Promise<void> {
   const adviceAfterCtrlC =
     "stopped; a node may be cordoned. The next `kubeadm-ha restart-pods` goes on there\n";
   const hosts = new StackHosts(stack, { adviceAfterCtrlC });
-  // The rules say which applications a turn may interrupt. `--may-interrupt` and `--emergency` loosen those of the stack file.
   const rules = withOverrides(turnRulesOf(spec), options);
   const turns = new NodeTurns(spec, hosts, caller, rules, print);
   if (options.dryRun !== true) {
@@ -69,7 +67,6 @@ async function run(options: Options): Promise<void> {
   }
   const preview = await previewRestarts(spec, turns);
   if (options.json) print(JSON.stringify({ version: 1, ...preview }, undefined, 2));
-  // `withMayInterrupt` words the advice for an application that blocks a turn: "add --may-interrupt NAME".
   else print(...previewLines(preview, withMayInterrupt));
   if (isBlocked(preview)) process.exitCode = 1;
 }

@@ -43,7 +43,6 @@ export function picture(status: Status, now: Date, paint: Paint): string {
     addRow("other workers", [`${formatList(otherWorkers, 10)}: not in the stack file`]);
   if (singlePoints) addRow("no spare", [`the API fails without ${singlePoints.join(" or ")}`]);
   addRow("gone", stoodDownLines(status.goneHosts ?? []).map(yellow));
-  // `operation` is the command that holds the cluster's lock. `behind` lists the workers whose kubelets are older than the control plane's.
   if (status.operation) addRow("under way", [yellow(holderText(status.operation))]);
   addRow("behind", behindLines(status.behind ?? []));
   if (newestBackup !== null)
@@ -74,8 +73,8 @@ function smokeTestLines({ host, failure, warnings }: SmokeTestResult, paint: Pai
 }
 
 /**
- * Draws the layers in the order in which a request passes them: load balancers, control plane nodes, etcd, and workers. A `Part` is one
- * host in one layer. Each layer has one line for all parts that work, and one line for each other state.
+ * Draws the layers in the order in which a request passes them: load balancers, control plane nodes, etcd, and workers. Each layer has one
+ * line for all parts that work, and one line for each other state.
  */
 function layersOf({ loadBalancers, apiServers, etcd, nodes }: Status, paint: Paint): string[] {
   const isControlPlane = ({ name }: Part): boolean =>

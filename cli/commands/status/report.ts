@@ -37,12 +37,10 @@ export async function report(
   const stack = await readStack(options, chosen);
   const hosts = new StackHosts({ ...stack, settings: withGoneLogins(stack.settings) });
   const healthCheck = waitForHealth(stack, hosts, Date.now() + wait, {
-    // A failure of Pulumi's last run counts as a problem.
     lastRun: true,
     probe: options.probe === true,
     redundancy: true,
     waiting: true,
-    // Hosts on which something is down are asked for the cause. The options say how many workers to ask, and which stack the advice names.
     causes: options,
   });
   // Without --wait and --probe, nothing goes to standard error, because scheduled jobs report whatever is written there.

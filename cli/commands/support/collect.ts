@@ -47,7 +47,6 @@ export interface Collected {
 /**
  * Collects everything that is available. What fails is noted in missing.txt, and does not stop the rest.
  *
- * @param hosts runs steps on the stack's hosts.
  * @param hostsToDescribe the hosts whose logs go into the archive.
  * @param name the name of the archive's top directory.
  */
@@ -76,7 +75,6 @@ export async function collect(
   const archive = new Archive(name, redact);
   const addFile = (file: string, text: () => Promise<string>): Promise<unknown> =>
     tryOrNoteMissing(file, async () => archive.add(file, await withLocalTimeLimit(text())));
-  // A step prints several files as the sections of one output. This stores each section as a file.
   const addSections = (directory: string, printed: () => Promise<string>): Promise<unknown> =>
     tryOrNoteMissing(directory, async () => {
       for (const [file, text] of sectionsIn(await printed()))
@@ -87,7 +85,6 @@ export async function collect(
   if (state !== undefined) archive.add("pulumi/resources.txt", resourcesText(state));
   // The status comes first, because collecting the logs puts load on the hosts, which could distort the status.
   await addFile("status.json", async () => {
-    // The argument 0 is a deadline that has already passed. So this reads the status once, and does not wait for a healthy cluster.
     const status = await waitForHealth(stack, hosts, 0, { lastRun: true });
     return jsonText(status);
   });

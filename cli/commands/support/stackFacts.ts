@@ -27,7 +27,6 @@ export function settingsText({ spec, lostHosts }: StackSettings): string {
     manifest: `${pod.manifest.length} characters`,
     files: pod.files.map((file) => ({ ...file, text: `${file.text.length} characters` })),
   }));
-  // `lostHosts` are the hosts that the stack file marks with `gone: true`. They are not in `spec`, so their names are added.
   const gone = lostHosts.map(({ host }) => host.name);
   // The round trip through JSON drops each `undefined`, which YAML cannot express.
   return yamlDocument(

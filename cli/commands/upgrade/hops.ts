@@ -38,8 +38,7 @@ export function hopsOf(file: StackFile, state: StackState, versions: readonly st
   for (const version of versions) {
     const previous = hops.at(-1);
     const spec = specWith(file, version, previous?.spec.kubernetes.version);
-    // `unknownMinor` is the minor version after the last one that kubeadm-ha supports. There, only kubeadm knows a stacked etcd's release,
-    // unless the user has set the image's tag.
+    // In an unknown minor version, only kubeadm knows a stacked etcd's release, unless the user has set the image's tag.
     const isEtcdUnknown =
       minor(version) === unknownMinor &&
       spec.etcd.topology === "stacked" &&
@@ -72,8 +71,7 @@ function specWith(file: StackFile, version: string, previous: string | undefined
   };
   let spec: Spec;
   try {
-    // The local files are not checked, because etcd's checksums are checked later, for all hops at once. `unreadSecrets` skips the check of
-    // the contents of the secret `pki`.
+    // The local files are not checked, because etcd's checksums are checked later, for all hops at once.
     spec = resolveSettings(
       { ...file, values, unreadSecrets: ["pki"] },
       { checksLocalFiles: false },
@@ -135,7 +133,6 @@ function riskRemarks(from: string, specs: readonly Spec[]): string[] {
       (version) => `the run for ${version} is refused if a node has cgroup v1`,
     );
   }
-  // `lowestContainerdFor` is `undefined` for a version of Kubernetes that works with any containerd.
   const needsContainerd2 = (version: string): boolean => lowestContainerdFor(version) !== undefined;
   // Only the distribution's package "containerd" may still be containerd 1.
   if (!needsContainerd2(from) && specs[0]?.containerd.package === "containerd") {

@@ -39,10 +39,7 @@ export interface Offer {
   readonly complaints: readonly string[];
 }
 
-/**
- * Asks the hosts. One control plane node answers for all nodes, and one etcd host for all etcd hosts.
- * A `HostProbe` puts the questions: `ask("packages", …)` runs the script read-route.sh with that question, and returns the printed lines.
- */
+/** Asks the hosts. One control plane node answers for all nodes, and one etcd host for all etcd hosts. */
 export class UpgradeSurvey {
   /** The warnings so far: what could not be checked, and problems such as a refused login. */
   readonly warnings = new Set<string>();
@@ -83,7 +80,6 @@ export class UpgradeSurvey {
 
   /** Finds what the hosts cannot get for these hops. @param from the cluster's version, whose packages are installed already. */
   async missing(from: string, hops: readonly Hop[], offer: Offer): Promise<Missing> {
-    // A hop's `intermediate` is a patch release that etcd may need before it can go to `etcd`, its release after the hop.
     const downloads = hops.map(({ spec, intermediate }) => releaseDownloads(spec, intermediate));
     const images = distinct(downloads.flatMap((hop) => hop.images));
     const archives = distinct(downloads.flatMap((hop) => hop.archives));
@@ -175,7 +171,7 @@ export class UpgradeSurvey {
       if (finding === undefined) continue;
       const wasChecked = finding.kind !== "unchecked";
       if (wasChecked) missing.push(download);
-      // `isAbsent` means that the server works and lacks the file. That needs no warning besides the entry in `missing`.
+      // An absent file needs no warning besides the entry in `missing`.
       if (!finding.isAbsent)
         this.warnings.add(wasChecked ? finding.problem : uncheckedLabel + finding.problem);
     }

@@ -67,10 +67,8 @@ export async function upgrade(wanted: string, options: UpgradeOptions): Promise<
   const file = new EditableStackFile(stackFile.fileName, stackFile.text?.project ?? "");
   const cluster = await stack.state();
   const state = appliedIn(cluster);
-  // `position.verified` is the version that has last passed the smoke test. `position.begun` is the version of an unfinished upgrade.
   const position = positionOf(state, spec);
   const hosts = new StackHosts(stack);
-  // The survey asks the hosts which releases they are offered, and what they cannot download.
   const survey = new UpgradeSurvey(spec, hosts, (host) => passwordsFor(stack, host), state);
   const target = valid(wanted) ?? (await chooseRelease(minorOfTarget(wanted), position, survey));
   const doneText = arrivalText(spec, target);
@@ -85,7 +83,6 @@ export async function upgrade(wanted: string, options: UpgradeOptions): Promise<
   let report = routeReport;
   let plans: Plan[] = [];
   try {
-    // The upgrade can begin if no download is missing, and no client uses an API that the route removes.
     if (canBeginUpgrade(routeReport)) {
       const previewing = file.withDraft([versionChange(versions[0] ?? target)], (configFile) =>
         previewFirstRun({ stack: options.stack, configFile }),
@@ -182,7 +179,6 @@ async function reportOf(request: UpgradeRequest, survey: UpgradeSurvey): Promise
     removedApis: position.begun === undefined ? await survey.removedApis(from, target) : [],
     warnings: [
       ...remarksOn(from, hops),
-      // `complaints` are apt's messages about sources that it could not read, which may explain the missing packages.
       ...(missing.packages.length > 0 ? offer.complaints : []),
       ...survey.warnings,
     ],

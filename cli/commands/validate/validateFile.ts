@@ -1,5 +1,4 @@
 // Checks one stack file for `kubeadm-ha validate`. The file is read "sealed": its secrets stay encrypted, so no passphrase is needed.
-// The file's `unreadSecrets` then lists those secrets, and their contents are not checked.
 import { spawnSync } from "node:child_process";
 import path from "node:path";
 
@@ -32,7 +31,6 @@ export function validateFile(
   { localFiles }: { readonly localFiles: boolean },
 ): ValidationResult {
   const { fileName } = names;
-  // A Pulumi program may pass the settings as arguments instead of reading the stack file. There is nothing to check then.
   if (project.readsStackFile === false) return { file: fileName, verdict: "unchecked" };
   const sealed = sealedStackFile(project, path.resolve(fileName), names);
   // `readsStackFile` is undefined if the program's source does not tell. Then a file with `controlPlanes` counts as a cluster's file.

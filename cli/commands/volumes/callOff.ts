@@ -1,8 +1,6 @@
 // Calls off the move of local volumes between two nodes, after a failed copy or for `kubeadm-ha volumes cancel`: the pods on the source get
-// their data back. The source is the node `from`, and the target is the node `to`. A volume's directory has one of these states:
-// - `live`: pods can mount it.
-// - `outgoing`, and later `sent-to-NODE`: the source's directory during a move, before and after it is handed over to the target.
-// - `incoming`, and later `verified`: the target's copy, before and after it is checked.
+// their data back. The source is the node `from`, and the target is the node `to`. `Place` in directories.ts has the states of a volume's
+// directory.
 import { asFailure, Failure, failureText } from "../../../config/common/failure";
 import { warn } from "../../shared/terminal/print";
 import { claimsOf, type Inventory, type Move, type MovingVolume } from "./claims";
@@ -25,8 +23,6 @@ export interface CallOffPlan {
 /**
  * Decides how to call a move off, and changes nothing.
  *
- * @param site the access to the cluster's claims and to the nodes' directories.
- * @param inventory what the cluster says about its local volumes.
  * @throws Failure if the move can only be finished, because the target may have newer data, or has the only copy.
  */
 export async function planCallOff(
@@ -105,7 +101,6 @@ export async function callOff(site: VolumeSite, plan: CallOffPlan): Promise<void
   const { move, rebinds, hasSource } = plan;
   // The claims return to the source first, so that none is bound to the target when the source's data can change again.
   if (rebinds) await claims.bind(move, "from");
-  // "put-back" makes the source's directories `live` again.
   if (site.hasNode(move.from)) await directories.change("put-back", move);
   if (hasSource) await claims.restart(move, "from");
   // The target's copy is deleted last, and only if the source has the data.
@@ -130,7 +125,6 @@ export async function unrecordedMoveOf(
   inventory: Inventory,
   claim: string,
 ): Promise<Move | undefined> {
-  // A claim's group is the volumes that move together with it, because they share pods.
   const volumes = groupOf(inventory, claim)
     .filter((volume) => whyUnmovable(volume) === undefined)
     .map((volume) => ({ ...volume, targetPath: volume.path }));

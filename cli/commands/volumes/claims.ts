@@ -75,8 +75,7 @@ export function claimsOf(volumes: readonly LocalVolume[]): string[] {
 
 /**
  * Reads and changes the claims, their volumes and their pods. Each method runs one action of the step, and throws a Failure if that fails.
- * A move calls them in this order: checkPods, record, stop, bind, restart, awaitPods, forget. `rules` are the user's rules for when an
- * application may be interrupted.
+ * A move calls them in this order: checkPods, record, stop, bind, restart, awaitPods, forget.
  */
 export class ClusterClaims {
   constructor(
@@ -94,7 +93,6 @@ export class ClusterClaims {
     );
     const volumes = entries
       .flatMap(({ volume }) => (volume && localVolumeOf(volume)) ?? [])
-      // `object` is the PersistentVolume as the API has it.
       .filter(({ object }) => lastingClaimUids.has(object.spec.claimRef?.uid ?? ""));
     return {
       volumes: volumes.toSorted((a, b) => a.claim.localeCompare(b.claim, "en")),

@@ -1,6 +1,5 @@
 // The command lines of `kubeadm-ha volumes list`, `move`, `empty` and `cancel`. A local volume is a directory on one node, so its pods can
-// only run there until the data are moved. A claim is a PersistentVolumeClaim, as `namespace/name`. The volumes that share a pod form a
-// group, and always move together. A move is recorded in the cluster until it ends, so an interrupted move can be continued or called off.
+// only run there until the data are moved.
 import type { Command } from "commander";
 
 import { formatList } from "../../../components/plan/words";
@@ -76,7 +75,7 @@ export function createCommand(): Command {
     .addCommand(cancel.action(runCancel));
 }
 
-/** Creates `move` or `empty`, with the options that both have. The "turn" options say how applications may be interrupted. */
+/** Creates `move` or `empty`, with the options that both have. */
 function movingCommand(name: string, help: Help): Command {
   const exitStatus = "0 the data have moved, or could, 1 a volume stays, or the command has failed";
   const command = stackCommand(name, { ...help, exitStatus });
@@ -102,7 +101,6 @@ async function openSession(
     if (!isKubernetesNode(namedHost(stack.settings, name).role))
       throw new Failure(`${name} is no node of Kubernetes, and has no volumes`);
   }
-  // The text is shown if the user interrupts the command.
   const hosts = new StackHosts(stack, {
     adviceAfterCtrlC:
       "stopped; no data are lost. If a move has begun, its pods may be down: `kubeadm-ha volumes list` says how to finish it, or to call it off\n",
@@ -179,7 +177,6 @@ async function runCancel(claim: string, options: Options): Promise<void> {
   // A restore of etcd may have removed the record of a move. Then the node's directories show that one had begun.
   const move = recordedMoveOf(inventory, claim) ?? (await unrecordedMoveOf(site, inventory, claim));
   if (move === undefined) return print(`${claim} has no unfinished move`);
-  // `hasSource`: the node `move.from` still has the data. `losesWrites`: the pods have used the copy on `move.to`, and that copy is gone.
   const plan = await planCallOff(site, inventory, move);
   const outcome = plan.hasSource
     ? `the pods start again on ${move.from}`

@@ -61,6 +61,5 @@ export function isBoundTo({ volumes }: Inventory, node: string, claim: string): 
 
 /** Returns the claims of a move that the user has deleted since the move began. */
 export function deletedClaimsOf({ claims }: Inventory, { volumes }: Move): string[] {
-  // `claims` has the UIDs of the existing claims. `object` is the PersistentVolume, whose `claimRef` has the UID of its claim.
   return claimsOf(volumes.filter(({ object }) => !claims.has(object.spec.claimRef?.uid ?? "")));
 }

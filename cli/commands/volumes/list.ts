@@ -109,7 +109,6 @@ async function askNode(
   const lookupOf = (claim: string, i: number): Lookup => {
     if (answers instanceof Failure) return failed(answers);
     const [places, sizes] = answers;
-    // `copies` names the volume's directories on this node. Pods mount `live`. A move renames that directory to `outgoing`.
     const { copies = [], disk } = places[i] ?? {};
     if (copies.includes("live")) return { kind: "found", bytes: sizes[i]?.bytes ?? 0 };
     if (disk?.isMissing)

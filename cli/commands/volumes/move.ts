@@ -42,9 +42,7 @@ export async function carryOutMove(site: VolumeSite, plan: MovePlan): Promise<vo
   const finishCommand = site.command("move", claim, "--to", move.to);
   try {
     say(`binding to ${move.to}`);
-    // "to" selects the side of the move: the node `move.to`, and not `move.from`.
     await claims.bind(move, "to");
-    // This gives the copy the volume's real name, so that pods can mount it.
     await directories.change("activate", move);
     say(`starting the pods on ${move.to}`);
     await claims.restart(move, "to");
@@ -55,7 +53,6 @@ export async function carryOutMove(site: VolumeSite, plan: MovePlan): Promise<vo
       say(`deleting the data on ${move.from}`);
       await directories.change("drop-source", move);
     }
-    // This deletes the cluster's record of the move.
     await claims.forget(move);
     // The downtime is only known if this very call has stopped running pods.
     const knowsDowntime = !plan.isRecorded && plan.toCopy.length > 0 && move.running > 0;
@@ -99,7 +96,6 @@ async function copyData(
     await withProgress(progress, directories.copy(move, volume, countBytes));
   say(`flushing the copy to its disk, and comparing both sides`);
   for (const volume of toCopy) await withProgress("comparing", directories.verify(move, volume));
-  // Both actions rename a directory. "approve" marks the target's copy as verified, and "hand-over" marks the source's data as sent.
   await directories.change("approve", copying);
   await directories.change("hand-over", copying);
 }
@@ -113,7 +109,7 @@ async function awaitPods(
   { move, pods: podCount }: MovePlan,
 ): Promise<void> {
   if (rules.emergency) return;
-  // `move.ready` names the application of each pod that was Ready. Those in the setting `mayInterrupt` need not become Ready again.
+  // The applications in the setting `mayInterrupt` need not become Ready again.
   const ready = move.ready.filter((application) => !rules.mayInterrupt?.includes(application));
   try {
     await claims.awaitPods(

@@ -61,8 +61,7 @@ export async function planMoves(
       continue;
     }
     const { move, bytes, files, applications } = plan;
-    // An application's `effect` is "blocks" if its pods may not be stopped, which refuses the move. It is "waits" if they may be stopped
-    // soon, as when another pod is still starting. That is no refusal, because `planWhenPodsMayStop` waits for it.
+    // The effect "waits" is no refusal, because `planWhenPodsMayStop` waits for it.
     const blocked = blockingFailureOf(applications.filter(({ effect }) => effect === "blocks"));
     if (blocked === undefined)
       reservedBytes.set(move.to, (reservedBytes.get(move.to) ?? 0) + bytes);
@@ -79,7 +78,7 @@ export async function planMoves(
   return planned;
 }
 
-/** Builds one failure for all applications whose pods cannot be stopped. `withMayInterrupt` says how to allow the interruption. */
+/** Builds one failure for all applications whose pods cannot be stopped. */
 function blockingFailureOf(blocking: readonly AffectedApplication[]): Failure | undefined {
   if (blocking.length === 0) return undefined;
   const fixes = blocking.map(

@@ -61,11 +61,9 @@ async function checkNode(
   requirements: TargetRequirements,
 ): Promise<MoveTarget | { readonly reason: string }> {
   const { podCheck, paths, bytes, files, promised } = requirements;
-  // `obstacles` has a key for each Node of the cluster. Its value is `null` if that node can run the pods.
   const hasJoined = Object.hasOwn(podCheck.obstacles, node);
   const obstacle = hasJoined ? podCheck.obstacles[node] : "it has not joined the cluster";
   if (obstacle !== null) return { reason: `${node} cannot run the pods: ${obstacle}` };
-  // A place says what this node has of one volume: `copies` has the state of each directory with its data, and `disk` the file system.
   const places = await site.directories.look(node, paths).catch(asFailure);
   if (places instanceof Failure) return { reason: places.message };
   // A copy that an interrupted move has left will be deleted before the new copy is made, so its space and its inodes count as free.
@@ -74,12 +72,10 @@ async function checkNode(
   const room = Math.min(...places.map(roomIn)) - (promised.get(node) ?? 0) + oldCopyBytes;
   for (const { copies, disk } of places) {
     if (disk.isMissing) return { reason: `${node} has not mounted the disk for its volumes` };
-    // A `live` directory is one that pods can mount.
     if (copies.includes("live"))
       return {
         reason: `${node} has a directory of this volume already: move it away, if it does not have the newest data`,
       };
-    // A file system without a limit reports 0 inodes.
     const limitsInodes = disk.inodes > 0;
     if (limitsInodes && disk.freeInodes < files && !hasOldCopy)
       return { reason: `${node} has ${disk.freeInodes} free inodes, and the data need ${files}` };

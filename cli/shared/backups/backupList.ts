@@ -91,7 +91,6 @@ function revisionOf(name: string): string | undefined {
 }
 
 function isInFuture(name: string, now: Date): boolean {
-  // Clocks differ a little, so a backup may be `dateTolerance` milliseconds ahead of this machine.
   return ageOf(name, now) < -dateTolerance;
 }
 

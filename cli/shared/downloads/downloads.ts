@@ -71,7 +71,6 @@ export function downloadsOf(spec: Spec, intermediate?: string, charts?: Rendered
     ...allAddonsOf(spec, charts, "shown").flatMap(imagesOfAddon),
     ...(spec.localStorage?.enabled ? [localPathHelperImage] : []),
   ]);
-  // `packagesOf` returns the parameters of a step. `PACKAGES` has the names of the role's packages, separated by spaces.
   const rolePackages = hostEntriesOf(spec).flatMap(({ role }) =>
     packagesOf(role, spec).PACKAGES.split(" "),
   );

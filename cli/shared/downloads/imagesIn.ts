@@ -14,7 +14,6 @@ const imageReferencePattern =
  */
 export function imagesIn(value: unknown, isInCustom = false): string[] {
   if (Array.isArray(value)) return value.flatMap((item) => imagesIn(item, isInCustom));
-  // A `Tree` is a plain object, as a YAML map gives it.
   if (!isTree(value)) return [];
   const isCustomPart = isInCustom || isCustomResource(value);
   const candidates = [...podImageFieldsOf(value), ...(isCustomPart ? customImagesOf(value) : [])];

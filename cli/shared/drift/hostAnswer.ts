@@ -1,5 +1,4 @@
-// Parses a host's answer to `kubeadm-ha drift`. The host compares itself with its baselines: the records in which each step of `pulumi up`
-// has noted what it set up.
+// Parses a host's answer to `kubeadm-ha drift`.
 import { redactor } from "../secrets/redact";
 
 /** One thing on a host that is not as the stack put it there. */
@@ -79,7 +78,6 @@ export function hostAnswerIn(printed: string, secrets: readonly string[]): HostA
  * @param secrets the secrets that the stack knows.
  */
 export function withoutSecrets(diff: string, secrets: readonly string[]): string {
-  // `redact` hides the given secrets, private keys, and the values of settings whose names suggest a secret.
   const redact = redactor(secrets);
   const lines = diff
     // `redact` only recognizes a setting such as `password: x` at the start of a line. So it gets each line without the diff's first

@@ -9,8 +9,7 @@ export async function archiveFinding(
   host: HostProbe,
   url: string,
 ): Promise<DownloadFinding | undefined> {
-  // The host asks only for the file's first byte, so success may be 206. The status 0 means that no server has answered. `isDoubtful` means
-  // that the run may get another answer, as from a busy server.
+  // The host asks only for the file's first byte, so success may be 206.
   const { status, reason, isDoubtful } = await host.get(url);
   if (status === 200 || status === 206) return undefined;
   if (isDoubtful) return unchecked(`etcd's archives at ${new URL(url).origin}: ${reason}`);

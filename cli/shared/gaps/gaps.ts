@@ -1,5 +1,4 @@
-// Finds the "gaps" of a planned run: the packages, images and archives that it would download, and that its hosts cannot get, for example
-// because a mirror lacks them. The hosts themselves are asked, for `kubeadm-ha plan --live` and `kubeadm-ha upgrade`.
+// Finds the gaps of a planned run. The hosts themselves are asked, for `kubeadm-ha plan --live` and `kubeadm-ha upgrade`.
 import { satisfies } from "semver";
 
 import type { Downloaders } from "../../../components/plan/downloads";
@@ -28,12 +27,7 @@ export interface Gaps {
   readonly unchecked: readonly Omit<Gap, "kind">[];
 }
 
-/**
- * The planned run, and the means to ask its hosts. `Downloaders` adds three fields:
- * - `prepared`: the hosts on which the step `prepare` will install new packages, images or archives;
- * - `withNewPods`: the nodes on which new pods may start;
- * - `intermediate`: a patch release that etcd needs before its next minor version.
- */
+/** The planned run, and the means to ask its hosts. */
 export interface GapSearchInput extends Downloaders {
   readonly spec: Spec;
   readonly hosts: Pick<StackHosts, "run">;
@@ -128,7 +122,6 @@ class GapSearch {
     const needs = hostDownloadsOf(entry, input.spec, input.intermediate);
     const willPrepare = input.prepared.includes(name);
     // The host tries the packages with apt, and describes itself in lines such as `architecture amd64`, `has IMAGE` and `file URL SIZE`.
-    // `linesAfter(WORD, lines)` returns the rest of each line that begins with that word.
     const lines = await probe.ask("host", willPrepare ? needs.packages : [], needs.sources);
     for (const finding of packageFindings(lines, input.spec)) this.add(finding, [name]);
 

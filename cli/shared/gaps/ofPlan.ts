@@ -1,5 +1,5 @@
-// Finds and prints the "gaps" of a planned run: the packages, images and archives that the run would download, but its hosts cannot get.
-// `kubeadm-ha plan --live` and `kubeadm-ha upgrade` first run a preview, which writes the plan, and then pass that plan to `gapsOf`.
+// Finds and prints the gaps of a planned run. `kubeadm-ha plan --live` and `kubeadm-ha upgrade` first run a preview, which writes the plan,
+// and then pass that plan to `gapsOf`.
 import type { WrittenPlan } from "../../../components/plan/rollout";
 import { formatList } from "../../../components/plan/words";
 import { Failure, ignoreFailure } from "../../../config/common/failure";
@@ -27,12 +27,10 @@ export async function gapsOf(
   const { ssh } = spec;
   const hasSshKey = ssh.agent || (stack.sshPrivateKey ?? ssh.privateKeyFile) !== undefined;
   if (!hasSshKey) {
-    // The result is one gap that says what could not be checked. It is about no particular host.
     const why = "all downloads, because only your program has the SSH key before the first run";
     return mergedGaps([{ ...unchecked(why), hosts: [] }]);
   }
   const uncheckedGaps: Gap[] = [];
-  // `unknown` names the hosts whose addresses the preview does not know, because the run has yet to create their machines.
   const isKnown = (name: string): boolean => !downloads.unknown.includes(name);
   if (downloads.unknown.length > 0)
     uncheckedGaps.push({
@@ -43,14 +41,12 @@ export async function gapsOf(
   const pulledByPreparation = new Set(
     hostEntriesOf(spec).flatMap((entry) => hostDownloadsOf(entry, spec, undefined).images),
   );
-  // `withNewPods` names the nodes on which the run may start pods. Without such nodes, no chart has to be rendered for its images.
+  // Without new pods, no chart has to be rendered for its images.
   const allImages = downloads.withNewPods.length > 0 ? imagesOf(stack) : [];
   const found = await findGaps({
     spec,
     hosts: new StackHosts(stack),
-    // Some upgrades of etcd must pass through a patch release of the old minor version, which is then downloaded too.
     intermediate: downloads.intermediate,
-    // These are the hosts on which the step `prepare` will download something.
     prepared: downloads.prepared.filter(isKnown),
     withNewPods: downloads.withNewPods.filter(isKnown),
     podImages: allImages.filter((image) => !pulledByPreparation.has(image)),

@@ -9,7 +9,6 @@ import type { Message, Observations } from "./observations";
 /** Returns a message if etcd has no backup that is known to be recent enough. `status` reports it as the problem BackupTooOld. */
 export function oldBackups({ spec, answers, now }: Observations): readonly string[] {
   const newest = newestBackupOf(answers, now);
-  // `undefined` means that no member has answered. `null` means that there is no backup, or that all backups are dated in the future.
   if (!spec.backup.enabled || newest === undefined) return [];
   if (newest === null) {
     return backupTimesOf(answers).length === 0

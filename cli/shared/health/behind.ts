@@ -17,7 +17,6 @@ export interface Behind {
 
 /** Groups the workers that are behind the newest control plane node. @param nodes the cluster's Nodes, each with its kubelet's version. */
 export function behindOf(spec: Spec, nodes: readonly NodePart[]): Behind[] {
-  // `valid` turns v1.36.4 into 1.36.4, and gives null for a text that is no version.
   const versions = new Map(nodes.map(({ name, version }) => [name, valid(version)]));
   const newest = spec.controlPlanes
     .flatMap(({ name }) => versions.get(name) ?? [])

@@ -36,17 +36,12 @@ const diagnosisTimeout = 30_000;
  */
 const needsRepairAfterFix = /^(disk-|clock|second-manifest)/;
 
-/**
- * Asks each host with a part that is down for its root cause. Hosts on which others depend, such as load balancers, come first.
- *
- * @param seen all that `kubeadm-ha status` has learned so far. `seen.answers` has each host's facts, or the Failure of the login.
- */
+/** Asks each host with a part that is down for its root cause. Hosts on which others depend, such as load balancers, come first. */
 export async function causesIn(
   seen: Observations,
   hosts: Pick<StackHosts, "run">,
   options: CauseOptions,
 ): Promise<readonly Cause[]> {
-  // A lost voter is an etcd member that is missing from the voting members in some other members' view.
   const lostVoters = lostVotersOf(etcdMembersOf(seen.spec), seen.answers);
   const suspects = suspectsIn(seen, lostVoters);
   const workers = suspects.filter(({ role }) => role === "worker");
@@ -56,7 +51,6 @@ export async function causesIn(
   ];
   const causes = await inPool(asked, async (host): Promise<Cause[]> => {
     const findings = await findingsOn(seen.spec, hosts, host);
-    // A host lists its root cause first.
     const [rootCause] = withLostVoters(host.name, findings, lostVoters);
     // "other-voter-lost" says that the fault lies with another host's member. That other host reports the cause.
     if (rootCause === undefined || rootCause.code === "other-voter-lost") return [];
@@ -90,7 +84,7 @@ function withAdvice(
 
 /**
  * Returns the hosts to ask, in the order for repairing them. Unreachable hosts are left out, because `status` already reports them as the
- * problem HostUnreachable. `maintainedHostsOf` returns all hosts except those with `maintenance: true`.
+ * problem HostUnreachable.
  */
 function suspectsIn(
   seen: Observations,
@@ -141,7 +135,6 @@ async function findingsOn(
   );
   if (!(answer instanceof Failure)) return answer.findings;
   const [text = ""] = answer.problem.split("\n");
-  // A failure with the code "slow" is a timeout after the host has accepted the login. Such a host is reachable.
   const isUnreachable = answer.isUnreachable && answer.code !== "slow";
   return [
     { part: "host", code: isUnreachable ? "unreachable" : "not-examined", text, error: null },

@@ -49,7 +49,6 @@ export function futureCertificates(seen: Observations): readonly Message[] {
       return [{ problem, fix, hosts: [host] }];
     };
     return [
-      // `certificatesBegin` is the time from which the host's certificates are valid.
       ...messagesFor("a certificate", factsOf(answers, host).certificatesBegin),
       ...messagesFor("the kubelet's client certificate", kubeletCertificate?.begins),
     ];
@@ -57,7 +56,6 @@ export function futureCertificates(seen: Observations): readonly Message[] {
 }
 
 function expiringCertificates({ spec, answers, now }: Observations): readonly string[] {
-  // A certificate is reported in its last 21 days, or in the last third of a short validity.
   const margin = expiryMarginOf(spec);
   const expiring = [...answers.keys()].flatMap((name) => {
     const timeLeft = (factsOf(answers, name).certificatesExpire ?? Infinity) * 1000 - now.getTime();

@@ -19,8 +19,6 @@ export function clockProblems(observations: Observations): readonly Message[] {
   const clocks = hostFactsOf(observations).flatMap(([host, { clockOffset }]) =>
     clockOffset === undefined ? [] : [{ host, clockOffset }],
   );
-  // A host may differ from the hosts' median by `clockTolerance`, a few seconds. The median may differ from this machine's clock by
-  // `dateTolerance`, a few minutes.
   const medianClock = medianOf(clocks.map(({ clockOffset }) => clockOffset));
   const messages: Message[] = clocks.flatMap(({ host, clockOffset }) => {
     const gap = gapBetween(clockOffset, medianClock);

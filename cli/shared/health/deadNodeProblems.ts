@@ -1,14 +1,11 @@
-// The checks of `kubeadm-ha status` about dead nodes. They use two fields of a node:
-// - `silent`: Kubernetes has not heard from the kubelet for its grace period. The machine may be dead, or only cut off.
-// - `outOfService`: the user has declared with `kubeadm-ha out-of-service` that the machine is off.
+// The checks of `kubeadm-ha status` about dead nodes.
 import { namesOf } from "./cluster";
 import type { NodeFacts } from "./facts";
 import { groupsBy } from "./kubernetesProblems";
 import type { Observations, ProblemRules } from "./observations";
 
-/** For each problem, a function that returns its messages, or none if all is well. `readings` is what was read from the Kubernetes API. */
 export const deadNodeRules = {
-  // `stuckPods` are the pods that wait for a silent node. Once the node is declared to be off, Kubernetes releases them by itself.
+  // Once a node is declared to be off, Kubernetes releases its pods by itself.
   PodsStuck: (observations) =>
     nodesInUse(observations).flatMap(({ name, outOfService }) => {
       const pods = observations.readings.stuckPods?.filter(({ node }) => node === name) ?? [];
@@ -18,7 +15,6 @@ export const deadNodeRules = {
         fix: `start the machine; or make sure that it is off, and run \`kubeadm-ha out-of-service ${name}\``,
       };
     }),
-  // `localClaims` are the PersistentVolumeClaims whose volumes only one node can use.
   VolumesUnavailable(observations) {
     const { nodes, localClaims = [] } = observations.readings;
     return [...groupsBy(localClaims, ({ node }) => node)].flatMap(([name, claims]) => {

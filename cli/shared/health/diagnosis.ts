@@ -105,7 +105,7 @@ export async function diagnose(
 
 /** Parses lines of tab-separated fields: `unfinished ACTIONS`, `empty-dir UID POD`, or a finding as `PART CODE TEXT ERROR`. */
 function diagnosisIn(printed: string): Diagnosis {
-  // A text may come from a log. `redactor([])` knows no secret, and removes whatever looks like one. Control characters go, too.
+  // A text may come from a log.
   const sanitized = (text: string): string => printableLine(redactor([])(text)).slice(0, 400);
   const findings: PartFault[] = [];
   const emptyDirs = new Map<string, string>();

@@ -24,7 +24,6 @@ export function diskProblems(observations: Observations): readonly Message[] {
       const largestText =
         claims.length === 0 ? "" : `; its largest claims are ${formatList(claims)}`;
       const moveFix = claims.length === 0 ? "" : "move a claim with `kubeadm-ha volumes move`, ";
-      // `shortage.option` makes `du` count whichever is short: space or inodes.
       return hostMessage(
         host,
         `the file system ${disk.mount} has only ${shortage.amount} free (${Math.floor(shortage.share * 100)} %)${largestText}`,

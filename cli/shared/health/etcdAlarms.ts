@@ -13,9 +13,8 @@ export interface EtcdAlarm {
   readonly host: string | undefined;
 }
 
-/** Returns the alarms that etcd's members report, without duplicates. @param answers what each host has reported, by the host's name. */
+/** Returns the alarms that etcd's members report, without duplicates. */
 export function etcdAlarmsOf(answers: Answers): readonly EtcdAlarm[] {
-  // `etcd` has the `id` and the `errors` of the host's member. Both are missing if the host has no member, or has not answered.
   const members = [...answers.keys()].map((host) => ({ host, ...factsOf(answers, host).etcd }));
   const alarms = new Map<string, EtcdAlarm>();
   for (const error of members.flatMap(({ errors = [] }) => errors)) {

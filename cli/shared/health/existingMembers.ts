@@ -9,7 +9,6 @@ import type { Cause, Observations } from "./observations";
 export function stuckMembersIn({ spec, answers }: Observations): readonly Cause[] {
   const { etcd } = spec;
   if (etcd.topology !== "existing") return [];
-  // A host only reports the endpoints that accept its connections.
   const reports = [...answers.keys()].flatMap(
     (name) => factsOf(answers, name).existingMembers ?? [],
   );

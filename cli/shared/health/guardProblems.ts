@@ -1,6 +1,5 @@
 // A guard is our service on a host that keeps requests away from an etcd member, an API server or a node that hangs: it "takes the server
-// out" (docs/develop/design.md#the-guards). `kubeadm-ha status` reports such servers, and the guards that do not run. ServerTakenOut and
-// GuardDown are names of problems in the output of `status`.
+// out" (docs/develop/design.md#the-guards). `kubeadm-ha status` reports such servers, and the guards that do not run.
 import { factsOf, isTooSlow, isUp, namesOf, type Cluster, type Part } from "./cluster";
 import type { Answers, Guard, TakenOutReason } from "./facts";
 import { hardwareFixFor } from "./hardwareCauses";

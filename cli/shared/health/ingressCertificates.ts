@@ -15,11 +15,7 @@ export interface ExpiringCertificate {
   readonly expires: string;
 }
 
-/**
- * Returns the certificates that should have been renewed by now, the most urgent first. Unreadable certificates are left out.
- *
- * @param served the certificates that Traefik serves for Ingresses, in PEM, each with the name of its Secret.
- */
+/** Returns the certificates that should have been renewed by now, the most urgent first. Unreadable certificates are left out. */
 export function expiringCertificatesIn(
   served: HostFacts["ingressCertificates"] = [],
   now: Date,
@@ -28,7 +24,6 @@ export function expiringCertificatesIn(
     const validity = validityOf(certificate);
     if (validity === undefined) return [];
     const { from, to } = validity;
-    // The margin is 21 days, or a quarter of the certificate's lifetime if that is shorter. By then cert-manager should have renewed it.
     if (to - now.getTime() >= ingressExpiryMarginOf(to - from)) return [];
     return [{ secret, expires: new Date(to).toISOString() }];
   });

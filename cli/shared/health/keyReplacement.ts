@@ -23,7 +23,6 @@ export interface KeyReplacement {
 /**
  * Compares the phase in the stack file with the phase that the cluster has reached.
  *
- * @param facts what the cluster reports: the last phase that has ended, its keys, and the pods that may depend on an old key.
  * @returns `undefined` if the stack file has no `keys.replace`, or if the cluster could not be read.
  */
 export function keyReplacementOf(

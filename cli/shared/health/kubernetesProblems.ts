@@ -24,7 +24,6 @@ const limitsInSeconds = {
 /** The components that run on every control plane node, and elect one leader. */
 const controllers: readonly Leader[] = ["kube-controller-manager", "kube-scheduler"];
 
-/** For each problem's name, a function that returns its messages. It returns none if all is well, or if another problem is the cause. */
 export const kubernetesRules = {
   ControllerManagerMissing: (observations) =>
     missingLeaderTexts(observations, "kube-controller-manager"),
@@ -70,7 +69,6 @@ export const kubernetesRules = {
 /** Reports the kubelets that an API server cannot reach. API servers that miss the same kubelets for the same reason share a message. */
 function unreachableKubeletTexts(observations: Observations): readonly string[] {
   const nodes = readyNodes(observations);
-  // `readings.kubelets` maps each API server to the HTTP statuses of its requests to the kubelets, by node.
   const failures = [...observations.readings.kubelets].flatMap(([server, statuses]) => {
     const nodesByReason = groupsBy(nodes, ({ name }) => kubeletFailureOf(statuses[name]));
     return [...nodesByReason].map(([reason, missed]) => ({
@@ -162,7 +160,6 @@ export function failingNodes(observations: Observations): readonly string[] {
   const statusesByServer = [...readings.kubelets.values()];
   const isInTrouble = ({ name }: Part): boolean => {
     const failsRequests = statusesByServer.some((statuses) => !isKubeletFine(statuses[name]));
-    // `pressure` lists the node's conditions such as DiskPressure, and is `undefined` if it has none.
     const pressure = readings.nodes?.find((node) => node.name === name)?.pressure;
     return failsRequests || pressure !== undefined;
   };
@@ -206,7 +203,6 @@ export function unapprovedKubelets({ cluster, readings }: Observations): readonl
 
 function missingLeaderTexts(observations: Observations, leader: Leader): readonly string[] {
   const lease = observations.readings.leases.get(leader);
-  // `age` is the number of seconds since the lease was last renewed.
   const age = lease?.age ?? null;
   // A leader that shuts down sets the lease's duration to one second. That should not cause an early alarm, so the default is the minimum.
   const leaseDuration = Math.max(lease?.seconds ?? 0, limitsInSeconds.lease);
@@ -282,7 +278,6 @@ function missingDaemons(observations: Observations): readonly MissingDaemon[] {
   const { spec, ownNetwork } = observations;
   const { pods } = observations.readings;
   if (pods === undefined) return [];
-  // `daemonSets` names the DaemonSets of a pod network that kubeadm-ha provides, and `ownNetwork` those of the user's own pod network.
   const { daemonSets, needsKubeProxy } = podNetworkOf(spec);
   // A pod network that does not need kube-proxy may still run it.
   const hasProxy =
@@ -382,7 +377,7 @@ function isKubeletLooping(
   return age < (answers ? Math.min(...lifetimes) : 2 * Math.max(...lifetimes));
 }
 
-/** Whether a pod is in a restart loop. `runsFor` is the age of its running container, and `ranFor` the lifetime of the previous one. */
+/** Whether a pod is in a restart loop. */
 function isPodLooping({ restarts, waitsFor, runsFor, ranFor }: PodFacts): boolean {
   if (waitsFor === "CrashLoopBackOff") return true;
   if (restarts < 3 || ranFor === null || ranFor > maxContainerLifetime) return false;

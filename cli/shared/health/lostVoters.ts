@@ -14,11 +14,7 @@ export interface LostVoter {
   readonly isLeader: boolean;
 }
 
-/**
- * Returns the lost voters that the members report. Without a leader the list is empty, because then quorum must come back first.
- *
- * @param answers what each host has reported. A host's `lostVoters` are the addresses of the members that its list lacks.
- */
+/** Returns the lost voters that the members report. Without a leader the list is empty, because then quorum must come back first. */
 export function lostVotersOf(
   members: readonly HostAddress[],
   answers: Answers,

@@ -12,7 +12,6 @@ const standDownCauses = {
   restored: "the cluster was restored without it",
 };
 
-/** For each problem, a function that returns its messages. There are no messages if all is well. */
 export const memberRules = {
   GoneHostRuns: ({ goneHosts = [] }) =>
     goneHosts

@@ -36,8 +36,7 @@ export async function customNetworkDaemonsOf(
   if (cni.plugin === "manifest") return daemonsIn(readLocalFile(cni.file) ?? "");
   if (cni.plugin !== "chart") return [];
   const state = await stack.state().catch(ignoreFailure);
-  // `applied` has the parameters with which the step `addons` last succeeded. CNI_MANIFEST is the rendered chart. If the state cannot be
-  // read, no DaemonSets are checked.
+  // CNI_MANIFEST is the rendered chart. If the state cannot be read, no DaemonSets are checked.
   const applied = state ? appliedIn(state).applied("addons") : undefined;
   return daemonsIn(applied?.["CNI_MANIFEST"] ?? "", cni.namespace);
 }

@@ -126,7 +126,7 @@ export async function observePart(
   return answer instanceof Failure ? {} : answer;
 }
 
-/** Runs the step on one host, and parses its output with `read`. It adds `clockOffset`: how many ms the host's clock is ahead of ours. */
+/** Runs the step on one host, and parses its output with `read`. It adds the fact `clockOffset`. */
 async function askHost(
   hosts: Pick<StackHosts, "run">,
   name: string,
@@ -158,7 +158,6 @@ function valuesByHost(
   add("etcd", etcdMembersOf(spec));
   // The part "existing-etcd" tells whether an API server lacks nothing but etcd. Despite its name, it is for an external etcd too.
   if (spec.etcd.topology !== "stacked") add("existing-etcd", spec.controlPlanes);
-  // `keys.replace` is set while the cluster's keys are being rotated.
   if (spec.keys?.replace !== undefined) add("key-replacement", spec.controlPlanes);
   if (withWaiting) add("waiting", [...parts.keys()]);
   const nodes = nodesOf(spec).flatMap(({ name, maintenance }) => (maintenance ? [] : [name]));
@@ -218,8 +217,7 @@ function combinedFacts(before: HostFacts, after: HostFacts): HostFacts {
   return {
     ...before,
     ...Object.fromEntries(timelyReadings),
-    // `takenOut` lists the servers that a guard has taken out. A host omits these two lists if they are empty, so a missing list in the
-    // second answer must clear the list of the first.
+    // A host omits these two lists if they are empty, so a missing list in the second answer must clear the list of the first.
     takenOut: after.takenOut ?? [],
     stoppedGuards: after.stoppedGuards ?? [],
     // The second look has watched the disk for longer.

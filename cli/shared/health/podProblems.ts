@@ -5,20 +5,18 @@ import type { NodeFacts } from "./facts";
 import { groupsBy, networkedNodes } from "./kubernetesProblems";
 import type { Message, Observations, ProblemRules } from "./observations";
 
-/** For each problem, a function that returns its messages. There are no messages if all is well. */
 export const podRules = {
   NodeUnderPressure({ cluster, readings }) {
     const nodes = (readings.nodes ?? []).filter(({ name }) =>
       cluster.nodes.some((node) => node.name === name && isUp(node)),
     );
-    // `pressure` lists conditions such as DiskPressure.
     return [...groupsBy(nodes, ({ pressure }) => pressure?.join(" and "))].map(
       ([pressure, affected]) => `${pressure} on ${namesOf(affected)}`,
     );
   },
   NoNodeForPods({ spec, readings: { nodes, unplacedPods = [] } }) {
     if (nodes === undefined || unplacedPods.length === 0) return [];
-    // `closedBy` says what keeps ordinary pods off a node: a cordon or a taint. If any node is open, the pods wait for another reason.
+    // If any node is open, the pods wait for another reason.
     if (nodes.some(({ ready, closedBy }) => ready && closedBy === undefined)) return [];
     const reasons = [...groupsBy(nodes, obstacleOf)].map(
       ([why, affected]) => `${namesOf(affected)}: ${why}`,
@@ -42,7 +40,6 @@ interface NetworkPath {
 /** Returns the tested paths. Nodes whose kubelet or network pod is known to fail are left out, because other problems name them. */
 function networkPathsOf(observations: Observations): readonly NetworkPath[] {
   const nodes = networkedNodes(observations).map(({ name }) => name);
-  // `podsReached` maps each control plane node to its results, such as `{ w1: true, w2: false }`. A node without a result was not tested.
   return [...observations.readings.podsReached].flatMap(([from, reached]) =>
     nodes
       .filter((to) => nodes.includes(from) && Object.hasOwn(reached, to))
@@ -96,7 +93,6 @@ function networkRestartAdvice(
   const apps = [...networkDaemons.map(({ daemonSet }) => daemonSet.name), ...ownNetwork];
   const pods = (readings.pods ?? [])
     .filter(({ app, node }) => apps.includes(app ?? "") && nodes.includes(node ?? ""))
-    // A pod's name is "namespace/name".
     .map(({ name }) => name.split("/"));
   const commands = [...groupsBy(pods, ([namespace]) => namespace)].map(
     ([namespace, podsInNamespace]) =>

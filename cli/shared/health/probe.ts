@@ -42,7 +42,6 @@ export async function probe(
   const unreachable: string[] = [];
   const withoutStep: string[] = [];
   for (const host of names) {
-    // `result` is the step's output, or a Failure.
     const result = await hosts.run(host, "probe", values).catch(asFailure);
     if (!(result instanceof Failure)) return { host, failure: null, warnings: warningsIn(result) };
     // The next node is only tried if this node could not start the test: it is unreachable, its scripts are too old to have the step, or

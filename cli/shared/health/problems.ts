@@ -104,7 +104,7 @@ const rules: Readonly<Record<ClusterProblem, ProblemRule>> = {
   ...virtualIpRules,
   LoadBalancerServerDown: ({ answers, cluster }) =>
     cluster.loadBalancers.filter(isUp).flatMap(({ name }) => {
-      // `down` names the API servers that this load balancer considers down. Only those that are in fact ready are reported.
+      // Only the API servers that are in fact ready are reported.
       const down = factsOf(answers, name).loadBalancer?.down ?? [];
       const missed = cluster.apiServers.filter(
         (server) => isUp(server) && down.includes(server.name),
@@ -199,7 +199,6 @@ const rules: Readonly<Record<ClusterProblem, ProblemRule>> = {
     const ago = duration(Math.max(0, now.getTime() - lastRun.ended.getTime()));
     return [`\`pulumi ${lastRun.command}\` failed ${ago} ago`];
   },
-  // `probe` is the result of the smoke test, if that has run.
   ProbeFailed: ({ probe }) => (probe?.failure == null ? [] : [splitFix(probe.failure)]),
   StatusIncomplete: (seen) => [...slowAnswerTexts(seen), ...uncheckedMessages(seen)],
 };
@@ -227,7 +226,6 @@ function printed(name: ClusterProblem, { culprits, ...objection }: Occurrence): 
 }
 
 function loadBalancerFaultOf({ spec, answers }: Observations, name: string): Objection {
-  // `loadBalancer.answers` says whether HAProxy or nginx answers on that host.
   const { loadBalancer } = factsOf(answers, name);
   if (!loadBalancer?.answers)
     return { problem: `${spec.loadBalancer.kind} does not answer on ${name}` };

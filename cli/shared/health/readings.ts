@@ -1,6 +1,5 @@
 // For `kubeadm-ha status`, each control plane node reads Nodes, pods, leases and more from its own API server. This file combines these
-// readings into one, and lists what nobody could read. ./facts.ts describes each reading. A host's fact `slow` names the readings that have
-// timed out on that host.
+// readings into one, and lists what nobody could read. ./facts.ts describes each reading.
 import { forwardedPortsOf } from "../../../config/facts/forwardedPorts";
 import type { Spec } from "../../../config/schema/spec";
 import { factsOf, isUp, type Cluster } from "./cluster";
@@ -43,12 +42,7 @@ type Source = HostFacts & { readonly name: string };
 
 const allLeaders: readonly Leader[] = ["kube-controller-manager", "kube-scheduler"];
 
-/**
- * Combines the answers of the control plane nodes that work.
- *
- * @param answers what each host has reported, by the host's name.
- * @param cluster which parts are up, and whether the API answers at its endpoint.
- */
+/** Combines the answers of the control plane nodes that work. */
 export function readingsOf(spec: Spec, answers: Answers, cluster: Cluster): Readings {
   const hosts = [...answers.keys()].map((name) => ({ name, ...factsOf(answers, name) }));
   // An API server that has lost etcd stays ready for some seconds, and answers from its cache. So a server only counts as a source if it
@@ -59,7 +53,6 @@ export function readingsOf(spec: Spec, answers: Answers, cluster: Cluster): Read
     .filter(({ leases }) => leases !== undefined);
   const firstReading = <K extends keyof HostFacts>(key: K): HostFacts[K] | undefined =>
     sources.find((source) => source[key] !== undefined)?.[key];
-  // A component's arguments can turn its election off, or name another Lease. Then its usual Lease is not expected.
   const leaders = allLeaders.filter((leader) => usesLease(spec, leader));
   const leases = newestLeasesOf(leaders, sources);
   const kubelets = kubeletStatusesOf(sources);
@@ -114,7 +107,6 @@ export function readingsOf(spec: Spec, answers: Answers, cluster: Cluster): Read
     Ingresses: isReadOrNotTimedOut("unsafeIngresses"),
     "the replacement of keys":
       spec.keys?.replace === undefined || readings.keyReplacement !== undefined,
-    // `down` is null if HAProxy has not said which servers it sees down.
     "HAProxy's servers": hosts.every(({ loadBalancer }) => loadBalancer?.down !== null),
     certificates: hosts
       .filter(({ apiServerReady, etcd }) => apiServerReady === true || etcd !== undefined)

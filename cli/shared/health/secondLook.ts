@@ -21,7 +21,6 @@ const doubtfulProblems: readonly ClusterProblem[] = [
  * only asked again if a problem is doubtful, which means that slowness alone may have caused it.
  *
  * @param status the cluster's status after the first round of questions.
- * @param answers each host's facts from that round, or the Failure that says why there are none.
  */
 export function hostsInDoubt(status: Status, answers: Answers): readonly string[] {
   const reachedHosts = [...answers.keys()].filter((name) => !isFailedHost(answers.get(name)));
@@ -33,7 +32,6 @@ export function hostsInDoubt(status: Status, answers: Answers): readonly string[
     // The loss of etcd's quorum counts as certain, and then no silent host gets a second chance.
     if (hasProblem(status, "EtcdNoMajority")) return true;
     if (status.nodes.some(({ name, state }) => name === host && state === "down")) return true;
-    // Each API server has tried to reach the host's kubelet, and `kubelets` has the HTTP status that it got.
     const httpStatuses = reachedHosts.flatMap(
       (name) => factsOf(answers, name).kubelets?.[host] ?? [],
     );
@@ -41,7 +39,6 @@ export function hostsInDoubt(status: Status, answers: Answers): readonly string[
     // While a problem is doubtful, these requests may have failed from slowness too.
     return nobodyReachesKubelet && !isProblemInDoubt;
   };
-  // A silent host has not accepted the login in time.
   const silentHosts = [...answers].flatMap(([name, answer]) =>
     answer instanceof Failure && answer.code === "silent" ? [name] : [],
   );

@@ -109,7 +109,6 @@ export interface StatusInput {
 /** Prepares the collected answers for the rules that find problems. */
 export function observationsOf(input: StatusInput): Observations {
   const { spec, answers, ownNetwork = [], probe, waiting, causes = [], now } = input;
-  // `cluster` has the state of the nodes and servers. `readings` has what control plane nodes have read from the API, such as the pods.
   const cluster = clusterOf(spec, answers);
   const readings = readingsOf(spec, answers, cluster);
   // These workers have answered, but with nothing valid.
@@ -197,7 +196,7 @@ export function statusOf(input: StatusInput): Status {
 function heldLockOf(answers: Answers): HeldLock | undefined {
   const leases = [...answers.keys()].flatMap((name) => factsOf(answers, name).leases ?? []);
   const lock = leases.find(({ holder, age, seconds }) => {
-    // A lease is valid for `seconds` after its renewal, which was `age` seconds ago. The age is negative if the holder's clock is ahead.
+    // The age is negative if the holder's clock is ahead.
     const isValid = Math.abs(age ?? Infinity) < (seconds ?? 0);
     // The list has all leases of kube-system, but the hosts report a `holder` only for the lease that is the cluster's lock.
     return holder && isValid && !hasEndedHere(holder);

@@ -1,7 +1,6 @@
-// Keeps `kubeadm-ha status` from blaming the wrong host. A failing host reports a `Cause`: a `part`, such as "kubelet", and a `code` for
-// what is wrong with that part, such as "down". diagnosis.ts explains the codes.
-// An etcd member or an API server is "sick" if it accepts connections but cannot work. Its clients on healthy hosts then fail, too.
-// The causes that those hosts report are only symptoms, and a repair of those hosts would not help.
+// Keeps `kubeadm-ha status` from blaming the wrong host. An etcd member or an API server is "sick" if it accepts connections but cannot
+// work. Its clients on healthy hosts then fail, too. The causes that those hosts report are only symptoms, and a repair of those hosts
+// would not help.
 import { factsOf, isTooSlow, isUp } from "./cluster";
 import { restartingKubelets } from "./kubernetesProblems";
 import type { Cause, Observations } from "./observations";
@@ -35,7 +34,6 @@ export function withoutSymptoms(seen: Observations, causes: readonly Cause[]): r
 }
 
 function hasSickEtcdMember({ answers, cluster }: Observations, causes: readonly Cause[]): boolean {
-  // The code "existing-member" stands for a sick member of an etcd that the user manages.
   if (causes.some(({ code }) => code === "existing-member")) return true;
   return cluster.etcd.some((member) => {
     const hasAnswered = factsOf(answers, member.name).etcd !== undefined;
@@ -65,7 +63,7 @@ function couldUseHealthyMember({ answers }: Observations, { host, code }: Cause)
   const { apiServerReady, readyApartFromEtcd, takenOut = [] } = factsOf(answers, host);
   const lacksOnlyEtcd =
     code === "lacks-etcd" || apiServerReady === true || readyApartFromEtcd === true;
-  // `takenOut` lists the servers that this host's guards have taken out. With "no-etcd", the guard reaches no healthy member.
+  // With "no-etcd", this host's guard reaches no healthy member.
   const reachesNoHealthyMember = takenOut.some(({ reason }) => reason === "no-etcd");
   return lacksOnlyEtcd && !reachesNoHealthyMember;
 }

@@ -3,7 +3,6 @@ import { endpointOf, managedLoadBalancerOf } from "../../../config/facts/topolog
 import { isApiDown, namesOf } from "./cluster";
 import type { Observations, ProblemRules } from "./observations";
 
-/** For each problem, a function that returns its messages. There are no messages if all is well. */
 export const virtualIpRules = {
   VirtualIpMissing(seen) {
     const { spec, cluster } = seen;

@@ -7,7 +7,6 @@ import { volumeProvisioner } from "./expected";
 import { hostFactsOf } from "./hostFacts";
 import { hostMessage, type ProblemRules } from "./observations";
 
-/** For each problem, a function that returns its messages. There are no messages if all is well. */
 export const volumeRules = {
   VolumeMoveUnfinished: ({ readings }) =>
     (readings.volumeMoves ?? []).map(({ claim, from, to }) => ({

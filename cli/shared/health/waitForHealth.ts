@@ -50,7 +50,6 @@ export async function waitForHealth(
 ): Promise<Status> {
   const { spec } = stack.settings;
   const newerPatchLookup = newerPatchOf(spec);
-  // These are the DaemonSets of a pod network that the user has brought as a manifest or a chart.
   const daemons = await customNetworkDaemonsOf(spec, stack);
   let printedProblems = "";
   for (;;) {

@@ -58,7 +58,6 @@ export async function waitingIn(
   hosts: Pick<StackHosts, "run">,
   earlierAnswers: Answers,
 ): Promise<WaitingAnswers> {
-  // These are all hosts of the stack file, except those with `maintenance: true`.
   const allHosts = maintainedHostsOf(spec);
   const selectedHosts = [
     ...allHosts.filter(({ role }) => role !== "worker"),

@@ -35,7 +35,7 @@ export function logsOf(role: Role, spec: Spec): ReadonlyMap<string, LogSource> {
   if (isKubernetesNode(role)) {
     for (const name of ["kubelet", "containerd"]) logs.set(name, units(name));
     for (const name of ["kube-proxy", "coredns"]) logs.set(name, pod(name));
-    // `networkDaemons` lists the DaemonSets of the built-in pod networks. "*" selects all containers of the chosen network's pod.
+    // "*" selects all containers of the chosen network's pod.
     for (const { name, daemonSet } of networkDaemons) {
       if (name === spec.network.cni.plugin)
         logs.set(name, pod(daemonSet.name, daemonSet.namespace, "*"));
@@ -48,7 +48,7 @@ export function logsOf(role: Role, spec: Spec): ReadonlyMap<string, LogSource> {
   }
   // An external etcd is a service of systemd, and a stacked etcd is a static pod.
   if (hasEtcd(role, spec)) logs.set("etcd", role === "etcd" ? units("etcd") : pod("etcd"));
-  // `balancer` has the load balancer's settings if hosts of this role run one. nginx logs to files as well as to the journal.
+  // nginx logs to files as well as to the journal.
   const balancer = loadBalancerOfRole(role, spec);
   if (balancer !== undefined) {
     const files = ["/var/log/nginx/kubernetes.log", "/var/log/nginx/error.log"];

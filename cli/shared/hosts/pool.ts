@@ -47,7 +47,7 @@ export function inPool<T, R>(
 }
 
 /**
- * Works like {@link inPool}, but continues after a Failure, which is an expected error with a message for the user.
+ * Works like {@link inPool}, but continues after a Failure.
  *
  * @throws Failure with the messages of all hosts that have failed.
  */
@@ -55,7 +55,6 @@ export async function forAllHosts<T, R>(
   hosts: readonly T[],
   work: (host: T) => Promise<R>,
 ): Promise<R[]> {
-  // `asFailure` makes a Failure the host's result, and throws any other error again.
   const results = await inPool(hosts, (host) => work(host).catch(asFailure));
   const failures = results.filter((result) => result instanceof Failure);
   if (failures.length === 0) return results as R[];

@@ -1,5 +1,4 @@
-// How the commands of `kubeadm-ha` reach the hosts of an existing stack. They run steps: the shell scripts that components/steps declares.
-// `Values<S>` are the parameters of the step S. `stepCall` turns a step and its values into a shell command and its standard input.
+// How the commands of `kubeadm-ha` reach the hosts of an existing stack.
 import type { Writable } from "node:stream";
 
 import type { ClusterLock } from "../../../components/lock/clusterLock";
@@ -99,7 +98,6 @@ export class StackHosts {
     values: Values<S>,
     timeLimit?: AbortSignal,
   ): Promise<string> {
-    // A step's definition says whether the step disturbs its host.
     if (steps[step].disturbs) await this.clusterLock?.confirm();
     return this.call(host, { step, ...stepCall(this.account(host), step, values) }, timeLimit);
   }

@@ -1,5 +1,4 @@
-// Turns a step that has failed on a host into a Failure. This is the only place that reads the messages of ssh, sudo and bash. Callers
-// decide by the Failure's `code`, such as "unreachable". The `code` of an `SshResult` is the exit code.
+// Turns a step that has failed on a host into a Failure. This is the only place that reads the messages of ssh, sudo and bash.
 import { ownOutput } from "../../../components/programs/ownOutput";
 import { Failure, splitFix } from "../../../config/common/failure";
 import type { SshResult } from "./sshClient";
@@ -32,7 +31,6 @@ export function stackStepFailure(
     if (reason.includes("Host key verification failed")) return changedHostKey(host, reason);
     const problem = `cannot connect by SSH: ${reason}`;
     if (loginRefusal.test(reason)) return new Failure(problem, { host, code: "login-failed" });
-    // "slow" above means that the step has not ended in time. "silent" means that the host has not even accepted the login in time.
     return new Failure(problem, { host, code: timedOut ? "silent" : "unreachable" });
   }
   const fix = "run `pulumi up`";

@@ -49,7 +49,6 @@ export async function readConfiguration(
     value === undefined ? [] : [[key, value]],
   );
   const text = readLocalFile(path.resolve(fileName)) ?? "";
-  // `stackFileOf` gets the values, and what only the file's text shows: line numbers for messages, and the YAML tags that Pulumi drops.
   const stackFile = stackFileOf(
     {
       fileName,

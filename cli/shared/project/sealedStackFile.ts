@@ -26,7 +26,6 @@ export function sealedStackFile(
   names: Pick<StackFile, "fileName" | "defaultName">,
 ): StackFile {
   const { fileName } = names;
-  // `top` is the parsed top-level map of the stack file.
   const { text, top } = readPulumiYaml(file, fileName);
   const config = top["config"] ?? {};
   if (!isTree(config)) {

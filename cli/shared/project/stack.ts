@@ -63,8 +63,6 @@ export async function readStack(
   options: StackOptions,
   chosen: Promise<ChosenStack> = chooseStack(options),
 ): Promise<Stack> {
-  // `cluster` is the option `--cluster`, which chooses among several clusters of a stack. `selected` has Pulumi's options that choose the
-  // stack, such as `--stack prod`, and `text` is the unparsed stack file.
   const { cluster } = options;
   const { name, selected, stackFile, text } = await chosen;
 
@@ -137,7 +135,6 @@ async function settingsOf(
   const lastRun = recordIn(storedOutputsOf);
   const pinnedHostKeys = pinsIn(storedOutputsOf);
 
-  // `args` has the settings that the user's own program has passed as arguments. It is missing if the last run used the stack file.
   if (lastRun?.args !== undefined) {
     const settings = settingsIn(lastRun);
     if (settings === undefined) {

@@ -116,7 +116,7 @@ function bestAddressesOf(
   }
   const isNearVirtualIp: Preference = ({ network }) =>
     virtualIp !== undefined && network.contains(virtualIp);
-  // `login.host` is the address that SSH has dialed, and `arrivedAt` the host's own address on that connection. They differ behind NAT.
+  // The address that SSH has dialed and the one at which it has arrived differ behind NAT.
   const lastResorts = [login.host, facts.arrivedAt, facts.defaultAddress].map(
     (wanted): Preference =>
       ({ address }) =>

@@ -56,10 +56,8 @@ export async function trustedKeys(
   if (scanned.some(({ knownIn }) => knownIn === undefined)) {
     say("On a host's console, `ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub` shows its key.");
     const flag = "--yes, or add the keys to ~/.ssh/known_hosts";
-    // --yes trusts the keys (`proposal`), but a bare Enter does not (`false`). `flag` is the advice for a user without a terminal.
     const question = { message: "Trust the new keys?", flag, proposal: true };
     const isTrusted = await questions.confirm(question, false);
-    // This fails if there was no terminal in which to ask.
     questions.requireAnswers();
     if (!isTrusted) throw new Failure("the host keys are not trusted; nothing was written");
   }

@@ -16,7 +16,6 @@ export function commonLogin(logins: readonly SshLogin[]): Tree {
 
 /** Adds the key and the jump host (`bastion`) to the top-level `ssh`, and shortens each host's `ssh`. No `keyFile` means the SSH agent. */
 export function withAccess(settings: Tree, { keyFile, bastion }: SshRoute): Tree {
-  // In `merge`, `null` removes a key from the settings.
   const ssh = {
     privateKeyFile: keyFile ?? null,
     agent: keyFile === undefined ? true : null,

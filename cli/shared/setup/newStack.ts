@@ -46,7 +46,6 @@ export async function planStack(
   const resourceCounts = await (needsLogin
     ? localResourceCountsOf(project)
     : resourceCountsOf(project));
-  // Without a terminal, `questions` cannot ask. It then tells the user later to pass the question's `flag`.
   const question = {
     message: "What is the name of the cluster and its Pulumi stack?",
     flag: "--stack NAME",

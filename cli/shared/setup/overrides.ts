@@ -136,7 +136,6 @@ function withValue(current: unknown, [key, ...rest]: Path, value: unknown, place
       : `set ${place} itself`;
     throw new Failure(`--set: ${place} has no keys such as ${key}`, fix);
   }
-  // The value `null` removes the key, which `merge` does for us.
   if (value === null && rest.length === 0) return merge(section, { [key]: null });
   const below = place === "" ? key : `${place}.${key}`;
   return { ...section, [key]: withValue(section[key], rest, value, below) };

@@ -65,7 +65,6 @@ export async function preflight(
       stepInput("preflight", parameters) +
       preflightProgram(parameters);
     const { code, stdout, stderr } = await connections.run(route, login, script);
-    // 255 is ssh's own exit code.
     if (code === 255) throw cannotConnect(route, login, stderr);
     const problem =
       code === 0 ? undefined : stderr.trim() || `${name}: preflight ended with ${code}`;

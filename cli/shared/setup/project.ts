@@ -87,7 +87,6 @@ function existingProject(): SetupProject {
     );
   }
   const { name, file, readsStackFile } = project;
-  // `undefined` means that the program's code does not tell. Such a project is accepted.
   if (readsStackFile === false) {
     throw new Failure(
       "this project has its cluster's settings in its program, not in a stack file",

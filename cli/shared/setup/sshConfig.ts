@@ -41,7 +41,7 @@ export interface Server {
 export async function resolveTarget(target: SshTarget): Promise<Server> {
   const user = target.user === undefined ? [] : ["-l", target.user];
   const port = target.port === undefined ? [] : ["-p", String(target.port)];
-  // `ssh -G` does not connect. It prints a line `key value` for each effective option. The last argument is an empty standard input.
+  // `ssh -G` does not connect. It prints a line `key value` for each effective option.
   const args = target.sshArguments ?? [...user, ...port, "--", target.host];
   const { code, stdout, stderr } = await runSsh(["-G", ...args], "");
   if (code !== 0) throw new Failure(`${targetText(target)}: ssh -G has failed: ${stderr.trim()}`);

@@ -2,8 +2,7 @@
 // configuration, logs in to the jump host, fetches the host keys, finds a private key that works, and reads each host's facts.
 //
 // A host appears here in three forms: a `Target` is what the user has typed, a `Server` adds what ssh's configuration says about it, and an
-// `SshLogin` has the trusted host key too. "Bastion" is the stack file's word for the jump host. A `LoginKey` is the path of a private key,
-// or `undefined` for the SSH agent.
+// `SshLogin` has the trusted host key too. "Bastion" is the stack file's word for the jump host.
 import { Failure } from "../../../config/common/failure";
 import { ssh } from "../../../config/schema/ssh";
 import { linuxUser, localPath, machineAddress, port } from "../../../config/schema/values";
@@ -42,7 +41,7 @@ export interface SetupContext {
   readonly connections: Connections;
   /** Asks the user, for example whether to trust a host key. */
   readonly questions: Questions;
-  /** The settings from `--set` and `--settings`. `overrides.get(path, schema)` returns one validated setting, or `undefined`. */
+  /** The settings from `--set` and `--settings`. */
   readonly overrides: Overrides;
 }
 
@@ -166,7 +165,6 @@ export async function factsAt(
 ): Promise<SurveyFacts> {
   const result = await connections.run(access, login, factsScript(virtualIp));
   if (isRefusal(result)) throw refusal(login, result.stderr);
-  // With the exit code 255, ssh itself has failed, and not the script.
   if (result.code === 255) throw cannotConnect(access, login, result.stderr);
   return factsOf(login, result, virtualIp);
 }

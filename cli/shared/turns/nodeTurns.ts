@@ -1,5 +1,4 @@
-// A node's turn is the time in which the node is out of service: its applications are checked, its pods are moved, some work is done, and
-// the applications must recover. Commands such as `kubeadm-ha maintenance` begin and end turns through this file.
+// Begins and ends the turns of nodes, for commands such as `kubeadm-ha maintenance`.
 import { warningsIn } from "../../../components/programs/warnings";
 import {
   hasBegun,
@@ -41,7 +40,6 @@ export class NodeTurns {
       ...this.parameters(node, kind),
       DRAIN_SECONDS: String(rollout.drainSeconds),
       REBOOTS: reboots ? "true" : undefined,
-      // These are the commands that the user has configured to run before and after a node's turn.
       ...userCommandsOf(rollout),
     });
     return hasBegun(printed) === "yes";

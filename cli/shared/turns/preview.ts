@@ -1,5 +1,5 @@
-// A node's turn is the time in which the node is out of service, as for a drain. A preview says beforehand what turns would do to the
-// running applications. This file has the preview's types and its text. Commands print the types as JSON, so the fields must stay.
+// A preview says beforehand what turns would do to the running applications. This file has the preview's types and its text. Commands print
+// the types as JSON, so the fields must stay.
 import type { Rollout } from "../../../components/plan/rollout";
 import type { KubeletLimits } from "../../../components/plan/updateEffects";
 import { formatList } from "../../../components/plan/words";
@@ -7,10 +7,7 @@ import type { TurnKind } from "../../../components/steps/turn";
 import { shellQuote } from "../../../components/text/assignments";
 import { printableLine } from "../../../components/text/printable";
 
-/**
- * The planned turns, as the input of the step `preview-turns`, which predicts their effects. If nodes are removed, the step also gets three
- * lists of nodes: `leaving` are drained and removed, `lost` are gone or reinstalled, and `joining` join before any node leaves.
- */
+/** The planned turns, as the input of the step `preview-turns`, which predicts their effects. */
 export interface TurnQuestion extends Partial<Pick<Rollout, "leaving" | "lost" | "joining">> {
   /** Each turn is checked by itself, against the cluster as it is now. */
   readonly turns: readonly {

@@ -13,7 +13,7 @@ export function versionOf(text: string): string {
   const { lowest, highest } = supportedMinors;
   if (minor(version) < lowest)
     throw new InvalidArgumentError(`Choose a version from 1.${lowest} to 1.${highest}.`);
-  // `unknownMinor` is the minor version after the highest supported one. It passes here, because `allowUnknownMinor` can allow it.
+  // `unknownMinor` passes here, because `allowUnknownMinor` can allow it.
   if (minor(version) > unknownMinor) throw new InvalidArgumentError(`${tooNewMessage(version)}.`);
   return version;
 }
