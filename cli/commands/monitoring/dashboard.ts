@@ -9,14 +9,11 @@ interface Panel {
   readonly title: string;
   /** The query, in PromQL. */
   readonly expr: string;
-  /** The name of each line, made of the query's labels. */
-  readonly legend: string;
-  /** The unit of the values, as Grafana names it. */
-  readonly unit: string;
+  /** The name of each line, made of the query's labels. Default: its host. */
+  readonly legend?: string;
+  /** The unit of the values, as Grafana names it. Default: none. */
+  readonly unit?: string;
 }
-
-/** The legend that names each line after its label `host`. */
-const hostLegend = "{{host}}";
 
 /** PromQL for the 99th percentile of a histogram over five minutes, with one line for each value of `label`. */
 const percentile99 = (buckets: string, label: string): string =>
@@ -34,15 +31,12 @@ function panelsOf(spec: NamedSpec): readonly Panel[] {
       title: "Alerts",
       expr: `sum by (alertname) (${series("ALERTS", 'alertstate="firing"')}) or vector(0)`,
       legend: "{{alertname}}",
-      unit: "none",
     },
   ];
   if (balancer?.virtualIp !== undefined) {
     panels.push({
       title: "Who has the virtual IP",
       expr: series("node_network_address_info", `address="${balancer.virtualIp}"`),
-      legend: hostLegend,
-      unit: "none",
     });
   }
   if (balancer?.kind === "haproxy") {
@@ -50,14 +44,10 @@ function panelsOf(spec: NamedSpec): readonly Panel[] {
       {
         title: "API servers that each load balancer reaches",
         expr: series("haproxy_backend_active_servers", apiBackendMatcher),
-        legend: hostLegend,
-        unit: "none",
       },
       {
         title: "Connections through load balancers",
         expr: series("haproxy_backend_current_sessions", apiBackendMatcher),
-        legend: hostLegend,
-        unit: "none",
       },
     );
   }
@@ -83,20 +73,16 @@ function panelsOf(spec: NamedSpec): readonly Panel[] {
       {
         title: "etcd: size of the database",
         expr: series("etcd_mvcc_db_total_size_in_bytes"),
-        legend: hostLegend,
         unit: "bytes",
       },
       {
         title: "etcd: slowest 1 % of the writes to disk",
         expr: percentile99(series("etcd_disk_wal_fsync_duration_seconds_bucket"), "host"),
-        legend: hostLegend,
         unit: "s",
       },
       {
         title: "etcd: who is the leader",
         expr: series("etcd_server_is_leader"),
-        legend: hostLegend,
-        unit: "none",
       },
     );
   }
@@ -105,13 +91,11 @@ function panelsOf(spec: NamedSpec): readonly Panel[] {
       title: "Nodes that are not Ready",
       expr: `sum(${series("node_collector_unhealthy_nodes_in_zone")})`,
       legend: "nodes",
-      unit: "none",
     },
     {
       title: "Processors that Kubernetes' components use",
       expr: `sum by (job) (rate(${series("process_cpu_seconds_total")}[5m]))`,
       legend: "{{job}}",
-      unit: "none",
     },
     {
       title: "Memory that Kubernetes' components use",
@@ -122,13 +106,11 @@ function panelsOf(spec: NamedSpec): readonly Panel[] {
     {
       title: "Space left on the fullest file system",
       expr: `min by (host) (${series("node_filesystem_avail_bytes", 'fstype!="tmpfs"', `job="${jobs.host}"`)} / ${series("node_filesystem_size_bytes")})`,
-      legend: hostLegend,
       unit: "percentunit",
     },
     {
       title: "Time until the first certificate expires",
       expr: `${series("kubeadm_ha_certificate_expiry_timestamp_seconds")} - time()`,
-      legend: hostLegend,
       unit: "s",
     },
   );
@@ -160,7 +142,7 @@ export function dashboard(spec: NamedSpec): unknown {
     templating: {
       list: [{ name: "datasource", label: "Data source", type: "datasource", query: "prometheus" }],
     },
-    panels: panelsOf(spec).map(({ title, expr, legend, unit }, i) => ({
+    panels: panelsOf(spec).map(({ title, expr, legend = "{{host}}", unit = "none" }, i) => ({
       id: i + 1,
       type: "timeseries",
       title,

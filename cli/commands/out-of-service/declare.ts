@@ -1,8 +1,9 @@
 // The work of `kubeadm-ha out-of-service`. The taint of that name lets Kubernetes delete a dead node's pods and detach their volumes. That
 // is only safe if the machine is really off, so the node must first fail to answer.
 import type { Values } from "../../../components/steps/steps";
-import { asFailure, Failure } from "../../../config/common/failure";
+import { Failure } from "../../../config/common/failure";
 import type { HostSpec, Spec } from "../../../config/schema/spec";
+import { askForPart } from "../../shared/health/observe";
 import { onFirstWorkingHost } from "../../shared/hosts/firstHost";
 import type { StackHosts } from "../../shared/hosts/stackHosts";
 import { withProgress } from "../../shared/terminal/progress";
@@ -42,15 +43,13 @@ export async function endDeclaration(node: DeadNode): Promise<void> {
 }
 
 /** Throws if the node's SSH server answers. A node that is only cut off from the cluster may still answer this machine. */
-async function requireNoSshAnswer({ host: { name, address }, hosts }: DeadNode): Promise<void> {
-  // Any step would do to test the login. `observe` only reads, and its result is ignored, so most of its parameters stay empty.
-  const unused = { BACKEND: "", VIRTUAL_IP: "", NODE_NAMES: "", NETWORK_PODS: "" };
-  const values = { ADDRESS: address, PARTS: "kubelet", ...unused };
-  const failure = await hosts
-    .run(name, "observe", values, AbortSignal.timeout(loginTime))
-    .then(() => undefined, asFailure);
+async function requireNoSshAnswer({ host, hosts }: DeadNode): Promise<void> {
+  const { name } = host;
+  // Any step would do to test the login. This one only reads.
+  const answer = await askForPart(hosts, host, "kubelet", AbortSignal.timeout(loginTime));
   // Only a connection that times out (`silent`) or fails (`unreachable`) counts as no answer. A machine that refuses our key still runs.
-  if (failure?.code === "silent" || failure?.code === "unreachable") return;
+  if (answer instanceof Failure && (answer.code === "silent" || answer.code === "unreachable"))
+    return;
   throw new Failure(
     `${name} answers by SSH, so its pods may still run; nothing was changed`,
     `switch the machine off first, or repair it with \`kubeadm-ha repair ${name}\``,

@@ -15,7 +15,7 @@ import type { StackFile } from "../../../config/sources/stackFile";
 import type { Gaps } from "../../shared/gaps/gaps";
 import { gapsOf, passwordsFor } from "../../shared/gaps/ofPlan";
 import { StackHosts } from "../../shared/hosts/stackHosts";
-import { readConfiguration } from "../../shared/project/configuration";
+import { chooseStack } from "../../shared/project/configuration";
 import { EditableStackFile } from "../../shared/project/editableStack";
 import { pulumiUp } from "../../shared/project/pulumiUp";
 import { readStack, type StackOptions } from "../../shared/project/stack";
@@ -53,10 +53,10 @@ export interface UpgradeOptions extends StackOptions {
  * @throws Failure if something prevents the upgrade, or a run fails.
  */
 export async function upgrade(wanted: string, options: UpgradeOptions): Promise<void> {
-  const stack = await readStack(options);
+  const chosen = chooseStack(options);
+  const stack = await readStack(options, chosen);
   const { spec } = stack.settings;
-  const stackFlags = options.stack === undefined ? [] : ["--stack", options.stack];
-  const { stackFile } = await readConfiguration(stack.name, stackFlags, options.configFile);
+  const { selected, stackFile } = await chosen;
   // A stack file without hosts means that the settings are in the user's program.
   if (!("controlPlanes" in stackFile.values)) {
     throw new Failure(
@@ -110,7 +110,7 @@ export async function upgrade(wanted: string, options: UpgradeOptions): Promise<
   // The cluster's lock is held across all runs, so that nobody gets in between.
   const lock = await hosts.lock("kubeadm-ha upgrade");
   const { configFile } = options;
-  const flags = [...stackFlags, ...(configFile === undefined ? [] : ["--config-file", configFile])];
+  const flags = [...selected, ...(configFile === undefined ? [] : ["--config-file", configFile])];
   const up = (): Promise<boolean> => lock.confirm().then(() => pulumiUp(flags, lock.holder));
   await upgradeThroughVersions({ versions, file, print, up });
   print(`\n${doneText}`);

@@ -92,12 +92,12 @@ function defaultTargets(
 ): readonly ValidationTarget[] {
   const allStacks = stacksOf(project);
   const fileOf = (name: string): string => fileOfStack(project, name);
-  const names = stack === undefined ? allStacks : [shortName(stack)];
+  const names = stack === undefined ? allStacks : [path.basename(stack)];
   const allFilesExist = names.length > 0 && names.every((name) => existsSync(fileOf(name)));
   if (allFilesExist) return names.map((name) => targetOf(project, fileOf(name), name));
   // A Pulumi program that passes the settings as arguments needs no stack file. `project.file`, its Pulumi.yaml, is reported as unchecked.
   if (project.readsStackFile === false) return [targetOf(project, project.file, stack)];
-  const missing = stack === undefined ? "stack file" : fileOf(shortName(stack));
+  const missing = stack === undefined ? "stack file" : fileOf(path.basename(stack));
   const fix =
     allStacks.length > 0
       ? `choose one of ${allStacks.join(", ")} with --stack`
@@ -110,12 +110,7 @@ function defaultTargets(
  * `cluster`, which is a valid name.
  */
 function targetOf(project: Project, fileName: string, stack = "cluster"): ValidationTarget {
-  return { project, fileName, stack, defaultName: shortName(stack) };
-}
-
-/** Drops the organization and the project from a stack's name: `acme/infra/prod` gives `prod`. */
-function shortName(stack: string): string {
-  return stack.slice(stack.lastIndexOf("/") + 1);
+  return { project, fileName, stack, defaultName: path.basename(stack) };
 }
 
 function noProject(): never {

@@ -37,8 +37,7 @@ function mergedBackupsIn(printed: readonly string[]): Backup[] {
   const byName = new Map<string, { bytes: number; places: Set<string>; beforeUpgrade?: string }>();
   for (const line of printed.flatMap((text) => text.split("\n")).filter(Boolean)) {
     const [place = "", name = "", bytes = "", upgrade] = line.split(" ");
-    const entry = byName.get(name) ?? { bytes: Number(bytes), places: new Set() };
-    byName.set(name, entry);
+    const entry = byName.getOrInsert(name, { bytes: Number(bytes), places: new Set() });
     entry.places.add(place);
     if (upgrade !== undefined) entry.beforeUpgrade = upgrade;
   }

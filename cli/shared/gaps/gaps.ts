@@ -196,9 +196,8 @@ class GapSearch {
   private addForPodImage(image: string, finding: ImageFinding, hosts: readonly string[]): void {
     // `run` decides about an image for other architectures when all nodes are checked.
     if (finding.isForOtherArchitectures) {
-      const earlier = this.architectureGaps.get(image) ?? [];
       const { kind, problem } = finding;
-      this.architectureGaps.set(image, [...earlier, { kind, problem, hosts }]);
+      this.architectureGaps.getOrInsert(image, []).push({ kind, problem, hosts });
     } else if (finding.needsLogin) {
       this.add(unchecked(`${image}, which needs a pod's own login`), hosts);
     } else {

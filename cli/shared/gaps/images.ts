@@ -219,9 +219,7 @@ export class ImageCheck {
   private checkServerOnce(api: string): Promise<ImageFinding | undefined> {
     // A mirror's project, which follows `/v2`, is cut off.
     const root = api.replace(/^(\w+:\/\/.+?\/v2)\/.*$/, "$1");
-    const finding = this.findingByServer.get(root) ?? this.checkServer(root);
-    this.findingByServer.set(root, finding);
-    return finding;
+    return this.findingByServer.getOrInsertComputed(root, () => this.checkServer(root));
   }
 
   private async checkServer(root: string): Promise<ImageFinding | undefined> {

@@ -2,7 +2,6 @@
 // either their pool holds them back, or an upgrade has not reached them yet.
 import { compare, lt, valid } from "semver";
 
-import { groupByNonEmptyKey } from "../../../components/plan/groupByNonEmptyKey";
 import { poolOf } from "../../../config/facts/pools";
 import type { Spec } from "../../../config/schema/spec";
 import { namesOf, type NodePart } from "./cluster";
@@ -22,24 +21,16 @@ export function behindOf(spec: Spec, nodes: readonly NodePart[]): Behind[] {
     .flatMap(({ name }) => versions.get(name) ?? [])
     .sort(compare)
     .at(-1);
-  const workers = spec.workers.flatMap((worker) => {
+  const groups = new Map<string, Behind & { hosts: string[] }>();
+  for (const worker of spec.workers) {
     const kubeletVersion = versions.get(worker.name);
-    if (!newest || !kubeletVersion || !lt(kubeletVersion, newest)) return [];
-    const pool = poolOf(spec, worker);
-    const holdingPool = pool?.kubeletVersion === kubeletVersion ? pool.name : null;
-    return [{ name: worker.name, pool: holdingPool, kubeletVersion }];
-  });
-  // This gives pairs of a key and its workers. A group is never empty: the test of `first` below is only for the compiler.
-  const groups = groupByNonEmptyKey(
-    workers,
-    ({ kubeletVersion, pool }) => `${kubeletVersion} ${pool ?? ""}`,
-  );
-  return groups.flatMap(([, group]) => {
-    const [first] = group;
-    if (first === undefined) return [];
-    const hosts = group.map(({ name }) => name);
-    return { pool: first.pool, kubeletVersion: first.kubeletVersion, hosts };
-  });
+    if (!newest || !kubeletVersion || !lt(kubeletVersion, newest)) continue;
+    const ownPool = poolOf(spec, worker);
+    const pool = ownPool?.kubeletVersion === kubeletVersion ? ownPool.name : null;
+    const key = `${kubeletVersion} ${pool ?? ""}`;
+    groups.getOrInsert(key, { pool, kubeletVersion, hosts: [] }).hosts.push(worker.name);
+  }
+  return [...groups.values()];
 }
 
 /** Returns a line for each group, such as `w1, w2: 1.36.4, held by the pool gpu`. */

@@ -202,7 +202,7 @@ function etcdPartOf(
 
 /** Whether the API may work, although no host has listed the Nodes: the request for them has timed out, or its result is unknown. */
 function isApiOnlySlow(answers: Answers, apiServers: readonly Part[]): boolean {
-  const anyServerMayWork = apiServers.some((server) => isUp(server) || isTooSlow(server));
+  const anyServerMayWork = apiServers.some(mayWork);
   // The control plane nodes ask the API for the Nodes. If none of them has reported anything, nothing is known of that request.
   const hasReported = ({ name }: Part): boolean => Object.keys(factsOf(answers, name)).length > 0;
   const nobodyHasTriedApi = !apiServers.some(hasReported);

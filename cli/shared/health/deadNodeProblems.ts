@@ -1,7 +1,6 @@
 // The checks of `kubeadm-ha status` about dead nodes.
 import { namesOf } from "./cluster";
 import type { NodeFacts } from "./facts";
-import { groupsBy } from "./kubernetesProblems";
 import type { Observations, ProblemRules } from "./observations";
 
 export const deadNodeRules = {
@@ -17,7 +16,7 @@ export const deadNodeRules = {
     }),
   VolumesUnavailable(observations) {
     const { nodes, localClaims = [] } = observations.readings;
-    return [...groupsBy(localClaims, ({ node }) => node)].flatMap(([name, claims]) => {
+    return [...Map.groupBy(localClaims, ({ node }) => node)].flatMap(([name, claims]) => {
       const hasLeft =
         nodes !== undefined &&
         [...nodes, ...observations.cluster.nodes].every((node) => node.name !== name);

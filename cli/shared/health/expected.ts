@@ -6,6 +6,9 @@ import type { Spec } from "../../../config/schema/spec";
 /** A component that elects a leader, and the name of its lease. */
 export type Leader = "kube-controller-manager" | "kube-scheduler";
 
+/** The components that run on every control plane node, and elect one leader. */
+export const controllers: readonly Leader[] = ["kube-controller-manager", "kube-scheduler"];
+
 /** The Deployment in kube-system that creates the volumes of `localStorage`. */
 export const volumeProvisioner = "local-path-provisioner";
 

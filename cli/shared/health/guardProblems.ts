@@ -3,7 +3,6 @@
 import { factsOf, isTooSlow, isUp, namesOf, type Cluster, type Part } from "./cluster";
 import type { Answers, Guard, TakenOutReason } from "./facts";
 import { hardwareFixFor } from "./hardwareCauses";
-import { groupsBy } from "./kubernetesProblems";
 import { hostMessage, type Message, type Observations } from "./observations";
 
 /** Why a guard has taken a server out, in words. The reason `held` is no fault, and has no text: a command keeps that server out. */
@@ -86,7 +85,7 @@ export function stoppedGuards({ answers }: Observations): readonly Message[] {
 
 /** Returns a text such as "by cp1, cp2, because it does not answer in time". The health check of an etcd member asks for a leader. */
 function byWhom({ kind, reports }: ServerOut): string {
-  const reasons = groupsBy(reports, ({ reason }) =>
+  const reasons = Map.groupBy(reports, ({ reason }) =>
     kind === "etcd member" && reason === "unhealthy" ? "it has no leader" : takenOutReasons[reason],
   );
   return [...reasons].map(([why, hosts]) => `by ${namesOf(hosts)}, because ${why}`).join(", and ");

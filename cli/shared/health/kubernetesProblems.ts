@@ -4,10 +4,11 @@
 // One fault should give one message, so the checks narrow the nodes down in three stages: the nodes that are Ready (`readyNodes`), of
 // these the nodes whose kubelet answers (`workingNodes`), and of these the nodes whose pod network runs (`networkedNodes`).
 import { podNetworkOf } from "../../../components/network/podNetwork";
+import { groupByNonEmptyKey } from "../../../components/plan/groupByNonEmptyKey";
 import { Failure } from "../../../config/common/failure";
 import { duration } from "../terminal/duration";
 import { factsOf, isUp, namesOf, type Part } from "./cluster";
-import { isKubeadmAddonEnabled, type Leader } from "./expected";
+import { controllers, isKubeadmAddonEnabled, type Leader } from "./expected";
 import type { PodFacts } from "./facts";
 import type { Message, Observations, ProblemRules } from "./observations";
 import { silencesOf } from "./pastEvents";
@@ -20,9 +21,6 @@ const limitsInSeconds = {
   /** For how long a pod may wait for the scheduler. */
   scheduling: 60,
 };
-
-/** The components that run on every control plane node, and elect one leader. */
-const controllers: readonly Leader[] = ["kube-controller-manager", "kube-scheduler"];
 
 export const kubernetesRules = {
   ControllerManagerMissing: (observations) =>
@@ -70,13 +68,13 @@ export const kubernetesRules = {
 function unreachableKubeletTexts(observations: Observations): readonly string[] {
   const nodes = readyNodes(observations);
   const failures = [...observations.readings.kubelets].flatMap(([server, statuses]) => {
-    const nodesByReason = groupsBy(nodes, ({ name }) => kubeletFailureOf(statuses[name]));
-    return [...nodesByReason].map(([reason, missed]) => ({
+    const nodesByReason = groupByNonEmptyKey(nodes, ({ name }) => kubeletFailureOf(statuses[name]));
+    return nodesByReason.map(([reason, missed]) => ({
       name: server,
       text: `the kubelet of ${namesOf(missed)} (${reason})`,
     }));
   });
-  const serversByText = groupsBy(failures, ({ text }) => text);
+  const serversByText = Map.groupBy(failures, ({ text }) => text);
   return [...serversByText].map(
     ([text, servers]) => `the API server on ${namesOf(servers)} does not reach ${text}`,
   );
@@ -99,10 +97,12 @@ function nodeNetworkTexts(observations: Observations): readonly Message[] {
     problem: `${faultOf(daemon)} on ${daemon.name}, which was cut off from the cluster in the last hour`,
     fix: `check that host's link; if the pod does not recover within five minutes, run \`kubectl -n ${daemon.pod?.name.replace("/", " delete pod ")}\``,
   });
-  const others = groupsBy(missing, (daemon) => (wasCutOff(daemon) ? undefined : faultOf(daemon)));
+  const others = groupByNonEmptyKey(missing, (daemon) =>
+    wasCutOff(daemon) ? undefined : faultOf(daemon),
+  );
   const texts = [
     ...missing.filter(wasCutOff).map(afterCut),
-    ...[...others].map(([fault, nodes]) => faultOn(fault, nodes)),
+    ...others.map(([fault, nodes]) => faultOn(fault, nodes)),
   ];
 
   const saysUnavailable = ({ name }: Part): boolean =>
@@ -129,7 +129,7 @@ function restartingPodTexts(observations: Observations): readonly string[] {
   const looping = (readings.pods ?? []).filter(
     (pod) => isPodLooping(pod) && working.has(pod.node ?? "") && !reported.has(pod),
   );
-  return [...groupsBy(looping, ({ app, name }) => app ?? name)].map(([app, pods]) => {
+  return [...Map.groupBy(looping, ({ app, name }) => app ?? name)].map(([app, pods]) => {
     const places = pods.map(({ node, restarts }) => ({
       name: `${node ?? ""} (${restarts} restarts)`,
     }));
@@ -284,7 +284,7 @@ function missingDaemons(observations: Observations): readonly MissingDaemon[] {
     isKubeadmAddonEnabled(spec, "proxy") &&
     (needsKubeProxy || pods.some(({ app }) => app === "kube-proxy"));
   const requiredOnAllNodes = [...daemonSets, ...(hasProxy ? ["kube-proxy"] : [])];
-  const podsByNode = groupsBy(pods, ({ node }) => node ?? undefined);
+  const podsByNode = Map.groupBy(pods, ({ node }) => node);
   const nodes = workingNodes(observations);
   return [...new Set([...requiredOnAllNodes, ...ownNetwork])].flatMap((app) =>
     nodes.flatMap(({ name }) => {
@@ -329,22 +329,6 @@ function waitingReasonsOf(pods: readonly PodFacts[]): string {
     pods.flatMap(({ node, waitsFor }) => (node === null ? "not scheduled" : (waitsFor ?? []))),
   );
   return reasons.size === 0 ? "" : ` (${[...reasons].join(", ")})`;
-}
-
-/** Groups items by a key. Items without a key are left out. */
-export function groupsBy<T>(
-  items: readonly T[],
-  keyOf: (item: T) => string | undefined,
-): ReadonlyMap<string, readonly T[]> {
-  const groups = new Map<string, T[]>();
-  for (const item of items) {
-    const key = keyOf(item);
-    if (key === undefined) continue;
-    const group = groups.get(key) ?? [];
-    group.push(item);
-    groups.set(key, group);
-  }
-  return groups;
 }
 
 // Counts of restarts say little, because runs, reboots and restores raise them, too. So a process only counts as looping if its last

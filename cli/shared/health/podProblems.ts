@@ -1,8 +1,9 @@
 // The checks of `kubeadm-ha status` for what keeps applications from running although the cluster's own components work.
 import { networkDaemons } from "../../../components/network/daemons";
+import { groupByNonEmptyKey } from "../../../components/plan/groupByNonEmptyKey";
 import { isUp, namesOf } from "./cluster";
 import type { NodeFacts } from "./facts";
-import { groupsBy, networkedNodes } from "./kubernetesProblems";
+import { networkedNodes } from "./kubernetesProblems";
 import type { Message, Observations, ProblemRules } from "./observations";
 
 export const podRules = {
@@ -10,7 +11,7 @@ export const podRules = {
     const nodes = (readings.nodes ?? []).filter(({ name }) =>
       cluster.nodes.some((node) => node.name === name && isUp(node)),
     );
-    return [...groupsBy(nodes, ({ pressure }) => pressure?.join(" and "))].map(
+    return groupByNonEmptyKey(nodes, ({ pressure }) => pressure?.join(" and ")).map(
       ([pressure, affected]) => `${pressure} on ${namesOf(affected)}`,
     );
   },
@@ -18,7 +19,7 @@ export const podRules = {
     if (nodes === undefined || unplacedPods.length === 0) return [];
     // If any node is open, the pods wait for another reason.
     if (nodes.some(({ ready, closedBy }) => ready && closedBy === undefined)) return [];
-    const reasons = [...groupsBy(nodes, obstacleOf)].map(
+    const reasons = groupByNonEmptyKey(nodes, obstacleOf).map(
       ([why, affected]) => `${namesOf(affected)}: ${why}`,
     );
     const isControlPlane = ({ name }: NodeFacts): boolean =>
@@ -56,12 +57,13 @@ function unreachablePodMessages(observations: Observations): readonly Message[] 
   const isCutOff = (node: string): boolean => connected.size > 0 && !connected.has(node);
   // The failed attempts of a control plane node that is itself cut off say nothing about their targets, and are ignored.
   const brokenPaths = paths.filter(({ from, works }) => !works && !isCutOff(from));
-  const targets = [...groupsBy(brokenPaths, ({ to }) => to)].map(([name, pathsToNode]) => ({
+  const targets = [...Map.groupBy(brokenPaths, ({ to }) => to)].map(([name, pathsToNode]) => ({
     name,
     sources: pathsToNode.map(({ from }) => ({ name: from })),
   }));
   // Nodes share one message if the same control plane nodes fail to reach them.
-  return [...groupsBy(targets, ({ sources }) => namesOf(sources))].map(([sources, unreached]) => {
+  const bySources = Map.groupBy(targets, ({ sources }) => namesOf(sources));
+  return [...bySources].map(([sources, unreached]) => {
     // The suspects are the nodes whose network pod should be restarted. If the target is cut off, it is the only suspect. Otherwise either
     // end of a broken path may have lost its route.
     const ends = unreached.flatMap((target) =>
@@ -94,7 +96,7 @@ function networkRestartAdvice(
   const pods = (readings.pods ?? [])
     .filter(({ app, node }) => apps.includes(app ?? "") && nodes.includes(node ?? ""))
     .map(({ name }) => name.split("/"));
-  const commands = [...groupsBy(pods, ([namespace]) => namespace)].map(
+  const commands = [...Map.groupBy(pods, ([namespace]) => namespace)].map(
     ([namespace, podsInNamespace]) =>
       `\`kubectl -n ${namespace} delete pod ${podsInNamespace.map(([, name]) => name).join(" ")}\``,
   );

@@ -3,28 +3,31 @@
 import { forwardedPortsOf } from "../../../config/facts/forwardedPorts";
 import type { Spec } from "../../../config/schema/spec";
 import { factsOf, isUp, type Cluster } from "./cluster";
-import { usesLease, type Leader } from "./expected";
+import { controllers, usesLease, type Leader } from "./expected";
 import type { Answers, HostFacts, LeaseFacts } from "./facts";
 
+/** The facts of which any one control plane node's reading is enough. */
+const sharedFacts = [
+  "nodes",
+  "pods",
+  "waitingPods",
+  "unplacedPods",
+  "stuckPods",
+  "localClaims",
+  "volumeMoves",
+  "kubeletStarts",
+  "silences",
+  "unapprovedKubelets",
+  "unavailableApis",
+  "unsafeIngresses",
+  "plainIngresses",
+  "ingressCertificates",
+  "keyReplacement",
+] as const;
+type SharedFacts = Pick<HostFacts, (typeof sharedFacts)[number]>;
+
 /** The combined readings. A field is missing if no control plane node could read it. */
-export interface Readings extends Pick<
-  HostFacts,
-  | "nodes"
-  | "pods"
-  | "waitingPods"
-  | "unplacedPods"
-  | "stuckPods"
-  | "localClaims"
-  | "volumeMoves"
-  | "kubeletStarts"
-  | "silences"
-  | "unapprovedKubelets"
-  | "unavailableApis"
-  | "unsafeIngresses"
-  | "plainIngresses"
-  | "ingressCertificates"
-  | "keyReplacement"
-> {
+export interface Readings extends SharedFacts {
   /** The Leases by which the controller managers and the schedulers elect their leaders. */
   readonly leases: ReadonlyMap<Leader, LeaseFacts>;
   /** By control plane node, and then by node: the HTTP status of a request through the API server to that node's kubelet. */
@@ -40,8 +43,6 @@ export interface Readings extends Pick<
 /** The facts of a control plane node whose API server works. */
 type Source = HostFacts & { readonly name: string };
 
-const allLeaders: readonly Leader[] = ["kube-controller-manager", "kube-scheduler"];
-
 /** Combines the answers of the control plane nodes that work. */
 export function readingsOf(spec: Spec, answers: Answers, cluster: Cluster): Readings {
   const hosts = [...answers.keys()].map((name) => ({ name, ...factsOf(answers, name) }));
@@ -53,7 +54,7 @@ export function readingsOf(spec: Spec, answers: Answers, cluster: Cluster): Read
     .filter(({ leases }) => leases !== undefined);
   const firstReading = <K extends keyof HostFacts>(key: K): HostFacts[K] | undefined =>
     sources.find((source) => source[key] !== undefined)?.[key];
-  const leaders = allLeaders.filter((leader) => usesLease(spec, leader));
+  const leaders = controllers.filter((leader) => usesLease(spec, leader));
   const leases = newestLeasesOf(leaders, sources);
   const kubelets = kubeletStatusesOf(sources);
   const podsReached = new Map(
@@ -61,22 +62,9 @@ export function readingsOf(spec: Spec, answers: Answers, cluster: Cluster): Read
   );
   const reachedOnlyByIpv4 = new Map(hosts.map((host) => [host.name, host.reachedOnlyByIpv4 ?? []]));
   const readings = {
+    ...(Object.fromEntries(sharedFacts.map((key) => [key, firstReading(key)])) as SharedFacts),
     // If no source has the Nodes, any host's list is taken, which that host has read at the cluster's endpoint.
     nodes: firstReading("nodes") ?? hosts.find(({ nodes }) => nodes !== undefined)?.nodes,
-    unplacedPods: firstReading("unplacedPods"),
-    stuckPods: firstReading("stuckPods"),
-    localClaims: firstReading("localClaims"),
-    volumeMoves: firstReading("volumeMoves"),
-    pods: firstReading("pods"),
-    waitingPods: firstReading("waitingPods"),
-    kubeletStarts: firstReading("kubeletStarts"),
-    silences: firstReading("silences"),
-    unapprovedKubelets: firstReading("unapprovedKubelets"),
-    unavailableApis: firstReading("unavailableApis"),
-    unsafeIngresses: firstReading("unsafeIngresses"),
-    plainIngresses: firstReading("plainIngresses"),
-    ingressCertificates: firstReading("ingressCertificates"),
-    keyReplacement: firstReading("keyReplacement"),
   };
   const wasKubeletAsked = ({ name }: { readonly name: string }): boolean =>
     [...kubelets.values()].some((statuses) => Object.hasOwn(statuses, name));
