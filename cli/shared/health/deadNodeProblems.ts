@@ -3,6 +3,7 @@ import { namesOf } from "./cluster";
 import type { NodeFacts } from "./facts";
 import type { Observations, ProblemRules } from "./observations";
 
+/** The rules about dead nodes. */
 export const deadNodeRules = {
   // Once a node is declared to be off, Kubernetes releases its pods by itself.
   PodsStuck: (observations) =>

@@ -22,6 +22,7 @@ const limitsInSeconds = {
   scheduling: 60,
 };
 
+/** The rules about Kubernetes' own components. */
 export const kubernetesRules = {
   ControllerManagerMissing: (observations) =>
     missingLeaderTexts(observations, "kube-controller-manager"),

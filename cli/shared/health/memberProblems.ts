@@ -12,6 +12,7 @@ const standDownCauses = {
   restored: "the cluster was restored without it",
 };
 
+/** The rules about the cluster's members. */
 export const memberRules = {
   GoneHostRuns: ({ goneHosts = [] }) =>
     goneHosts

@@ -6,6 +6,7 @@ import type { NodeFacts } from "./facts";
 import { networkedNodes } from "./kubernetesProblems";
 import type { Message, Observations, ProblemRules } from "./observations";
 
+/** The rules about pods. */
 export const podRules = {
   NodeUnderPressure({ cluster, readings }) {
     const nodes = (readings.nodes ?? []).filter(({ name }) =>

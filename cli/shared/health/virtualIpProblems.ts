@@ -3,6 +3,7 @@ import { endpointOf, managedLoadBalancerOf } from "../../../config/facts/topolog
 import { isApiDown, namesOf } from "./cluster";
 import type { Observations, ProblemRules } from "./observations";
 
+/** The rules about the virtual IP. */
 export const virtualIpRules = {
   VirtualIpMissing(seen) {
     const { spec, cluster } = seen;

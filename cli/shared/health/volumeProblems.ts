@@ -7,6 +7,7 @@ import { volumeProvisioner } from "./expected";
 import { hostFactsOf } from "./hostFacts";
 import { hostMessage, type ProblemRules } from "./observations";
 
+/** The rules about local volumes. */
 export const volumeRules = {
   VolumeMoveUnfinished: ({ readings }) =>
     (readings.volumeMoves ?? []).map(({ claim, from, to }) => ({
