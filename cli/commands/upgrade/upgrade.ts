@@ -15,7 +15,7 @@ import type { StackFile } from "../../../config/sources/stackFile";
 import type { Gaps } from "../../shared/gaps/gaps";
 import { gapsOf, passwordsFor } from "../../shared/gaps/ofPlan";
 import { StackHosts } from "../../shared/hosts/stackHosts";
-import { readConfiguration } from "../../shared/project/configuration";
+import { chooseStack } from "../../shared/project/configuration";
 import { EditableStackFile } from "../../shared/project/editableStack";
 import { pulumiUp } from "../../shared/project/pulumiUp";
 import { readStack, type StackOptions } from "../../shared/project/stack";
@@ -53,10 +53,10 @@ export interface UpgradeOptions extends StackOptions {
  * @throws Failure if something prevents the upgrade, or a run fails.
  */
 export async function upgrade(wanted: string, options: UpgradeOptions): Promise<void> {
-  const stack = await readStack(options);
+  const chosen = chooseStack(options);
+  const stack = await readStack(options, chosen);
   const { spec } = stack.settings;
-  const stackFlags = options.stack === undefined ? [] : ["--stack", options.stack];
-  const { stackFile } = await readConfiguration(stack.name, stackFlags, options.configFile);
+  const { selected, stackFile } = await chosen;
   // A stack file without hosts means that the settings are in the user's program.
   if (!("controlPlanes" in stackFile.values)) {
     throw new Failure(
@@ -67,10 +67,8 @@ export async function upgrade(wanted: string, options: UpgradeOptions): Promise<
   const file = new EditableStackFile(stackFile.fileName, stackFile.text?.project ?? "");
   const cluster = await stack.state();
   const state = appliedIn(cluster);
-  // `position.verified` is the version that has last passed the smoke test. `position.begun` is the version of an unfinished upgrade.
   const position = positionOf(state, spec);
   const hosts = new StackHosts(stack);
-  // The survey asks the hosts which releases they are offered, and what they cannot download.
   const survey = new UpgradeSurvey(spec, hosts, (host) => passwordsFor(stack, host), state);
   const target = valid(wanted) ?? (await chooseRelease(minorOfTarget(wanted), position, survey));
   const doneText = arrivalText(spec, target);
@@ -85,7 +83,6 @@ export async function upgrade(wanted: string, options: UpgradeOptions): Promise<
   let report = routeReport;
   let plans: Plan[] = [];
   try {
-    // The upgrade can begin if no download is missing, and no client uses an API that the route removes.
     if (canBeginUpgrade(routeReport)) {
       const previewing = file.withDraft([versionChange(versions[0] ?? target)], (configFile) =>
         previewFirstRun({ stack: options.stack, configFile }),
@@ -113,7 +110,7 @@ export async function upgrade(wanted: string, options: UpgradeOptions): Promise<
   // The cluster's lock is held across all runs, so that nobody gets in between.
   const lock = await hosts.lock("kubeadm-ha upgrade");
   const { configFile } = options;
-  const flags = [...stackFlags, ...(configFile === undefined ? [] : ["--config-file", configFile])];
+  const flags = [...selected, ...(configFile === undefined ? [] : ["--config-file", configFile])];
   const up = (): Promise<boolean> => lock.confirm().then(() => pulumiUp(flags, lock.holder));
   await upgradeThroughVersions({ versions, file, print, up });
   print(`\n${doneText}`);
@@ -182,7 +179,6 @@ async function reportOf(request: UpgradeRequest, survey: UpgradeSurvey): Promise
     removedApis: position.begun === undefined ? await survey.removedApis(from, target) : [],
     warnings: [
       ...remarksOn(from, hops),
-      // `complaints` are apt's messages about sources that it could not read, which may explain the missing packages.
       ...(missing.packages.length > 0 ? offer.complaints : []),
       ...survey.warnings,
     ],

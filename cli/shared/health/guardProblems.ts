@@ -1,10 +1,8 @@
 // A guard is our service on a host that keeps requests away from an etcd member, an API server or a node that hangs: it "takes the server
-// out" (docs/develop/design.md#the-guards). `kubeadm-ha status` reports such servers, and the guards that do not run. ServerTakenOut and
-// GuardDown are names of problems in the output of `status`.
+// out" (docs/develop/design.md#the-guards). `kubeadm-ha status` reports such servers, and the guards that do not run.
 import { factsOf, isTooSlow, isUp, namesOf, type Cluster, type Part } from "./cluster";
 import type { Answers, Guard, TakenOutReason } from "./facts";
 import { hardwareFixFor } from "./hardwareCauses";
-import { groupsBy } from "./kubernetesProblems";
 import { hostMessage, type Message, type Observations } from "./observations";
 
 /** Why a guard has taken a server out, in words. The reason `held` is no fault, and has no text: a command keeps that server out. */
@@ -87,7 +85,7 @@ export function stoppedGuards({ answers }: Observations): readonly Message[] {
 
 /** Returns a text such as "by cp1, cp2, because it does not answer in time". The health check of an etcd member asks for a leader. */
 function byWhom({ kind, reports }: ServerOut): string {
-  const reasons = groupsBy(reports, ({ reason }) =>
+  const reasons = Map.groupBy(reports, ({ reason }) =>
     kind === "etcd member" && reason === "unhealthy" ? "it has no leader" : takenOutReasons[reason],
   );
   return [...reasons].map(([why, hosts]) => `by ${namesOf(hosts)}, because ${why}`).join(", and ");

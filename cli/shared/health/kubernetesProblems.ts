@@ -4,10 +4,11 @@
 // One fault should give one message, so the checks narrow the nodes down in three stages: the nodes that are Ready (`readyNodes`), of
 // these the nodes whose kubelet answers (`workingNodes`), and of these the nodes whose pod network runs (`networkedNodes`).
 import { podNetworkOf } from "../../../components/network/podNetwork";
+import { groupByNonEmptyKey } from "../../../components/plan/groupByNonEmptyKey";
 import { Failure } from "../../../config/common/failure";
 import { duration } from "../terminal/duration";
 import { factsOf, isUp, namesOf, type Part } from "./cluster";
-import { isKubeadmAddonEnabled, type Leader } from "./expected";
+import { controllers, isKubeadmAddonEnabled, type Leader } from "./expected";
 import type { PodFacts } from "./facts";
 import type { Message, Observations, ProblemRules } from "./observations";
 import { silencesOf } from "./pastEvents";
@@ -21,10 +22,7 @@ const limitsInSeconds = {
   scheduling: 60,
 };
 
-/** The components that run on every control plane node, and elect one leader. */
-const controllers: readonly Leader[] = ["kube-controller-manager", "kube-scheduler"];
-
-/** For each problem's name, a function that returns its messages. It returns none if all is well, or if another problem is the cause. */
+/** The rules about Kubernetes' own components. */
 export const kubernetesRules = {
   ControllerManagerMissing: (observations) =>
     missingLeaderTexts(observations, "kube-controller-manager"),
@@ -70,15 +68,14 @@ export const kubernetesRules = {
 /** Reports the kubelets that an API server cannot reach. API servers that miss the same kubelets for the same reason share a message. */
 function unreachableKubeletTexts(observations: Observations): readonly string[] {
   const nodes = readyNodes(observations);
-  // `readings.kubelets` maps each API server to the HTTP statuses of its requests to the kubelets, by node.
   const failures = [...observations.readings.kubelets].flatMap(([server, statuses]) => {
-    const nodesByReason = groupsBy(nodes, ({ name }) => kubeletFailureOf(statuses[name]));
-    return [...nodesByReason].map(([reason, missed]) => ({
+    const nodesByReason = groupByNonEmptyKey(nodes, ({ name }) => kubeletFailureOf(statuses[name]));
+    return nodesByReason.map(([reason, missed]) => ({
       name: server,
       text: `the kubelet of ${namesOf(missed)} (${reason})`,
     }));
   });
-  const serversByText = groupsBy(failures, ({ text }) => text);
+  const serversByText = Map.groupBy(failures, ({ text }) => text);
   return [...serversByText].map(
     ([text, servers]) => `the API server on ${namesOf(servers)} does not reach ${text}`,
   );
@@ -101,10 +98,12 @@ function nodeNetworkTexts(observations: Observations): readonly Message[] {
     problem: `${faultOf(daemon)} on ${daemon.name}, which was cut off from the cluster in the last hour`,
     fix: `check that host's link; if the pod does not recover within five minutes, run \`kubectl -n ${daemon.pod?.name.replace("/", " delete pod ")}\``,
   });
-  const others = groupsBy(missing, (daemon) => (wasCutOff(daemon) ? undefined : faultOf(daemon)));
+  const others = groupByNonEmptyKey(missing, (daemon) =>
+    wasCutOff(daemon) ? undefined : faultOf(daemon),
+  );
   const texts = [
     ...missing.filter(wasCutOff).map(afterCut),
-    ...[...others].map(([fault, nodes]) => faultOn(fault, nodes)),
+    ...others.map(([fault, nodes]) => faultOn(fault, nodes)),
   ];
 
   const saysUnavailable = ({ name }: Part): boolean =>
@@ -131,7 +130,7 @@ function restartingPodTexts(observations: Observations): readonly string[] {
   const looping = (readings.pods ?? []).filter(
     (pod) => isPodLooping(pod) && working.has(pod.node ?? "") && !reported.has(pod),
   );
-  return [...groupsBy(looping, ({ app, name }) => app ?? name)].map(([app, pods]) => {
+  return [...Map.groupBy(looping, ({ app, name }) => app ?? name)].map(([app, pods]) => {
     const places = pods.map(({ node, restarts }) => ({
       name: `${node ?? ""} (${restarts} restarts)`,
     }));
@@ -162,7 +161,6 @@ export function failingNodes(observations: Observations): readonly string[] {
   const statusesByServer = [...readings.kubelets.values()];
   const isInTrouble = ({ name }: Part): boolean => {
     const failsRequests = statusesByServer.some((statuses) => !isKubeletFine(statuses[name]));
-    // `pressure` lists the node's conditions such as DiskPressure, and is `undefined` if it has none.
     const pressure = readings.nodes?.find((node) => node.name === name)?.pressure;
     return failsRequests || pressure !== undefined;
   };
@@ -206,7 +204,6 @@ export function unapprovedKubelets({ cluster, readings }: Observations): readonl
 
 function missingLeaderTexts(observations: Observations, leader: Leader): readonly string[] {
   const lease = observations.readings.leases.get(leader);
-  // `age` is the number of seconds since the lease was last renewed.
   const age = lease?.age ?? null;
   // A leader that shuts down sets the lease's duration to one second. That should not cause an early alarm, so the default is the minimum.
   const leaseDuration = Math.max(lease?.seconds ?? 0, limitsInSeconds.lease);
@@ -282,14 +279,13 @@ function missingDaemons(observations: Observations): readonly MissingDaemon[] {
   const { spec, ownNetwork } = observations;
   const { pods } = observations.readings;
   if (pods === undefined) return [];
-  // `daemonSets` names the DaemonSets of a pod network that kubeadm-ha provides, and `ownNetwork` those of the user's own pod network.
   const { daemonSets, needsKubeProxy } = podNetworkOf(spec);
   // A pod network that does not need kube-proxy may still run it.
   const hasProxy =
     isKubeadmAddonEnabled(spec, "proxy") &&
     (needsKubeProxy || pods.some(({ app }) => app === "kube-proxy"));
   const requiredOnAllNodes = [...daemonSets, ...(hasProxy ? ["kube-proxy"] : [])];
-  const podsByNode = groupsBy(pods, ({ node }) => node ?? undefined);
+  const podsByNode = Map.groupBy(pods, ({ node }) => node);
   const nodes = workingNodes(observations);
   return [...new Set([...requiredOnAllNodes, ...ownNetwork])].flatMap((app) =>
     nodes.flatMap(({ name }) => {
@@ -336,22 +332,6 @@ function waitingReasonsOf(pods: readonly PodFacts[]): string {
   return reasons.size === 0 ? "" : ` (${[...reasons].join(", ")})`;
 }
 
-/** Groups items by a key. Items without a key are left out. */
-export function groupsBy<T>(
-  items: readonly T[],
-  keyOf: (item: T) => string | undefined,
-): ReadonlyMap<string, readonly T[]> {
-  const groups = new Map<string, T[]>();
-  for (const item of items) {
-    const key = keyOf(item);
-    if (key === undefined) continue;
-    const group = groups.get(key) ?? [];
-    group.push(item);
-    groups.set(key, group);
-  }
-  return groups;
-}
-
 // Counts of restarts say little, because runs, reboots and restores raise them, too. So a process only counts as looping if its last
 // lifetimes were short. Times are in seconds.
 /** The longest time from one start of a kubelet to the next that belongs to a loop. */
@@ -382,7 +362,7 @@ function isKubeletLooping(
   return age < (answers ? Math.min(...lifetimes) : 2 * Math.max(...lifetimes));
 }
 
-/** Whether a pod is in a restart loop. `runsFor` is the age of its running container, and `ranFor` the lifetime of the previous one. */
+/** Whether a pod is in a restart loop. */
 function isPodLooping({ restarts, waitsFor, runsFor, ranFor }: PodFacts): boolean {
   if (waitsFor === "CrashLoopBackOff") return true;
   if (restarts < 3 || ranFor === null || ranFor > maxContainerLifetime) return false;

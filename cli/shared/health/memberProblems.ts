@@ -12,7 +12,7 @@ const standDownCauses = {
   restored: "the cluster was restored without it",
 };
 
-/** For each problem, a function that returns its messages. There are no messages if all is well. */
+/** The rules about the cluster's members. */
 export const memberRules = {
   GoneHostRuns: ({ goneHosts = [] }) =>
     goneHosts

@@ -1,26 +1,26 @@
 // The checks of `kubeadm-ha status` for what keeps applications from running although the cluster's own components work.
 import { networkDaemons } from "../../../components/network/daemons";
+import { groupByNonEmptyKey } from "../../../components/plan/groupByNonEmptyKey";
 import { isUp, namesOf } from "./cluster";
 import type { NodeFacts } from "./facts";
-import { groupsBy, networkedNodes } from "./kubernetesProblems";
+import { networkedNodes } from "./kubernetesProblems";
 import type { Message, Observations, ProblemRules } from "./observations";
 
-/** For each problem, a function that returns its messages. There are no messages if all is well. */
+/** The rules about pods. */
 export const podRules = {
   NodeUnderPressure({ cluster, readings }) {
     const nodes = (readings.nodes ?? []).filter(({ name }) =>
       cluster.nodes.some((node) => node.name === name && isUp(node)),
     );
-    // `pressure` lists conditions such as DiskPressure.
-    return [...groupsBy(nodes, ({ pressure }) => pressure?.join(" and "))].map(
+    return groupByNonEmptyKey(nodes, ({ pressure }) => pressure?.join(" and ")).map(
       ([pressure, affected]) => `${pressure} on ${namesOf(affected)}`,
     );
   },
   NoNodeForPods({ spec, readings: { nodes, unplacedPods = [] } }) {
     if (nodes === undefined || unplacedPods.length === 0) return [];
-    // `closedBy` says what keeps ordinary pods off a node: a cordon or a taint. If any node is open, the pods wait for another reason.
+    // If any node is open, the pods wait for another reason.
     if (nodes.some(({ ready, closedBy }) => ready && closedBy === undefined)) return [];
-    const reasons = [...groupsBy(nodes, obstacleOf)].map(
+    const reasons = groupByNonEmptyKey(nodes, obstacleOf).map(
       ([why, affected]) => `${namesOf(affected)}: ${why}`,
     );
     const isControlPlane = ({ name }: NodeFacts): boolean =>
@@ -42,7 +42,6 @@ interface NetworkPath {
 /** Returns the tested paths. Nodes whose kubelet or network pod is known to fail are left out, because other problems name them. */
 function networkPathsOf(observations: Observations): readonly NetworkPath[] {
   const nodes = networkedNodes(observations).map(({ name }) => name);
-  // `podsReached` maps each control plane node to its results, such as `{ w1: true, w2: false }`. A node without a result was not tested.
   return [...observations.readings.podsReached].flatMap(([from, reached]) =>
     nodes
       .filter((to) => nodes.includes(from) && Object.hasOwn(reached, to))
@@ -59,12 +58,13 @@ function unreachablePodMessages(observations: Observations): readonly Message[] 
   const isCutOff = (node: string): boolean => connected.size > 0 && !connected.has(node);
   // The failed attempts of a control plane node that is itself cut off say nothing about their targets, and are ignored.
   const brokenPaths = paths.filter(({ from, works }) => !works && !isCutOff(from));
-  const targets = [...groupsBy(brokenPaths, ({ to }) => to)].map(([name, pathsToNode]) => ({
+  const targets = [...Map.groupBy(brokenPaths, ({ to }) => to)].map(([name, pathsToNode]) => ({
     name,
     sources: pathsToNode.map(({ from }) => ({ name: from })),
   }));
   // Nodes share one message if the same control plane nodes fail to reach them.
-  return [...groupsBy(targets, ({ sources }) => namesOf(sources))].map(([sources, unreached]) => {
+  const bySources = Map.groupBy(targets, ({ sources }) => namesOf(sources));
+  return [...bySources].map(([sources, unreached]) => {
     // The suspects are the nodes whose network pod should be restarted. If the target is cut off, it is the only suspect. Otherwise either
     // end of a broken path may have lost its route.
     const ends = unreached.flatMap((target) =>
@@ -96,9 +96,8 @@ function networkRestartAdvice(
   const apps = [...networkDaemons.map(({ daemonSet }) => daemonSet.name), ...ownNetwork];
   const pods = (readings.pods ?? [])
     .filter(({ app, node }) => apps.includes(app ?? "") && nodes.includes(node ?? ""))
-    // A pod's name is "namespace/name".
     .map(({ name }) => name.split("/"));
-  const commands = [...groupsBy(pods, ([namespace]) => namespace)].map(
+  const commands = [...Map.groupBy(pods, ([namespace]) => namespace)].map(
     ([namespace, podsInNamespace]) =>
       `\`kubectl -n ${namespace} delete pod ${podsInNamespace.map(([, name]) => name).join(" ")}\``,
   );

@@ -1,31 +1,33 @@
 // For `kubeadm-ha status`, each control plane node reads Nodes, pods, leases and more from its own API server. This file combines these
-// readings into one, and lists what nobody could read. ./facts.ts describes each reading. A host's fact `slow` names the readings that have
-// timed out on that host.
+// readings into one, and lists what nobody could read. ./facts.ts describes each reading.
 import { forwardedPortsOf } from "../../../config/facts/forwardedPorts";
 import type { Spec } from "../../../config/schema/spec";
 import { factsOf, isUp, type Cluster } from "./cluster";
-import { usesLease, type Leader } from "./expected";
+import { controllers, usesLease, type Leader } from "./expected";
 import type { Answers, HostFacts, LeaseFacts } from "./facts";
 
+/** The facts of which any one control plane node's reading is enough. */
+const sharedFacts = [
+  "nodes",
+  "pods",
+  "waitingPods",
+  "unplacedPods",
+  "stuckPods",
+  "localClaims",
+  "volumeMoves",
+  "kubeletStarts",
+  "silences",
+  "unapprovedKubelets",
+  "unavailableApis",
+  "unsafeIngresses",
+  "plainIngresses",
+  "ingressCertificates",
+  "keyReplacement",
+] as const;
+type SharedFacts = Pick<HostFacts, (typeof sharedFacts)[number]>;
+
 /** The combined readings. A field is missing if no control plane node could read it. */
-export interface Readings extends Pick<
-  HostFacts,
-  | "nodes"
-  | "pods"
-  | "waitingPods"
-  | "unplacedPods"
-  | "stuckPods"
-  | "localClaims"
-  | "volumeMoves"
-  | "kubeletStarts"
-  | "silences"
-  | "unapprovedKubelets"
-  | "unavailableApis"
-  | "unsafeIngresses"
-  | "plainIngresses"
-  | "ingressCertificates"
-  | "keyReplacement"
-> {
+export interface Readings extends SharedFacts {
   /** The Leases by which the controller managers and the schedulers elect their leaders. */
   readonly leases: ReadonlyMap<Leader, LeaseFacts>;
   /** By control plane node, and then by node: the HTTP status of a request through the API server to that node's kubelet. */
@@ -41,14 +43,7 @@ export interface Readings extends Pick<
 /** The facts of a control plane node whose API server works. */
 type Source = HostFacts & { readonly name: string };
 
-const allLeaders: readonly Leader[] = ["kube-controller-manager", "kube-scheduler"];
-
-/**
- * Combines the answers of the control plane nodes that work.
- *
- * @param answers what each host has reported, by the host's name.
- * @param cluster which parts are up, and whether the API answers at its endpoint.
- */
+/** Combines the answers of the control plane nodes that work. */
 export function readingsOf(spec: Spec, answers: Answers, cluster: Cluster): Readings {
   const hosts = [...answers.keys()].map((name) => ({ name, ...factsOf(answers, name) }));
   // An API server that has lost etcd stays ready for some seconds, and answers from its cache. So a server only counts as a source if it
@@ -59,8 +54,7 @@ export function readingsOf(spec: Spec, answers: Answers, cluster: Cluster): Read
     .filter(({ leases }) => leases !== undefined);
   const firstReading = <K extends keyof HostFacts>(key: K): HostFacts[K] | undefined =>
     sources.find((source) => source[key] !== undefined)?.[key];
-  // A component's arguments can turn its election off, or name another Lease. Then its usual Lease is not expected.
-  const leaders = allLeaders.filter((leader) => usesLease(spec, leader));
+  const leaders = controllers.filter((leader) => usesLease(spec, leader));
   const leases = newestLeasesOf(leaders, sources);
   const kubelets = kubeletStatusesOf(sources);
   const podsReached = new Map(
@@ -68,22 +62,9 @@ export function readingsOf(spec: Spec, answers: Answers, cluster: Cluster): Read
   );
   const reachedOnlyByIpv4 = new Map(hosts.map((host) => [host.name, host.reachedOnlyByIpv4 ?? []]));
   const readings = {
+    ...(Object.fromEntries(sharedFacts.map((key) => [key, firstReading(key)])) as SharedFacts),
     // If no source has the Nodes, any host's list is taken, which that host has read at the cluster's endpoint.
     nodes: firstReading("nodes") ?? hosts.find(({ nodes }) => nodes !== undefined)?.nodes,
-    unplacedPods: firstReading("unplacedPods"),
-    stuckPods: firstReading("stuckPods"),
-    localClaims: firstReading("localClaims"),
-    volumeMoves: firstReading("volumeMoves"),
-    pods: firstReading("pods"),
-    waitingPods: firstReading("waitingPods"),
-    kubeletStarts: firstReading("kubeletStarts"),
-    silences: firstReading("silences"),
-    unapprovedKubelets: firstReading("unapprovedKubelets"),
-    unavailableApis: firstReading("unavailableApis"),
-    unsafeIngresses: firstReading("unsafeIngresses"),
-    plainIngresses: firstReading("plainIngresses"),
-    ingressCertificates: firstReading("ingressCertificates"),
-    keyReplacement: firstReading("keyReplacement"),
   };
   const wasKubeletAsked = ({ name }: { readonly name: string }): boolean =>
     [...kubelets.values()].some((statuses) => Object.hasOwn(statuses, name));
@@ -114,7 +95,6 @@ export function readingsOf(spec: Spec, answers: Answers, cluster: Cluster): Read
     Ingresses: isReadOrNotTimedOut("unsafeIngresses"),
     "the replacement of keys":
       spec.keys?.replace === undefined || readings.keyReplacement !== undefined,
-    // `down` is null if HAProxy has not said which servers it sees down.
     "HAProxy's servers": hosts.every(({ loadBalancer }) => loadBalancer?.down !== null),
     certificates: hosts
       .filter(({ apiServerReady, etcd }) => apiServerReady === true || etcd !== undefined)

@@ -3,7 +3,7 @@ import { endpointOf, managedLoadBalancerOf } from "../../../config/facts/topolog
 import { isApiDown, namesOf } from "./cluster";
 import type { Observations, ProblemRules } from "./observations";
 
-/** For each problem, a function that returns its messages. There are no messages if all is well. */
+/** The rules about the virtual IP. */
 export const virtualIpRules = {
   VirtualIpMissing(seen) {
     const { spec, cluster } = seen;
