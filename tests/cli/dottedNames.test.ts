@@ -28,7 +28,7 @@ it("a lost state's hosts and members are recognized by names with dots", async (
     );
   const hosts = await readIdentities({ settings, sshPrivateKey: undefined });
   expect(ownerFindings(settings, id, hosts)).toMatchObject([
-    { hosts: ["w1.example.com"], what: expect.stringContaining("would remove this node") },
+    { hosts: ["w1.example.com"], problem: expect.stringContaining("would remove this node") },
   ]);
 });
 
