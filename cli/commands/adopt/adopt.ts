@@ -35,7 +35,6 @@ export async function adopt(address: string | undefined, options: AdoptOptions):
       fix: "leave either the host or that option out",
     });
   }
-  // `overrides` are the settings that the user gives with options such as `--set`.
   const overrides = overridesOf(options);
   const firstTarget = parseTarget(address);
   const sshTargets = parseTargets(options.ssh);
@@ -50,14 +49,12 @@ export async function adopt(address: string | undefined, options: AdoptOptions):
   });
   const owningStack = await stackThatOwnsHost(logins, options);
   if (owningStack !== undefined) return adoptOwnCluster({ stack: owningStack });
-  // This settles the new stack's name, backend and passphrase, and creates nothing yet.
   const stack = await planStack(project, options, questions);
   // Without a terminal, options must answer all questions. This names the missing options now, before the slow reading of the cluster.
   questions.requireAnswers();
 
   const { etcdCaKey } = options;
   const examineOptions = { connections, overrides, stack, etcdCaKey };
-  // `found` has the cluster and the proposed stack file. It is missing if obstacles have prevented a closer look.
   const { findings, isChecked: ranAllChecks, found } = await examine(logins, examineOptions);
   if (found) showCluster(found.cluster, found.description.hosts, logins);
   showFindings(findings);
@@ -112,7 +109,6 @@ async function stackThatOwnsHost(
   // The file counts as this cluster's if its text has one of the host's IPv4 addresses.
   const addressesInFile: readonly string[] = readFileSync(fileName, "utf8").match(/[\d.]+/g) ?? [];
   const hasHost = logins.firstAddresses.some((address) => addressesInFile.includes(address));
-  // `kubeadm-ha release` gives a cluster up, and leaves it running. `ownerOf` returns the cluster id in the host's marker.
   if (hasHost && (await isReleased(logins.first))) {
     throw new Failure(
       `${fileName} has the settings of a cluster that was released, and the takeover needs new ones; nothing was written`,

@@ -23,11 +23,7 @@ import { openedPortLosses } from "./firewall";
 import type { FoundCluster } from "./foundCluster";
 import { podNetworkLosses } from "./podNetwork";
 
-/**
- * Checks the new stack file as `pulumi up` will: its settings, and then the hosts.
- *
- * @param description what `adopt` has read from the cluster. Its `files` are the files that `adopt` will write beside the stack file.
- */
+/** Checks the new stack file as `pulumi up` will: its settings, and then the hosts. */
 export async function checkPlannedStackFile(
   file: StackFile,
   cluster: FoundCluster,

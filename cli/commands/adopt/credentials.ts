@@ -11,7 +11,7 @@ const rotatedCertificate = "/var/lib/kubelet/pki/kubelet-client-current.pem";
 /** A certificate that expires within this many days is an obstacle. One that expires later only gets a note. */
 const soonDays = 30;
 
-/** Runs both checks. A `Describer` can also return settings for the stack file, but these checks have none. */
+/** Runs both checks. */
 export const describeCredentials: Describer = async (cluster) => {
   const nodes = [...cluster.controlPlanes, ...cluster.workers];
   const findings = await Promise.all([

@@ -50,7 +50,6 @@ export interface WholeDescription extends Required<Description> {
 /**
  * Runs all describers. If a describer fails, its error becomes an obstacle, and the others go on.
  *
- * @param overrides the settings that the user has given on the command line.
  * @param etcdCaKey the file that the option `--etcd-ca-key` names.
  * @throws Failure if a node does not let us run commands as root, or if the user's pod subnet is invalid.
  */
@@ -61,7 +60,6 @@ export async function describeCluster(
 ): Promise<WholeDescription> {
   const nodes = [...cluster.controlPlanes, ...cluster.workers];
   const parts: Description[] = [describeBasics(cluster), describeDualStack(cluster)];
-  // If kubeadm's configuration has no pod subnet, the describers get the pod subnet that the user has given.
   const clusterWithPodSubnet = withPodSubnet(cluster, overrides);
   let isComplete = true;
   const add = async (work: Promise<Description>): Promise<void> => {
@@ -82,7 +80,6 @@ export async function describeCluster(
     await withProgress("asking the nodes for their settings", pendingDigests),
   );
   const readNodes = async (): Promise<void> => {
-    // A "former stack" is a stack of kubeadm-ha that has lost its state and its stack file.
     await add(describeFormerStack(cluster, overrides));
     await add(describeFailover(cluster));
     await add(describePodSubnet(cluster, overrides));
@@ -94,7 +91,7 @@ export async function describeCluster(
   await add(describeEtcd(cluster, { overrides, caKeyFile: etcdCaKey }));
   const hosts = [...nodes, ...parts.flatMap((part) => part.hosts ?? [])];
   await add(describeFirewall(cluster, hosts, overrides));
-  // This writes the section `adopt`, with the cluster id and the digests. It comes last, because it needs all hosts.
+  // This comes last, because it needs all hosts.
   await add(describeIdentity(hosts, digests));
 
   const mergedField = <T extends Tree>(pick: (part: Description) => T | undefined): T =>

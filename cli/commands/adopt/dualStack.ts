@@ -44,8 +44,8 @@ export function isDualStack(configuration: Tree): boolean {
 }
 
 /**
- * Returns the obstacles, which prevent a takeover, in a cluster's IP families. These are refused: IPv6 alone or first, IPv6 for only pods
- * or only Services, and a Node without IPv6 in a cluster with dual stack.
+ * Refuses these IP families: IPv6 alone or first, IPv6 for only pods or only Services, and a Node without IPv6 in a cluster with dual
+ * stack.
  */
 export function familyRefusals(
   configuration: Tree,

@@ -15,9 +15,7 @@ import { stackFileText } from "./stackFileText";
 
 /** The inputs of {@link examine}, besides the logins. */
 export interface ExamineOptions {
-  /** Opens the SSH connections to the hosts. */
   readonly connections: Connections;
-  /** The settings that the user has chosen with `--settings` and `--set`. */
   readonly overrides: Overrides;
   /** The stack that the adoption will create. */
   readonly stack: Pick<NewStack, "fileName" | "name">;
@@ -29,7 +27,6 @@ export interface ExamineOptions {
 
 /** What `kubeadm-ha adopt` finds out about a cluster. */
 export interface Examination {
-  /** The entries of the report. */
   readonly findings: readonly Finding[];
   /** Whether all checks could run. */
   readonly isChecked: boolean;
@@ -46,7 +43,6 @@ export async function examine(
   logins: Logins,
   { connections, overrides, stack, etcdCaKey, view }: ExamineOptions,
 ): Promise<Examination> {
-  // `isDescribable` says whether a stack file can express the cluster's endpoint and its nodes.
   const { cluster, isDescribable, findings: nodeFindings } = await readCluster(logins, view);
   const obstacles = nodeFindings.filter(({ kind }) => kind === "obstacle");
   if (cluster === undefined) return { findings: merged(obstacles), isChecked: false };

@@ -37,7 +37,7 @@ export function about(hosts: Hosts, findings: readonly Finding[]): Finding[] {
   return findings.map((finding) => ({ ...finding, hosts }));
 }
 
-/** Turns a Failure (an error meant for the user) into an obstacle, so that the other findings are still shown. Other errors are thrown. */
+/** Turns a Failure into an obstacle, so that the other findings are still shown. Other errors are thrown. */
 export function obstacleOf(error: unknown): Finding {
   const { host, problem, fix = "correct that, and run this command again" } = asFailure(error);
   return obstacle(failureText(problem, undefined, host), fix);

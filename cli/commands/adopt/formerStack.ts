@@ -22,11 +22,7 @@ const revealingFiles = {
 /** The program of each built-in add-on, by setting. If it is installed, the cluster's record lists the ClusterRole `kubeadm-ha:PROGRAM`. */
 const builtInPrograms = { ingress: "traefik", localStorage: "local-path-provisioner" };
 
-/**
- * Reports what the former stack had installed. For a cluster that kubeadm-ha does not manage, the result is empty.
- *
- * @param overrides the settings that the user has given with `--set` or `--settings`.
- */
+/** Reports what the former stack had installed. For a cluster that kubeadm-ha does not manage, the result is empty. */
 export async function describeFormerStack(
   cluster: FoundCluster,
   overrides: Overrides,

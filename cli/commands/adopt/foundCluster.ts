@@ -28,7 +28,7 @@ export interface FoundHost {
 
 /** A control plane node or a worker. */
 export interface FoundNode extends FoundHost {
-  /** The host's Node object, as the API returns it. A `Tree` is any parsed JSON or YAML object. */
+  /** The host's Node object, as the API returns it. */
   readonly node: Tree;
 }
 

@@ -1,5 +1,5 @@
-// Finds out whether kubeadm-ha already owns the hosts, and writes the section `adopt` of the stack file. Each host that kubeadm-ha
-// manages has a marker, a file with the id of its cluster. The section gives the cluster an id, and lists the hosts to take over.
+// Finds out from their markers whether kubeadm-ha already owns the hosts, and writes the section `adopt` of the stack file. The section
+// gives the cluster an id, and lists the hosts to take over.
 import { randomBytes } from "node:crypto";
 
 import type { Description } from "./description";
@@ -23,7 +23,7 @@ async function clusterIdInMarker(host: FoundHost): Promise<string | undefined> {
   return /^cluster=(.+)$/m.exec((await host.readFiles([markerFile])).get(markerFile) ?? "")?.[1];
 }
 
-/** Asks a host for a digest of its settings. With it, the takeover (the first `pulumi up`) notices edits that were made after `adopt`. */
+/** Asks a host for a digest of its settings. With it, the takeover notices edits that were made after `adopt`. */
 export async function digestOf(host: FoundHost): Promise<string> {
   return (await host.inspect("digest-settings", {})).trim();
 }

@@ -16,8 +16,8 @@ interface Copy {
 }
 
 /**
- * Returns the CAs and the service account key as the new stack's secret `pki`, together with findings for the user. The CA of an etcd that
- * is not stacked is left to etcd/authority.ts.
+ * Returns the CAs and the service account key as the new stack's secret `pki`. The CA of an etcd that is not stacked is left to
+ * etcd/authority.ts.
  */
 export const describeKeys: Describer = async ({ configuration, controlPlanes }) => {
   const authorities = authorityNames.filter(

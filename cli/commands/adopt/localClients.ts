@@ -22,7 +22,7 @@ interface ApiHostSource {
   readonly map: string;
 }
 
-/** Reports the DaemonSets that run on workers and ask the API at localhost. The result has only findings, and no settings. */
+/** Reports the DaemonSets that run on workers and ask the API at localhost. */
 export const describeLocalClients: Describer = async (cluster) => {
   try {
     const findings: Finding[] = [];
@@ -47,7 +47,7 @@ async function findingsOf(cluster: FoundCluster, daemonSet: unknown): Promise<Fi
   if (loopbackSource === undefined) return [];
   const place = loopbackSource.map === "" ? "the DaemonSet" : `the ConfigMap ${loopbackSource.map}`;
   const manualFix = `give ${apiVariable} and KUBERNETES_SERVICE_PORT in ${place} the cluster's endpoint, and restart the pods that use them`;
-  // `kubeadm-ha convert` can correct Calico's ConfigMap. `converting` advises reading a section of the manual, and running that command.
+  // `kubeadm-ha convert` can correct Calico's ConfigMap.
   const isCalicoConfigMap = configMapPath(namespace, loopbackSource.map) === calicoEndpoint;
   return [
     {

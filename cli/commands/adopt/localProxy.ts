@@ -19,7 +19,7 @@ export async function leadsToItself(host: FoundHost, name: string): Promise<bool
   return printed.split("\n").some((line) => isLoopback(line.split(" ")[1] ?? ""));
 }
 
-/** Reports the nodes on which the endpoint's name resolves to localhost. The result has only findings, and no settings. */
+/** Reports the nodes on which the endpoint's name resolves to localhost. */
 export const describeLocalProxy: Describer = async ({ configuration, controlPlanes, workers }) => {
   const { host: name, port } = endpointIn(configuration);
   // refusals.ts already reports an endpoint that is literally localhost.

@@ -37,7 +37,7 @@ export function parseTargets(values: readonly string[] = []): ReadonlyMap<string
 export class Logins {
   /** The first host, which the user has named. Its Node is not known yet, so its `name` is the address at which it was reached. */
   readonly first: FoundHost;
-  /** The hosts that have been reached, by their addresses in the cluster. A reader runs scripts on one host, and caches its files. */
+  /** The hosts that have been reached, by their addresses in the cluster. */
   private readonly readers = new Map<string, HostReader>();
   /** The names and addresses that have been looked up in `--ssh`. */
   private readonly usedNames = new Set<string>();
@@ -60,9 +60,8 @@ export class Logins {
   }
 
   /**
-   * Logs in to the first host. `survey` finds a key that works, and collects the host's facts.
+   * Logs in to the first host.
    *
-   * @param jump the jump host, if there is one.
    * @param targets the values of `--ssh`.
    * @throws Failure
    */

@@ -22,7 +22,6 @@ const dualStackFix = `${fix} --set network.ipv6.podSubnet=fd00:10:244::/56`;
 /**
  * Returns the cluster with the user's pod subnet filled into its record, if the record has none.
  *
- * @param overrides the settings that the user has given with --set.
  * @throws Failure if the user's subnet is invalid.
  */
 export function withPodSubnet(cluster: FoundCluster, overrides: Overrides): FoundCluster {
@@ -31,7 +30,7 @@ export function withPodSubnet(cluster: FoundCluster, overrides: Overrides): Foun
   return { ...cluster, configuration: merge(cluster.configuration, { networking: { podSubnet } }) };
 }
 
-/** Checks the user's pod subnet, if the record has none. A `Description` can add settings to the stack file, but this one adds none. */
+/** Checks the user's pod subnet, if the record has none. */
 export async function describePodSubnet(
   cluster: FoundCluster,
   overrides: Overrides,

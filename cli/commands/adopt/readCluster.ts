@@ -1,6 +1,5 @@
 // The first look of `kubeadm-ha adopt` at a cluster. It reads the Nodes and kubeadm's record (the ConfigMap kubeadm-config) through the
-// host that the user has named, refuses clusters that cannot be adopted at all, and logs in to the other nodes. Each function called
-// `…Refusals` returns a list of obstacles.
+// host that the user has named, refuses clusters that cannot be adopted at all, and logs in to the other nodes.
 import { asFailure, Failure } from "../../../config/common/failure";
 import { jsonIn } from "../../../config/common/json";
 import { isTree, type Tree } from "../../../config/common/tree";
@@ -66,9 +65,7 @@ export async function readCluster(
   const [record, nodeList] = await Promise.all([readRecord(get), get("/api/v1/nodes")]);
   const nodes = nodesIn(nodeList);
   const version = versionIn(record);
-  // This is kubeadm's ClusterConfiguration. If that has no endpoint, the address of the only control plane node is filled in.
   const configuration = withImpliedEndpoint(withCanonicalSubnets(record), nodes);
-  // A node is unfit if it is not Ready, for example, or has no containerd. It gets an obstacle, and we do not log in to it.
   const fitNodes = nodes.filter((node) => unfitNodeRefusals(node).length === 0);
   const recordObstacles = recordRefusals(configuration, nodes);
   // No stack file can describe an endpoint or a node with one of these obstacles.
@@ -106,8 +103,6 @@ export async function readCluster(
     configuration,
     nodes.filter(({ role }) => role === "control-plane"),
   );
-  // `identifyFirst` tells `logins` which Node the named host is, so that the existing login is reused for that Node. A login that went to a
-  // load balancer's address is not reused, because it may lead to any node next time. The endpoint "" means that there is no such address.
   const balancedEndpoint = hasNoLoadBalancer ? "" : endpointIn(configuration).host;
   logins.identifyFirst(firstNode, balancedEndpoint);
   const ordered = [firstNode, ...fitNodes.filter((node) => node !== firstNode)];

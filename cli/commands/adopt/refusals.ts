@@ -1,8 +1,5 @@
 // The reasons for which `kubeadm-ha adopt` refuses a cluster once it has logged in to one node, and before it logs in to the others.
 // The checks only need the Nodes and `configuration`: the ClusterConfiguration in the ConfigMap kubeadm-config ("kubeadm's record").
-//
-// Each check returns findings. Most are obstacles, which prevent the takeover and have a fix. The imports from fixes.ts are pieces of text
-// for those fixes. For example, `converting(SECTION)` tells the user to read that section of the manual and to run `kubeadm-ha convert`.
 import { parse } from "semver";
 
 import type { Tree } from "../../../config/common/tree";

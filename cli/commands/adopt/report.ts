@@ -17,7 +17,7 @@ const headings: Readonly<Record<Finding["kind"], string>> = {
   obstacle: "Obstacles:",
 };
 
-/** Prints the cluster and its hosts. @param logins how `adopt` logs in by SSH: the key, the bastion, and each host's user and address. */
+/** Prints the cluster and its hosts. */
 export function showCluster(
   { version, configuration }: FoundCluster,
   hosts: readonly FoundHost[],

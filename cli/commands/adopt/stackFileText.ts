@@ -36,7 +36,6 @@ const comments = {
 /**
  * Returns the text of the stack file without its secrets: the cluster as it runs now, with the user's `--set` options applied over it.
  *
- * @param description what `adopt` has read from the cluster. Its `entries` has further keys for each host's entry, by host name.
  * @throws Failure
  */
 export function stackFileText(
@@ -58,7 +57,6 @@ export function stackFileText(
   const etcd = isTree(settings["etcd"]) ? settings["etcd"] : {};
   const described = {
     ...settings,
-    // What the hosts' logins have in common goes into the section `ssh`.
     ssh: commonLogin(hosts.map((host) => logins.loginOf(host))),
     ...(etcdHosts.length > 0 && { etcd: { ...etcd, hosts: etcdHosts } }),
     controlPlanes: listOf("control-plane"),

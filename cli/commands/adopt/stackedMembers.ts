@@ -1,5 +1,5 @@
 // A check of `kubeadm-ha adopt`: the members of a stacked etcd must be exactly the control plane nodes, with their names and addresses,
-// because our scripts on the hosts assume that. Each difference becomes an `obstacle`: a finding that prevents the takeover, with a fix.
+// because our scripts on the hosts assume that.
 import { z } from "zod";
 
 import { jsonIn } from "../../../config/common/json";
@@ -22,7 +22,7 @@ const memberListSchema = z.object({ members: z.array(memberSchema).min(1) });
 
 const pkiDirectory = "/etc/kubernetes/pki/etcd";
 
-/** Compares etcd's member list with the control plane nodes. It only returns findings, and adds no settings to the stack file. */
+/** Compares etcd's member list with the control plane nodes. */
 export const describeStackedMembers: Describer = async ({ configuration, controlPlanes }) => {
   const [first] = controlPlanes;
   if (first === undefined || !isStacked(configuration)) return { settings: {}, findings: [] };
@@ -32,7 +32,7 @@ export const describeStackedMembers: Describer = async ({ configuration, control
   return { settings: {}, findings };
 };
 
-/** If the member list cannot be read, a note says that this was not checked. The note does not prevent the takeover. */
+/** If the member list cannot be read, a note says that this was not checked. */
 const subject = "whether etcd's members are the control planes, with their names and addresses";
 
 async function checkMembers(first: FoundHost, hosts: readonly FoundHost[]): Promise<Finding[]> {

@@ -17,7 +17,7 @@ export const kubeletConf = "/etc/kubernetes/kubelet.conf";
 /** The usual configuration files of a load balancer or a virtual IP that runs as a service of the host. */
 const balancerFiles = ["/etc/keepalived/keepalived.conf", "/etc/haproxy/haproxy.cfg"];
 
-/** Checks where the API servers listen, and how the nodes get there. The result has only findings, and no settings. */
+/** Checks where the API servers listen, and how the nodes get there. */
 export const describeWayToApi: Describer = async ({ configuration, controlPlanes, workers }) => {
   const { host } = endpointIn(configuration);
   const findings = await Promise.all([

@@ -1,5 +1,4 @@
-// Downloads etcd's release archives into a bundle, the directory that `kubeadm-ha bundle create` fills for a site without internet access.
-// Only a cluster with an external etcd needs them.
+// Downloads etcd's release archives into a bundle. Only a cluster with an external etcd needs them.
 import { mkdirSync, readFileSync, renameSync, rmSync } from "node:fs";
 import path from "node:path";
 
@@ -17,7 +16,6 @@ import { isDiskFull, isProgramFailure, run } from "./programs";
  * Downloads each archive and its release's SHA256SUMS, unless the bundle has them. The archive must match SHA256SUMS. If the user's
  * `etcd.checksumsFile` has a checksum for the archive, it must match that checksum too.
  *
- * @param directory the bundle.
  * @returns for the bundle's table of contents, each file's URL (`origin`) and its path in the bundle.
  * @throws Failure if a download fails, or a checksum differs.
  */

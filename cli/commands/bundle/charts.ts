@@ -22,7 +22,6 @@ export function chartsToBundle(spec: Spec): Charts {
     const { repository: origin, name = "", version = "", digest = "" } = chart;
     // The file's name has the first 12 hexadecimal digits of the digest, which follow "sha256:".
     const file = `${layout.charts}/${name}-${version}-${digest.slice(7, 19)}.tgz`;
-    // `origin` is the manifest's name for the repository. A chart without a repository is a local file, and is left out.
     return origin === undefined ? [] : { name, version, origin, digest, file };
   });
   // Several add-ons may use the same chart, which is listed once.
@@ -53,7 +52,6 @@ export async function gatherCharts(
     }
     return charts;
   } finally {
-    // This deletes the temporary directory in which Helm has worked.
     helm.remove();
   }
 }

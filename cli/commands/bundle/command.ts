@@ -67,7 +67,6 @@ function createSubcommand(): Command {
     .option(
       "--architecture <name>",
       "the hosts' processors: amd64 or arm64; can be repeated (default: amd64)",
-      // `repeated` appends the value to the values that the option got earlier on the command line.
       (name: string, earlier?: readonly string[]) => {
         if (name === "amd64" || name === "arm64") return repeated(name, earlier);
         throw new InvalidArgumentError("It must be amd64 or arm64.");
@@ -103,7 +102,7 @@ function unpackSubcommand(): Command {
   })
     .argument("<directory>", "the bundle")
     .action(async (directory: string) => {
-      // The bundle's manifest lists its contents. Only the two subdirectories that this command reads are checked for damage.
+      // Only the two subdirectories that this command reads are checked for damage.
       const manifest = readManifest(directory);
       await requireUndamaged(directory, manifest, [layout.pulumi, layout.charts]);
       await installPlugins(directory, manifest);

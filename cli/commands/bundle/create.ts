@@ -1,6 +1,5 @@
 // `kubeadm-ha bundle create`: fills a directory with all that a site without internet access needs for a cluster: packages, images, etcd's
-// archives, charts, and Pulumi's plugins. Its manifest.json lists every file with its digest. Each `gather…` function downloads one kind of
-// content.
+// archives, charts, and Pulumi's plugins. Its manifest.json lists every file with its digest.
 import { existsSync, mkdirSync, readdirSync } from "node:fs";
 import path from "node:path";
 
@@ -85,7 +84,6 @@ async function fillBundle(
   options: CreateOptions,
 ): Promise<Manifest> {
   const startTime = Date.now();
-  // `passwords` are for the registries. `planned` is only present for a future cluster, which has no stack file yet.
   const { spec, passwords, planned } = source;
   const previous = openBundle(directory);
   // An option that is not given keeps its value from the previous bundle in this directory.
@@ -101,7 +99,6 @@ async function fillBundle(
   const newExtraImages = extras.images.filter((image) => !previous?.further.images.includes(image));
   await requireImages(newExtraImages, architectures, logins);
   const kubernetesVersions = await kubernetesVersionsOf(spec.kubernetes.version, options);
-  // `needs` lists what the settings require. Its `kubelets` are the older versions at which pools keep their kubelets.
   const needs = bundleNeedsOf(source, kubernetesVersions, architectures);
 
   const { repository, files: packageFiles } = await gatherPackages(
@@ -111,7 +108,6 @@ async function fillBundle(
       architectures,
       kubernetes: kubernetesVersions,
       kubelets: needs.kubelets,
-      // `servePackages` are for the bundle's serve.sh, which serves the bundle at the site.
       names: [...new Set([...needs.packages, ...servePackages, ...extras.packages])],
       ...(options.archive !== undefined && { archive: options.archive }),
       ...(options.keyring !== undefined && { keyring: path.resolve(options.keyring) }),
@@ -150,7 +146,6 @@ async function fillBundle(
   };
   const otherFiles = [...archives, ...charts, ...pulumi.plugins].map(({ file }) => file);
   const fileNames = [...packageFiles, ...imageFiles, ...otherFiles, pulumi.project];
-  // A file that was not written since `startTime` keeps its previous digest, so that a damaged file does not become valid.
   const listing = listFiles(directory, fileNames, previous?.files ?? {}, startTime);
   const files = await withProgress("computing the digests", listing);
   const generatedFiles = {
@@ -228,7 +223,6 @@ function finishBundle(
     [layout.contents]: contentsOf(manifest),
     [layout.manifest]: jsonText(manifest),
   };
-  // SHA256SUMS also covers the two listings. They are not in `files`, so `sumsOf` gets their texts from the callback.
   const sums = sumsOf(manifest, (name) => listings[name] ?? "");
   writeTexts(directory, { ...generatedFiles, [layout.sums]: sums, ...listings });
   prune(directory, manifest);

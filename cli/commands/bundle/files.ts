@@ -1,5 +1,4 @@
-// Writes, hashes, checks and deletes the files of a bundle: the directory that carries a cluster's downloads to a site without internet
-// access. Its manifest lists the size and the digest of each file.
+// Writes, hashes, checks and deletes the files of a bundle. Its manifest lists the size and the digest of each file.
 import { createHash } from "node:crypto";
 import * as fs from "node:fs";
 import path from "node:path";
@@ -102,7 +101,6 @@ export function prune(directory: string, { files }: Manifest): void {
       fs.rmSync(fullPath, { force: true });
     }
   };
-  // `layout` has the names of the bundle's directories and files.
   [layout.web, layout.images, layout.charts, layout.pulumi, layout.settings].forEach(visit);
 }
 

@@ -47,8 +47,6 @@ export function bundleNeedsOf(
     const charts = withCharts ? chartsWithoutSecrets(current, stackFileName, passwords) : undefined;
     return downloadsOf(current, intermediate, charts);
   });
-  // `planned` is only set for a future cluster, which has no stack file yet. `kubeadm-ha init` may still choose either pod network for it,
-  // so the bundle also covers `alternative`, the settings with the other network.
   if (planned !== undefined) downloadsByVersion.push(downloadsOf(planned.alternative));
   const distinct = (pick: (list: Downloads) => readonly string[]): string[] => [
     ...new Set(downloadsByVersion.flatMap(pick)),

@@ -41,9 +41,8 @@ type NpmPackage = z.output<typeof npmPackage>;
 /**
  * Packs the project's packages and each plugin into the bundle, as tar archives, which keep links and modes on any file system.
  *
- * @param directory the bundle's directory.
  * @param hasCharts whether the stack has Helm charts, so that the machine will need Helm.
- * @param previous the manifest (the table of contents) of an earlier bundle in this directory, whose archives are reused.
+ * @param previous the manifest of an earlier bundle in this directory, whose archives are reused.
  * @returns the section `pulumi` of the new manifest.
  * @throws Failure
  */
@@ -120,7 +119,6 @@ function projectRoot(): string {
   const installed = path.resolve(installedPackage() ?? "");
   const parent = path.dirname(installed);
   const isInNodeModules = path.basename(parent) === "node_modules";
-  // `packageDirectory` is the directory of the copy of kubeadm-ha that runs this command.
   const isRunningClone = installed === packageDirectory && !isInNodeModules;
   if (isRunningClone) return installed;
   // A link that leads out of node_modules, as `npm link` makes one, would point to nothing at the site.

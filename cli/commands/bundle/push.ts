@@ -14,7 +14,7 @@ import { keyFileOf, layout, readManifest } from "./manifest";
 import { requirePrograms } from "./programs";
 import { readBundleSettings, type SourceOptions } from "./source";
 
-/** The options of `kubeadm-ha bundle push`. `SourceOptions` say where the cluster's settings come from. */
+/** The options of `kubeadm-ha bundle push`. */
 export interface PushOptions extends SourceOptions {
   /** The site's registry. Default: the setting `mirror.images`. */
   readonly registry?: string;
@@ -24,8 +24,6 @@ export interface PushOptions extends SourceOptions {
 
 /** Pushes the images, copies the key that has signed the packages into the project, and prints the setting `mirror`. @throws Failure */
 export async function pushBundle(directory: string, options: PushOptions): Promise<void> {
-  // The manifest is the bundle's table of contents. `spec` has the cluster's settings, if there are any yet, and `passwords` are for
-  // the registries.
   const manifest = readManifest(directory);
   const { spec, passwords = {} } = (await readBundleSettings(options)) ?? {};
   const mirrorRegistry = options.registry ?? spec?.mirror.images;
@@ -38,7 +36,6 @@ export async function pushBundle(directory: string, options: PushOptions): Promi
   }
   requirePrograms(["skopeo"]);
   await requireUndamaged(directory, manifest);
-  // These two settings tell `pushImages` where each image goes, and how to reach that registry.
   const sources = {
     registries: spec?.registries ?? [],
     mirror: mirrorRegistry ? { images: mirrorRegistry } : {},

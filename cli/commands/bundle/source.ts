@@ -71,7 +71,6 @@ export async function readBundleSettings(
   // A stack's full name may be organization/project/prod. The last part names the stack file, and by default the cluster.
   const defaultName = stack.slice(stack.lastIndexOf("/") + 1);
   const fileName = options.configFile ?? fileOfStack(project, defaultName);
-  // "Sealed" means that the secrets stay encrypted, so this needs neither the passphrase nor the state.
   const file = existsSync(fileName)
     ? sealedStackFile(project, path.resolve(fileName), { fileName, defaultName })
     : undefined;
@@ -121,7 +120,6 @@ async function passwordsOf(
 
 /** Makes up the stack file that `kubeadm-ha init` would write with these files of `--settings`. */
 function settingsOfFutureCluster(files: readonly string[]): BundleSettings {
-  // `overrides.applyTo(defaults)` returns the defaults with the settings of the user's files merged over them.
   const overrides = new Overrides(files);
   // `init` would propose this version of Kubernetes for the pod network. The list of hosts is empty, because none is known yet.
   const version = knownProposal(podNetworkFor([], overrides), new Date());

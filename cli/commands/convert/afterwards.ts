@@ -1,6 +1,6 @@
-// Lets `kubeadm-ha convert --dry-run` predict what `kubeadm-ha adopt` will find afterwards. A conversion gives a cluster, such as one of
-// kubespray, the layout that `adopt` expects. This file runs adopt's checks against a "view": the real hosts, whose answers are rewritten
-// as if the conversion had run. For example, if a cluster has its keys in /etc/kubernetes/ssl, the view shows them in /etc/kubernetes/pki.
+// Lets `kubeadm-ha convert --dry-run` predict what `kubeadm-ha adopt` will find afterwards. This file runs adopt's checks against a "view":
+// the real hosts, whose answers are rewritten as if the conversion had run. For example, if a cluster has its keys in /etc/kubernetes/ssl,
+// the view shows them in /etc/kubernetes/pki.
 // If you change what the scripts in components/scripts/conversion/ write, repeat the change here.
 import { basename } from "node:path/posix";
 
@@ -44,7 +44,6 @@ export async function examineAfterwards(
 /** Returns the view that shows each host's files, programs and API objects as they will be after the conversion. */
 export function viewAfter(plan: ConversionPlan): View {
   return (host) => {
-    // `parts` is what the conversion replaces on this host: any of `containerd`, `kubernetes` and `keys`.
     const parts = plan.nodesToDrain.find(({ name }) => name === host.name)?.parts ?? [];
     // The step `read-node` reports the host's programs, and its output is cached here.
     let nodeOutput: Promise<string> | undefined;
@@ -88,7 +87,6 @@ async function readWithCopiedKeys(
   patterns: readonly string[],
   { keysDirectory }: ConversionPlan,
 ): Promise<(readonly [string, string])[]> {
-  // If the keys are in /etc/kubernetes/pki already, the plan's directory is "", and nothing is copied.
   const keyPatterns = patterns.filter(
     (pattern) => keysDirectory !== "" && pattern.startsWith(`${usualKeysDirectory}/`),
   );
@@ -146,11 +144,7 @@ function sectionOf(printed: string, name: string): string {
   return sectionsIn(printed).get(name) ?? "";
 }
 
-/**
- * What the script read-node.sh will print once packages have replaced the programs and their systemd units.
- *
- * @param parts what the conversion replaces on this node, such as `containerd` or `kubernetes`.
- */
+/** What the script read-node.sh will print once packages have replaced the programs and their systemd units. */
 function nodeOutputAfter(printed: string, parts: readonly string[], plan: ConversionPlan): string {
   const packages: string[] = [];
   if (parts.includes("containerd")) packages.push(plan.containerdPackage);

@@ -1,5 +1,4 @@
-// `kubeadm-ha convert` changes a running cluster so that `kubeadm-ha adopt` can take it over. This file gives the command its access to
-// that cluster, which has no stack yet. It logs in with SSH, takes the cluster's lock, and runs steps (the scripts in components/scripts/).
+// Gives `kubeadm-ha convert` its access to a cluster that has no stack yet. It logs in with SSH, takes the cluster's lock, and runs steps.
 import type { ClusterLock } from "../../../components/lock/clusterLock";
 import { lockHost, type LockHost } from "../../../components/lock/lockHosts";
 import { timeLimit } from "../../../components/programs/stepCommand";
@@ -56,7 +55,6 @@ export interface ClusterToConvert {
   /**
    * Logs in to these nodes.
    *
-   * @param configuration kubeadm's ClusterConfiguration.
    * @param others the cluster's remaining nodes. They are not contacted, but it is no error if the option `--ssh` names them.
    * @throws Failure
    */
@@ -78,7 +76,6 @@ export async function openCluster(
   const questions = new Questions(options.yes === true);
   const connections = new Connections();
   const overrides = overridesOf(options);
-  // `logins.first` is the host at `address`. `logins.access` has the SSH key and the jump host, which all logins share.
   const logins = await Logins.open(target, jump, targets, { connections, questions, overrides });
 
   const lockHostOf = (name: string, login: SshLogin): LockHost =>

@@ -48,7 +48,6 @@ export function createCommand(): Command {
       usualDrainSeconds,
     )
     .addOption(sshOption());
-  // The two functions add shared options: how to log in to the hosts, and when a node may be taken out of service.
   return withLoginOptions(withTurnOptions(command))
     .option(
       "--dry-run",

@@ -1,6 +1,5 @@
 // The main flow of `kubeadm-ha convert`, which changes a cluster such as kubespray's so that `kubeadm-ha adopt` accepts it: packages in
-// place of binaries, keys in /etc/kubernetes/pki, and a load balancer in place of proxies on localhost. Nodes are changed in "turns":
-// one node at a time is drained, changed, and given back.
+// place of binaries, keys in /etc/kubernetes/pki, and a load balancer in place of proxies on localhost.
 import { warningsIn } from "../../../components/programs/warnings";
 import { kubernetesRepository } from "../../../components/render/hosts/apt";
 import { Failure } from "../../../config/common/failure";
@@ -33,9 +32,8 @@ export async function convert(
   { say, confirm }: User,
 ): Promise<void> {
   if (options.dryRun !== true) await cluster.lock();
-  // `onFirst` runs steps on the host that the user has named. If that host's conversion was interrupted, the API may be down, so the
-  // conversion is finished before the planning. `layoutOf` asks the host what is left to convert, and needs no API. Only the API
-  // could tell the directory of the keys, so that argument stays empty.
+  // If the named host's conversion was interrupted, the API may be down, so that conversion is finished before the planning. `layoutOf`
+  // needs no API. Only the API could tell the directory of the keys, so that argument stays empty.
   const unknownKeysDirectory = "";
   const { interruptedNode } = await layoutOf(cluster.onFirst(), unknownKeysDirectory);
   if (interruptedNode !== undefined) {
@@ -53,13 +51,10 @@ export async function convert(
   // A dry run shows its plan even if there are obstacles, and then fails for them like a real conversion.
   if (options.dryRun === true) {
     say(...(planText.length > 0 ? planText : [nothingToConvert]));
-    // These lines say what `kubeadm-ha adopt` would report after the conversion.
     say(...adoptionLines(await examineAfterwards(cluster, plan)));
   }
   if (plan.obstacles.length > 0) throw new Failure(plan.obstacles.join("\n"));
   if (options.dryRun === true) return;
-  // `turns.take` does some work in a node's turn, and `turns.end` only finishes a turn. A turn of the kind "drain" drains the node, and a
-  // turn of the kind "restart" leaves its pods there.
   const turns = turnsOf(plan, options, say);
   // An interrupted conversion may have left a turn in the state "returned": the node takes pods again, but the wait for its applications
   // has not ended. That wait is finished first.
@@ -81,7 +76,6 @@ export async function convert(
     await turns.take(node, "drain", "converting", () => node.run("convert-node", {}));
     say(`${node.name} is converted.`);
   }
-  // `plan.endpoint` is the API's new address, and `plan.keysDirectory` is where the keys were. Each is empty if it does not change.
   if (plan.endpoint !== "") await moveToEndpoint(plan, turns);
   // The step `convert-records` comes last. It writes both changes into the cluster's ConfigMaps, such as kubeadm's and kube-proxy's.
   if (plan.endpoint !== "" || plan.keysDirectory !== "") {

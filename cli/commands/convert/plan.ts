@@ -1,6 +1,5 @@
-// Works out what `kubeadm-ha convert` must change on each node, and what stands in the way. The command gives a cluster from another
-// installer, such as kubespray, the layout that `kubeadm-ha adopt` expects: programs from packages, and keys in /etc/kubernetes/pki.
-// An annotation of the Node records each node's turn (from its drain until it takes pods again), so an interrupted conversion can go on.
+// Works out what `kubeadm-ha convert` must change on each node, and what stands in the way. An annotation of the Node records each node's
+// turn, so an interrupted conversion can go on.
 import { asFailure, Failure, failureText, objectionText } from "../../../config/common/failure";
 import type { Tree } from "../../../config/common/tree";
 import { forAllHosts } from "../../shared/hosts/pool";
@@ -81,11 +80,9 @@ export async function planConversion(
   options: ConvertOptions,
 ): Promise<ConversionPlan> {
   const { configuration, nodes: allNodes, calicoHost } = await cluster.read();
-  // `certificatesDir` is "" if the keys are in /etc/kubernetes/pki already. A directory that cannot be copied becomes an obstacle below.
   const certificatesDir = otherKeysDirectory(configuration);
   const keysDirectory = canCopy(certificatesDir) ? certificatesDir : "";
-  // An unfit node is one that `adopt` refuses, for example because it is not Ready. A node whose drain was interrupted is exempt, because
-  // the conversion itself may have stopped its kubelet or containerd.
+  // A node whose drain was interrupted does not count as unfit, because the conversion itself may have stopped its kubelet or containerd.
   const unfit = allNodes.filter(
     (node) => !hasInterruptedDrain(node) && unfitNodeRefusals(node).length > 0,
   );
@@ -93,7 +90,6 @@ export async function planConversion(
   if (certificatesDir !== "" && !canCopy(certificatesDir))
     clusterObstacles.push(keysDirectoryObstacle(certificatesDir));
   const fit = allNodes.filter((node) => !unfit.includes(node));
-  // `reach` logs in to the fit nodes only. It is told of the unfit nodes, so that it does not refuse their names in the option `--ssh`.
   const reached = await cluster.reach(fit, configuration, unfit).catch((error: unknown) => {
     // The obstacles that are known so far are shown with the failed login, so that the user can correct all at once.
     throw new Failure([...clusterObstacles, asFailure(error).message].join("\n"));

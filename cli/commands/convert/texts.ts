@@ -1,6 +1,4 @@
-// `kubeadm-ha convert` changes a cluster, typically one built by kubespray, so that `kubeadm-ha adopt` can take it over. It installs
-// packages in place of binaries from archives, copies the keys to kubeadm's usual directory, and can move the nodes from their proxies on
-// localhost to a load balancer. This file has its texts: the plan, what `adopt` will say afterwards, and what is left for the user.
+// The texts of `kubeadm-ha convert`: the plan, what `adopt` will say afterwards, and what is left for the user.
 import type { Examination } from "../adopt/examine";
 import { usualKeysDirectory } from "../adopt/record";
 import { linesOf } from "../adopt/report";
@@ -11,7 +9,6 @@ export const nothingToConvert = `There is nothing to convert: all nodes have pac
 
 /** What a conversion will do, as lines; none if there is nothing to convert. */
 export function planLines(plan: ConversionPlan): string[] {
-  // `keysDirectory` is where the keys are now, and `endpoint` is the new endpoint. Each is "" if that part needs no conversion.
   const { nodesToDrain, keysDirectory, endpoint, movesCalico } = plan;
   const changeLines = nodesToDrain.length > 0 ? turnLines(plan) : [];
   changeLines.push(...timerLines(plan));

@@ -28,7 +28,6 @@ export function turnsOf(
 ): ConversionTurns {
   // If pods have no other node to go to, the rule `alone` lets a turn go on although it interrupts an application.
   const alone = nodes.filter(takesPods).length <= 1 ? true : undefined;
-  // The options --may-interrupt and --emergency add further rules.
   const rules = rulesParameter(withOverrides({ alone }, options));
   const addresses = (servers: readonly ReachedNode[]): string =>
     servers.map(({ address }) => address).join(" ");

@@ -1,6 +1,5 @@
 // The main questions of `kubeadm-ha init`: the version of Kubernetes, the hosts' roles, and the load balancer. A question is only asked if
-// no option has answered it. Answers that are settings go into `overrides`, which also holds the values of --set and --settings.
-// Each question has a `flag`, the option that answers it without a terminal, and may have a `proposal`, its default answer.
+// no option has answered it.
 import { Failure } from "../../../config/common/failure";
 import { kubernetes } from "../../../config/schema/kubernetes";
 import { hostOrAddress, machineAddress } from "../../../config/schema/values";

@@ -21,7 +21,6 @@ export interface DeadEnd {
 /**
  * Finds the first minor version of Kubernetes for which the containerd of some nodes' distribution is too old; `undefined` if none is near.
  *
- * @param hosts the hosts, each with its role and with the facts that `init` has read from it.
  * @param version the new cluster's version of Kubernetes, at which the search begins.
  */
 export function containerdDeadEnd(
@@ -41,8 +40,6 @@ export function containerdDeadEnd(
 /**
  * Whether `init` proposes Docker's package `containerd.io`. The two packages exclude each other, so one that a node has already decides.
  * Otherwise Docker's avoids a dead end, unless the user has an apt mirror, which may lack it.
- *
- * @param overrides the settings that the user has given to `init`.
  */
 export function proposesContainerdIo(
   hosts: readonly SurveyedHost[],

@@ -31,7 +31,7 @@ export async function chooseDualStack(
       "give them global or unique local addresses that do not change, or leave out --dual-stack",
     );
   }
-  // `overrides` has the settings from `--set` and `--settings`. A user who gives `network.ipv6` there has chosen dual stack.
+  // A user who gives `network.ipv6` with `--set` or `--settings` has chosen dual stack.
   if (hasDualStackFlag || overrides.has("network.ipv6")) return true;
   if (lacking.length > 0) return false;
   if (!questions.isInteractive) {

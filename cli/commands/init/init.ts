@@ -37,33 +37,26 @@ import { settingsOf } from "./settings";
  * @throws Failure
  */
 export async function init(addresses: readonly string[], options: InitOptions): Promise<void> {
-  // `overrides` collects all settings that the user chooses, by options or in answers. They win over our proposals.
   const overrides = overridesOf(options);
-  // Options such as --virtual-ip stand for settings too.
   addOptions(options, overrides);
-  // `jump` is the SSH jump host.
   const jump = options.jump === undefined ? undefined : parseTarget(options.jump);
   const questions = new Questions(options.yes === true);
   const project = findProject();
   const wanted = await chooseHosts(addresses, options, questions, overrides);
-  // Without a terminal, a question is not asked, but noted as unanswered. `requireAnswers` then fails, and names the options that would
-  // answer. The question for the version is put early in that case, so that the user learns of all missing options before any login.
+  // Without a terminal, the question for the version is put early, so that `requireAnswers` names all missing options before any login.
   if (options.yes !== true && !questions.isInteractive)
     await chooseVersion(questions, overrides, []);
-  // This only prepares the new stack. `createStack` creates it at the end.
   const stack = await planStack(project, options, questions);
   questions.requireAnswers();
 
   const context = { connections: new Connections(), questions, overrides };
-  // The survey logs in to all hosts, and collects their facts, such as addresses, kernel and memory.
   const found = await survey(wanted, jump, context);
   const surveyed = { ...found, hosts: withAddresses(found.hosts, overrides) };
-  // If no version is chosen yet, this asks for one. It comes after the survey, because the proposal depends on the hosts' kernels.
+  // This comes after the survey, because the proposal depends on the hosts' kernels.
   await chooseVersion(questions, overrides, surveyed.hosts);
   const isDualStack = await chooseDualStack(surveyed.hosts, context, options.dualStack === true);
   await offerBuiltInAddons(options, context);
   await chooseProduction(options.production === true, context);
-  // `text` is the new stack file. `reservationComments` explain in that file the resources that are reserved on the nodes.
   const text = stackText(
     settingsOf(surveyed, overrides, isDualStack),
     docsDirectory(),

@@ -23,7 +23,7 @@ import { say } from "../../shared/terminal/print";
 import { indentedTable } from "../../shared/terminal/table";
 import { containerdDeadEnd } from "./containerd";
 
-/** Prints the summary. The `Survey` has what `init` has learned from the hosts, and the SSH key and jump host (`access`) that it used. */
+/** Prints the summary. */
 export function showPlan(settings: StackSettings, { hosts, access }: Survey): void {
   const { spec } = settings;
   const { name, kubernetes, network, loadBalancer } = spec;
@@ -78,8 +78,7 @@ export function showPlan(settings: StackSettings, { hosts, access }: Survey): vo
     });
   }
   advice.push(...adviceOf(spec), ...versionWarnings(spec, new Date()), ...podNetworkWarnings(spec));
-  // A "dead end" is a version of Kubernetes, the chosen one or a coming one, for which some nodes' distribution has too old a containerd.
-  // It only matters with the distribution's package, `containerd`, and not with Docker's package `containerd.io`.
+  // A dead end only matters with the distribution's package, `containerd`, and not with Docker's package `containerd.io`.
   const deadEnd = containerdDeadEnd(hosts, kubernetes.version);
   if (deadEnd !== undefined && spec.containerd.package === "containerd") {
     const nodes = deadEnd.nodes.map(({ login }) => login.host).join(", ");

@@ -25,11 +25,7 @@ const portOnControlPlanes = 8443;
 /** The defaults of the section `network`, which the new file leaves out. */
 const defaults = network.parse({});
 
-/**
- * Returns the settings of the new stack file, before validation: the proposals, overridden by the user's choices.
- *
- * @param overrides the user's choices. `overrides.get(path, schema)` returns one of them, or `undefined` if the user has not set it.
- */
+/** Returns the settings of the new stack file, before validation: the proposals, overridden by the user's choices. */
 export function settingsOf(
   { hosts, access }: Survey,
   overrides: Overrides,
@@ -37,7 +33,6 @@ export function settingsOf(
 ): Tree {
   const virtualIp = overrides.get("loadBalancer.virtualIp", machineAddress);
   const names = namesOf(hosts);
-  // Reservations set memory and CPU aside for the system and the control plane. `shared` is for all nodes, and `ofNode` for one entry.
   const reservations = reservationsFor(hosts, overrides);
   // Builds the stack file's entries for all hosts of a role.
   const entriesOf = (role: Role): Tree[] =>
@@ -76,7 +71,6 @@ export function settingsOf(
     },
   );
   const version = overrides.get("kubernetes.version", kubernetes.shape.version);
-  // `containerd.io` is Docker's package of containerd, as opposed to the distribution's.
   const hasContainerdIo = version !== undefined && proposesContainerdIo(hosts, version, overrides);
   const controlPlanes = entriesOf("control-plane");
   const balancerCount = balancers.length > 0 ? balancers.length : controlPlanes.length;

@@ -34,12 +34,10 @@ async function run(options: StackOptions & YesOption): Promise<void> {
   const hosts = new StackHosts(stack);
   const release = new Release(spec, hostsToRelease(stack.settings, state), hosts, print);
   const checkHostsAndState = async (): Promise<void> => {
-    // Pulumi's state lists pending operations while a `pulumi up` is running, and after one was killed.
     refuseRunUnderWay(await stack.exportState());
     await withProgress("checking the hosts", release.check());
   };
 
-  // Plain kubeadm could finish neither a rotation of the keys nor a move of the endpoint.
   refuseHalfDoneChange(state);
   print(releasePlan(spec));
   if (options.yes !== true) {

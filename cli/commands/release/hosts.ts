@@ -1,5 +1,4 @@
 // Finds the hosts that `kubeadm-ha release` hands over to plain kubeadm. It refuses during a run, or if the list of hosts is not applied.
-// Each host has a "teardown" in Pulumi's state. Deleting that resource erases the host, unless the host has been released.
 import { Failure } from "../../../config/common/failure";
 import { hostEntriesOf, type HostEntry } from "../../../config/facts/topology";
 import type { StackSettings } from "../../../config/settings/stackSettings";

@@ -16,10 +16,6 @@ type Action = Values<"hand-over">["ACTION"];
  * before the next action begins. docs/develop/design.md#releasing-a-cluster explains the order.
  */
 export class Release {
-  /**
-   * @param released the cluster's id, and the entries of all its hosts.
-   * @param hosts runs a step on a host over SSH.
-   */
   constructor(
     private readonly spec: Spec,
     private readonly released: ReleasedHosts,

@@ -16,7 +16,7 @@ function list(heading: string, items: readonly (string | false)[]): string {
   return `${heading}\n${items.flatMap((item) => (item === false ? [] : [`  - ${item}\n`])).join("")}`;
 }
 
-/** What a release removes, what it keeps, and what the user has to do from then on. @param spec the stack file's settings. */
+/** What a release removes, what it keeps, and what the user has to do from then on. */
 export function releasePlan(spec: NamedSpec): string {
   const isExternal = spec.etcd.topology === "external";
   const isHardened = spec.profile === "hardened";

@@ -49,7 +49,6 @@ import { withFilesVolume, withPortableVolumes } from "./volumes";
  */
 export const describeControlPlanes: Describer = async (cluster) => {
   const findings = new Findings();
-  // `recorded` has the settings from kubeadm-config that no manifest shows.
   const recorded = recordedSettings(cluster, findings.about());
   const reading = await readControlPlaneNodes(cluster, findings);
   // If a node could not be read, the findings say why.
@@ -58,7 +57,7 @@ export const describeControlPlanes: Describer = async (cluster) => {
   return { ...description, findings: findings.all };
 };
 
-/** Runs the three renderings. `baseSettings` are the basic settings that every rendering gets, also the first. */
+/** Runs the three renderings. */
 async function describeManifests(
   cluster: FoundCluster,
   { nodes, baseSettings }: ControlPlaneReading,
@@ -66,7 +65,6 @@ async function describeManifests(
   report: Report,
 ): Promise<Omit<Description, "findings">> {
   const { version } = cluster;
-  // `files` collects the files that the pods' flags name, such as an audit policy, for the stack's `files` and `secretFiles`.
   const files = new StackFiles(baseSettings.encryptsSecrets ? [generatedFile] : []);
   // The nodes are read one after the other, so that the files get the same names every time.
   const nodesWithExtras: NodeWithExtras[] = [];
@@ -74,7 +72,6 @@ async function describeManifests(
   const running = nodes.flatMap((node) => node.running);
   reportUnusedRecord(cluster, running, report);
   files.reportUnequal(report);
-  // If the nodes have keys that a stack has generated to encrypt Secrets, the keys go into the secret `pki`.
   const pki = checkAndRecoverEncryptionKeys(
     nodesWithExtras.flatMap(({ changes }) => changes.map(({ intent }) => intent)),
     nodes.map(({ existingStackFiles }) => existingStackFiles),
@@ -99,7 +96,7 @@ async function describeManifests(
   );
   const commonExtras = commonItems(nodesWithExtras.map(({ extras }) => extras));
   const certificates = certificateSettings(cluster, report);
-  // This is the section `kubernetes` so far. `allowUnknownKeys` lets validation accept flags that are in use, but not in our lists.
+  // This is the section `kubernetes` so far.
   const sharedWithoutPatches = withoutEmpty({
     cluster: [
       recorded,
@@ -133,7 +130,6 @@ async function describeManifests(
         ...withoutEmpty({ patches: patchesOf(withoutCommon(commonEdits, node.edits)) }),
       };
       const rendering = await node.renderer.render(shared, ownSettings);
-      // `renewed` has the components that restart for a new certificate. `getsFiles` says whether the stack's files change on this node.
       const renewed = reportRenewals(node, baseSettings, certSANs, certificates.all, node.report);
       const getsFiles = files.reportReplacing(node.existingStackFiles, node.report);
       reportOutcome(
@@ -207,7 +203,6 @@ async function intendedChanges(
   for (const manifest of running) {
     const defaultPod = defaultManifests.of(manifest.component);
     const intent = intentOf(manifest, defaultPod, isEtcdStacked, report);
-    // The files that the flags name are added to `files`, and the flags then name the stack's copies.
     const moved = await copyFilesIntoStack(host, intent, files, report);
     originalPaths.push(...moved.sources);
     changes.push({

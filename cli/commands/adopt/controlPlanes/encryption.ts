@@ -1,5 +1,5 @@
-// Checks the encryption of Secrets at rest for `kubeadm-ha adopt`. An API server without the keys of the others cannot read Secrets,
-// so every doubt here is an obstacle, which stops the adoption.
+// Checks the encryption of Secrets at rest for `kubeadm-ha adopt`. An API server without the keys of the others cannot read Secrets, so
+// every doubt here is an obstacle.
 import {
   encryptionArgument,
   encryptionConfiguration,

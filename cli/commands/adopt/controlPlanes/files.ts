@@ -42,8 +42,7 @@ export class StackFiles {
         .replace(/[^\w.-]/g, "-")
         .replace(/^[_.-]+/, "")
         .slice(-90) || "file";
-    // `encryptionFile` is the name of the key file that kubeadm-ha generates, so a stack file must not use that name. A cluster can still
-    // have such a file if an earlier stack has given the cluster up with `kubeadm-ha release`.
+    // A cluster can have `encryptionFile`, whose name is reserved, if an earlier stack has given the cluster up with `kubeadm-ha release`.
     const wanted = baseName === encryptionFile ? "encryption.yaml" : baseName;
     const isTaken = (name: string): boolean =>
       this.texts.has(name) && this.texts.get(name) !== text;
@@ -99,7 +98,6 @@ export class StackFiles {
 
 /** A component whose flags name the stack's files. */
 export interface ComponentWithCopiedFiles {
-  /** The component's static pod as it should be after the adoption. */
   readonly intent: Intent;
   /** The files that were copied, by their paths on the host. */
   readonly sources: readonly string[];
@@ -154,7 +152,6 @@ export async function copyFilesIntoStack(
   };
 
   const flags = new Map<string, readonly string[]>();
-  // `reasons` says why the pod differs from the running one. The report gives them as the reasons for its restart.
   const reasons = [...intent.reasons];
   for (const [name, values] of intent.flags) {
     const newValues: string[] = [];

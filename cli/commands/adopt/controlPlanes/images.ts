@@ -48,9 +48,7 @@ function commonRepository(pods: readonly StaticPod[]): string | undefined {
  * Returns the image settings of kubeadm's ClusterConfiguration, with only the keys that differ from kubeadm's defaults.
  *
  * @param pods the running static pods of all control plane nodes.
- * @param version the cluster's version of Kubernetes.
  * @param kubeadmsEtcd the etcd pod that a host's kubeadm renders. It is only given if that kubeadm has the cluster's version.
- * @param report adds a finding to the report of `kubeadm-ha adopt`.
  */
 export function imageSettings(
   pods: readonly StaticPod[],
@@ -91,9 +89,8 @@ export function imageSettings(
  * Gives the intended pod the image that kubeadm renders from the settings, and reports the change. A kubeadm patch could keep the running
  * image, but the patch would also keep that image through every upgrade.
  *
- * @param intent the pod as it should be after the takeover. So far it has the running image. Its `reasons` say why it will restart.
+ * @param intent the pod that still has the running image.
  * @param rendered the pod that kubeadm renders from the new stack file's settings.
- * @param report adds a finding.
  */
 export function withRenderedImage(intent: Intent, rendered: StaticPod, report: Report): Intent {
   const runningImage = String(containerOf(intent)["image"]);

@@ -66,7 +66,6 @@ const componentDefaults: Readonly<Record<string, string>> = {
  *
  * @param defaultPod the pod that kubeadm renders for this host without any setting for the component.
  * @param isStacked whether etcd is stacked. If not, the stack file's section `etcd` decides how the API server reaches etcd.
- * @param report records a finding.
  */
 export function intentOf(
   running: StaticPod,

@@ -93,7 +93,6 @@ function flagLosses(name: string, intent: StaticPod, rendered: StaticPod): Loss[
     (hasSameValues && unorderedFlags.includes(name))
   )
     return [];
-  // `staticPods` gives a component's key in the stack file, such as `apiServer` for kube-apiserver.
   const fix = `set the value that you want in kubernetes.cluster.${staticPods[intent.component]}.extraArgs`;
   if (intendedValues.length === 0)
     return [[`gets --${name} back, because kubeadm cannot leave it out`, fix]];

@@ -19,9 +19,8 @@ import { baseKubeadmCluster, Renderer, type Rendering } from "./rendering";
 import { runningManifests, type Manifest } from "./running";
 import { flagOf, type Component } from "./staticPod";
 
-/** What has been read from one control plane node. It inherits `host` and `certificates`. */
+/** What has been read from one control plane node. */
 export interface RunningControlPlaneNode extends CertifiedNode {
-  /** Records a finding about this node: an `obstacle`, which prevents the adoption, or a `note`. */
   readonly report: Report;
   /** The manifests of the static pods that run there now. */
   readonly running: readonly Manifest[];

@@ -91,7 +91,6 @@ export function reportUnusedRecord(
   running: readonly StaticPod[],
   report: Report,
 ): void {
-  // `staticPods` maps each component to its section of the record, for example kube-apiserver to `apiServer`.
   for (const [component, path] of Object.entries(staticPods)) {
     const pods = running.filter((pod) => pod.component === component);
     const recorded = treeAt(configuration, path);

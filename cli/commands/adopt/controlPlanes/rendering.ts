@@ -27,8 +27,7 @@ export interface Rendering {
 }
 
 /**
- * Returns the settings that all renderings share, such as the version, the endpoint and the networks. They come from `configuration`,
- * the ClusterConfiguration in the ConfigMap kubeadm-config.
+ * Returns the settings that all renderings share, such as the version, the endpoint and the networks.
  *
  * @param etcdEndpoints `undefined` for a stacked etcd.
  */
@@ -62,7 +61,7 @@ export function baseKubeadmCluster(
     ...(etcdEndpoints && { etcdEndpoints: etcdEndpoints.toSorted() }),
     isMonitored: false,
     ignorePreflightErrors: [],
-    // Fragments are the user's additions to kubeadm's configuration. `Renderer.render` fills in the fragment `cluster`.
+    // `Renderer.render` fills in the fragment `cluster`.
     fragments: { cluster: {}, kubelet: {}, kubeProxy: {} },
   };
 }

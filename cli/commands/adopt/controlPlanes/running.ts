@@ -14,7 +14,6 @@ export interface Manifest extends StaticPod {
 /**
  * Reads the manifests of kubeadm's static pods on a control plane node, for `kubeadm-ha adopt`.
  *
- * @param report records a finding: its kind, what is wrong, and the fix.
  * @returns `undefined`, after reporting an obstacle, if a manifest is missing or not in kubeadm's form.
  */
 export async function runningManifests(

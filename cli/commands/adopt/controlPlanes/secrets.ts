@@ -32,7 +32,7 @@ function looksSecret(name: string, value: string): boolean {
   return redact(text) !== text;
 }
 
-/** Returns the dotted paths of an edit's fields that look like secrets. An edit sets the field at `path` of a Pod to `value`. */
+/** Returns the dotted paths of an edit's fields that look like secrets. */
 function secretFieldsOf({ path, value }: Edit): readonly string[] {
   if (typeof value === "string") {
     // The field's name helps to tell a secret. It is the last key of the path, such as "image". For an environment variable it is the
@@ -53,12 +53,7 @@ function secretFieldsOf({ path, value }: Edit): readonly string[] {
   );
 }
 
-/**
- * Reports values that look like secrets. A stack cannot encrypt a flag or a variable, so each is reported as a loss.
- *
- * @param extras the flags, variables and volumes that go into the components' `extraArgs`, `extraEnvs` and `extraVolumes`.
- * @param edits the other changes of the components' static pods, which go into `patches`.
- */
+/** Reports values that look like secrets. A stack cannot encrypt a flag or a variable, so each is reported as a loss. */
 export function reportSecrets(
   extras: readonly Extra[],
   edits: readonly PodEdit[],

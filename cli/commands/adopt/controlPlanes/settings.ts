@@ -1,7 +1,6 @@
 // `kubeadm-ha adopt` must write settings with which a control plane node keeps its static pods. This file finds those settings by comparing
 // two pods: the `intent`, and the pod that kubeadm renders. A difference becomes an "extra" (`extraArgs`, `extraVolumes`, `extraEnvs`) if
-// kubeadm has one for it, and otherwise part of a patch. A `StaticPod` has its lists as objects, by each item's name. So the volume `certs`
-// has the path ["spec", "volumes", "certs"].
+// kubeadm has one for it, and otherwise part of a patch.
 import { isDeepStrictEqual } from "node:util";
 
 import { merge } from "../../../../components/text/merge";
@@ -34,7 +33,6 @@ const unpatchable = ["apiVersion", "metadata.name", "metadata.namespace", "spec.
  * Returns the differences between the intended and the default pod that kubeadm's extras can express.
  *
  * @param defaultPod the pod that kubeadm renders without any extras.
- * @param api the version of kubeadm's configuration format.
  */
 export function extrasOf(
   intent: StaticPod,
@@ -121,7 +119,6 @@ function includesEqual<T>(list: readonly T[], item: T): boolean {
 
 /** Builds the part of the ClusterConfiguration that has these extras. `extraArgs` is written as a map, or as a list if a flag repeats. */
 export function clusterConfigurationWithExtras(extras: readonly Extra[]): Tree {
-  // `staticPods` gives a component's place in the ClusterConfiguration, such as "apiServer" or "etcd.local".
   const listPathOf = ({ component, list }: Extra): string => `${staticPods[component]}.${list}`;
   const parts = [...new Set(extras.map(listPathOf))].map((path) => {
     const inList = extras.filter((extra) => listPathOf(extra) === path);

@@ -29,8 +29,6 @@ const creatingTypes: Readonly<Record<string, string>> = {
 /**
  * Drops the volumes that only provided files which the stack now delivers. For the other volumes, lets the kubelet create a missing path.
  *
- * The first argument has the intended pod, the paths that its flags and files still name, and the host paths of the copied files.
- *
  * @param running the component's pod as it runs.
  * @param defaultPod the pod that kubeadm renders without any setting.
  */

@@ -18,8 +18,6 @@ import { Unmanageable } from "./unmanageable";
  * Returns the CA's certificate and key as entries of the secret `pki`. The findings name each member that trusts further CAs today. That
  * trust is a loss.
  *
- * @param members etcd's members, each with its certificates for clients (`server`) and for other members (`peer`).
- * @param clients the API servers, each with the files of its --etcd-certfile (`certificate`) and --etcd-cafile (`authorities`).
  * @param keyFile the option `--etcd-ca-key`. Without it, the key is looked for on the hosts.
  * @throws Unmanageable if no single CA has signed all certificates, or if no host has its key. kubeadm-ha cannot manage such an etcd.
  * @throws Failure if `keyFile` is not the CA's key.

@@ -21,7 +21,6 @@ import { Unmanageable } from "./unmanageable";
 
 /** What the user has said about etcd. */
 export interface EtcdChoices {
-  /** The settings that the user has given, for example with `--set`. */
   readonly overrides: Overrides;
   /** The option `--etcd-ca-key`. */
   readonly caKeyFile?: string | undefined;
@@ -112,7 +111,7 @@ async function asManaged(
   };
 }
 
-/** Lists what the takeover changes on a member's host. `unit`, `data` and `options` are the present service, data directory and flags. */
+/** Lists what the takeover changes on a member's host. */
 function memberNotes({ host: { name }, service: { unit, data, options } }: Member): Finding[] {
   const masked = unit === "etcd.service" ? "" : `, and ${unit} is masked`;
   const changes = [

@@ -50,7 +50,6 @@ export async function readMember(host: FoundHost): Promise<Member> {
   const [peer] = certificatesOf("peer-cert-file");
   const trusted = [certificatesOf("trusted-ca-file"), certificatesOf("peer-trusted-ca-file")];
 
-  // `hindrances` are the reasons against a replacement that the script on the host has found. The checks below add more.
   const reasons = [...service.hindrances];
   for (const [option, value] of service.options) {
     if (unsupportedOptions.test(option) && value !== "false")

@@ -33,7 +33,6 @@ interface ListedMember {
 /**
  * Logs in to the host of the first endpoint, asks its member for the member list, and then logs in to all members' hosts.
  *
- * @param clients the API servers, each with the endpoints of etcd that it uses.
  * @throws Unmanageable if etcd has to stay under the user's management.
  * @throws Failure if a host cannot be reached, or a member is not healthy.
  */

@@ -108,7 +108,6 @@ function keepableLines({ service }: Member): ReadonlyMap<string, string> {
     ...[...service.options]
       .filter(([option]) => keptOptions.test(option))
       .map(([option, value]) => [option, `${variableOf(option)}=${value}`] as const),
-    // `runtime` has the variables for Go's runtime.
     ...service.runtime.map((line) => [line.replace(/=.*/, ""), line] as const),
   ];
   return new Map([

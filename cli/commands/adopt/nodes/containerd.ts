@@ -1,7 +1,5 @@
 // Translates a node's containerd configuration into `containerd.settings`, for `kubeadm-ha adopt`. The first `pulumi up` replaces
 // config.toml with ours, so whatever differs from ours must become a setting, or be reported. The node's drop-ins in conf.d stay.
-//
-// A "dump" is the output of `containerd config dump`, divided into the leaves of the CRI plugin (`cri`) and all `others`.
 import { isDeepStrictEqual } from "node:util";
 
 import {
@@ -36,7 +34,7 @@ const moveToDropInFix = `move them to a file in ${dropInDirectory} that begins w
 /** The old way to configure registries. containerd refuses these sections beside `registry.config_path`, which we set. */
 const registrySections = ["mirrors", "configs", "auths"].map((key) => `registry.${key}`);
 
-/** What `adopt` has learned about a node's containerd. It inherits `leaves`, the settings for the stack file, and `remarks`. */
+/** What `adopt` has learned about a node's containerd. */
 export interface Containerd extends ProgramSettings {
   /** The settings of {@link registrySections}, which may have passwords. */
   readonly registryLeaves: readonly Leaf[];
@@ -66,8 +64,7 @@ export function readContainerd(inventory: Inventory, cluster: FoundCluster): Con
     };
   }
 
-  // A setting is custom if it comes neither from containerd's defaults, nor from our own file, nor from a drop-in. `isAmong` looks for a
-  // leaf with the same keys and the same value.
+  // A setting is custom if it comes neither from containerd's defaults, nor from our own file, nor from a drop-in.
   const fromDropIns = withDropIns
     ? [...nonDefault(withDropIns.cri, defaults.cri), ...nonDefaultOutsideCri(withDropIns, defaults)]
     : [];

@@ -47,7 +47,6 @@ function isMachineSpecific(leaf: Leaf): boolean {
 
 /** What `readNode` finds on one node. Under each of `entryKeys`, such as `kubelet`, it has the leaves that a stack file accepts. */
 interface NodeReading extends Readonly<Record<EntryKey, Accepted>> {
-  /** What the step `read-node` has printed. */
   readonly inventory: Inventory;
   readonly containerd: Containerd & { readonly openFiles?: number };
   /** The Node's labels and taints, as they go into its entry. */
@@ -115,7 +114,6 @@ async function readNode(
     ...treeOf(found.leaves),
     ...(keepsCgroupV1 && { failCgroupV1: false }),
   });
-  // A `base_runtime_spec` that only limits open files is replaced by that limit, `openFiles`.
   const containerd = await withoutRuntimeSpec(inventory, readContainerd(inventory, cluster));
   const settings = {
     kubelet: dropRefusedSettings("kubernetes.kubelet", { ...found, leaves }, version),
@@ -178,7 +176,6 @@ function describeSettings(nodes: readonly NodeReading[]): Description {
     const entry = { ...node.metadata, ...treeOf(ownSettings) };
     return Object.keys(entry).length > 0 ? [[node.inventory.host.name, entry] as const] : [];
   });
-  // `unknown` has the paths of keys that our validation does not know. The stack file must list them in `allowUnknownKeys`.
   const unknown = nodes.flatMap((node) => entryKeys.flatMap((key) => node[key].unknown));
   const allowUnknownKeys = ["kubernetes", "containerd"].flatMap((section) => {
     const value = [...new Set(unknown.filter((path) => path.startsWith(`${section}.`)))];

@@ -13,8 +13,6 @@ import { leafPathOf } from "./leaves";
  * kubelet's registry logins, containerd's HTTP proxy, or a custom `registry.config_path`. So a node that has any of these must have the
  * images already.
  *
- * @param inventory what the node has reported about itself.
- * @param containerd the node's settings of containerd that go into the stack file. Each of its `leaves` is one setting with its value.
  * @param addons the parts of the new stack file that have the settings for kube-proxy and CoreDNS.
  */
 export function imageRemarks(

@@ -24,7 +24,6 @@ const keysWithMeaningfulZero =
 export async function describeKubeProxy(cluster: FoundCluster): Promise<Description> {
   const daemonSet = await cluster.get("/apis/apps/v1/namespaces/kube-system/daemonsets/kube-proxy");
   if (daemonSet === undefined) return describeAbsent("proxy", cluster);
-  // `cluster.configuration` is kubeadm's ClusterConfiguration.
   if (valueAt(cluster.configuration, "proxy.disabled") === true) {
     const disabled = obstacle(
       "kube-proxy runs, although the ConfigMap kubeadm-config has proxy.disabled",
@@ -42,7 +41,6 @@ export async function describeKubeProxy(cluster: FoundCluster): Promise<Descript
     );
     return { settings: {}, findings: [notKubeadms] };
   }
-  // `unknownKeys` are the kept keys that a stack file only accepts if `allowUnknownKeys` lists them.
   const defaults = leavesOf(kubeadmDefaults(cluster));
   const custom = leavesOf(proxyConfig).filter((leaf) => !isUnset(leaf) && !isAmong(leaf, defaults));
   const {

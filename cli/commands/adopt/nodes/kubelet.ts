@@ -47,11 +47,7 @@ const addedByKubeadm = [
   "authentication.x509.clientCAFile",
 ];
 
-/**
- * Returns the settings that make kubeadm write a configuration with the same meaning as this node's.
- *
- * @param inventory the files and facts that were read from the node.
- */
+/** Returns the settings that make kubeadm write a configuration with the same meaning as this node's. */
 export function readKubelet(inventory: Inventory, cluster: FoundCluster): ProgramSettings {
   const fileConfig = yamlTree(inventory.files.get(configFile));
   if (fileConfig === undefined) {

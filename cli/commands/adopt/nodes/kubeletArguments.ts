@@ -60,7 +60,7 @@ export function argumentsOf(inventory: Inventory): ReadonlyMap<string, string> {
   ]);
 }
 
-/** Returns the entries of `kubeletArguments` that give this node, or its replacement, the present arguments. `remarks` has the findings. */
+/** Returns the entries of `kubeletArguments` that give this node, or its replacement, the present arguments. */
 export function readKubeletArguments(inventory: Inventory, isDualStack = false): ProgramSettings {
   const args = argumentsOf(inventory);
   const { host } = inventory;

@@ -21,7 +21,7 @@ const operatorLabels =
 const stateTaints =
   /^(node\.kubernetes\.io|node\.cloudprovider\.kubernetes\.io|node\.cilium\.io|node\.cluster\.x-k8s\.io|karpenter\.sh|weave\.works)\/|ClusterAutoscaler$|not-ready$/;
 
-/** Returns the keys of a node's entry that give a new machine this Node's labels and taints. `remarks` are notes for the report. */
+/** Returns the keys of a node's entry that give a new machine this Node's labels and taints. */
 export function readMetadata(host: FoundNode): { entry: Tree; remarks: readonly Finding[] } {
   const { node } = host;
   const isControlPlane = host.role === "control-plane";

@@ -8,9 +8,6 @@ import { linesOf, type Inventory } from "./inventory";
 /**
  * Checks, for `kubeadm-ha adopt`, that the nodes' programs come from apt packages, because upgrades install packages. It also finds out
  * whether containerd is the distribution's or Docker's, which must be the same on all nodes.
- *
- * @param nodes what each node has reported about itself. `facts("package")` lists its installed packages.
- * @returns settings for the stack file, and findings.
  */
 export function describePackages(nodes: readonly Inventory[]): Description {
   const nodesWithPackage = (name: string): string[] =>
@@ -51,7 +48,6 @@ function programFindings(node: Inventory): Finding[] {
     ...findingIfAny(unpackaged, (list) =>
       obstacle(
         `these programs are not from a package, so no upgrade could replace them: ${list}`,
-        // The fix: read this section of the manual, and run `kubeadm-ha convert`.
         converting("Programs from archives"),
       ),
     ),

@@ -20,7 +20,7 @@ const programs = {
   "containerd.settings": "containerd's setting",
 };
 
-/** The settings of one program that a stack file can have. The inherited `remarks` are the lines for the report of `adopt`. */
+/** The settings of one program that a stack file can have. */
 export interface Accepted extends ProgramSettings {
   /** The paths that the stack file must list in `allowUnknownKeys`, because kubeadm-ha's tables of known names lack them. */
   readonly unknown: readonly string[];
@@ -30,7 +30,6 @@ export interface Accepted extends ProgramSettings {
  * Returns the leaves that a stack file accepts, and adds a loss to the remarks for each problem with the others.
  *
  * @param setting the place in the stack file where the leaves are to go, such as "kubernetes.kubelet".
- * @param version the cluster's version of Kubernetes.
  */
 export function dropRefusedSettings(
   setting: keyof typeof programs,

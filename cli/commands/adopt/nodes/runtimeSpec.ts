@@ -27,8 +27,6 @@ const uncompared = [
 /**
  * Replaces a `base_runtime_spec` that only limits open files, as kubespray's does, by that limit.
  *
- * @param inventory what was read from the node.
- * @param found the node's containerd: its settings (`leaves`, each with its keys and its value), and the findings about them (`remarks`).
  * @returns `found` unchanged, or else without `base_runtime_spec` and with the value for the stack file's `containerd.openFiles`.
  */
 export async function withoutRuntimeSpec(

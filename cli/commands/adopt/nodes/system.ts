@@ -20,11 +20,7 @@ export const preparationRemarks: readonly Finding[] = [
   ),
 ];
 
-/**
- * Reports what the step `prepare` changes on this node only, and what a machine that replaces the node would lack.
- *
- * @param inventory what read-node.sh has found on the node. `facts(KIND)` lists the values of one kind, such as the swap devices.
- */
+/** Reports what the step `prepare` changes on this node only, and what a machine that replaces the node would lack. */
 export function systemRemarks(inventory: Inventory): Finding[] {
   return [
     ...findingIfAny(inventory.facts("swap"), (list) =>
@@ -52,7 +48,6 @@ export function systemRemarks(inventory: Inventory): Finding[] {
 
 /** Reports the kernel modules and sysctls that an earlier stack of kubeadm-ha has set. The new stack file does not have them. */
 function lostModulesAndSysctls({ files }: Inventory): Finding[] {
-  // `filesOfNeeds` maps the settings `kernelModules` and `sysctls` to the files in which a stack writes them on a node.
   return Object.entries(filesOfNeeds).flatMap(([setting, path]) => {
     const values = linesOf(files.get(path) ?? "").filter((line) => !line.startsWith("#"));
     return findingIfAny(values, (list) =>

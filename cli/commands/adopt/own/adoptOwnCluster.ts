@@ -40,7 +40,7 @@ export type OwnClusterOptions = Pick<StackOptions, "stack" | "configFile">;
 export async function adoptOwnCluster(options: OwnClusterOptions): Promise<void> {
   const stack = findStack(options);
   const { reference, name, fileName } = stack;
-  // This throws if the stack has resources, unless they are of format 1. A state of format 1 still gives the cluster's id and etcd's CA.
+  // A state of format 1 still gives the cluster's id and etcd's CA.
   const hasPreviousState = (await ensureEmptyStack(stack)) === "first format";
   const previousState = hasPreviousState ? await readFormerState(reference) : undefined;
   const { stackFile, text } = await readConfiguration(name, ["--stack", reference], fileName);
@@ -48,9 +48,7 @@ export async function adoptOwnCluster(options: OwnClusterOptions): Promise<void>
   refuseMaintenance(settings);
 
   const { sshPrivateKey } = stackFile;
-  // A host's identity is its marker and its `sections`, which are named texts that the host has printed, such as its key files.
   const identities = readIdentities({ settings, sshPrivateKey });
-  // A cluster of format 1 gets a new id. `withNewId` puts that id into our copy of each marker, for the checks below.
   const hosts = (await withProgress("reading the hosts", identities)).map(withNewId);
   const clusterId = clusterIdOf(hosts);
   if (clusterId === undefined || !hosts.some(({ sections }) => sections.has("pki/ca.key"))) {
@@ -63,14 +61,11 @@ export async function adoptOwnCluster(options: OwnClusterOptions): Promise<void>
   const keysInStackFile = JSON.parse(stackFile.pki ?? "{}") as Readonly<Record<string, string>>;
   const keysInState = etcdCaOf(previousState, settings.spec);
   const keysOnHosts = keysOf(settings.spec, { ...keysInState, ...keysInStackFile }, hosts);
-  // `keys.added` has the entries that must be added to the stack file's secret `pki`.
   const keys = { ...keysOnHosts, added: { ...keysInState, ...keysOnHosts.added } };
   const findings = [
     ...ownerFindings(settings, clusterId, hosts),
     ...firstFormatFindings(settings.spec, clusterId, previousState, hosts),
     ...keys.findings,
-    // If the key of an external etcd's CA is lost, the first run rotates that CA. A reinstalled host can only join after the rotation, so
-    // it is an obstacle now.
     ...(keys.lacksEtcdCa ? reinstalledFindings(hosts) : []),
   ];
   const obstacles = findings.filter(({ kind }) => kind === "obstacle");
@@ -107,11 +102,7 @@ function refuseMaintenance({ spec }: StackSettings): void {
   );
 }
 
-/**
- * Sets `adopt.clusterId` and `adopt.hosts` in the stack file's text. The file keeps its comments.
- *
- * @param digests for each host of format 1, by name: a digest of its settings, by which the takeover sees that the host has not changed.
- */
+/** Sets `adopt.clusterId` and `adopt.hosts` in the stack file's text. The file keeps its comments. */
 function withAdoptSection(
   text: string,
   { project }: LostStack,

@@ -17,12 +17,7 @@ import { note, restart } from "../findings";
 import type { HostIdentity } from "./hostIdentity";
 import type { Keys } from "./keys";
 
-/**
- * Returns the restarts, and notes about other changes.
- *
- * @param keys the cluster's keys, as recovered from the hosts. `added` has the files that the secret `pki` did not have yet.
- * @param hosts what each host has reported about itself, as named sections of text (read-identity.sh).
- */
+/** Returns the restarts, and notes about other changes. */
 export function effectsOf(
   { spec, logins }: StackSettings,
   keys: Keys,

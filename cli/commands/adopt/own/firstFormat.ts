@@ -14,7 +14,7 @@ export function idAfterFirstFormat(formerId: string): string {
   return sha256Of(`after format 1: ${formerId}\n`).slice(0, 16);
 }
 
-/** Presents a host of format 1 as if its marker, the file that names its cluster, had the new id already. Other hosts stay as they are. */
+/** Presents a host of format 1 as if its marker had the new id already. Other hosts stay as they are. */
 export function withNewId(host: HostIdentity): HostIdentity {
   const { marker, sections } = host;
   // Only a host of format 1 prints the section "first-format".

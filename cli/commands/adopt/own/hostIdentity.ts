@@ -31,7 +31,7 @@ export function readIdentities(
   const hosts = new StackHosts(stack);
   return forAllHosts(hostEntriesOf(stack.settings.spec), async (entry) => {
     const { name, address } = entry.host;
-    // The step prints these files of /etc/kubernetes/pki. `ownKeyNames` are the cluster's three CAs and the key of the service accounts.
+    // The step prints these files of /etc/kubernetes/pki.
     const files =
       entry.role === "control-plane"
         ? [...ownKeyNames.flatMap(pkiFileNamesOf), "apiserver.crt"]

@@ -24,7 +24,7 @@ export interface Keys {
   readonly added: Files;
   /** Whether the key of an external etcd's CA is lost. No host has that key: it was only in the state. */
   readonly lacksEtcdCa: boolean;
-  /** The obstacles for the report of `adopt`. The user must remove them before the state can be rebuilt. */
+  /** The obstacles for the report of `adopt`. */
   readonly findings: readonly Finding[];
 }
 
@@ -39,7 +39,7 @@ export function keysOf(spec: Spec, stackEntries: Files, hosts: readonly HostIden
   const nodesWithKeys = hosts.filter(({ sections }) => sections.has("pki/ca.key"));
   const nodeNames = nodesWithKeys.map(({ host }) => host.name);
   const isStacked = spec.etcd.topology === "stacked";
-  // `ownKeyNames` are "ca", "front-proxy-ca", "etcd/ca" and "sa". The nodes only have the key of etcd's CA if etcd is stacked.
+  // The nodes only have the key of etcd's CA if etcd is stacked.
   const keyNames = ownKeyNames.filter((name) => isStacked || name !== "etcd/ca");
   const added: Record<string, string> = {};
   const findings: Finding[] = [];

@@ -120,7 +120,6 @@ function memberFindings(
     const problem = `the cluster's list of ${kind}s cannot be read; \`pulumi up\` removes every ${kind} that the stack file lacks`;
     return [note(problem)];
   }
-  // `lostHosts` are the entries with `gone: true`.
   const entries = [...hostEntriesOf(spec), ...lostHosts].map(({ host }) => host);
   return [...members].flatMap(([name, { address, generation }]): Finding[] => {
     const entry = entries.find((host) => host.name === name);

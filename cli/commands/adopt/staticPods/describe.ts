@@ -58,7 +58,6 @@ export const describeStaticPods: Describer = async (cluster) => {
   });
   return {
     settings: staticPods.length === 0 ? {} : { staticPods },
-    // `entries` has what is added to each host's entry in the stack file.
     entries: Object.fromEntries(
       [...values.ofHosts].map(([name, staticPodValues]) => [name, { staticPodValues }]),
     ),
@@ -93,8 +92,6 @@ function onAllHosts<T>(
 /** Builds an item of the setting `staticPods` from the copies of a pod, one for each host. */
 function podSpecOf(context: Context, copies: readonly FoundPod[]): StaticPodSpec {
   const { hosts, secrets } = context;
-  // `mergeCopies` makes one template of the hosts' copies of a text. A word in which they differ becomes `{{values.NAME}}`, and the variant
-  // that most hosts have goes into `podDefaults`. A host with another variant gets it as `staticPodValues` in its entry.
   const podDefaults: Record<string, string> = {};
   const mergeCopies = (texts: readonly string[]): string =>
     templateOf(texts, hosts, (word, variants) => context.values.add(word, variants, podDefaults));

@@ -102,7 +102,6 @@ function whyFileIsUnfit(file: PodFile, owner: string | undefined): string | unde
 
 /** Reads the files at or below a path that a pod mounts. A file that a stack file cannot hold is left out, with a note. */
 async function mountedFiles(host: FoundHost, mounted: string, report: Report): Promise<PodFile[]> {
-  // `isPodFilePath` only allows places such as /etc and /opt, and not the files there that the system or Kubernetes owns.
   if (!isPodFilePath(mounted) || mounted === "/etc/kubernetes") return [];
   const printed = await host.inspect("list-files", { FILE_PATH: mounted });
   // The script prints a line `MODE UID:GID BYTES PATH` for each file.

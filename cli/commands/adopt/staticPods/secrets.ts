@@ -4,7 +4,7 @@ import { posix } from "node:path";
 
 import { redactor } from "../../../shared/secrets/redact";
 
-/** Replaces whatever looks like a secret in a text. The empty list means that no secrets are known in advance. */
+/** Replaces whatever looks like a secret in a text. */
 const redact = redactor([]);
 
 /** Matches the line `name: X` of an environment variable whose value is secret. kube-vip's `bgp_peers` has the peers' passwords. */

@@ -21,7 +21,6 @@ import { Skopeo } from "./skopeo";
 /**
  * Copies the images that the bundle lacks from their origins.
  *
- * @param directory the bundle's directory.
  * @param sources the images' references, such as `docker.io/team/app:1`.
  * @param previous the images that the bundle had before. If an image's origin fails now, the earlier copy is kept.
  * @returns the images, and their files relative to the bundle's directory.

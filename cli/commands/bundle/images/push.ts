@@ -23,7 +23,6 @@ import { Skopeo, type Remote } from "./skopeo";
 /**
  * Pushes the images that their mirrors lack, with the program skopeo.
  *
- * @param directory the bundle's directory.
  * @param sources the settings `registries` and `mirror`, which name the mirrors.
  * @throws Failure that names all images that failed, after the others are pushed.
  */
@@ -34,7 +33,7 @@ export function pushImages(
   passwords: RegistryPasswords,
 ): Promise<{ pushed: number; present: number }> {
   return Skopeo.with({ registries: sources.registries, passwords }, "mirror", async (skopeo) => {
-    // A result says whether the image had to be pushed. "pushed" is the word for the error message: "2 of 9 images cannot be pushed".
+    // A result says whether the image had to be pushed.
     const results = await forEachImage(images, "pushed", (image) =>
       pushImage(skopeo, path.join(directory, image.folder), image, targetOf(image, sources)),
     );

@@ -65,7 +65,6 @@ export async function gatherPackages(
   const sorted = [...packageByPath].sort(([a], [b]) => (a < b ? -1 : 1));
   const indexText = sorted.map(([poolPath, { record }]) => paragraphFor(poolPath, record)).join("");
   // Each new index is signed with a new key, which users must put into their stack files. So an unchanged index is kept.
-  // `suite` is the index's directory in the repository, and `fingerprint` identifies the key.
   const { suite, fingerprint } =
     previous !== undefined && (await hasIndex(directory, previous, indexText))
       ? previous
@@ -99,7 +98,7 @@ function groupsOf({ names, kubernetes, kubelets }: WantedPackages): string[][] {
 /** Lists the groups' packages and their dependencies. That takes seconds, so the result is cached until groups or apt's sources change. */
 async function resolveCached(apt: Apt, groups: readonly string[][]): Promise<ResolvedPackage[]> {
   const file = path.join(apt.cache, "resolved");
-  // The file has two lines: the cache key, and the result as JSON. `apt.state` is a digest of the contents of apt's sources.
+  // The file has two lines: the cache key, and the result as JSON.
   const cacheKey = sha256Of(JSON.stringify([apt.state, groups]));
   const [cachedKey, cachedJson] = readLocalFile(file)?.split("\n") ?? [];
   if (cachedKey === cacheKey && cachedJson !== undefined)

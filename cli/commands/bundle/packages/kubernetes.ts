@@ -45,7 +45,6 @@ export async function kubeadmImagesOf(version: string, cluster: Tree): Promise<s
   try {
     if (!fs.existsSync(unpacked)) {
       await withApt(kubernetesSources([minor(version)]), architecture, async (apt) => {
-        // The list has only kubeadm's own package. `origin` is the URL of its file.
         for (const { origin, sha256 } of await withoutDependencies(apt, `kubeadm=${version}-*`)) {
           note(`downloading kubeadm ${version}, to ask it for its images`);
           await apt.download(origin, inScratch("kubeadm.deb"), sha256);

@@ -29,7 +29,7 @@ export function kubeOneHosts(manifest: unknown, file: string): HostList {
   return { hosts, notImported: notImportedLine("settings", top.unreadKeys) };
 }
 
-/** Converts one entry of `hosts`. `target` is the SSH login at the host, and `jump` is the SSH login at its bastion. */
+/** Converts one entry of `hosts`. */
 function hostOf(entry: Section, file: string): Omit<WantedHost, "role"> {
   const user = entry.text("sshUsername") ?? "root";
   const bastion = entry.text("bastion");
@@ -37,14 +37,12 @@ function hostOf(entry: Section, file: string): Omit<WantedHost, "role"> {
   const bastionPort = entry.text("bastionPort");
   return {
     target: entry.target(
-      // `text` takes the first of these keys that has a value.
       entry.text("publicAddress", "privateAddress"),
       user,
       entry.text("sshPort"),
     ),
     name: entry.text("hostname"),
     address: entry.address("privateAddress"),
-    // A relative path is searched for in the manifest's directory, and in the directories above it.
     keyFile: keyFileFrom(file, entry.text("sshPrivateKeyFile")),
     jump: bastion === undefined ? undefined : entry.target(bastion, bastionUser, bastionPort),
   };
