@@ -4,12 +4,10 @@ import type { Tree } from "../../../config/common/tree";
 import { apiServerPort } from "../../../config/facts/ports";
 import { network } from "../../../config/schema/network";
 import type { Description } from "./description";
-import { ipv4SubnetIn, ipv6SubnetIn, isDualStack } from "./dualStack";
+import { ipv4SubnetIn, ipv6SubnetIn, isDualStack, subnetKeys } from "./dualStack";
 import { note } from "./findings";
 import type { FoundCluster } from "./foundCluster";
 import { endpointIn, isWithoutLoadBalancer, textAt } from "./record";
-
-const subnetKeys = ["podSubnet", "serviceSubnet"] as const;
 
 /**
  * Returns the settings that an adoption cannot change, with the values that they have in the cluster. The keys are paths, such as

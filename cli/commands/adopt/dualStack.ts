@@ -13,7 +13,8 @@ import { moveWorkloads, setKubeletArgument } from "./fixes";
 import type { FoundCluster, FoundNode } from "./foundCluster";
 import { endpointIn, textAt } from "./record";
 
-const subnetKeys = ["podSubnet", "serviceSubnet"] as const;
+/** The keys of the two networks, in kubeadm's `networking` and in the stack file. */
+export const subnetKeys = ["podSubnet", "serviceSubnet"] as const;
 
 /**
  * Returns the configuration with its IPv6 networks in the canonical spelling, which the stack file will have. Another spelling of the same

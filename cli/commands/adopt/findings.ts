@@ -32,6 +32,24 @@ export function findingIfAny(
   return names.length === 0 ? [] : [finding([...new Set(names)].join(", "))];
 }
 
+/** Returns one finding about these hosts, or no finding if there are none. */
+export function findingIfHosts(hosts: Hosts, finding: Finding): Finding[] {
+  return hosts.length === 0 ? [] : [{ ...finding, hosts }];
+}
+
+/** Announces a restart on one host at a time. With fewer hosts than `hostsForAvailability`, that makes the API unavailable. */
+export function rollingRestart(
+  hosts: Hosts,
+  hostsForAvailability: number,
+  what: string,
+): Finding[] {
+  const how =
+    hosts.length < hostsForAvailability
+      ? "; the API is unavailable meanwhile"
+      : ", one host at a time";
+  return findingIfHosts(hosts, restart(what + how));
+}
+
 /** Returns the same findings, attributed to these hosts. */
 export function about(hosts: Hosts, findings: readonly Finding[]): Finding[] {
   return findings.map((finding) => ({ ...finding, hosts }));

@@ -163,9 +163,5 @@ export function apiOf(host: FoundHost): FoundCluster["get"] {
       fix: `check \`kubectl get --raw ${path}\` there`,
     });
   };
-  return (path) => {
-    const answer = answers.get(path) ?? ask(path);
-    answers.set(path, answer);
-    return answer;
-  };
+  return (path) => answers.getOrInsertComputed(path, ask);
 }

@@ -2,6 +2,7 @@
 import { gt } from "semver";
 
 import { kubernetesPackages } from "../../../components/render/hosts/packages";
+import { objectionText } from "../../../config/common/failure";
 import { print, warn } from "../../shared/terminal/print";
 import { withProgress } from "../../shared/terminal/progress";
 import { cacheCharts, chartsToBundle } from "./charts";
@@ -23,8 +24,8 @@ export async function checkBundle(directory: string, options: SourceOptions): Pr
   const manifest = readManifest(directory);
   const damage = await withProgress("checking the files", damageIn(directory, manifest));
   const printIfAny = (heading: string, lines: readonly string[], fix: string): void => {
-    if (lines.length > 0)
-      print(`${heading}:`, ...[...lines, `fix: ${fix}`].map((line) => `  ${line}`));
+    const problem = [`${heading}:`, ...lines].join("\n  ");
+    if (lines.length > 0) print(objectionText({ problem, fix }));
   };
   printIfAny(`${directory} is damaged`, damageLines(damage, manifest), fixForDamage);
   if (damage.size === 0) print(`${directory} is whole. It is for ${purposeOf(manifest)}.`);

@@ -170,8 +170,7 @@ function proposal(settings: Tree, plugin: string): Tree {
  * `addons` are checked, which name the images to download.
  */
 function validated(file: StackFile): Spec {
-  const checksAllLocalFiles = false;
-  const { spec } = resolveSettings(file, { checksLocalFiles: checksAllLocalFiles });
+  const { spec } = resolveSettings(file, { checksLocalFiles: false });
   // `null` says that the secret `sshPrivateKey` is not known here.
   const problems = localFileProblems({ network: spec.network, addons: spec.addons }, null);
   if (problems.length === 0) return spec;

@@ -5,6 +5,7 @@ import { z } from "zod";
 
 import { Failure } from "../../../config/common/failure";
 import type { Tree } from "../../../config/common/tree";
+import type { Subnets } from "../../../config/facts/dualStack";
 import { isKubernetesNode, type Role } from "../../../config/facts/topology";
 import { kubernetes } from "../../../config/schema/kubernetes";
 import { network } from "../../../config/schema/network";
@@ -107,12 +108,6 @@ const carrierNat = new Netmask("100.64.0.0/10");
 
 /** Where to look for free networks, in this order: two private ranges that avoid Docker's first choices, and the range of carriers' NAT. */
 const pools = [new Netmask("10.128.0.0/9"), new Netmask("172.24.0.0/13"), carrierNat];
-
-/** The cluster's networks. */
-interface Subnets {
-  readonly podSubnet: string;
-  readonly serviceSubnet: string;
-}
 
 /**
  * Chooses the pod network and the service network. Each is the default, unless that is too small or overlaps a network in use.

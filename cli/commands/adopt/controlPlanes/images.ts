@@ -28,8 +28,7 @@ function imageOf(staticPod: StaticPod): Image {
 
 /** The tag of etcd's image that this version of kubeadm uses, according to our own table. etcd's image is last in the list. */
 function predictedEtcdTag(version: string): string {
-  const withEtcd = true;
-  return parseImage(kubeadmImages(version, {}, { withEtcd }).at(-1)).tag;
+  return parseImage(kubeadmImages(version, {}, { withEtcd: true }).at(-1)).tag;
 }
 
 /** The repository that most of these pods use. One must be chosen, because kubeadm's setting applies to all control plane nodes. */

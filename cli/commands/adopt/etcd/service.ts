@@ -3,8 +3,8 @@
 import { posix } from "node:path";
 
 import { asTree } from "../../../../config/common/tree";
-import { parseYamlValue } from "../../../../config/common/yamlDocument";
 import { sectionsIn } from "../../../shared/hosts/sections";
+import { yamlTree } from "../nodes/yamlTree";
 
 /** An etcd that systemd runs. */
 export interface Service {
@@ -103,15 +103,8 @@ function optionsInFile(text: string): Option[] {
       const name = key.startsWith("allowed-") ? `${prefix || "client-"}cert-${key}` : prefix + key;
       return [[name, [value].flat().join(",")] as const];
     });
-  try {
-    return flatten(
-      parseYamlValue(text, { version: "1.1", uniqueKeys: false, logLevel: "error" }),
-      "",
-    );
-  } catch {
-    // Somebody has broken the file since etcd read it. `kubeadm-ha adopt` reports a service without options as one that it cannot manage.
-    return [];
-  }
+  // If somebody has broken the file since etcd read it, the service has no options, and `adopt` reports that it cannot manage it.
+  return flatten(yamlTree(text), "");
 }
 
 /** Parses a unit with its drop-ins, as systemd does: a backslash continues a line, and an empty value resets a directive. */

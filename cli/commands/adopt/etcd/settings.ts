@@ -70,14 +70,22 @@ export function describeSettings(etcd: RunningEtcd): { settings: Tree; findings:
   };
 }
 
-/** Builds `etcd.service` from the lines that all members share. Directives that our unit has with the same value are left out. */
+/**
+ * Builds `etcd.service` from the lines that all members share. Directives that our unit has with the same value are left out. All variables
+ * go into the one directive `Environment`.
+ */
 function serviceSetting(sharedLines: ReadonlyMap<string, string>, version: string): Tree {
-  const { Environment: variables, ...directives } = unitDirectivesOf(sharedLines);
+  const directiveLines: string[] = [];
+  const variableLines: string[] = [];
+  for (const [name, line] of sharedLines) {
+    if (resourceDirectives.test(name)) directiveLines.push(line);
+    else variableLines.push(line);
+  }
   const ours = ourDirectives(version);
-  const differing = Object.entries(directives).filter(([name, value]) => ours.get(name) !== value);
+  const directives = [...assignmentsIn(directiveLines.join("\n"))];
   return {
-    ...Object.fromEntries(differing),
-    ...(variables !== undefined && { Environment: variables }),
+    ...Object.fromEntries(directives.filter(([name, value]) => ours.get(name) !== value)),
+    ...(variableLines.length > 0 && { Environment: variableLines.sort().join(" ") }),
   };
 }
 
@@ -132,21 +140,6 @@ function sharedBy(
   return new Map(
     [...first].filter(([name, value]) => others.every((entries) => entries.get(name) === value)),
   );
-}
-
-/** Turns the shared lines into directives of a systemd unit. All variables go into the one directive `Environment`. */
-function unitDirectivesOf(sharedLines: ReadonlyMap<string, string>): Record<string, string> {
-  const directiveLines: string[] = [];
-  const variableLines: string[] = [];
-  for (const [name, line] of sharedLines) {
-    if (resourceDirectives.test(name)) directiveLines.push(line);
-    else variableLines.push(line);
-  }
-  const variables = variableLines.sort().join(" ");
-  return {
-    ...Object.fromEntries(assignmentsIn(directiveLines.join("\n"))),
-    ...(variables !== "" && { Environment: variables }),
-  };
 }
 
 /** The directives of the unit that kubeadm-ha installs, without any of the user's settings. */

@@ -5,6 +5,7 @@ import { minor } from "semver";
 
 import { listAt, type Tree } from "../../../../config/common/tree";
 import { forAllHosts } from "../../../shared/hosts/pool";
+import { commonItems } from "../controlPlanes/settings";
 import type { Describer, Description, Finding } from "../description";
 import { isDualStack } from "../dualStack";
 import { about, merged, findingIfAny, note, obstacle, restart, unchecked } from "../findings";
@@ -17,7 +18,7 @@ import { inventoryOf, type Inventory } from "./inventory";
 import { readKubelet } from "./kubelet";
 import { readKubeletArguments } from "./kubeletArguments";
 import { describeKubeProxy } from "./kubeProxy";
-import { commonLeaves, isAmong, leavesOf, leafPathOf, treeOf, type Leaf } from "./leaves";
+import { isAmong, leavesOf, leafPathOf, treeOf, type Leaf } from "./leaves";
 import { readMetadata } from "./metadata";
 import { describePackages } from "./packages";
 import { dropRefusedSettings, type Accepted } from "./refused";
@@ -165,7 +166,7 @@ function machineRemarks(leaves: readonly Leaf[]): Finding[] {
 /** Puts what all nodes have into the shared settings, and the rest into the nodes' entries. */
 function describeSettings(nodes: readonly NodeReading[]): Description {
   const shared = new Map(
-    entryKeys.map((key) => [key, shareable(commonLeaves(nodes.map((node) => node[key].leaves)))]),
+    entryKeys.map((key) => [key, shareable(commonItems(nodes.map((node) => node[key].leaves)))]),
   );
   const entries = nodes.flatMap((node) => {
     const ownSettings = entryKeys.flatMap((key) =>

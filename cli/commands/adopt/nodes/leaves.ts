@@ -56,11 +56,6 @@ export function isZero(value: unknown): boolean {
   return !value || value === "0" || value === "0s" || isDeepStrictEqual(value, []);
 }
 
-/** The settings that all of these lists have. */
-export function commonLeaves([first = [], ...others]: readonly (readonly Leaf[])[]): Leaf[] {
-  return first.filter((leaf) => others.every((leaves) => isAmong(leaf, leaves)));
-}
-
 /** What adopt has read from the configuration of one program, such as containerd. */
 export interface ProgramSettings {
   readonly leaves: readonly Leaf[];

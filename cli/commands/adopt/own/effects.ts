@@ -4,7 +4,6 @@ import { X509Certificate } from "node:crypto";
 
 import { coerce, minor } from "semver";
 
-import { groupByNonEmptyKey } from "../../../../components/plan/groupByNonEmptyKey";
 import { encryptionArgument } from "../../../../components/render/kubernetes/encryption";
 import { specWithOverrides } from "../../../../config/facts/ownSettings";
 import { etcdHostsOf, loadBalancerHostsOf } from "../../../../config/facts/topology";
@@ -13,7 +12,7 @@ import type { Spec } from "../../../../config/schema/spec";
 import type { StackSettings } from "../../../../config/settings/stackSettings";
 import { encryptionFile } from "../../../../config/sources/controlPlaneFiles";
 import type { Finding } from "../description";
-import { note, restart } from "../findings";
+import { findingIfHosts, merged, note, restart, rollingRestart } from "../findings";
 import type { HostIdentity } from "./hostIdentity";
 import type { Keys } from "./keys";
 
@@ -47,56 +46,46 @@ export function effectsOf(
     ...(keys.lacksEtcdCa ? etcdCaEffects(spec) : []),
     ...findingIfHosts(
       controlPlanesWhere(runsOtherVersion),
-      "restart",
-      `the whole cluster changes to Kubernetes ${version}, which the stack file has and these API servers do not`,
+      restart(
+        `the whole cluster changes to Kubernetes ${version}, which the stack file has and these API servers do not`,
+      ),
     ),
     ...kubeletEffects(spec, hosts),
     ...findingIfHosts(
       controlPlanesWhere((node) => willRenew(spec, sectionOf(node, "pki/apiserver.crt"))),
-      "restart",
-      "the certificates are renewed, because the stack no longer knows when they are due: the controller manager, the scheduler, and up to Kubernetes 1.35 the API server",
+      restart(
+        "the certificates are renewed, because the stack no longer knows when they are due: the controller manager, the scheduler, and up to Kubernetes 1.35 the API server",
+      ),
     ),
     ...findingIfHosts(
       controlPlanesWhere(beginsToEncrypt),
-      "restart",
-      "the API server, twice, which begins to encrypt Secrets",
+      restart("the API server, twice, which begins to encrypt Secrets"),
     ),
     ...(spec.metricsServer ? [restart("metrics-server, with a new certificate")] : []),
     ...findingIfHosts(
       haproxyReloads ? loadBalancerHostsOf(spec).map(({ name }) => name) : [],
-      "note",
-      "HAProxy reloads its settings, and keeps its connections for up to 15 minutes",
+      note("HAProxy reloads its settings, and keeps its connections for up to 15 minutes"),
     ),
     ...findingIfHosts(
       spec.ssh.trustOnFirstUse
         ? [...logins].flatMap(([name, { hostKey }]) => (hostKey === undefined ? name : []))
         : [],
-      "note",
-      "the SSH host key was pinned in the state; this command has not checked it, and `pulumi up` trusts the one that it sees",
+      note(
+        "the SSH host key was pinned in the state; this command has not checked it, and `pulumi up` trusts the one that it sees",
+      ),
     ),
   ];
 }
 
 /** Returns the effects of giving an external etcd a new CA. That is necessary if the key of its CA was lost with the state. */
 function etcdCaEffects(spec: Spec): Finding[] {
-  // With fewer hosts than `hostsForAvailability`, the restart of one host makes the API unavailable.
-  const rollingRestart = (
-    hosts: readonly { readonly name: string }[],
-    hostsForAvailability: number,
-    problem: string,
-  ): Finding[] =>
-    findingIfHosts(
-      hosts.map(({ name }) => name),
-      "restart",
-      hosts.length < hostsForAvailability
-        ? `${problem}; the API is unavailable meanwhile`
-        : `${problem}, one host at a time`,
-    );
+  const namesOf = (hosts: readonly { readonly name: string }[]): string[] =>
+    hosts.map(({ name }) => name);
   const newCaText =
     "etcd gets a new CA, because the key of its previous one was only in the state; clients of your own need the new files in /etc/etcd/pki";
   return [
-    ...rollingRestart(etcdHostsOf(spec), 3, "etcd, twice, for its new CA"),
-    ...rollingRestart(spec.controlPlanes, 2, "the API server, for etcd's new CA"),
+    ...rollingRestart(namesOf(etcdHostsOf(spec)), 3, "etcd, twice, for its new CA"),
+    ...rollingRestart(namesOf(spec.controlPlanes), 2, "the API server, for etcd's new CA"),
     note(newCaText),
   ];
 }
@@ -112,14 +101,6 @@ function willRenew({ kubernetes }: Spec, certificate: string): boolean {
   return certificate !== "" && Date.parse(new X509Certificate(certificate).validTo) < limit;
 }
 
-function findingIfHosts(
-  hosts: readonly string[],
-  kind: Finding["kind"],
-  problem: string,
-): Finding[] {
-  return hosts.length === 0 ? [] : [{ kind, hosts, problem }];
-}
-
 /** What the first run does to workers whose kubelet has another version than the stack file gives them. */
 function kubeletEffects(spec: Spec, hosts: readonly HostIdentity[]): Finding[] {
   const effects = hosts.flatMap(({ host, role, sections }): Finding[] => {
@@ -129,12 +110,7 @@ function kubeletEffects(spec: Spec, hosts: readonly HostIdentity[]): Finding[] {
     if (role !== "worker" || running === undefined || running === wanted) return [];
     return [{ ...kubeletEffect(running, wanted), hosts: [host.name] }];
   });
-  // Workers with the same effect share one finding.
-  return groupByNonEmptyKey(effects, ({ problem }) => problem).flatMap(([, sameEffects]) => {
-    const [first] = sameEffects;
-    const workers = sameEffects.flatMap((effect) => effect.hosts);
-    return first === undefined ? [] : [{ ...first, hosts: workers }];
-  });
+  return merged(effects);
 }
 
 /** Returns what the run does to a kubelet that has the version `running`, and should have the version `wanted`. */

@@ -7,6 +7,7 @@ import type { Spec } from "../../../../config/schema/spec";
 import { runPulumi } from "../../../shared/project/pulumi";
 import { revealSecrets, type StateResource } from "../../../shared/project/state";
 import type { Finding } from "../description";
+import { findingIfHosts, note, obstacle, restart, rollingRestart } from "../findings";
 import type { HostIdentity } from "./hostIdentity";
 
 /** Derives the cluster's new id from its old one. Hosts check that relation: see `is_former_id` in components/scripts/host/adoptee.sh. */
@@ -41,11 +42,7 @@ export interface FormerState {
 
 /** Reads a stack's state of format 1. @throws Failure with Pulumi's message. */
 export async function readFormerState(stack: string): Promise<FormerState> {
-  return formerStateIn(await runPulumi(["stack", "export", "--show-secrets", "--stack", stack]));
-}
-
-/** Reads a state of format 1 from what `pulumi stack export --show-secrets` prints. */
-function formerStateIn(exported: string): FormerState {
+  const exported = await runPulumi(["stack", "export", "--show-secrets", "--stack", stack]);
   const { deployment } = JSON.parse(exported) as {
     deployment: { resources: Partial<StateResource>[] };
   };
@@ -84,65 +81,47 @@ export function firstFormatFindings(
   allHosts: readonly HostIdentity[],
 ): Finding[] {
   const firstFormatHosts = allHosts.filter(({ sections }) => sections.has("first-format"));
-  const findingIfHosts = (
-    affected: readonly HostIdentity[],
-    finding: Omit<Finding, "hosts">,
-  ): Finding[] =>
-    affected.length === 0 ? [] : [{ ...finding, hosts: affected.map(({ host }) => host.name) }];
+  const namesOf = (hosts: readonly HostIdentity[]): string[] => hosts.map(({ host }) => host.name);
   const withRole = (...roles: Role[]): HostIdentity[] =>
     firstFormatHosts.filter(({ role }) => roles.includes(role));
-  const restartFinding = (affected: readonly HostIdentity[], problem: string): Finding[] =>
-    findingIfHosts(affected, { kind: "restart", problem });
-  // With fewer hosts than `hostsForAvailability`, restarting one of them makes the API unavailable.
-  const rollingRestartFinding = (
-    affected: readonly HostIdentity[],
-    hostsForAvailability: number,
-    problem: string,
-  ): Finding[] =>
-    restartFinding(
-      affected,
-      `${problem}${affected.length < hostsForAvailability ? "; the API is unavailable meanwhile" : ", one host at a time"}`,
-    );
   const nodes = withRole("control-plane", "worker");
   const isOtherCluster =
     state !== undefined && idAfterFirstFormat(state.clusterId ?? "") !== clusterId;
   return [
     ...findingIfHosts(
-      isOtherCluster ? allHosts.filter(({ role }) => role === "control-plane") : [],
-      {
-        kind: "obstacle",
-        problem: "the stack's state is that of another cluster than the one that runs here",
-        fix: "correct the addresses in the stack file, or choose the right stack",
-      },
+      isOtherCluster ? namesOf(allHosts.filter(({ role }) => role === "control-plane")) : [],
+      obstacle(
+        "the stack's state is that of another cluster than the one that runs here",
+        "correct the addresses in the stack file, or choose the right stack",
+      ),
     ),
     // A host prints the section "member" once it has joined, and "edited" with the files that are newer than its join.
     ...findingIfHosts(
-      [...nodes, ...withRole("etcd")].filter(({ sections }) => !sections.has("member")),
-      {
-        kind: "obstacle",
-        problem: "has not finished its join",
-        fix: "let `pulumi up` succeed with your previous version of kubeadm-ha first",
-      },
+      namesOf([...nodes, ...withRole("etcd")].filter(({ sections }) => !sections.has("member"))),
+      obstacle(
+        "has not finished its join",
+        "let `pulumi up` succeed with your previous version of kubeadm-ha first",
+      ),
     ),
-    ...nodes.flatMap((node) => {
-      const editedFiles = node.sections.get("edited")?.trim().split("\n");
+    ...nodes.flatMap(({ host, sections }) => {
+      const editedFiles = sections.get("edited")?.trim().split("\n");
       if (editedFiles === undefined) return [];
-      return findingIfHosts([node], {
-        kind: "note",
-        problem: `changed after the join, and OVERWRITTEN by the first run: ${editedFiles.join(", ")}`,
-        fix: "move your edits into the stack file first (kubeadm-ha/docs/operate/changing-settings.md)",
-      });
+      return note(
+        `changed after the join, and OVERWRITTEN by the first run: ${editedFiles.join(", ")}`,
+        "move your edits into the stack file first (kubeadm-ha/docs/operate/changing-settings.md)",
+        [host.name],
+      );
     }),
-    ...rollingRestartFinding(withRole("etcd"), 3, "etcd"),
-    ...rollingRestartFinding(
-      withRole("control-plane"),
+    ...rollingRestart(namesOf(withRole("etcd")), 3, "etcd"),
+    ...rollingRestart(
+      namesOf(withRole("control-plane")),
       2,
       `${spec.etcd.topology === "stacked" ? "etcd, " : ""}the API server, the controller manager and the scheduler`,
     ),
-    ...restartFinding(nodes, "containerd and the kubelet, but not your pods"),
-    ...restartFinding(
-      spec.network.cni.plugin === "flannel" ? nodes : [],
-      "flannel, one node at a time; it then uses the interface with the node's address",
+    ...findingIfHosts(namesOf(nodes), restart("containerd and the kubelet, but not your pods")),
+    ...findingIfHosts(
+      spec.network.cni.plugin === "flannel" ? namesOf(nodes) : [],
+      restart("flannel, one node at a time; it then uses the interface with the node's address"),
     ),
   ];
 }

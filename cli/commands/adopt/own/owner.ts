@@ -123,17 +123,15 @@ function memberFindings(
   const entries = [...hostEntriesOf(spec), ...lostHosts].map(({ host }) => host);
   return [...members].flatMap(([name, { address, generation }]): Finding[] => {
     const entry = entries.find((host) => host.name === name);
-    const obstacle = (problem: string, fix: string): Finding[] => [
-      { kind: "obstacle", hosts: [name], problem, fix },
-    ];
+    const refusal = (problem: string, fix: string): Finding[] => [obstacle(problem, fix, [name])];
     if (entry === undefined) {
-      return obstacle(
+      return refusal(
         `is missing in the stack file, so \`pulumi up\` would remove this ${kind} from the cluster`,
         `add its entry, with the address ${address}; if the machine no longer exists, with \`gone: true\``,
       );
     }
     if (entry.generation >= generation) return [];
-    return obstacle(
+    return refusal(
       "has a later generation than in the stack file, so `pulumi up` would take it for a replaced machine",
       `set \`generation: ${generation}\` in its entry`,
     );
@@ -166,12 +164,9 @@ function restoreFindings({ spec }: StackSettings, hosts: readonly HostIdentity[]
   const id = restoreId(spec.restore);
   if (id === "" || hosts.some(({ sections }) => sections.get("restored")?.trim() === id)) return [];
   return [
-    {
-      kind: "obstacle",
-      hosts: [],
-      problem:
-        "the section `restore` is not that of the cluster's last restore, so `pulumi up` would replace etcd's data",
-      fix: "remove the section; if you want to restore, add it again after this command",
-    },
+    obstacle(
+      "the section `restore` is not that of the cluster's last restore, so `pulumi up` would replace etcd's data",
+      "remove the section; if you want to restore, add it again after this command",
+    ),
   ];
 }

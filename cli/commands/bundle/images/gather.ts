@@ -47,11 +47,9 @@ export function gatherImages(
       reserveMirrorName(imageByMirrorName, { source, digest });
 
       const imageDirectory = imageDirectoryOf(digest);
-      const copying =
-        copyByDigest.get(digest) ??
-        download(skopeo, source, digest, path.join(directory, imageDirectory));
-      copyByDigest.set(digest, copying);
-      const copy = await copying;
+      const copy = await copyByDigest.getOrInsertComputed(digest, () =>
+        download(skopeo, source, digest, path.join(directory, imageDirectory)),
+      );
       requireArchitectures(copy.platforms, architectures);
       for (const file of copy.files) files.add(`${imageDirectory}/${file}`);
       // The platform linux/arm64 gives the architecture arm64. Other systems, such as Windows, are left out.

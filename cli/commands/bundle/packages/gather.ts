@@ -17,8 +17,6 @@ import { withDependencies, type ResolvedPackage } from "./resolve";
 import { hasIndex, indexFiles, writeIndex } from "./signedIndex";
 import { sourcesOf, type WantedPackages } from "./systems";
 
-export type { WantedPackages };
-
 /** The programs that the code in this directory runs. */
 export const packagePrograms: readonly Program[] = [
   "apt-get",

@@ -122,9 +122,7 @@ export class Inventory {
 
   /** Returns a group, and creates it if it is new. */
   private group(name: string): Group {
-    const group = this.groups.get(name) ?? { hosts: new Set(), children: new Set(), variables: {} };
-    this.groups.set(name, group);
-    return group;
+    return this.groups.getOrInsert(name, { hosts: new Set(), children: new Set(), variables: {} });
   }
 }
 
