@@ -13,7 +13,8 @@ import { moveWorkloads, setKubeletArgument } from "./fixes";
 import type { FoundCluster, FoundNode } from "./foundCluster";
 import { endpointIn, textAt } from "./record";
 
-const subnetKeys = ["podSubnet", "serviceSubnet"] as const;
+/** The keys of the two networks, in kubeadm's `networking` and in the stack file. */
+export const subnetKeys = ["podSubnet", "serviceSubnet"] as const;
 
 /**
  * Returns the configuration with its IPv6 networks in the canonical spelling, which the stack file will have. Another spelling of the same
@@ -44,8 +45,8 @@ export function isDualStack(configuration: Tree): boolean {
 }
 
 /**
- * Returns the obstacles, which prevent a takeover, in a cluster's IP families. These are refused: IPv6 alone or first, IPv6 for only pods
- * or only Services, and a Node without IPv6 in a cluster with dual stack.
+ * Refuses these IP families: IPv6 alone or first, IPv6 for only pods or only Services, and a Node without IPv6 in a cluster with dual
+ * stack.
  */
 export function familyRefusals(
   configuration: Tree,

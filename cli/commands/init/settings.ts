@@ -5,6 +5,7 @@ import { z } from "zod";
 
 import { Failure } from "../../../config/common/failure";
 import type { Tree } from "../../../config/common/tree";
+import type { Subnets } from "../../../config/facts/dualStack";
 import { isKubernetesNode, type Role } from "../../../config/facts/topology";
 import { kubernetes } from "../../../config/schema/kubernetes";
 import { network } from "../../../config/schema/network";
@@ -25,11 +26,7 @@ const portOnControlPlanes = 8443;
 /** The defaults of the section `network`, which the new file leaves out. */
 const defaults = network.parse({});
 
-/**
- * Returns the settings of the new stack file, before validation: the proposals, overridden by the user's choices.
- *
- * @param overrides the user's choices. `overrides.get(path, schema)` returns one of them, or `undefined` if the user has not set it.
- */
+/** Returns the settings of the new stack file, before validation: the proposals, overridden by the user's choices. */
 export function settingsOf(
   { hosts, access }: Survey,
   overrides: Overrides,
@@ -37,7 +34,6 @@ export function settingsOf(
 ): Tree {
   const virtualIp = overrides.get("loadBalancer.virtualIp", machineAddress);
   const names = namesOf(hosts);
-  // Reservations set memory and CPU aside for the system and the control plane. `shared` is for all nodes, and `ofNode` for one entry.
   const reservations = reservationsFor(hosts, overrides);
   // Builds the stack file's entries for all hosts of a role.
   const entriesOf = (role: Role): Tree[] =>
@@ -76,7 +72,6 @@ export function settingsOf(
     },
   );
   const version = overrides.get("kubernetes.version", kubernetes.shape.version);
-  // `containerd.io` is Docker's package of containerd, as opposed to the distribution's.
   const hasContainerdIo = version !== undefined && proposesContainerdIo(hosts, version, overrides);
   const controlPlanes = entriesOf("control-plane");
   const balancerCount = balancers.length > 0 ? balancers.length : controlPlanes.length;
@@ -113,12 +108,6 @@ const carrierNat = new Netmask("100.64.0.0/10");
 
 /** Where to look for free networks, in this order: two private ranges that avoid Docker's first choices, and the range of carriers' NAT. */
 const pools = [new Netmask("10.128.0.0/9"), new Netmask("172.24.0.0/13"), carrierNat];
-
-/** The cluster's networks. */
-interface Subnets {
-  readonly podSubnet: string;
-  readonly serviceSubnet: string;
-}
 
 /**
  * Chooses the pod network and the service network. Each is the default, unless that is too small or overlaps a network in use.

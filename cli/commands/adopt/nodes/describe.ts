@@ -5,6 +5,7 @@ import { minor } from "semver";
 
 import { listAt, type Tree } from "../../../../config/common/tree";
 import { forAllHosts } from "../../../shared/hosts/pool";
+import { commonItems } from "../controlPlanes/settings";
 import type { Describer, Description, Finding } from "../description";
 import { isDualStack } from "../dualStack";
 import { about, merged, findingIfAny, note, obstacle, restart, unchecked } from "../findings";
@@ -17,7 +18,7 @@ import { inventoryOf, type Inventory } from "./inventory";
 import { readKubelet } from "./kubelet";
 import { readKubeletArguments } from "./kubeletArguments";
 import { describeKubeProxy } from "./kubeProxy";
-import { commonLeaves, isAmong, leavesOf, leafPathOf, treeOf, type Leaf } from "./leaves";
+import { isAmong, leavesOf, leafPathOf, treeOf, type Leaf } from "./leaves";
 import { readMetadata } from "./metadata";
 import { describePackages } from "./packages";
 import { dropRefusedSettings, type Accepted } from "./refused";
@@ -47,7 +48,6 @@ function isMachineSpecific(leaf: Leaf): boolean {
 
 /** What `readNode` finds on one node. Under each of `entryKeys`, such as `kubelet`, it has the leaves that a stack file accepts. */
 interface NodeReading extends Readonly<Record<EntryKey, Accepted>> {
-  /** What the step `read-node` has printed. */
   readonly inventory: Inventory;
   readonly containerd: Containerd & { readonly openFiles?: number };
   /** The Node's labels and taints, as they go into its entry. */
@@ -115,7 +115,6 @@ async function readNode(
     ...treeOf(found.leaves),
     ...(keepsCgroupV1 && { failCgroupV1: false }),
   });
-  // A `base_runtime_spec` that only limits open files is replaced by that limit, `openFiles`.
   const containerd = await withoutRuntimeSpec(inventory, readContainerd(inventory, cluster));
   const settings = {
     kubelet: dropRefusedSettings("kubernetes.kubelet", { ...found, leaves }, version),
@@ -167,7 +166,7 @@ function machineRemarks(leaves: readonly Leaf[]): Finding[] {
 /** Puts what all nodes have into the shared settings, and the rest into the nodes' entries. */
 function describeSettings(nodes: readonly NodeReading[]): Description {
   const shared = new Map(
-    entryKeys.map((key) => [key, shareable(commonLeaves(nodes.map((node) => node[key].leaves)))]),
+    entryKeys.map((key) => [key, shareable(commonItems(nodes.map((node) => node[key].leaves)))]),
   );
   const entries = nodes.flatMap((node) => {
     const ownSettings = entryKeys.flatMap((key) =>
@@ -178,7 +177,6 @@ function describeSettings(nodes: readonly NodeReading[]): Description {
     const entry = { ...node.metadata, ...treeOf(ownSettings) };
     return Object.keys(entry).length > 0 ? [[node.inventory.host.name, entry] as const] : [];
   });
-  // `unknown` has the paths of keys that our validation does not know. The stack file must list them in `allowUnknownKeys`.
   const unknown = nodes.flatMap((node) => entryKeys.flatMap((key) => node[key].unknown));
   const allowUnknownKeys = ["kubernetes", "containerd"].flatMap((section) => {
     const value = [...new Set(unknown.filter((path) => path.startsWith(`${section}.`)))];
