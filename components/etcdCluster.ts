@@ -180,7 +180,6 @@ export class EtcdCluster extends LastingPart implements ExternalEtcd {
       "certificates-etcd",
       {
         ...this.etcdPki.hostCertificates(host.name),
-        // `droppedKeys` lists the keys that rotations have retired. With that list, a host refuses a run from an outdated state.
         ...this.args.pki.droppedKeys,
         BACKUP_SETTINGS: this.args.backupSettings,
       },
@@ -210,7 +209,6 @@ export class EtcdCluster extends LastingPart implements ExternalEtcd {
     initialized: remote.Command,
   ): remote.Command | undefined {
     const { name, args } = this;
-    // `prepareRestore` registers the steps that stop etcd. They wait for everything else that can fail: Pulumi starts no step after a
     // failure, and etcd would stay stopped.
     const after = [initialized, ...args.hosts.prepared, ...args.endpointReady];
     const options = { parent: this, after, state: args.state, config: args.config };

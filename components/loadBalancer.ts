@@ -91,7 +91,6 @@ export class LoadBalancer extends LastingPart {
           JOINED: pulumi.all(controlPlanes.map(({ uid }) => uid)).apply((uids) => uids.join(" ")),
         },
         dependsOn: [...this.configured, ...controlPlanes.map(({ joined }) => joined), ...smokeTest],
-        // The step prints no secret, so its warnings can be shown.
         publicOutput: true,
       }),
     );

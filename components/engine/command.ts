@@ -1,5 +1,5 @@
-// Turns a step, which is a script that runs on one host over SSH, into a `remote.Command` of Pulumi's command plugin. The step's parameters
-// are shell assignments on the Command's standard input, so Pulumi runs the step again whenever a parameter changes.
+// Turns a step into a `remote.Command` of Pulumi's command plugin. The step's parameters are shell assignments on the Command's standard
+// input, so Pulumi runs the step again whenever a parameter changes.
 import { remote, type types } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 
@@ -126,7 +126,6 @@ export function runStep<S extends OrdinaryStep>(
 /**
  * Creates every `remote.Command` of the project, with the options that all share (docs/develop/design.md#steps-and-their-input).
  * `create` and `delete` are the command lines that run on the host when Pulumi creates or deletes the Command.
- * `hooksOption` picks some of the cluster's resource hooks (hooks.ts), and returns them as a resource option.
  */
 export function command(
   name: string,
@@ -138,8 +137,7 @@ export function command(
   // A Command without `create` is registered, but runs nothing now. Examples are the teardown, and the steps of a host in maintenance.
   const connects = create !== undefined && !target.isOutOfReach;
   const hasDelete = inputs.delete !== undefined;
-  // `runParameters` may add BASELINE, which makes a step record what it has set up, and REPEATED, which is the number from `repeats`.
-  // The Command `host-key` is not a step. It only reads the host's SSH key from a file, and gets neither parameter.
+  // The Command `host-key` is not a step. It only reads the host's SSH key from a file.
   const runValues =
     step === "host-key" ? {} : runParameters(step, target.host.name, target.repeats);
   const stdin = pulumi.concat(assignments(runValues), inputs.stdin);
@@ -153,8 +151,8 @@ export function command(
     }),
   };
   const merged = [
-    // `inOrder` records in the ledger that the step has begun, and fails the step if an earlier step is not done. It precedes the hook that
-    // waits for SSH in `optionsOnHost`, so that a step whose host does not answer counts as begun and failed.
+    // `inOrder` precedes the hook that waits for SSH in `optionsOnHost`, so that a step whose host does not answer counts as begun and
+    // failed.
     connects ? hooksOption(placement.parent, ({ ledger }) => ledger.inOrder()) : {},
     optionsOnHost(target, placement, { name, step, connects, hasDelete }),
     connects ? hooksOption(placement.parent, ({ status }) => status.of(name, step)) : {},
@@ -207,10 +205,8 @@ export function optionsOnHost(
     dependsOn: dependsOn.filter((resource) => resource !== undefined),
     ...(isOutOfReach && {
       ignoreChanges: ["*"],
-      // This hook refuses `pulumi up --replace` for the resource, and gives the maintenance as the reason.
       ...hooksOption(parent, (hooks) => hooks.keep("maintenance")),
     }),
-    // These hooks wait for the SSH server, and retry or explain a failed connection.
     ...(connects &&
       hooksOption(parent, (hooks) => hooks.connection.of(name, { host, step }, hasDelete))),
   };

@@ -1,5 +1,5 @@
-// Registers a host's step `prepare`, which installs packages, images and the scripts of all later steps. The step's "program" is one large
-// bash file that contains those scripts. The program is uploaded by SFTP if the host allows that, and otherwise sent on standard input.
+// Registers a host's step `prepare`, which installs packages, images and the scripts of all later steps. Its program is uploaded by SFTP if
+// the host allows that, and otherwise sent on standard input.
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -51,7 +51,7 @@ export function runPreparation<S extends PrepareStep>(
   { parent, dependsOn }: Pick<StepOptions, "parent"> & { dependsOn: readonly pulumi.Resource[] },
 ): remote.Command {
   const uploadName = `${prefix}-upload`;
-  // A host in maintenance (`isOutOfReach`) is not contacted, so it has an upload only if the state has one already.
+  // A host in maintenance is not contacted, so it has an upload only if the state has one already.
   const shouldUpload = target.isOutOfReach ? wasUploaded : acceptsUpload;
   // This returns a list with the upload, or an empty list if the program goes on standard input.
   const registerUploads = async (): Promise<remote.CopyToRemote[]> => {
@@ -79,7 +79,6 @@ export function runPreparation<S extends PrepareStep>(
     { parent, dependsOn: [claim, ...dependsOn], options: { dependsOn: uploads } },
     {
       create: standardInputStep(step, target.host.login.user),
-      // The program's text comes after the parameters.
       stdin: standardInput(step, target, parameters, { after: programText }),
     },
   );

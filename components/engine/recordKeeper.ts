@@ -8,7 +8,6 @@ import { hooksOption } from "./hooks";
  */
 export abstract class RecordKeeper extends pulumi.ComponentResource {
   protected constructor(type: string, name: string, opts: pulumi.ComponentResourceOptions) {
-    // This hook refuses `pulumi up --replace`.
     const replacementHook = hooksOption(opts.parent, (hooks) => hooks.keep("record"));
     super(type, name, {}, { ...opts, ...replacementHook });
   }

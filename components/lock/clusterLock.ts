@@ -201,8 +201,7 @@ export class ClusterLock {
     let hasAskedApi = false;
     for (const host of this.controlPlanes()) {
       this.askedAt = Date.now();
-      // `ask` returns the output as lines of fields. The last line that is not empty is the answer: a state, and then either the holder
-      // and two times, or the reason for a failure.
+      // The last line that is not empty is the answer: a state, and then either the holder and two times, or the reason for a failure.
       const fields = await host.ask(this.request("take")).then(
         (lines) => lines.findLast(([word]) => word !== "") ?? [],
         (error: Error) => ["failed", error.message],

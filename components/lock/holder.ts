@@ -1,5 +1,4 @@
-// Only one operation at a time may change a cluster: the holder of the cluster's lock. This file names the holder, so that whoever is
-// refused the lock can tell who has it.
+// Names the holder of the cluster's lock, so that whoever is refused the lock can tell who has it.
 import { randomBytes } from "node:crypto";
 import { hostname, userInfo } from "node:os";
 

@@ -1,5 +1,4 @@
-// The cluster's lock keeps two runs or commands from changing a cluster at once. It is a Lease in Kubernetes, which the step `lock-cluster`
-// handles on a control plane node. This file runs that step with the program `ssh`, both for the CLI and for the Pulumi program.
+// Runs the step `lock-cluster` with the program `ssh`, both for the CLI and for the Pulumi program.
 import { execFile, spawnSync } from "node:child_process";
 
 import { etcdMembersOf, loadBalancerHostsOf } from "../../config/facts/topology";

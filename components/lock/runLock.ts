@@ -1,5 +1,4 @@
-// Makes `pulumi up` hold the cluster's lock while it changes hosts (docs/develop/design.md#the-clusters-lock). The lock is a Lease in the
-// Kubernetes API, which is reached over SSH. It keeps two runs or commands from changing the cluster at the same time.
+// Makes `pulumi up` hold the cluster's lock while it changes hosts (docs/develop/design.md#the-clusters-lock).
 import { AsyncResource } from "node:async_hooks";
 
 import * as pulumi from "@pulumi/pulumi";
@@ -57,7 +56,7 @@ export async function lockForRun(
   const lock = new ClusterLock({
     operation: "pulumi up",
     hosts: () => hosts,
-    // A command such as `kubeadm-ha upgrade` has the lock already, and passes its holder's name to the runs that it starts.
+    // A command such as `kubeadm-ha upgrade` has the lock already.
     inherited: process.env[holderVariable] || undefined,
     refusal: (text) => new pulumi.RunError(text),
     // Inside a hook, `pulumi.log` only finds the engine if it is bound to the async context that created the cluster.
@@ -79,8 +78,8 @@ export async function lockForRun(
   beforeEachStep(component, async (step) => {
     const hasLock = await takeOnce();
     if (readOnlySteps.includes(step)) return;
-    // `confirm` throws if another operation has taken the lock meanwhile. Two kinds of run go on even then, because they must not stop
-    // halfway: a restore, and a run that began without the lock, which repairs a cluster that is down.
+    // Two kinds of run go on even if they lose the lock, because they must not stop halfway: a restore, and a run that began without the
+    // lock, which repairs a cluster that is down.
     const stopsIfLockIsLost = hasLock && config.spec.restore === undefined;
     await lock.confirm(stopsIfLockIsLost);
   });

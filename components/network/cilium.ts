@@ -47,7 +47,6 @@ export function ciliumManifest(cilium: CiliumSpec, spec: Spec): string {
     objects.find(({ kind }) => kind === "ConfigMap")?.data ?? {},
     configurationOf(cilium, spec),
   );
-  // Cilium reads its ConfigMap only at its start. The pods get a digest of it as an annotation, so that a change replaces them.
   const annotated = { metadata: { annotations: configurationAnnotation(JSON.stringify(data)) } };
   const configuredWorkload = (object: ChartObject, image: string): Tree =>
     merge(object, {
@@ -116,7 +115,6 @@ function containersOf(object: ChartObject, image: string, { mtu }: CiliumSpec, s
         ...container.env.map((variable) =>
           variable.name in endpoint ? { ...variable, value: endpoint[variable.name] } : variable,
         ),
-        // With `failover: fast`, these variables make the client give up a dead connection to the API sooner.
         ...clientEnvironmentOf(spec),
       ],
     }),

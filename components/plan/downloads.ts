@@ -51,7 +51,7 @@ export function downloadersOf(
   if (!hasMirror(wanted.spec) && rollback === undefined) return undefined;
   const downloadsAgain = (entry: HostEntry): boolean => {
     const { name } = entry.host;
-    // `state.applied` returns the parameters of a step's last success. Only `downloadParameters` are compared, so `clusterId` can be empty.
+    // Only `downloadParameters` are compared, so `clusterId` can be empty.
     const before = state.applied(`${name}-prepare`) ?? {};
     const after: Applied<PrepareStep> = prepareParameters({
       ...entry,
@@ -64,7 +64,6 @@ export function downloadersOf(
     const nextFiles = wanted.registryFiles ?? previousFiles;
     const changesRegistries = isKubernetesNode(entry.role) && previousFiles !== nextFiles;
     const changesDownloads = downloadParameters.some((key) => before[key] !== after[key]);
-    // `repeated` has the hosts that repeat their steps after an unfinished run.
     return repeated.has(name) || changesDownloads || changesRegistries;
   };
   const newMachines = [...addedHosts, ...replacedHosts];

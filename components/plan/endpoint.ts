@@ -2,8 +2,7 @@
 // hosts. A move takes two runs. In the first, the stack file keeps the old load balancer as `formerLoadBalancer`, and both endpoints work.
 // In the second, that section is removed, and the old endpoint is given up.
 //
-// The functions take a `Situation`: `state` is what earlier runs have done, and `wanted` is what the stack file asks for now.
-// `state.applied(STEP)` returns the parameters of that step's last success. The step `leave-endpoint` records how far a move has come.
+// The step `leave-endpoint` records how far a move has come.
 import type { Objection } from "../../config/common/failure";
 import { ingressAddon } from "../../config/constants/builtInAddons";
 import { formerEndpointText } from "../../config/facts/formerLoadBalancer";
@@ -56,7 +55,6 @@ function isApiServerAddress({ state }: Situation, endpoint: string): boolean {
 /** Lists the move itself, the end of the former endpoint, and control plane nodes that get or lose a load balancer. */
 export function endpointActions(situation: Situation): Action[] {
   const { state, wanted, stayingHosts } = situation;
-  // `stayingHosts` are the hosts that are in the cluster before and after this run, except those in maintenance.
   const controlPlanes = namesOf(stayingHosts, "control-plane");
   const wantsBalancers = loadBalancerOfRole("control-plane", wanted.spec) !== undefined;
   // The step `<node>-configure` sets up a load balancer. A control plane node only has that step if it is a load balancer, too.
@@ -204,7 +202,7 @@ function issuerRefusals({ state, wanted }: Situation, present: string): Objectio
   const pattern = new RegExp(mentionPattern(present, wanted.kubeadm.endpoint));
   const issuersIn = (update: NodeUpdate = {}): string[] =>
     nodeSettings(update)["kube-apiserver"]["service-account-issuer"]?.split(",") ?? [];
-  // `effective` has the settings with the values that `profile` and `failover` add. The step `<node>-update` has a node's arguments.
+  // The step `<node>-update` has a node's arguments.
   const dependsOnEndpoint = wanted.effective.controlPlanes.some((node) => {
     const before = issuersIn(state.applied(`${node.name}-update`));
     const after = issuersIn(wantedUpdate(state, wanted, node));

@@ -1,5 +1,4 @@
 // Compares the hosts in Pulumi's state with those of the stack file: which stay, come and go. A member is a host that has joined.
-// A `StackHost` is a host as the state remembers it, and a `HostEntry` is a host in the stack file, which `Wanted` holds.
 import { hostEntriesOf, type HostEntry, type Role } from "../../config/facts/topology";
 import type { StackHost, StackState } from "../state/state";
 import type { Wanted } from "./wanted";

@@ -26,7 +26,6 @@ export function nodeSettings(parameters: NodeUpdate): Readonly<Record<NodeServic
   return {
     "kube-apiserver": {
       ...podSettings("kube-apiserver"),
-      // The second argument of `flattened` is the name under which the plan shows the value.
       ...flattened(valueAt(cluster, "etcd.external.endpoints"), "etcd's members"),
     },
     "kube-controller-manager": podSettings("kube-controller-manager"),

@@ -125,12 +125,12 @@ export function onHosts(hosts: readonly string[], services: readonly Service[]):
  * @param before the step's parameters in the last run. `after` has those of this run.
  */
 export function reasonsFor(service: Service, step: Step, before: object, after: object): string[] {
-  // `writtenValues` gives the parameters as the script gets them. For example, an empty optional parameter equals a missing one.
+  // Compared as the script gets them, an empty optional parameter equals a missing one.
   const was = writtenValues(step, before);
   const is = writtenValues(step, after);
   const reasons: string[] = [];
   for (const [name, { effect }] of Object.entries(parameterTableOf(step))) {
-    // A parameter's `effect` (steps/definition.ts) is an object `{ service, why }` only if a change of the parameter restarts a service.
+    // Only the effect of a parameter that restarts a service is an object.
     const concernsService = typeof effect === "object" && effect.service === service;
     if (concernsService && was[name] !== is[name]) reasons.push(effect.why);
   }

@@ -1,8 +1,5 @@
 // Assembles the plan: what a run will do, what it warns of, and why it may be refused. The Pulumi program calls `planOf` before it
 // registers any step. The lines come from actions/, and the refusals from refusals/.
-//
-// A line is an `Action`, and a warning or a refusal is an `Objection`. Each is derived from a `Situation`, which has Pulumi's `state`, what
-// the stack file asks for (`wanted`), and the hosts that come, stay and go.
 import type { Objection } from "../../config/common/failure";
 import { heldPoolsOf } from "../../config/facts/pools";
 import type { StackState } from "../state/state";
@@ -89,7 +86,6 @@ const warningSources = [
 /**
  * Compares what the stack has with what the stack file asks for. It reads nothing but its arguments.
  *
- * @param unfinished the parts that an interrupted or failed run may have left half done. A part is a host, the cluster or the add-ons.
  * @returns `plan`, which the user sees, `rollout`, which has the nodes' turns, and `ingressMove`. The other two are for
  *   `kubeadm-ha plan --live`: `downloaders` are the hosts that download something, and `questions` are what to ask the running cluster.
  */
@@ -106,7 +102,6 @@ export function planOf(
 } {
   const situation = situationOf(state, wanted);
   const { actions, disturbing, appliesAddons } = actionsOf(situation, unfinished);
-  // These pools keep their kubelets at an older version than the control plane's. The plan lists them as `behind`.
   const heldPools = heldPoolsOf(wanted.spec);
   const losses = lossesOf(situation);
   const plan = {
@@ -177,7 +172,7 @@ function actionsOf(
 }
 
 function refusalsOf(situation: Situation): Objection[] {
-  // These two always apply. `parentRefusals` refuses a changed Pulumi parent, for which Pulumi would erase the cluster and create another.
+  // These two always apply.
   const refusals = [...parentRefusals(situation), ...situation.wanted.keys.refusals];
   // The other checks concern changes, so they need a cluster that has been created or taken over.
   if (situation.clusterExists)
@@ -200,7 +195,6 @@ function repetitionActions(
   { stayingHosts, wanted, hasOnlyOne }: Situation,
   { repeated }: Unfinished,
 ): Action[] {
-  // `repeated` has the parts whose steps run again: the names of hosts, `clusterPart` and `addonsPart`.
   const entries = stayingHosts.filter(({ host }) => repeated.has(host.name));
   const hosts = entries.map(({ host }) => host.name);
   const otherParts = [clusterPart, addonsPart].filter((part) => repeated.has(part));

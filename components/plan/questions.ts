@@ -1,6 +1,5 @@
 // Prepares what `kubeadm-ha plan --live` asks the running cluster about a rollback, a restore and Ingresses. Only the Pulumi program knows
 // the cluster's settings, so it writes these questions into the plan, and the CLI asks them.
-// A `Situation` has Pulumi's `state`, and the settings that the run is to apply (`wanted`). `replacesEtcdData` means that a restore is due.
 import { ingressRulesOf, type AnnotationRule } from "../../config/addons/ingressRules";
 import { ingressAddon } from "../../config/constants/builtInAddons";
 import { etcdMembersOf, firstControlPlaneOf } from "../../config/facts/topology";
@@ -67,7 +66,6 @@ function aboutIngresses({
   const digestIn = (addons: readonly AddonSummary[]): string | undefined =>
     addons.find(({ name }) => name === ingressAddon)?.digest;
   const changesTraefik = digestIn(appliedAddons(state).summaries) !== digestIn(summariesOf(wanted));
-  // `needsClass` means that ingress-nginx is installed, and owns the IngressClass `nginx`.
   const runsBesideIngressNginx = nginx.needsClass;
   if (!changesTraefik && !runsBesideIngressNginx) return undefined;
   const isBehindProxies = (ingress?.trustedProxies ?? []).length > 0;
@@ -80,10 +78,9 @@ function aboutRollback({
   wanted: { spec },
   rollback,
 }: Situation): LiveQuestions["rollback"] {
-  // `in-turns` rolls a working cluster back node by node, and only that is checked. The other kind of rollback is a part of a restore.
+  // Only a rollback node by node is checked. The other kind is a part of a restore.
   if (rollback !== "in-turns") return undefined;
   const values = rollbackCheckParameters(state, spec);
-  // With ONLY_LIST, the step prints its findings and does not fail.
   return { host: firstControlPlaneOf(spec).name, values: { ...values, ONLY_LIST: "yes" } };
 }
 

@@ -1,13 +1,6 @@
 // The part of the plan that says which nodes a run disturbs, and in which of their steps.
 //
-// Each such step gets a turn: the time in which one node is out of service, with checks of its applications before and after it.
-// resources/kubernetes/turns.ts registers the turns, and `kubeadm-ha plan --live` previews them.
-//
-// A `Situation` compares the `state` with the `wanted` settings. `state.applied("w1-update")` returns the parameters with which the step
-// `update` last succeeded on w1. An `Action` is one line of the plan, with the services that it restarts.
-//
-// A failed run may leave a host half changed, so that its steps must run again (unfinished.ts). Pulumi only repeats a step whose input
-// changes, so the steps get a new repetition number as their parameter `REPEATED`. A step that has succeeded with that number is done.
+// Each such step gets a turn. resources/kubernetes/turns.ts registers the turns, and `kubeadm-ha plan --live` previews them.
 import { minor } from "semver";
 
 import { specWithOverrides } from "../../config/facts/ownSettings";
@@ -84,8 +77,8 @@ export function rolloutOf(
   const { wanted, erasedHosts, lost, replacedHosts, addedHosts, isRestoring } = situation;
   const { spec } = wanted;
   const nodes = nodesOf(spec);
-  // `setBack` has the hosts whose settings the user has reverted after a failed run. That counts as a repair, unless the minor version
-  // changes. In that case the user abandons a rollback, which amounts to an upgrade and gets all checks.
+  // A revert after a failed run counts as a repair, unless the minor version changes. In that case the user abandons a rollback, which
+  // amounts to an upgrade and gets all checks.
   const isReverted = (node: NodeSpec): boolean =>
     unfinished.setBack.has(node.name) && !changesMinor(situation, node);
   const repaired = nodes.filter((node) => isRestoring || isReverted(node)).map(({ name }) => name);
@@ -271,8 +264,7 @@ function adopteesToEncrypt(situation: Situation): string[] {
 }
 
 /**
- * Picks the nodes on which `step` has yet to follow a change of keys. The changes are numbered ("stages"), and the step records the stage
- * that it has applied as `KEYS_STAGE`. `former` is the state of the keys before this run, and `next` is the state that this run applies.
+ * Picks the nodes on which `step` has yet to follow a change of keys. The step records the stage that it has applied as `KEYS_STAGE`.
  *
  * @param restarted the nodes that the present change restarts. Any other node is only picked if it has missed an earlier, finished stage
  *   while in maintenance. No action of the plan shows that case.

@@ -33,8 +33,8 @@ export function situationOf(state: StackState, wanted: Wanted): Situation {
   const stayingNames = new Set(members.stayingHosts.map(({ host }) => host.name));
   const hasOneStayingHost = (hosts: readonly { readonly name: string }[]): boolean =>
     hosts.filter(({ name }) => stayingNames.has(name)).length === 1;
-  // Each restore has an id. The step `restore` and the smoke test (`verify`) get that id as a parameter, and `state.applied` returns the
-  // parameters of a step's last success. So a step has yet to do its part of the restore if it last succeeded with another id, or none.
+  // The step `restore` and the smoke test get the restore's id as a parameter. So a step has yet to do its part of the restore if it last
+  // succeeded with another id, or none.
   const isPending = (lastRestoreId: string | undefined): boolean =>
     spec.restore !== undefined && lastRestoreId !== restoreId(spec.restore);
   const replacesEtcdData = isPending(state.applied("restore")?.RESTORE);

@@ -6,7 +6,7 @@ import type { Action, Plan } from "./plan";
 /** The beginning of the action's text for a cluster that was removed from the Pulumi program, and is therefore erased. */
 export const wholeCluster = "ERASE THE WHOLE CLUSTER";
 
-/** Whether an action may restart a service. `restarts` lists the certain restarts, and `mayRestart` those that the host decides on. */
+/** Whether an action may restart a service. */
 function mayRestartAnything({ kind, text, restarts, mayRestart }: Action): boolean {
   if (kind === "restore" || kind === "restart" || text.startsWith(wholeCluster)) return true;
   return restarts.length + mayRestart.length > 0;
@@ -17,7 +17,6 @@ function linesOf({ actions, behind = [] }: Plan): string[] {
   const restartsNothing = !actions.some(mayRestartAnything);
   const isNew = actions.some(({ text }) => text.startsWith("create a cluster"));
   const reassurance = `restart none of the cluster's services${actions.length === 0 ? ", and erase nothing" : ""}`;
-  // `behind` has the pools of workers whose kubelets stay at an older version.
   const poolLines = behind.map(({ pool, kubeletVersion, hosts }) => {
     const kubelets = hosts.length === 1 ? "1 kubelet" : `${hosts.length} kubelets`;
     return `hold the pool ${pool} behind the control planes: ${kubelets} at ${kubeletVersion}`;

@@ -59,7 +59,7 @@ export function unfinishedOf(
     (part) => lastBegun.asked[part] !== asked[part] && !postponed.includes(part),
   );
   // Pulumi runs a step again when one of its inputs changes. So to repeat a part, its entry in `repeats` gets a number that was never used
-  // before. `count` is the highest number so far. All other parts keep their numbers, or their steps would run again too.
+  // before. All other parts keep their numbers, or their steps would run again too.
   const count = lastBegun.count + (newlyRepeated.length > 0 ? 1 : 0);
   const keptRepeats = Object.entries(lastBegun.repeats).filter(([part]) => part in asked);
   const newRepeats = newlyRepeated.map((part) => [part, count] as const);
@@ -100,7 +100,6 @@ function withoutRunConditions(spec: Wanted["spec"]) {
  */
 export function askedOf(wanted: Wanted): RunRecord["asked"] {
   const { cniManifest, secretFiles } = wanted;
-  // `cniManifest` is the user's manifest of the pod network.
   // Existing stacks have these digests in their states, so a change to this function makes unchanged settings look changed.
   const spec = withoutRunConditions(wanted.spec);
   const clusterSettings = {

@@ -66,7 +66,6 @@ export function wantedUpdate(state: StackState, wanted: Wanted, node: NodeSpec):
       runTimeValuesOf(state, wanted, node.name),
     );
     // The state has the script's `parameters` together with `runsAgainFor`, the values whose change only makes the step run again.
-    // `writtenValues` puts them into the form that they have in the state, for example by leaving out empty optional values.
     return writtenValues("update-control-plane", { ...update.parameters, ...update.runsAgainFor });
   }
   const update = workerUpdate(wanted, node, keys);
@@ -87,9 +86,7 @@ function runTimeValuesOf(
   return {
     clusterId: previous("CLUSTER_ID"),
     certificatesUntil: previous("CERTIFICATES_UNTIL"),
-    // This is the login whose ~/.kube/config the update writes.
     kubeconfigUser: previous("KUBECONFIG_USER"),
-    // This value changes when members of an external etcd are removed, which makes the update run again.
     membersRemoved: previous("REMOVED"),
     restoreId: previous("RESTORED"),
     shownFiles: wantedShownFiles(state, wanted, host) ?? previous("FILES"),

@@ -1,6 +1,4 @@
 // The plan's general warnings; those about a single subject are in actions/. Each has a problem and its fix, and none stops the run.
-// The functions take a `Situation`: `state` is what earlier runs have done, and `wanted` is what the stack file asks for now.
-// `state.applied(STEP)` returns the parameters of that step's last success.
 import { minor } from "semver";
 
 import { podNetworkWarnings, versionWarnings } from "../../config/checks/versionWarnings";
@@ -27,8 +25,7 @@ export function finishedSections({ state, wanted, isRestoring }: Situation): Obj
     problem: "the key rotation has ended",
     fix: fix("keys.replace"),
   };
-  // `former` and `next` are the keys before and after this run. Each change of keys raises their `stage`, so with equal stages this run
-  // changes no key. `hasEnded` says that the last change has reached all hosts. `drop` is the last phase of a rotation.
+  // With equal stages this run changes no key. `drop` is the last phase of a rotation.
   const { former, next, hasEnded } = wanted.keys;
   const hasRotated = next.replacement?.phase === "drop" && next.stage === former.stage && hasEnded;
   // A takeover has ended when a smoke test (`verify`) has passed.

@@ -1,5 +1,5 @@
 // Pulumi's state keeps only a summary of each add-on: enough for a plan, but not the manifest's text (docs/develop/design.md#add-ons).
-// An add-on is a manifest or a Helm chart that the stack installs. The state keeps the summaries as a parameter of a step.
+// The state keeps the summaries as a parameter of a step.
 // The CLI reads these summaries too, so this file must not load Pulumi's library.
 import type { RenderedCharts } from "../../config/charts/renderCharts";
 import {

@@ -1,6 +1,4 @@
-// The endpoint is the `host:port` at which the Kubernetes API is reached. This file reads from Pulumi's state whether a cluster moves, or
-// has moved, to another endpoint. The plan and the resources both use it. `state.applied(step)` gives the parameters with which a step last
-// succeeded.
+// Reads from Pulumi's state whether a cluster moves, or has moved, to another endpoint. The plan and the resources both use it.
 import { formerEndpointText } from "../../config/facts/formerLoadBalancer";
 import { endpointText } from "../../config/facts/topology";
 import type { Spec } from "../../config/schema/spec";
@@ -38,8 +36,7 @@ export function endpointMoveOf(
   // An endpoint that a preview does not know yet may turn out to be the current endpoint, so it begins no move.
   const beginsMove = current !== undefined && current !== wanted && !isUnknown(wanted);
   if (beginsMove) return { count: count + 1, from: current };
-  // `formerLoadBalancer` is the setting for the load balancer that a cluster is leaving. With it, the stack has the steps of a move even if
-  // the state shows no move.
+  // With `formerLoadBalancer`, the stack has the steps of a move even if the state shows no move.
   const hasMoveSteps = lastMove !== undefined || formerEndpointText(spec) !== undefined;
   return hasMoveSteps ? { count, from: lastMove?.MOVED_FROM ?? "" } : undefined;
 }

@@ -1,8 +1,6 @@
 // Some minor versions of etcd can only be reached from a late patch release of the version before. This file finds the members that must
 // run such an intermediate release first (docs/develop/design.md#etcd-between-minor-versions). For example, a member with 3.5.21 must run
 // 3.5.32 before it gets 3.6. The step `intermediate-etcd` installs that release on a member.
-//
-// What a member runs is read from Pulumi's state: `state.applied(name)` gives the parameters with which a step has last succeeded.
 import { isTree } from "../../config/common/tree";
 import { loadYamlDocuments } from "../../config/common/yaml";
 import { requiredIntermediateEtcd, intermediateBetween } from "../../config/facts/etcdReleases";

@@ -1,6 +1,6 @@
 // Describes which CAs and keys a cluster has, and how far their rotation has come (docs/develop/design.md#replacing-keys). A rotation takes
 // three runs: in the phase `trust` hosts accept both keys, in `switch` they sign with the new key, and `drop` removes the old key.
-// The types call a rotation a "replacement". An `OwnKeyName` names one of the three CAs, or the key of the service accounts (`sa`).
+// The types call a rotation a "replacement".
 import type { GivenKey } from "../../config/clusterConfig";
 import type { ReplaceableKey, ReplacementPhase } from "../../config/constants/keys";
 import type { OwnKeyName } from "../../config/sources/ownKeys";

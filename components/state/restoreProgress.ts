@@ -1,5 +1,4 @@
-// Reads from Pulumi's state how far a restore of etcd has come, and which restore was the last. `state.applied(step)` gives the parameters
-// of a step's last success. `state.registered(step)` also gives those of a step that was skipped, because its host is in maintenance.
+// Reads from Pulumi's state how far a restore of etcd has come, and which restore was the last.
 import { sha256Of } from "../../config/common/sha256";
 import type { Spec } from "../../config/schema/spec";
 import type { Applied, StackState } from "./state";

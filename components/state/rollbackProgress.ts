@@ -1,7 +1,4 @@
 // Reads from Pulumi's state whether a run rolls Kubernetes back to the previous minor version (docs/develop/design.md#rollbacks).
-// - `state.applied(step)` gives the parameters of a step's last success.
-// - `state.registered(step)` gives them too, but also for a step that was skipped because its host is in maintenance.
-// - `state.has(step)` says whether the state has the step, skipped or not.
 import { minor } from "semver";
 
 import { nodesOf } from "../../config/facts/topology";
@@ -21,8 +18,7 @@ export type RollbackMode = "in-turns" | "in-place";
 export function rollbackMode(state: StackState, spec: Spec): RollbackMode | undefined {
   if (spec.kubernetes.rollback === undefined || !mayHaveNewerNode(state, spec)) return undefined;
   const id = restoreId(spec.restore);
-  // `id` identifies the restore that the stack file asks for, and is empty without one. The restore is unfinished until the step `verify`,
-  // which ends a run, has recorded that id.
+  // The restore is unfinished until the step `verify`, which ends a run, has recorded its id.
   const isRestoring = id !== "" && state.applied("verify")?.RESTORED !== id;
   if (!isRestoring) return "in-turns";
   // The step `restore` runs after the rollback in place, so its success shows that the rollback is done.

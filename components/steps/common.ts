@@ -12,7 +12,7 @@ export const etcdHosts: readonly Role[] = ["etcd"];
 /** Hosts that may have an etcd member, stacked or external. */
 export const etcdMembers: readonly Role[] = ["etcd", "control-plane"];
 
-/** The id of the last restore; empty for none. A step lists this under `runsAgainFor`, its triggers, to run again after each restore. */
+/** The id of the last restore; empty for none. A step lists this under `runsAgainFor`, to run again after each restore. */
 export const afterRestore = { RESTORED: required() };
 
 /** The digest of the host's settings that `kubeadm-ha adopt` has stored in `adopt.hosts`. A host is only taken over if it still matches. */

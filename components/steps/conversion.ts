@@ -7,7 +7,7 @@ import { defineSteps, required } from "./definition";
 /** The directory in which the cluster has its keys now (kubeadm's `certificatesDir`); empty if that is /etc/kubernetes/pki already. */
 const keysDirectory = { KEYS_FOLDER: required() };
 
-/** The parameters of the two steps that begin and end a node's turn: its time out of service. Both steps run on a control plane node. */
+/** The parameters of the two steps that begin and end a node's turn. Both steps run on a control plane node. */
 const turn = {
   /** The node whose turn it is. */
   NODE: required(),
@@ -15,11 +15,10 @@ const turn = {
   KIND: required<"drain" | "restart">(),
   /** The addresses of the API servers that must be ready, separated by spaces. */
   API_SERVERS: required(),
-  // This adds RULES: what the turn must respect, such as which applications may be interrupted.
   ...turnRules,
 };
 
-/** A step's `program` names the shared scripts that are sent along with it. That is needed because these nodes have none of our scripts. */
+/** The steps are sent with their scripts, because these nodes have none of ours. */
 const program = "conversion";
 
 /** The steps of `kubeadm-ha convert`, for nodes that no stack has yet. */

@@ -5,7 +5,7 @@ import { defineSteps, optional, required } from "./definition";
 /** The number of moves so far, which makes the steps run again for each move. */
 const move = { MOVE: required() };
 
-/** What `reach-endpoint` and `use-endpoint` share. `roles` are the kinds of hosts on which a step may run. */
+/** What `reach-endpoint` and `use-endpoint` share. */
 const moveNode = {
   roles: nodes,
   parameters: {
@@ -58,7 +58,7 @@ export const endpointSteps = defineSteps({
     },
     /**
      * `KEPT` tells the next plan that the stack file still had the setting `formerLoadBalancer`. `CHECKED` is the output of the step
-     * `check-members`, and changes whenever that step runs. `afterRestore` changes with each restore of etcd.
+     * `check-members`, and changes whenever that step runs.
      */
     runsAgainFor: { ...move, KEPT: optional<"yes">(), CHECKED: required(), ...afterRestore },
   },

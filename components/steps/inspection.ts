@@ -21,7 +21,7 @@ export const inspectionSteps = defineSteps({
   /** Prints or follows a host's journal and log files, for `kubeadm-ha logs`. */
   "show-logs": {
     program,
-    // The step gets an hour instead of 15 minutes, because a person may follow a log.
+    // A person may follow a log.
     isLong: true,
     parameters: {
       /** The options of journalctl that select entries, separated by spaces; empty for no journal. */

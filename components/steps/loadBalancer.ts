@@ -27,7 +27,6 @@ export const loadBalancerSteps = defineSteps({
   /** Configures HAProxy or nginx without closing a connection, and then the virtual IP. */
   "configure-load-balancer": {
     roles: loadBalancers,
-    // The step's resource is called, for example, `cluster-lb1-configure`.
     resources: ["configure"],
     hasBaseline: true,
     parameters: {
@@ -37,7 +36,6 @@ export const loadBalancerSteps = defineSteps({
       PORT: harmless(required()),
       /** The certificate only changes with the cluster's keys, which have their own line in the plan. */
       CA_CERTIFICATE: harmless(required()),
-      // The digests of the old keys that a rotation has retired.
       ...droppedKeys,
       BALANCER_CONFIG: restarts("load-balancer", "its settings", required()),
       /** A program whose exit code says whether the load balancer on its host answers. */
@@ -80,7 +78,7 @@ export const loadBalancerSteps = defineSteps({
       SERVERS: required(),
       ...virtualIp,
     },
-    /** No script reads `JOINED`, the UIDs of the control plane Nodes. It makes the step run again when such a node has joined. */
+    /** `JOINED` has the UIDs of the control plane Nodes, so the step runs again when such a node has joined. */
     runsAgainFor: { JOINED: required() },
   },
 });

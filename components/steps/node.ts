@@ -90,7 +90,6 @@ export const nodeSteps = defineSteps({
     roles: nodes,
     // `return` is the join of a control plane node after a restore: see `ONLY_RETURN`.
     resources: ["join", "return"],
-    // The step runs once more after an unfinished run that was to change its host.
     isRepeatedWith: "its host",
     parameters: {
       ROLE: required<Role>(),

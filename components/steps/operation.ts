@@ -115,7 +115,6 @@ export const operationSteps = defineSteps({
       DRAIN_SECONDS: required(),
       /** The load balancer's port. */
       PORT: required(),
-      // These add how to reach an etcd that the user runs, and the ports that the load balancers forward to this node.
       ...existingEtcd,
       ...servedPorts,
     },

@@ -31,7 +31,7 @@ export const repairSteps = defineSteps({
   },
   /**
    * Applies remedies to the host, such as restarting a service. Instead of deleting damaged files, the script `aside` moves them to a
-   * directory, whose path the step prints. Because of `disturbs`, the CLI first checks that it still holds the cluster's lock.
+   * directory, whose path the step prints.
    */
   repair: {
     program: "command",
@@ -48,7 +48,7 @@ export const repairSteps = defineSteps({
       // The parameters below are copies of what the host's steps got in earlier runs. Only some remedies need them.
       /** For a worker that joins again: the configuration of `kubeadm join`. */
       JOIN_CONFIG: optional(),
-      // This adds PATCHES: kubeadm's patches, for a node that joins again or issues its certificates again.
+      // A node needs the patches if it joins again or issues its certificates again.
       ...patches,
       /** For a control plane node that issues its certificates again: kubeadm's configuration. */
       KUBEADM_CONFIG: optional(),

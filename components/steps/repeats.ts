@@ -1,5 +1,4 @@
 // Pulumi only runs a step again when its input changes. This file adds two parameters to the input, each of which forces such a repeat.
-// A failed run may leave a "part" half changed: one host, the cluster as a whole, or the add-ons. A later run repeats that part's steps.
 import { steps, type Step } from "./steps";
 
 /** The part that stands for the whole cluster. A host's part is the host's name, which has no space, and so cannot collide with this. */

@@ -1,5 +1,5 @@
-// Collects the definitions of all steps (scripts that run on hosts), and derives types from them. With these types, the compiler checks
-// that a caller passes a step exactly its parameters. A Command is the Pulumi resource that runs one step on one host.
+// Collects the definitions of all steps, and derives types from them. With these types, the compiler checks that a caller passes a step
+// exactly its parameters.
 import { backupSteps } from "./backup";
 import { clusterSteps } from "./cluster";
 import { controlPlaneSteps } from "./controlPlane";
@@ -54,13 +54,13 @@ export type StepWith<Properties> = {
   [S in Step]: Definitions[S] extends Properties ? S : never;
 }[Step];
 
-/** Steps that prepare a host for its role. `resources` has the endings of a step's Command names, such as `prepare` in `w1-prepare`. */
+/** Steps that prepare a host for its role. */
 export type PrepareStep = StepWith<{ resources: readonly ["prepare"] }>;
 
 /** Steps that install keys and certificates. */
 export type CertificatesStep = StepWith<{ resources: readonly ["certificates"] }>;
 
-/** Steps that only read. Their script is sent with each call, together with a few helpers (`program`, see definition.ts). */
+/** Steps that only read. */
 export type InspectionStep = StepWith<{ program: "inspection" }>;
 
 /** Steps of `kubeadm-ha convert`. */
@@ -97,7 +97,7 @@ export type BuiltParameters<S extends Step, T = string, Late extends string = ne
   readonly [K in keyof Values<S>]: K extends Late ? T : Values<S>[K];
 };
 
-/** The names in a step's `runsAgainFor`. No script reads these values, but the step runs again when one of them changes. */
+/** The names in a step's `runsAgainFor`. */
 export type TriggerName<S extends Step> = Definitions[S] extends { runsAgainFor: infer Table }
   ? keyof Table
   : never;

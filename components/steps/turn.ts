@@ -1,5 +1,4 @@
-// Defines the steps around a node's turn: the time in which the node is out of service. `begin-turn` checks that the applications can do
-// without the node, and drains it if necessary. `end-turn` returns the node to service.
+// Defines the steps around a node's turn.
 import { controlPlanes, turnRules, userCommands } from "./common";
 import { defineSteps, optional, required } from "./definition";
 
@@ -19,7 +18,6 @@ const turn = {
   NODE: required(),
   /** The command that has asked for the turn, such as `pulumi up`. */
   CALLER: required(),
-  // This adds RULES: what the turn must respect, from the setting `kubernetes.rollout`.
   ...turnRules,
   /** With `none`, both steps do nothing. */
   KIND: required<TurnKind | "none">(),
@@ -30,7 +28,7 @@ const turnStep = {
   roles: controlPlanes,
   program: "command",
   isLong: true,
-  /** No script reads this number. Each planned turn gets a new one, so that Pulumi runs both steps again. */
+  /** Each planned turn gets a new number, so that Pulumi runs both steps again. */
   runsAgainFor: { TURN_NUMBER: required() },
 } as const;
 
@@ -48,7 +46,7 @@ export const turnSteps = defineSteps({
       KUBELET: optional(),
       /** Set if the host may reboot after its drain. That also stops the pods of DaemonSets, which a drain leaves running. */
       REBOOTS: optional<"true">(),
-      // This adds the user's commands for before and after a turn. This step runs BEFORE_NODE, and only checks that AFTER_NODE is valid.
+      // This step runs BEFORE_NODE, and only checks that AFTER_NODE is valid.
       ...userCommands,
     },
   },

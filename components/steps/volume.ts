@@ -23,7 +23,6 @@ export const volumeSteps = defineSteps({
   /** Works through the Kubernetes API, on PersistentVolumeClaims ("claims") and their pods. The script has a function `claims_ACTION`. */
   "volume-claims": {
     roles: controlPlanes,
-    // `isLong` allows an hour instead of 15 minutes. `disturbs` makes the command confirm first that it still holds the cluster's lock.
     isLong: true,
     disturbs: true,
     parameters: {
@@ -38,7 +37,6 @@ export const volumeSteps = defineSteps({
       REQUEST: required(),
       /** The time limit for the evictions, from `kubernetes.rollout.drainSeconds`. */
       DRAIN_SECONDS: required(),
-      // This adds RULES: the rules of `kubernetes.rollout`, such as which applications may be interrupted.
       ...turnRules,
     },
   },

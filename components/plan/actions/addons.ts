@@ -1,9 +1,5 @@
-// Writes the lines of a plan about add-ons, such as "create Deployment/shop/web". An add-on is a manifest or a Helm chart that the step
-// `apply-manifests` applies. This file compares the add-ons of that step's last success with those of the stack file.
-//
-// A "bootstrap" is an add-on with `bootstrap: true`. It is only installed if it is missing, and then belongs to another owner, such as a
-// GitOps controller. An add-on's "summary" has its name, a digest and a list of its objects. In a `Situation`, `state` is what earlier runs
-// have applied, and `wanted` is the stack file. `action(kind, text, hosts)` makes a line of the plan, and the lines here name no hosts.
+// Writes the lines of a plan about add-ons, such as "create Deployment/shop/web". It compares the add-ons that the step `apply-manifests`
+// last applied with those of the stack file.
 import { dueAddons } from "../../render/addons/due";
 import { manifestObjects, pruningOf, type AppliedObject } from "../../render/addons/objects";
 import { manifestParameters, metricsServerWithoutKeys } from "../../render/addons/parameters";
@@ -34,7 +30,6 @@ function reapplyActions(
   { state, wanted }: Situation,
   summaries: readonly AddonSummary[],
 ): Action[] {
-  // `addons` are the add-ons that this run applies. `allBecause` is a key of `reasonsToReapplyAll`, or `undefined` if none applies.
   const { addons, allBecause } = dueAddons(state, wanted.spec, summaries);
   const installedNames = appliedAddons(state).summaries.map(({ name }) => name);
   const reapplied = addons.map(({ name }) => name).filter((name) => installedNames.includes(name));
@@ -76,7 +71,6 @@ function objectActions(situation: Situation, summaries: readonly AddonSummary[])
   }
 
   const actions: Action[] = [];
-  // In a pipeline, a line with the effect `erases` or `interrupts` needs an approval.
   const addLine = (
     kind: Action["kind"],
     titles: readonly string[],
@@ -158,7 +152,7 @@ function removalsOf(
   const kept = removed.filter((object) => fateOf(object) === "kept");
 
   // An object that an earlier run has kept for its data is deleted once the user adds it to `addonsMayDelete`. The state no longer lists
-  // that object, so the plan looks for titles that are new in the setting. `MAY_DELETE` is the setting as the last run had it.
+  // that object, so the plan looks for titles that are new in the setting.
   const { MAY_DELETE = "" } = state.applied("apply-manifests") ?? {};
   const allowedBefore = MAY_DELETE.split("\n");
   const newlyDeletable = mayDelete.filter(
@@ -172,7 +166,6 @@ function removalsOf(
   return {
     deletedWithData: [...withData],
     deleted: pruned.filter((title) => !withData.has(title)),
-    // `isKept` means that the object has the annotation `helm.sh/resource-policy: keep`.
     keptForData: titlesOf(kept.filter(({ isKept }) => !isKept)),
     keptByPolicy: titlesOf(kept.filter(({ isKept }) => isKept)),
   };

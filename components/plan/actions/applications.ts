@@ -1,6 +1,5 @@
 // Writes the lines of a plan about what applications rely on: the ports that the load balancers forward to nodes, the ingress controller
-// and the local storage. An "action" is one such line. A `Situation` has what earlier runs have applied (`state`), and what the stack file
-// asks for (`wanted`).
+// and the local storage.
 import { redirectPolicyKind } from "../../../config/addons/httpsRedirect";
 import { allowHttpAnnotation } from "../../../config/addons/ingressRules";
 import type { Objection } from "../../../config/common/failure";
@@ -85,7 +84,6 @@ function portActions({ state, wanted }: Situation, move: IngressMove | undefined
     const text = `forward port ${port} (${name}) of the load balancers to port ${nodePort} of ${formatList(names, 3) || "no node"}`;
     const outage =
       "; none of its present nodes stays, so its clients get no answer until a new one works";
-    // The empty list says that the action names no hosts. `interrupts` marks an action that ends pods or locks clients out.
     actions.push(
       previousNodes.length === 0
         ? action("create", text, [])

@@ -1,7 +1,5 @@
 // Writes the lines and warnings of a plan about `failover: fast`, which shortens the time until pods leave a dead node. The restarts for
 // its shorter timers are listed by nodes.ts.
-// A `Situation` has what earlier runs did (`state`), what the stack file asks for (`wanted`), and the hosts that this run neither adds nor
-// removes ("staying"). `state.applied(STEP)` returns the parameters of that step's last success, or `undefined` if it has never run.
 // Two timers matter: a silent node is NotReady after `grace` seconds, and its pods are evicted `toleration` seconds later.
 import { minor } from "semver";
 
@@ -45,7 +43,6 @@ export function failoverActions(situation: Situation): Action[] {
     const text =
       `switch the fast failover ${applied.isFast ? "off" : "on"}: a silent node is NotReady after ${grace} s, and new pods leave it ${toleration} s later; ` +
       `pods that exist keep their tolerations until you restart them (${manualPage}#pods-that-exist)`;
-    // The arguments of `action` are the line's kind, its text, the hosts that it names, and its effects.
     actions.push(
       action("change", text, [], { mayRestart: onHosts(stayingNodeNames, ["kube-proxy"]) }),
     );

@@ -1,6 +1,5 @@
 // Writes the lines and the warning of a plan about the setting `firewall`. The firewall closes the "inner ports", such as those of etcd
 // and the kubelet, to everybody outside the cluster.
-// A `Situation` compares the `state`, which has what earlier runs have applied, with the `wanted` settings of the stack file.
 import type { Objection } from "../../../config/common/failure";
 import { configOfHost } from "../../../config/facts/formerLoadBalancer";
 import { hostsOf, type HostEntry } from "../../../config/facts/topology";
@@ -21,7 +20,7 @@ export function firewallActions(situation: Situation): Action[] {
   ).map(([change, entries]) => {
     const hosts = entries.map(({ host }) => host.name);
     const text = `change the firewall of ${formatList(hosts)}: ${change}`;
-    // `interrupts` marks a line that may disturb users although nothing restarts. New rules may lock out a client that we do not know of.
+    // New rules may lock out a client that we do not know of.
     const interrupts = change === closePortsText || change === loadRulesText;
     return action("change", text, hosts, { interrupts });
   });
@@ -34,7 +33,6 @@ function firewallChangeOf(entry: HostEntry, { state, wanted }: Situation): strin
   if (!hasFirewall(wanted.spec))
     return before === undefined ? "" : "remove it, which opens the inner ports to everybody";
   if (before === undefined) return closePortsText;
-  // While the cluster moves to another load balancer, `configOfHost` gives the hosts of the old load balancer their previous settings.
   const after = firewallParameters(entry, configOfHost(wanted, entry));
   if (before.RULES !== after.RULES) return loadRulesText;
   const changes: string[] = [];

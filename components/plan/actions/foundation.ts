@@ -1,9 +1,6 @@
 // Writes the lines of a plan about what Kubernetes depends on: the load balancers, etcd, and the preparation of nodes.
 //
-// Each function compares the parameters of a step's last success (`state.applied`) with the parameters that the step will get.
-// - `reasonsFor(service, step, before, after)` gives a reason for each changed parameter that restarts or reloads the service.
-// - `stayingHosts` are the members that stay the same machine, and are not in maintenance.
-// - `apiAway` marks a line during which the API is unavailable. That happens if only one host runs the service (`hasOnlyOne`).
+// Each function compares the parameters of a step's last success with the parameters that the step will get.
 import { specOfSeparateFormer } from "../../../config/facts/formerLoadBalancer";
 import {
   isKubernetesNode,
@@ -24,8 +21,6 @@ import { differences, formatList, ofHosts, summarizeChanges, type FlatSettings }
 /** Lists reloads and restarts of the load balancers, restarts of etcd's members, and changes of the guards against unhealthy members. */
 export function foundationActions(situation: Situation): Action[] {
   const { spec } = situation.wanted;
-  // While the endpoint moves, the stack file also has the previous load balancer (`formerLoadBalancer`). If that runs on other hosts,
-  // `formerSpec` is the settings from before the move, by which those hosts are compared.
   const formerSpec = specOfSeparateFormer(spec);
   return [
     ...loadBalancerActions(situation, spec),
@@ -98,7 +93,6 @@ function etcdMemberActions({
     ]);
   };
   const members = stayingHosts.filter(({ role }) => role === "etcd");
-  // Members with the same change share a line, and those without a change get none.
   return groupByNonEmptyKey(members, changeOf).map(([why, entries]) => {
     const hosts = entries.map(({ host }) => host.name);
     const effects = { restarts: onHosts(hosts, ["etcd"]), apiAway: hasOnlyOne.etcd };
@@ -157,7 +151,6 @@ export function intermediateEtcdActions({
   hasOnlyOne,
 }: Situation): Action[] {
   const { spec } = wanted;
-  // `release` is that patch release, and `waiting` names the members that do not run it yet.
   const { release, waiting = [] } = intermediateEtcd(state, spec) ?? {};
   const hosts = waiting.filter((name) => stayingHosts.some(({ host }) => host.name === name));
   if (hosts.length === 0) return [];

@@ -1,6 +1,4 @@
 // Writes the lines of a plan about hosts that are added, taken over, replaced or removed.
-// A `Situation` compares the state with the stack file, whose settings are `wanted.spec`. `action(kind, text, hosts, effects)` builds one
-// line, whose text continues "This run will". The effect `apiAway` says that the Kubernetes API is unavailable for a while.
 import {
   etcdMembersOf,
   hostEntriesOf,
@@ -50,7 +48,6 @@ export function hostActions(situation: Situation): Action[] {
   return [...removals(situation), ...replacements(situation), ...creations(situation)];
 }
 
-/** `erasedHosts` has the hosts that have left the stack file. `lost` has those that are given up without contact, as with `gone: true`. */
 function removals({ erasedHosts, lost, wanted: { spec } }: Situation): Action[] {
   // A host that has never joined needs no drain.
   const isJoinedNode = ({ role, isMember }: StackHost): boolean =>
@@ -68,7 +65,6 @@ function removals({ erasedHosts, lost, wanted: { spec } }: Situation): Action[] 
       interrupts: true,
     }),
     action("erase", `erase ${formatList(others)}`, others),
-    // The kind `forget` removes a dead host from the cluster without contacting it.
     // The remark that no node is left must appear only once, so this line only gets it if there is no line about a drain.
     action("forget", lostHostsText(lost, spec) + (nodes.length === 0 ? noNodeLeft : ""), gone),
   ].filter(({ hosts }) => hosts.length > 0);
@@ -94,7 +90,7 @@ function lostHostsText(lost: Situation["lost"], spec: Spec): string {
   return parts.length === 0 ? removal : `${removal}: ${formatList(parts)}`;
 }
 
-/** Writes the line for the hosts whose entries describe another machine than before. `stayingHosts` are those that remain the same. */
+/** Writes the line for the hosts whose entries describe another machine than before. */
 function replacements({ replacedHosts, stayingHosts, wanted: { spec } }: Situation): Action[] {
   const names = replacedHosts.map(({ host }) => host.name);
   if (names.length === 0) return [];
@@ -118,7 +114,6 @@ function creations({ addedHosts, clusterExists, state, wanted: { spec } }: Situa
   });
   // A takeover lasts until the first smoke test (`verify`) has passed. Until then, its hosts are among `addedHosts`.
   if (spec.adopt !== undefined && state.applied("verify") === undefined) {
-    // `inTurn` gives a text such as "cp1, cp2 and w1, one at a time".
     const order = inTurn(hostEntriesOf(spec).map(({ host }) => host.name));
     const text = `take over the running cluster, and restart what differs from the stack file on ${order}`;
     const apiAway = spec.controlPlanes.length === 1 || etcdMembersOf(spec).length === 1;

@@ -1,7 +1,4 @@
 // Writes the lines of a plan about objects in the cluster: kube-proxy, CoreDNS, the pod network, Secrets, and the Nodes' labels and taints.
-// Each function compares what the last run has applied (`state`) with what the stack file asks for now (`wanted`). "Staying" hosts and
-// nodes are members that this run neither removes nor replaces, and that are not in maintenance.
-// `action(KIND, TEXT, HOSTS, EFFECTS)` builds one line, whose text continues "This run will".
 import { isDeepStrictEqual } from "node:util";
 
 import { valueAt } from "../../../config/common/tree";
@@ -33,12 +30,10 @@ export function inClusterActions(situation: Situation): Action[] {
 }
 
 function networkActions({ state, wanted, stayingNodeNames }: Situation): Action[] {
-  // The step `addons` installs kube-proxy, CoreDNS and the pod network. These are the parameters of its last success, if there was one.
+  // The step `addons` installs kube-proxy, CoreDNS and the pod network.
   const before = state.applied("addons");
   if (before === undefined) return [];
-  // `after` has the parameters that the step will get. `wanted` supplies both the settings and the pod network's manifest.
   const after = addonParameters(wanted, wanted, firstControlPlaneOf(wanted.spec));
-  // `effective` has the settings with the values that `profile` and `failover` add.
   const { cni } = wanted.effective.network;
   const was = daemonSettings(before);
   const is = daemonSettings(after);
@@ -47,7 +42,7 @@ function networkActions({ state, wanted, stayingNodeNames }: Situation): Action[
   const hasProxy = isEnabled("proxy") && !(cni.plugin === "cilium" && cni.replaceKubeProxy);
   const proxyChanges = differences(was.proxy, is.proxy);
   const dnsChanges = differences(was.dns, is.dns);
-  // The manifest is empty if the user installs the pod network. `reasonsFor` lists the changed parameters that restart the network's pods.
+  // The manifest is empty if the user installs the pod network.
   const updatesNetwork =
     after.CNI_MANIFEST !== "" && reasonsFor("pod-network", "addons", before, after).length > 0;
   const actions: Action[] = [];
@@ -100,12 +95,11 @@ function encryptionActions({ state, wanted, stayingHosts, hasOnlyOne }: Situatio
   if (hosts.length === 0) return [];
   const text = `restart ${ofHosts("API server", hosts)}, to encrypt all Secrets; that cannot be turned off`;
   const mayRestart = onHosts(hosts, ["kube-apiserver", "kubelet"]);
-  // `apiAway` says that the API is unavailable during the restart, which is the case if there is only one API server.
   return [action("restart", text, hosts, { mayRestart, apiAway: hasOnlyOne.apiServer })];
 }
 
 function nodeMetadataActions({ state, wanted: { spec }, stayingNodeNames }: Situation): Action[] {
-  // The step `reconcile-members` sets the Nodes' labels and taints. `before` and `after` are parsed from its last and its next parameters.
+  // The step `reconcile-members` sets the Nodes' labels and taints.
   const before = metadataIn(state.applied("reconcile-members") ?? {});
   // The Nodes' UIDs are not compared, so none are passed (`[]`).
   const after = metadataIn({

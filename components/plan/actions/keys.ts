@@ -1,8 +1,4 @@
-// Writes the lines of a plan about credentials and keys. `situation.wanted.keys` comes from ../keys/keyChange.ts:
-// - `former` and `next` describe the keys before and after this run.
-// - Their `stage` is a counter that grows with each change of keys that the hosts must follow.
-// - `hasEnded` says whether a run has brought all hosts to `former`. If not, this run resumes that change.
-// `stayingHosts` are the hosts that stay in the cluster on the same machine, and are not in maintenance.
+// Writes the lines of a plan about credentials and keys.
 import { keysInWords, type ReplaceableKey } from "../../../config/constants/keys";
 import { authorityNames } from "../../../config/sources/ownKeys";
 import { tokenParameters } from "../../render/keys/parameters";
@@ -25,13 +21,11 @@ export function keyActions(situation: Situation): Action[] {
 
 function revocationActions({ wanted: { keys } }: Situation): Action[] {
   const { former, next } = keys;
-  // The user revokes credentials by raising this counter, the setting `keys.credentials`.
   if (next.credentials === former.credentials) return [];
   // In a cluster from before kubeadm-ha 0.8.0, the stack's kubeconfig shares its certificate with the hosts' steps, and cannot be revoked.
   const text = former.sharesKubeconfig
     ? "give the stack a kubeconfig that can be revoked; THE PRESENT KUBECONFIG STAYS VALID until you rotate the cluster's CA, because an earlier release has issued it"
     : "revoke the stack's kubeconfig, and issue a new one";
-  // The line names no hosts. `interrupts` says that clients are locked out, although nothing restarts.
   return [action("change", `${text}; nothing restarts`, [], { interrupts: true })];
 }
 
@@ -46,7 +40,6 @@ function keyChangeActions(situation: Situation): Action[] {
     const text = `install new certificates of ${keysInWords(extended)}, with the same keys`;
     return [restartAction(situation, text, extended, { touchesKubelets: true })];
   }
-  // `replacement` is the rotation. Its phases are `trust`, `switch` and `drop`, and `none` calls it off.
   const { replacement } = next;
   if (replacement === undefined) return [];
   const { keys, phase } = replacement;
@@ -125,7 +118,6 @@ function restartAction(
         ...onHosts(kubeletHosts, ["kubelet"]),
       ],
       mayRestart: onHosts(kubeletHosts, ["kube-proxy", "pod-network"]),
-      // The API is unavailable while the only API server, or the only member of etcd, restarts.
       apiAway: hasOnlyOne.apiServer || (etcdHosts.length > 0 && hasOnlyOne.etcd),
       erases,
     },

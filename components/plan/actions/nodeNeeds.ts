@@ -13,11 +13,8 @@ type Preparation = Applied<PrepareStep>;
 
 /** Returns a line for each group of existing nodes that get the same changes. None of these changes restarts anything. */
 export function nodeNeedActions({ state, wanted, stayingHosts }: Situation): Action[] {
-  // `stayingHosts` are the members that stay the same machine, and are not in maintenance.
   const nodes = stayingHosts.filter(({ role }) => isKubernetesNode(role)).map(({ host }) => host);
-  // A node's key is the text of its changes. Nodes with the same text form a group, and nodes with an empty text are left out.
   const groups = groupByNonEmptyKey(nodes, (node) => {
-    // These are the parameters with which the node was last prepared.
     const before = state.applied(`${node.name}-prepare`);
     return before ? changesOf(before, nodeNeedParameters(wanted.spec, node)).join("; ") : "";
   });
@@ -41,7 +38,7 @@ function changesOf(before: Preparation, after: Preparation): string[] {
   const untilBoot = " (kept until the next boot)";
   add("install", "package", namesOnlyIn(after.NODE_PACKAGES, before.NODE_PACKAGES));
   add("load", "kernel module", namesOnlyIn(after.NODE_MODULES, before.NODE_MODULES));
-  // `differences` gives a phrase for each value that differs. The dropped sysctls are reported below, so here they keep their old values.
+  // The dropped sysctls are reported below, so here they keep their old values.
   add("set", "sysctl", differences(previousSysctls, { ...previousSysctls, ...sysctls }));
   const droppedPackages = namesOnlyIn(before.NODE_PACKAGES, after.NODE_PACKAGES);
   const droppedModules = namesOnlyIn(before.NODE_MODULES, after.NODE_MODULES);

@@ -2,11 +2,7 @@
 // node's step `update` last succeeded with the parameters that the step will get.
 // For example, another `KUBERNETES_VERSION` gives the line "take Kubernetes from 1.35.4 to 1.36.3 on …".
 //
-// A line is an `Action`. It lists the services that restart for certain (`restarts`), and those that may (`mayRestart`). `apiAway` marks a
-// line during which the API is unavailable.
-//
-// A `Situation` has Pulumi's `state`, what the stack file asks for (`wanted`), and the "staying" hosts: those that have joined, remain the
-// same machine, and are not in maintenance. A "held" worker is in a pool that keeps its kubelet at an older version than the cluster's.
+// A "held" worker is in a pool that keeps its kubelet at an older version than the cluster's.
 import { minor } from "semver";
 
 import { limitingPoolsOf } from "../../../config/facts/pools";
@@ -42,7 +38,6 @@ export function nodeActions(situation: Situation): Action[] {
   const { state, wanted, stayingNodeNames } = situation;
   const stayingNames = new Set(stayingNodeNames);
   const updates = nodesOf(wanted.spec).flatMap((node): Update[] => {
-    // `applied` returns the parameters of a step's last success.
     const before = stayingNames.has(node.name) ? state.applied(`${node.name}-update`) : undefined;
     return before ? [{ host: node.name, before, after: wantedUpdate(state, wanted, node) }] : [];
   });
@@ -69,7 +64,7 @@ function hostsByText<U extends Update>(
   ]);
 }
 
-/** Says in which order these nodes are updated. `inTurn(names, n)` words "n at a time", and by default "one at a time". */
+/** Says in which order these nodes are updated. */
 function orderText({ stayingHosts, wanted }: Situation, hosts: readonly string[]): string {
   const { workersAtOnce } = wanted.spec.kubernetes.rollout;
   const controlPlanes = namesOf(stayingHosts, "control-plane").filter((name) =>
@@ -293,7 +288,6 @@ function serviceChangesOf({ before, after }: Update): (service: NodeService) => 
   const openFilesSetting = (openFiles: string | undefined): FlatSettings =>
     before.OPEN_FILES === undefined || openFiles === undefined ? {} : { openFiles };
   return (service) => {
-    // `differences` compares the service's configuration. `reasonsFor` adds the step's other changed parameters that restart the service.
     const changes = [
       ...differences(was[service], is[service]),
       ...reasonsFor(service, step, before, after),
@@ -316,7 +310,6 @@ function serviceChangesOf({ before, after }: Update): (service: NodeService) => 
 function possibleRestarts({ wanted, hasOnlyOne }: Situation, updates: readonly Update[]): Action[] {
   const isStacked = wanted.spec.etcd.topology === "stacked";
   const reasonsOf = ({ before, after }: Update): string => {
-    // `otherSettings` keeps the keys of kubeadm's ClusterConfiguration whose effect the plan does not know, such as `featureGates`.
     const was = otherSettings(kubeadmSettings(before));
     const is = otherSettings(kubeadmSettings(after));
     const reasons = [...differences(was, is)];

@@ -7,7 +7,6 @@ import { servicesOf } from "./hosts";
 
 /** Lists a new restore, or the rest of a restore that was interrupted. */
 export function restoreActions(situation: Situation): Action[] {
-  // `isRestoring` is true until the restored cluster has passed the smoke test.
   const { stayingHosts, replacesEtcdData, isRestoring, wanted } = situation;
   const { spec } = wanted;
   if (spec.restore === undefined || !isRestoring) return [];

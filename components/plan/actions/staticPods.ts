@@ -1,9 +1,6 @@
-// Writes the lines of a plan about the static pods that the user runs on control plane nodes, such as kube-vip. An `Action` is one such
-// line. The `Situation` has Pulumi's `state`, the `wanted` settings, and the hosts that stay or are erased in the run.
+// Writes the lines of a plan about the static pods that the user runs on control plane nodes, such as kube-vip.
 //
 // The step `static-pods` gets a host's pods in the parameter PODS. This file compares the value that was last applied with the new value.
-// Each line of PODS (a `PodLine`) describes one part of the pod `name`. The line's `kind` says what its `value` is: the path of a `file`,
-// the name of a `container`, or an `address`, which is a virtual IP.
 import { podLines, readPodLines, type PodLine } from "../../render/kubernetes/staticPods";
 import { groupByNonEmptyKey } from "../groupByNonEmptyKey";
 import { action, onHosts, type Action } from "../plan";
@@ -21,7 +18,6 @@ interface PodChange {
 export function staticPodActions(situation: Situation): Action[] {
   const { wanted, stayingHosts } = situation;
   const { spec, secretFiles } = wanted;
-  // `secretFiles` is `undefined` in a preview that does not know the secrets' values yet.
   const knowsSecrets = secretFiles !== undefined;
   const changes = stayingHosts
     .filter(({ role }) => role === "control-plane")
@@ -57,16 +53,15 @@ function handoverActions(situation: Situation): Action[] {
   return [action("change", text, holders)];
 }
 
-/** Builds one line of the plan for the same change on several hosts. `inTurn` words the hosts as "cp1 and cp2, one at a time". */
+/** Builds one line of the plan for the same change on several hosts. */
 function podAction(situation: Situation, text: string, changes: readonly PodChange[]): Action {
   const hasOneApiServer = situation.hasOnlyOne.apiServer;
   const hosts = changes.map(({ host }) => host);
   const kind = changes[0]?.kind ?? "change";
-  // If a pod with a virtual IP stops, another control plane node takes the address over. If there is no other, the API is down (`apiAway`).
+  // If a pod with a virtual IP stops, another control plane node takes the address over. If there is no other, the API is down.
   const releasesVirtualIp =
     kind !== "create" && hosts.some((host) => virtualIpsOf(situation, host).length > 0);
   const remark = releasesVirtualIp && !hasOneApiServer ? "; the virtual IP moves" : "";
-  // These lists name the services, host by host, that the plan reports as restarting or as possibly restarting.
   const podRestarts = onHosts(hosts, ["static-pod"]);
   const kubeletRestarts = onHosts(hosts, ["kubelet"]);
   return action(kind, text.replace("%", inTurn(hosts)) + remark, hosts, {

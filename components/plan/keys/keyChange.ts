@@ -41,7 +41,6 @@ function withCredentials(state: KeyState, _: FormerKeys, { spec }: AskedKeys): K
   const credentials = spec.keys?.credentials ?? 1;
   if (credentials < state.credentials)
     return [loweredCounterRefusal("credentials", state.credentials)];
-  // `replacement` is the rotation that is under way, and its `next` has the keys that it introduces.
   const hasNewCa = state.replacement?.next.ca !== undefined;
   const isReplaced = credentials > state.credentials || hasNewCa;
   return { ...state, credentials, sharesKubeconfig: state.sharesKubeconfig && !isReplaced };

@@ -4,10 +4,6 @@
 //   none ⇄ trust ⇄ switch → drop
 //
 // The user names the phase in `keys.replace.phase`. The functions here return the next state of the keys, or the reasons for a refusal.
-// Their parameters are these:
-// - `state` has the cluster's keys. Its `replacement` is the latest rotation, and `stage` counts the changes that hosts must follow.
-// - `former` describes the keys before this run. `former.hasEnded` says whether the last change has reached all hosts.
-// - `asked` is what the stack file wants. `asked.given` has the keys that the user provides in the secret `pki`.
 import type { GivenKey } from "../../../config/clusterConfig";
 import type { Objection } from "../../../config/common/failure";
 import {
@@ -86,7 +82,6 @@ function beginRotation(
   former: FormerKeys,
   { given }: AskedKeys,
 ): KeyOutcome {
-  // The user may provide the CAs and the key of the service accounts (`ownKeyNames`). `state.dropped` has the digests of earlier keys.
   const providableNames = ownKeyNames.filter((name) => keys.includes(name));
   const usedDigests = [
     ...state.dropped,
@@ -117,7 +112,6 @@ function beginRotation(
     ...state,
     stage,
     replacement: { keys, phase: "trust", from: "none", next },
-    // The keys that encrypt Secrets have numbers: `added` is the newest, and `writer` encrypts. The new key becomes the writer in `switch`.
     secretKeys: { added: keys.includes("encryption") ? added + 1 : added, writer },
   };
 }

@@ -1,8 +1,7 @@
 // Works out which CAs are renewed: they keep their key, and get a new certificate. Settings and messages call that extending a CA.
 // For the CAs that the stack has generated, the user raises the counter `keys.extensions`, which has nothing to do with X.509 extensions.
 // For a CA that the user provides ("gives") in the secret `pki`, the user puts a new certificate there.
-// Any other change of `pki` is refused here, because it needs a rotation. A rotation (`replacement` in the state) replaces the key itself,
-// and takes one run for each of its phases `trust`, `switch` and `drop` (phases.ts).
+// Any other change of `pki` is refused here, because it needs a rotation (phases.ts).
 import { X509Certificate } from "node:crypto";
 
 import type { GivenKey } from "../../../config/clusterConfig";
@@ -24,20 +23,16 @@ import { certificateDigest, publicKeyDigest } from "./keyDigests";
  * Returns the state of the keys with the renewals applied, or else the reasons why the run is refused.
  *
  * @param state the cluster's keys, with this run's phase of a rotation already applied.
- * @param former the keys that the cluster had before this run.
- * @param asked the stack file's settings, and the keys in the secret `pki` (`given`).
  */
 export function withRenewals(state: KeyState, former: FormerKeys, asked: AskedKeys): KeyOutcome {
   const { spec, given } = asked;
   const counter = spec.keys?.extensions ?? 0;
   if (counter < state.extensions) return [loweredCounterRefusal("extensions", state.extensions)];
   const isCounterRaised = counter > state.extensions;
-  // `stage` is a serial number, which grows with each renewal and with each phase of a rotation. A renewed CA stores the new number as
-  // `renewal`, which gives the Pulumi resource of its certificate a new name.
+  // The new stage gives the Pulumi resource of a renewed CA's certificate a new name.
   const nextStage = former.state.stage + 1;
   const refusals: Objection[] = [];
   const versions = { ...state.versions };
-  // `ownKeyNames` are the three CAs and `sa`, the key of the service accounts. The CA of an existing etcd is not managed by the stack.
   for (const name of ownKeyNames.filter((keyName) => isManaged(keyName, asked))) {
     // The secret `pki` is compared with the key's newest version. During a rotation, that is the rotation's new key.
     const newest = state.replacement?.next[name] ?? state.versions[name];
@@ -104,10 +99,8 @@ function mistakeIn(
     problem: `${pkiPathOf(`${name}.${ending}`)}: ${problem}`,
     fix,
   });
-  // `version.given` is set if the cluster's key has come from the secret, which must then keep it.
   if (key === undefined) return version.given ? aboutFile("key", keyMistakes.removed) : undefined;
   const { publicPart } = key;
-  // In a preview, the public part may be a Pulumi Output whose value is not known yet.
   if (typeof publicPart !== "string") return aboutFile("key", keyMistakes.unknown);
   if (current === undefined || publicKeyDigest(current) !== publicKeyDigest(publicPart)) {
     return aboutFile("key", version.given ? keyMistakes.changed : keyMistakes.added);

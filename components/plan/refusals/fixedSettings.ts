@@ -1,6 +1,5 @@
 // Refuses changes that a running cluster cannot make, such as another pod subnet or pod network, or another parent of its Pulumi component.
-// The checks compare `wanted`, the stack file, with `state.applied(STEP)`, the parameters with which a step last succeeded. An `Objection`
-// is a problem with its fix. Below, `was` is always a value in the cluster, and `is` a value in the stack file.
+// Below, `was` is always a value in the cluster, and `is` a value in the stack file.
 import { minor } from "semver";
 
 import type { Objection } from "../../../config/common/failure";
@@ -118,7 +117,6 @@ type CiliumSettings = Record<"version" | "routing" | "replaceKubeProxy" | "encry
 function ciliumSettings(
   situation: Situation,
 ): Record<"before" | "after", CiliumSettings | undefined> {
-  // `effective` is the stack file's settings, with the values that `profile` and `failover` add.
   const { effective, cniManifest } = situation.wanted;
   return {
     before: parseCiliumSettings(installedNetwork(situation).cilium),
@@ -166,7 +164,6 @@ function ciliumVersionRefusals(situation: Situation): Objection[] {
 
 /** Refuses a component with another parent and no alias. Pulumi would take it for a new cluster, and erase the existing one. */
 export function parentRefusals({ state }: Situation): Objection[] {
-  // `unaliasedUrn` is the cluster's URN in the state. It is only set if the component now has another parent and no alias.
   const { unaliasedUrn: urn } = state.surroundings;
   if (urn === undefined) return [];
   // In the URN of a component without a parent, its type stands alone between `::`. A parent's type would come before it, with a `$`.

@@ -8,8 +8,7 @@ import { formatList } from "../words";
 /** Each phase of a rotation must reach all hosts. In an upgrade, kubeadm would take the second CA out of the kubeconfigs. */
 export function keyRefusals({ state, wanted, replacesEtcdData }: Situation): Objection[] {
   const { spec, keys } = wanted;
-  // `former` and `next` are the keys before and after this run. Their `replacement` is the rotation, which stays the same object unless the
-  // phase changes. `hasEnded` says whether the last change of keys has reached all hosts.
+  // The rotation stays the same object unless the phase changes.
   const { former, next, hasEnded } = keys;
   const changesPhase = next.replacement !== former.replacement;
   const resumesPhase = !hasEnded && next.replacement !== undefined;

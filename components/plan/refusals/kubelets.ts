@@ -40,7 +40,6 @@ function groupsOf({ state, stayingHosts, wanted: { spec } }: Situation): WorkerG
     const { name, pool } = worker;
     const running = state.applied(`${name}-update`)?.KUBERNETES_VERSION;
     if (running === undefined || !names.has(name)) return [];
-    // `specWithOverrides` gives a worker the `kubeletVersion` of its pool, if the pool has one.
     return [{ name, pool, running, wanted: specWithOverrides(spec, worker).kubernetes.version }];
   });
   const groups = groupByNonEmptyKey(workers, ({ pool, running }) => `${running} ${pool ?? ""}`);
@@ -76,7 +75,6 @@ function skewRefusals(
   { hosts, running }: WorkerGroup,
 ): Objection[] {
   const { version } = spec.kubernetes;
-  // `kubeletSkew` is the number of minor versions by which Kubernetes lets a kubelet be older than the API server.
   const oldestAllowedMinor = minor(version) - kubeletSkew;
   const controlPlaneVersions = spec.controlPlanes.flatMap(
     ({ name }) => state.applied(`${name}-update`)?.KUBERNETES_VERSION ?? [],

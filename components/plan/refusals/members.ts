@@ -75,7 +75,7 @@ function stayingAndLeaving(
   hasRole: (host: StackHost) => boolean,
 ): { staying: string[]; leaving: string[] } {
   const { state, wanted } = situation;
-  // `state.applied(STEP)` has the parameters of the step's last success. In NODES and MEMBERS, each line begins with a host's name.
+  // In NODES and MEMBERS, each line begins with a host's name.
   const namesIn = (lines: string | undefined): string[] => lines?.match(/^\S+/gm) ?? [];
   const verifiedNodes = namesIn(state.applied("verify")?.NODES);
   // A node is verified if the smoke test (`verify`) and `reconcile-members` have both listed it. For an etcd host, one step is enough.

@@ -19,7 +19,6 @@ export function providerRefusals({ state, wanted }: Situation): Objection[] {
   if (presentEndpoint !== wantedEndpoint && !wanted.isUnknown(wantedEndpoint))
     changes.push("endpoint");
   if (trustedCasOf(wanted.keys.former) !== trustedCasOf(wanted.keys.next)) changes.push("CAs");
-  // `surroundings` are the stack's resources outside of the cluster's component.
   const providerNames = state.surroundings.kubernetesProviders
     .filter(
       ({ hasIdentifier, kubeconfig }) =>

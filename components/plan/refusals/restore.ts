@@ -44,8 +44,8 @@ function repeatedRestore(situation: Situation): Objection[] {
 /** Refuses to remove the section `restore` while its restore has begun and has not ended. */
 function abandonedRestore(situation: Situation): Objection[] {
   const { state, stayingHosts } = situation;
-  // A restore has begun when the step `fetch-snapshot` has accepted its snapshot. `state.applied` returns the parameters with which a step
-  // has last succeeded. A join or a smoke test (`verify`) that has run after the restore has the restore's id in `RESTORED`.
+  // A restore has begun when the step `fetch-snapshot` has accepted its snapshot. A join or a smoke test (`verify`) that has run after the
+  // restore has the restore's id in `RESTORED`.
   const { RESTORE: id } = lastSnapshotParameters(state);
   const hasRejoined = (name: string): boolean => state.applied(`${name}-join`)?.RESTORED === id;
   const hasPassedSmokeTest = state.applied("verify")?.RESTORED === id;
@@ -68,7 +68,6 @@ function otherSource(situation: Situation): Objection[] {
   const { spec } = situation.wanted;
   const { RESTORE, FROM, HOST_NAME } = lastSnapshotParameters(situation.state);
   const hasSameSource = FROM === spec.restore?.from && HOST_NAME === restoredMember(spec);
-  // A restore's id is a digest of `restore.reason`.
   const isNewRestore = RESTORE !== restoreId(spec.restore);
   if (isNewRestore || hasSameSource) return [];
   return [
@@ -130,7 +129,7 @@ function movedEtcd({ state, stayingHosts, wanted }: Situation): Objection[] {
   const knownAddresses = state.hosts.flatMap(({ role, machine }) =>
     role === "etcd" && machine?.address ? [machine.address] : [],
   );
-  // An address that a preview does not know yet (`isUnknown`) may turn out to be an old address.
+  // An address that a preview does not know yet may turn out to be an old address.
   const keepsAnAddress = etcdMembersOf(spec).some(
     ({ address }) => knownAddresses.includes(address) || wanted.isUnknown(address),
   );

@@ -1,11 +1,5 @@
 // Refuses an older minor version of Kubernetes, unless the user has confirmed a rollback that can be completed. The user confirms with the
 // section `kubernetes.rollback`. No host is asked: a host's version is that of its last successful update in Pulumi's state.
-//
-// The checks read these parts of the `Situation`:
-// - `wanted` is what the stack file asks for. `state.applied(step)` gives the parameters of a step's last success.
-// - `stayingHosts` are the hosts that are in the cluster already, and stay in it.
-// - `rollback` says how this run rolls back: `in-turns` (node by node), `in-place` (as a part of a restore), or `undefined` for not at all.
-// - `isRestoring` holds until a run has verified the restored cluster. `replacesEtcdData` only holds until etcd has the snapshot's data.
 import { compare, minor } from "semver";
 
 import type { Objection } from "../../../config/common/failure";
@@ -98,7 +92,6 @@ function newFirstNode({ rollback, stayingNodeNames, wanted }: Situation): Object
 
 /** Refuses a change of keys in a rollback. New keys must reach the control plane before the workers, and a rollback has the other order. */
 function newKeys({ rollback, wanted: { keys } }: Situation): Objection[] {
-  // `stage` is a counter that grows with each change of keys.
   if (rollback === undefined || keys.next.stage === keys.former.stage) return [];
   return [
     {
@@ -113,7 +106,6 @@ function newerAddons({ rollback, wanted }: Situation): Objection[] {
   if (rollback === undefined) return [];
   const { version } = wanted.spec.kubernetes;
   return summariesOf(wanted).flatMap(({ name: addon, objects }) => {
-    // Each object is `[apiVersion, kind, namespace, name]`.
     const unserved = objects
       .filter(([apiVersion, kind]) => needsLaterVersion(version, apiVersion, kind))
       .map(([, kind, , name]) => `${kind}/${name}`);

@@ -1,5 +1,4 @@
-// Refuses a run that would skip a minor version of Kubernetes or etcd, or downgrade etcd. Each refusal is an `Objection`: a
-// problem with its fix.
+// Refuses a run that would skip a minor version of Kubernetes or etcd, or downgrade etcd.
 //
 // `runningVersions` gives each host's version as of its last successful step. A step that has failed may have upgraded its host too, but
 // that is ignored here, or else the user could never return to the previous version. The scripts on the hosts check that case.
@@ -25,8 +24,8 @@ import { newerRunningVersion } from "./rollback";
  */
 export function versionRefusals(situation: Situation): Objection[] {
   if (situation.isRestoring) return [];
-  // `newerRunningVersion` is set if the control plane runs a later minor version than the stack file wants. Without the setting
-  // `kubernetes.rollback`, rollback.ts refuses that run. A further refusal about etcd would mislead, because that setting solves both.
+  // Without the setting `kubernetes.rollback`, rollback.ts refuses an older minor version. A further refusal about etcd would mislead,
+  // because that setting solves both.
   const isUnconfirmedRollback =
     !situation.wanted.spec.kubernetes.rollback && newerRunningVersion(situation) !== undefined;
   if (isUnconfirmedRollback) return [];

@@ -33,8 +33,8 @@ export function deliveryOf(
   { wanted, former, due, isMetricsDue, formerMetrics }: DeliveryFacts,
 ): string {
   const lines = addons.map(({ manifest, ...addon }, index) => {
-    // An add-on with `bootstrap: true` is only installed if it is missing, and then left to another owner, such as a GitOps program. That
-    // owner also gets the objects and Helm hooks of the add-on's previous manifest. `formerObjects` lists them, so the step keeps them.
+    // The later owner of a bootstrap also gets the objects and Helm hooks of the add-on's previous manifest. `formerObjects` lists them, so
+    // the step keeps them.
     const previous = addon.bootstrap ? former.find(({ name }) => name === addon.name) : undefined;
     const previousHooks = Object.values(previous?.release?.hooks ?? {}).flat();
     return {

@@ -1,5 +1,4 @@
-// Decides which add-ons a run applies and which charts it uninstalls, for the run and for the plan. A "bootstrap" is an add-on with
-// `bootstrap: true`: it is installed once, and then left to another owner, such as a GitOps program.
+// Decides which add-ons a run applies and which charts it uninstalls, for the run and for the plan.
 import type { Spec } from "../../../config/schema/spec";
 import { appliedAddons, type AddonSummary } from "../../state/addonSummaries";
 import { restoreId } from "../../state/restoreProgress";
@@ -84,7 +83,6 @@ export function removedReleases(
 function reasonToApplyAll(state: StackState, spec: Spec): DueAddons["allBecause"] {
   const lastParameters = state.applied("apply-manifests");
   if (lastParameters === undefined) return undefined;
-  // Each restore of etcd has an id, which is empty without a restore. RESTORED is the id that the step got when it last ran.
   const wantedRestore = restoreId(spec.restore);
   if (wantedRestore !== "" && wantedRestore !== lastParameters.RESTORED) return "restore";
   // An upgrade replaces kubeadm's own objects, which an add-on may have patched.
@@ -92,7 +90,7 @@ function reasonToApplyAll(state: StackState, spec: Spec): DueAddons["allBecause"
   // An older kubeadm-ha did not record how far a failed run got, so all add-ons are applied after its failed change of the add-ons. Only
   // such a version has kept the add-ons' full texts in the state (`inState`).
   const hasOldFormat = appliedAddons(state).inState.length > 0;
-  // Each run stores a digest of its add-ons when it begins, and again when it ends. If the two differ, a change of the add-ons has failed.
+  // If the two records' digests differ, a change of the add-ons has failed.
   const { begun, ended } = state.runs;
   const hasFailed = begun?.asked[addonsPart] !== ended?.asked[addonsPart];
   return hasOldFormat && hasFailed ? "failure" : undefined;

@@ -50,7 +50,6 @@ export function manifestObjects(
     },
     ...addons,
   ];
-  // Each object is a tuple, `[apiVersion, kind, namespace, name, digest, traits]`. The traits of a CRD say which kind it `defines`.
   const definedKinds = sources.flatMap(({ objects }) =>
     objects.flatMap(([, , , , , traits]) => traits?.defines ?? []),
   );
@@ -97,7 +96,7 @@ export function pruningOf(
   const isNeeded = wanted.some((other) => other.title === object.title || contains(object, other));
   if (isNeeded) return "needed";
 
-  // `isKept` stands for the annotation `helm.sh/resource-policy: keep`. It also protects the object's Namespace and its CRD.
+  // `isKept` also protects the object's Namespace and its CRD.
   const isProtected = ({ isKept, title }: AppliedObject): boolean =>
     isKept === true && !mayDelete.includes(title);
   const containsProtected = applied.some((inner) => contains(object, inner) && isProtected(inner));

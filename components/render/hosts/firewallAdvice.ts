@@ -77,7 +77,6 @@ export function firewallAdvice(
 }
 
 function needsOf(name: string, role: Role, spec: Spec): FirewallNeeds {
-  // `inner` and `overlay` are the TCP and the UDP ports between the cluster's hosts, and `forwarded` the ports of applications.
   const { api, forwarded, inner, overlay, metrics } = rolePortsOf(role, spec);
   const tcp = (ports: readonly number[]): string[] => ports.map((port) => `${port}/tcp`);
   const hasVrrp = loadBalancerOfRole(role, spec)?.virtualIp !== undefined;

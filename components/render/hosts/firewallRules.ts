@@ -29,7 +29,6 @@ const standardSshPort = 22;
 export function firewallRules(role: Role, spec: Spec, sshPort: number): string {
   const { trustedNetworks = [], apiFrom, nodePortsFrom } = spec.firewall;
   const ports = rolePortsOf(role, spec);
-  // These are the ports of the Kubernetes API, those that a load balancer forwards to applications, and those that Prometheus reads.
   const { api, forwarded, metrics } = ports;
   const isNode = isKubernetesNode(role);
   const { podInterfaces, podsArriveBy } = podNetworkOf(spec);
@@ -73,14 +72,13 @@ export function firewallRules(role: Role, spec: Spec, sshPort: number): string {
   if (api.length > 0 && apiFrom !== undefined) admit("api", apiFrom, `tcp dport ${listOf(api)} `);
   const open = apiFrom === undefined ? [...api, ...forwarded] : forwarded;
   if (open.length > 0) rules.push(`tcp dport ${listOf(open)} accept`);
-  // Whoever has not been admitted above cannot reach the cluster's other ports. Most of them are in `listening`, the ports of the host's
-  // own programs. `inner` has the ports that only the cluster's hosts use, and adds the ingress's host ports, at which no program listens.
+  // Whoever has not been admitted above cannot reach the cluster's other ports. `inner` adds the ingress's host ports, at which no program
+  // listens.
   const clusterPorts = [...ports.listening, ...api, ...ports.inner, ...metrics];
   // The user's settings for kube-proxy can open its metrics even without `monitoring`.
   if (isNode) clusterPorts.push(metricsPorts.kubeProxy);
   const closed = clusterPorts.filter((port) => !open.includes(port));
   rules.push(`tcp dport ${listOf(closed)} drop`);
-  // The pod network's tunnel between the nodes uses UDP.
   const tunnelPorts = ports.overlay;
   if (tunnelPorts.length > 0) rules.push(`udp dport ${listOf(tunnelPorts)} drop`);
 

@@ -72,7 +72,6 @@ export const allRolePackages: readonly string[] = [
  */
 export function packagesOf(role: Role, spec: Spec): { PACKAGES: string; SERVICES: string } {
   const { backup, monitoring } = spec;
-  // This is `undefined` if kubeadm-ha runs no load balancer on hosts of this role.
   const balancer = loadBalancerOfRole(role, spec);
   const services = [
     ...loadBalancerServices(role, spec),

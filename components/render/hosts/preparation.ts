@@ -135,7 +135,6 @@ export function defaultMirror(spec: Spec): string {
 }
 
 function nodeParameters(role: "control-plane" | "worker", host: HostSpec, spec: Spec) {
-  // `nodeSpec` has the node's own settings merged in, and its kubelet's version as `kubernetes.version`.
   const nodeSpec = specWithOverrides(spec, host);
   const { version, cluster } = spec.kubernetes;
   const images = role === "control-plane" ? controlPlaneImages(spec) : workerImages;

@@ -70,7 +70,6 @@ export function preflightParameters(
     ...(isNode ? endpointCheckParameters(spec) : { REACH: "", SUSPECTED: "" }),
     VIRTUAL_IP: loadBalancerOfRole(role, spec)?.virtualIp ?? "",
     ENDPOINT: role === "control-plane" ? endpointText(spec) : "",
-    // This adds the lowest version of containerd that the node needs.
     ...(isNode && lowestVersionParameter(spec)),
     ...(isNode && spec.localStorage?.enabled && { VOLUMES_DIRECTORY: spec.localStorage.directory }),
     ...firewallCheckParameters(spec),

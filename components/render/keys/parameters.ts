@@ -11,8 +11,7 @@ export function keysParameters({ stage }: KeyState): ValuesOf<typeof keysStage> 
 
 /** Sets `NEW_TOKENS` if another key has begun to sign tokens. The kubelet must restart then, or it would not give its pods new tokens. */
 export function tokenParameters(keys: KeyState): ValuesOf<typeof newTokens> {
-  // The signing key changes in `switch`, and changes back if the user returns from there to `trust`. `sa` is the key that signs the tokens
-  // of service accounts.
+  // The signing key changes in `switch`, and changes back if the user returns from there to `trust`.
   const { phase, from, keys: rotatedKeys } = keys.replacement ?? {};
   const hasSwitched = phase === "switch" || (phase === "trust" && from === "switch");
   const renewsTokens = hasSwitched && rotatedKeys?.includes("sa") === true;

@@ -13,8 +13,7 @@ import { smokeTestParameters } from "./smokeTest";
 /**
  * Builds the parameters of the step `addons`, which installs kube-proxy, CoreDNS and the pod network. The run and the plan both use them.
  *
- * The first argument has the settings: `effective` is the stack file with what `profile` and `failover` add, and `kubeadm` is what all
- * kubeadm configurations share. The second has the pod network, if the user supplies it: as a manifest, or as the chart `charts.network`.
+ * The second argument has the pod network, if the user supplies it: as a manifest, or as the chart `charts.network`.
  *
  * @param host the control plane node that runs the step.
  */
@@ -26,7 +25,6 @@ export function addonParameters(
   }: { readonly cniManifest: string | undefined; readonly charts?: RenderedCharts },
   host: HostAddress,
 ): BuiltParameters<"addons"> {
-  // The step shares four parameters with the smoke test. POD_NETWORK_HELP is the advice to print if pods do not reach each other.
   const { DNS_ADDRESS, DNS_DOMAIN, POD_NETWORK_HELP, DUAL_STACK } = smokeTestParameters(spec);
   const chart = charts?.network;
   return {
@@ -40,7 +38,6 @@ export function addonParameters(
     DNS_DOMAIN,
     POD_NETWORK_HELP,
     DUAL_STACK,
-    // These two come from `failover: fast`: variables that make a client give up a dead connection sooner, and a DNS server on each node.
     CLIENT_ENVIRONMENT: clientEnvironmentLines(spec),
     NODE_DNS: yesIf(hasNodeDns(spec)),
   };

@@ -1,5 +1,4 @@
-// Builds the configuration files for `kubeadm init` and `kubeadm join`, with those of the kubelet and kube-proxy. A fragment is the user's
-// part of such a configuration, which is merged over the generated part.
+// Builds the configuration files for `kubeadm init` and `kubeadm join`, with those of the kubelet and kube-proxy.
 import { asTree, type Tree } from "../../../config/common/tree";
 import { kubeadmApi } from "../../../config/constants/versions";
 import { apiServerPort, metricsPorts } from "../../../config/facts/ports";

@@ -16,7 +16,6 @@ export function networkCheckParameters(
   const { cni } = spec.network;
   return {
     NETWORK_PLUGIN: cni.plugin,
-    // Lists the known pod networks that the wanted manifest does not install. The step refuses a cluster that runs one of them.
     OTHER_NETWORKS: otherNetworks(podNetworkOf(spec).manifest(ownManifest) ?? ""),
     // For example, `1.20.5 tunnel false wireguard`. The step refuses the changes of these values that a running Cilium cannot take.
     CILIUM_SETTINGS:

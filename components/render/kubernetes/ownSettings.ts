@@ -23,7 +23,6 @@ export type Patches = Readonly<Record<string, unknown>>;
  */
 function ownKubeadmCluster(shared: KubeadmCluster, spec: Spec, node: Entry): KubeadmCluster {
   const { cluster } = effectiveSettings(specWithOverrides(spec, node)).kubernetes;
-  // `fragments` are the user's settings that are merged over the generated configuration. `cluster` is the one for ClusterConfiguration.
   return { ...shared, fragments: { ...shared.fragments, cluster } };
 }
 

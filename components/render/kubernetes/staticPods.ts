@@ -24,7 +24,7 @@ export function podLines(spec: Spec, host: HostAddress, secrets: ControlPlaneFil
   return staticPodsOf(spec, host)
     .flatMap(({ name, virtualIp, manifest, files }) => {
       const pod = parsePodManifest(manifest.text);
-      // `fullPodNameOf` gives NAMESPACE/POD. The node's name is appended, as the kubelet does for every static pod.
+      // The node's name is appended, as the kubelet does for every static pod.
       const containerLines = podListIn(pod, "containers").map(
         (container) => `container ${fullPodNameOf(pod)}-${host.name}/${String(container["name"])}`,
       );

@@ -1,7 +1,5 @@
 // Builds the parameters of a node's update, the step that applies new versions and settings to a node that has joined. A run passes them to
 // the step, and the plan compares them with those of the last run. components/steps/node.ts explains each parameter.
-// The settings come in three forms (`ClusterSettings`). `spec` is the stack file as it is written. `effective` also has the values that
-// `profile` and `failover` add. `kubeadm` is what all of the cluster's kubeadm configurations share.
 import { failoverServerOf } from "../../../config/facts/failover";
 import { specWithOverrides } from "../../../config/facts/ownSettings";
 import type { NodeSpec, Spec } from "../../../config/schema/spec";
@@ -115,8 +113,7 @@ export function workerUpdate(
       ...keysParameters(keys),
       ...tokenParameters(keys),
     },
-    // The script reads none of these. It takes the kubelets' shared settings from the cluster, and the step `prepare` has already
-    // delivered containerd's settings.
+    // The script takes the kubelets' shared settings from the cluster, and the step `prepare` has already delivered containerd's settings.
     runsAgainFor: {
       KUBELET_CONFIG: yamlDocument(
         kubeletConfiguration(kubeadm.fragments.kubelet, kubeadm.verifiesKubelets),

@@ -50,7 +50,6 @@ export function balancerParameters<T>(
     CA_CERTIFICATE: keys.caCertificate,
     ...keys.droppedKeys,
     BALANCER_CONFIG: balancerConfig(balancer, spec, host, keys.hasOwnCa),
-    // This is the health check that decides whether the host may hold the virtual IP.
     BALANCER_CHECK: loadBalancerCheck(balancer, networkToCheck(balancer, spec, host)),
     ...virtualIpParameters(balancer, spec),
     KEEPALIVED_CONFIG: keepalivedConfigOf(balancer, spec, host),
@@ -58,7 +57,6 @@ export function balancerParameters<T>(
     FORWARDED_PORTS: forwardedPortsOf(spec)
       .map(({ name, port, nodes }) => [name, port, ...nodes.map((node) => node.name)].join(" "))
       .join("\n"),
-    // The two guards are services that reset the connections to a sick API server, and to a dead node behind a forwarded port.
     GUARD_PROGRAM: hasApiGuard(spec, balancer) ? apiGuard(spec, balancer) : "",
     NODE_GUARD_PROGRAM: nodeGuard(spec, balancer),
   };
@@ -97,7 +95,6 @@ function keepalivedConfigOf(
   return keepalivedConfig({
     ...vrrp,
     virtualIp,
-    // While the cluster moves to a new endpoint on the same load balancer hosts, these hosts keep the former virtual IP too.
     formerVirtualIp: sharedFormerBalancerOf(spec)?.virtualIp,
     own,
     peers: hosts.filter(({ name }) => name !== own.name),
@@ -113,7 +110,6 @@ function balancerConfig(
   hasOwnCa: boolean,
 ): string {
   const { controlPlanes, etcd, monitoring } = spec;
-  // While the cluster moves to a new endpoint on the same load balancer hosts, these hosts listen at the former port too.
   const formerPort = sharedFormerBalancerOf(spec)?.port;
   const forwarded = forwardedPortsOf(spec);
   if (balancer.kind !== "haproxy")

@@ -61,13 +61,12 @@ export function applyManifestsIfAny(
     ),
     parent,
     dependsOn,
-    // Pulumi's state encrypts the step's input, but not its output.
     secret: true,
     publicOutput: true,
     options: hooksOption(parent, () =>
       sendingHooks(name, config, firstControlPlane.target.host.name, buildDelivery),
     ),
-    // The script does not read these values. They make the step run again after a restore of etcd, and after an upgrade.
+    // The step runs again after a restore of etcd, and after an upgrade.
     runsAgainFor: { RESTORED: cluster.restoreId, KUBERNETES_VERSION: spec.kubernetes.version },
   });
 
@@ -115,7 +114,6 @@ function createMetricsServerManifest(
   const leaf = certificates.leaf(`metrics-server${suffix}`, ca, {
     commonName: metricsServerHost,
     dnsNames: [metricsServerHost],
-    // The certificate is valid both for a server and for a client.
     use: "both",
   });
   return pulumi

@@ -32,7 +32,6 @@ const receivingScript = "umask 077; mkdir -p /run/kubeadm-ha && cat >/run/kubead
  * @throws RunError if the run applies manifests, and `ssh` cannot work on this machine.
  */
 export function requireSshForAddons(state: StackState, config: ClusterConfig): void {
-  // Nothing is sent in a test with Pulumi's mocks either.
   if (isMocked() || pulumi.runtime.isDryRun()) return;
   if (!mustApplyManifests(state, config.spec, summariesOf(config))) return;
   const fault = sshClientFault();

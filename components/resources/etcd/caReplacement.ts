@@ -44,7 +44,7 @@ export interface CaReplacementArgs {
  */
 export function replaceEtcdCa(args: CaReplacementArgs): remote.Command | undefined {
   const { authority, pki, state, parent } = args;
-  // `resource` is the Pulumi resource that generates the CA. A CA that the user has provided has none, and needs no replacement.
+  // A CA that the user has provided has no `resource`, and needs no replacement.
   const hasGeneratedCa = authority.resource !== undefined;
   // The step `etcd-check-members` runs after the replacement, so the state only has that step once the replacement is over.
   const hasFinished = state.has("etcd-check-members");

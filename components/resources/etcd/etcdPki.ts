@@ -11,13 +11,13 @@ import type { Trust } from "../pki/signers";
 export interface EtcdPkiArgs {
   /** The section `etcd` of the stack file. */
   readonly etcd: ExternalEtcdSpec;
-  /** The cluster's etcd CA, which has several versions during a rotation. `signer` signs, and `bundle` has all trusted versions. */
+  /** The cluster's etcd CA. */
   readonly trust: Trust;
   /** The resource after which all hosts have passed their preflights. Certificates wait for it, so a refused run issues none. */
   readonly hostsReady: pulumi.Resource;
 }
 
-/** A member's certificates. A `Leaf` is a certificate that is no CA, with its private key. */
+/** A member's certificates. */
 interface MemberCertificates {
   readonly server: Leaf;
   readonly peer: Leaf;
@@ -61,7 +61,7 @@ export class EtcdPki extends pulumi.ComponentResource {
           commonName: name,
           dnsNames: [name, "localhost"],
           ipAddresses: [address, "127.0.0.1"],
-          // "both" means server and client. A member is a client of its peers, and of itself for etcd's gRPC gateway and health checks.
+          // A member is a client of its peers, and of itself for etcd's gRPC gateway and health checks.
           use: "both",
         } as const;
         // The server certificate also has the user's `serverNames`, each as a DNS name or as an IP address.

@@ -62,7 +62,7 @@ export function prepareRestore(
   const available = members.filter(({ host }) => host.mode === "normal");
   const member =
     available.find(({ host }) => host.name === restore.host) ?? firstAvailable(members);
-  // The id is a digest of `restore.reason`. The steps have it as a parameter, so they run once for each restore.
+  // The steps have the id as a parameter, so they run once for each restore.
   const id = restoreId(restore);
   const memberLines = hostLines(members.map(({ host }) => host));
   const others = available.filter((other) => other !== member).map(({ host }) => host);

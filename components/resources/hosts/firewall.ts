@@ -40,7 +40,7 @@ export function configureFirewall(
     : undefined;
   return runStep(machine, "configure-firewall", {
     parameters: { ...wanted, HOSTS: kept?.HOSTS ?? wanted.HOSTS },
-    // The step runs again when this value changes. The state also keeps the value, for `awaitsAdmission` in the next run.
+    // The state also keeps this value, for `awaitsAdmission` in the next run.
     runsAgainFor: { ADDRESS: machine.address },
     parent: machine,
     dependsOn: [...dependsOn, admitRemovedHosts(machine, wanted, dependsOn)],

@@ -36,9 +36,6 @@ export class Host {
   readonly prepared: remote.Command;
 
   /**
-   * The caller has already registered the host's `teardown`, whose deletion erases the host, and its `claim`, which prevents the erasing
-   * while the stack uses the host.
-   *
    * @param protection in a takeover, the resource that carries the setting `protect`. It must exist before anything is changed on the host.
    * @param dependsOn what else must have succeeded before the preparation.
    * @param roster the preflights' outputs and the cluster's CA, for a host that follows the roster.
@@ -65,7 +62,6 @@ export class Host {
     // The step for registries is optional. Waiting for it includes waiting for the protection.
     const beforePreparation = registries === undefined ? protection : [registries];
     const { step, inputs: parameters } = machine.preparation;
-    // `program` has the scripts of the host's role. They are uploaded by SFTP if the host accepts that, and else sent on standard input.
     const { program, acceptsUpload, wasUploaded } = machine;
     const prepared = runPreparation<PrepareStep>(
       name,

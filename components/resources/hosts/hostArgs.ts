@@ -19,7 +19,7 @@ import type { StackState } from "../../state/state";
 export interface HostArgs extends HostEntry {
   readonly config: ClusterConfig;
   readonly state: StackState;
-  /** The cluster's id. A file on the host, the marker, has this id, so that no other stack changes the host. */
+  /** The cluster's id. */
   readonly clusterId: pulumi.Input<string>;
   /** Whether the host is down, and its firewall only learns in a later run which hosts have come and gone (postponedFirewalls.ts). */
   readonly isFirewallPostponed?: boolean;
@@ -35,7 +35,6 @@ export function targetOf(
   dialErrorLimit?: number,
 ): StepTarget {
   return {
-    // No step may contact a host whose entry says that it is gone or in maintenance.
     isOutOfReach: host.gone || host.maintenance,
     connection: connectionOf(config, host.name, dialErrorLimit),
     host: {
@@ -43,20 +42,15 @@ export function targetOf(
       login: loginOf(config, host.name),
       bastion: config.bastion,
       usesAgent: config.spec.ssh.agent,
-      // If a role's last available host does not answer, the error must not advise `maintenance: true`.
       isLast: hasOneAvailableHost(role, config.spec),
     },
-    // If the load balancer runs on the control plane nodes, each of them has both roles.
     roles:
       role === "control-plane" && loadBalancerOfRole(role, config.spec)
         ? [role, "load-balancer"]
         : [role],
-    // The next two values change when the machine is reinstalled, and all steps then run again.
     generation: host.generation,
     machineId: host.machineId,
-    // Repetition numbers, such as `{ cp1: 2 }`. After a failed run, a new number makes the host's steps run again (plan/unfinished.ts).
     repeats: config.repeats,
-    // The Pulumi resources of the machine, if the user's program creates the machine too.
     createdBy: config.createdBy?.get(host.name),
   };
 }

@@ -80,7 +80,6 @@ async function loginWithHostKey(
 ): Promise<SshLogin> {
   const name = `${state.cluster}-${host}-host-key`;
   const { login } = target.host;
-  // Nothing is read if the key is known, or if this run must not contact the host (`isOutOfReach`), as in maintenance.
   if (login.hostKey !== undefined || target.isOutOfReach) {
     // A Command from an earlier run is still declared, or Pulumi would show its deletion in a run that should change nothing. Its output
     // is not used, even if the Command is replaced.

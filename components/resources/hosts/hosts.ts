@@ -207,7 +207,7 @@ async function checkMachines(
  */
 function checkTogether(machines: readonly Machine[], earlier?: CheckedMachines): PreflightOutputs {
   // Of two hosts with the same machine-id or hostname, the later one in the list is rechecked. So the hosts are sorted:
-  // - Hosts in maintenance (`isOutOfReach`) come first, because they cannot be rechecked.
+  // - Hosts in maintenance come first, because they cannot be rechecked.
   // - Members come before new hosts, so that the new host is the one that must change.
   // - Hosts that an earlier run has rechecked come last, because their first output may show a conflict that has since been fixed.
   const comparisonRank = ({ target, wasRechecked, wasPrepared }: Machine): number => {
@@ -252,9 +252,8 @@ async function prepareMachines(
   { machines, results, ready }: CheckedMachines,
   postponed: ReadonlySet<string>,
 ): Promise<Host[]> {
-  // In a takeover, `protectAdopted` registers the resource through which the setting `protect` keeps the hosts from being erased. That
-  // resource depends on all claims, and must exist before any preparation. So a takeover registers all claims first. In any other
-  // cluster, `prepare` below registers each claim together with its host.
+  // In a takeover, the resource of `protectAdopted` depends on all claims, and must exist before any preparation. So a takeover registers
+  // all claims first. In any other cluster, `prepare` below registers each claim together with its host.
   const earlyClaims = new Map(
     isAdopted ? machines.map((machine) => [machine, claimMachine(machine, ready)]) : [],
   );

@@ -106,15 +106,12 @@ export class Machine extends pulumi.ComponentResource {
           FIREWALL_PEERS: state.applied(`${host.name}-${resource}`)?.FIREWALL_PEERS,
         }),
         IPV6_ADDRESS: ipv6AddressOf(host),
-        // In a takeover, the preflight recognizes the machine by this digest.
         ADOPT: adoptionDigestOf(config.spec, host.name),
-        // While the cluster moves to a new endpoint, the preflight accepts a control plane node that still has the old one.
         ENDPOINT_MOVES: yesIf(config.movesEndpoint === true && role === "control-plane"),
         SUSPECTED: parameters.SUSPECTED + suspected,
       },
       parent: this,
       dependsOn: [this.after],
-      // The output is no secret, so other resources may read it.
       publicOutput: true,
       // Changed scripts must be uploaded again. The preflight runs again before that, to find out whether the host still accepts SFTP.
       runsAgainFor: { PROGRAM_DIGEST: this.program.digest },

@@ -1,8 +1,6 @@
 // Registers the steps of the setting `registries`, which gives containerd mirrors, CAs and logins. They run before a node's step `prepare`,
 // because that step pulls images. `prepare` also installs kubeadm-ha's scripts, so these earlier steps send their own scripts along.
 // The parameters have passwords, so the whole input of these steps is secret.
-//
-// A `Machine` is the Pulumi component of one host. Its `resourceName` is the prefix of its steps' names, such as `cluster-w1`.
 import type { remote } from "@pulumi/command";
 import type * as pulumi from "@pulumi/pulumi";
 
@@ -36,12 +34,10 @@ export function checkRegistries(machine: Machine): remote.Command | undefined {
   return runStep(machine, "check-registries", {
     parameters: {
       SERVERS: registriesOf(config).apply(serverLines),
-      // These are the destinations that the node reaches without its HTTP proxy.
       PROXY_EXCEPTIONS: proxyExceptions(config.spec).join(","),
     },
     parent: machine,
     dependsOn: [machine.preflight],
-    // The step's output stays readable, although its input is secret.
     publicOutput: true,
     secret: true,
   });
@@ -59,7 +55,6 @@ export function configureRegistries(
       ROLE: args.role,
       CLUSTER_ID: args.clusterId,
       FILES: registryFilesOf(args.config),
-      // Only an adopted host has this digest, which `kubeadm-ha adopt` has written into the stack file. The step recognizes the host by it.
       ADOPT: adoptionDigestOf(args.config.spec, args.host.name),
     },
     ...options,

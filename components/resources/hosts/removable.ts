@@ -1,6 +1,4 @@
 // Registers the Commands that run something on a host when Pulumi deletes them: the teardown, the claim and the monitoring step.
-// The teardown's deletion erases the host. But Pulumi also deletes a Command when it only replaces it. So the teardown does nothing while
-// the host has a file called the claim, which Pulumi removes first when the host really leaves (docs/develop/design.md#claims).
 import type { remote } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 import * as random from "@pulumi/random";

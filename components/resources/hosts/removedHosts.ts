@@ -7,10 +7,7 @@ import { connectionOf } from "../../engine/connection";
 import type { StackHost, StackState } from "../../state/state";
 import { supersededHosts } from "../../state/supersededHosts";
 
-/**
- * Returns the hosts that have left the stack file, sorted by name. A host is "superseded" if its address now belongs to another entry. It
- * then counts as lost, like a host with `gone: true`, and is left out.
- */
+/** Returns the hosts that have left the stack file, sorted by name. A superseded host counts as lost, and is left out. */
 export function removedHostsOf(state: StackState, config: ClusterConfig): StackHost[] {
   const entries = [...hostEntriesOf(config.spec), ...config.lostHosts];
   const listedOrLost = [...entries.map(({ host }) => host), ...supersededHosts(state, entries)];

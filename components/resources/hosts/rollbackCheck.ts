@@ -18,7 +18,7 @@ export function checkRollback(machine: Machine): remote.Command | undefined {
   const { spec } = config;
   const isFirstControlPlane = machine.name === firstControlPlaneOf(spec).name;
   if (!spec.kubernetes.rollback || !isFirstControlPlane) return undefined;
-  // `in-turns` is the rollback of a working cluster, node by node. A rollback as a part of a restore is not checked.
+  // A rollback as a part of a restore is not checked.
   const isDue = rollbackMode(state, spec) === "in-turns";
   // Pulumi only repeats a step whose inputs have changed, so each run passes the previous run's ATTEMPT plus one. After the rollback,
   // `onlyIfDue` makes Pulumi ignore that change.

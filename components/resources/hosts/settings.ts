@@ -27,7 +27,7 @@ export class StoredSettings extends RecordKeeper {
   ) {
     super(settingsType, `${cluster}-${kind}`, opts);
     const { sshPrivateKey } = config;
-    // `config.args` only exists if a program has passed the settings as arguments. The second record repeats neither them nor the SSH key.
+    // The second record repeats neither the arguments nor the SSH key.
     const args = kind === "settings" ? config.args : undefined;
     const settings = withoutPlaceholders(JSON.stringify(recordOf({ ...config, args })));
     const storesKey = args !== undefined && sshPrivateKey !== undefined;

@@ -169,8 +169,8 @@ export function leaveEndpointIfMoved(
     publicOutput: true,
     runsAgainFor: {
       MOVE: String(move.count),
-      // KEPT tells the next run's plan that the stack file still had the former load balancer. `rerunTriggersOf` adds values that change
-      // with each check of the members and each restore, so the step repeats after those while the former load balancer is kept.
+      // KEPT tells the next run's plan that the stack file still had the former load balancer. While that is kept, the step repeats after
+      // each check of the members and each restore.
       ...(keptEndpoint !== undefined && { KEPT: "yes", ...rerunTriggersOf(cluster, members) }),
     },
   });

@@ -18,16 +18,13 @@ export function initializeCluster(cluster: Cluster): remote.Command {
   const { spec, state, kubeadm, pki, etcd, endpointReady, beforeJoins } = cluster;
   const { host, secretsInstalled } = cluster.first;
   const takenOver = takeClusterOver(cluster);
-  // These are kubeadm's patches for the static pods and the kubelet.
   const patches = patchesAtJoin(spec, host);
-  // `forCluster` names the resource after the cluster instead of the host. So the step does not run again, and initialize a second cluster,
-  // when another node becomes the first.
+  // Named after the cluster, the step does not run again, and initialize a second cluster, when another node becomes the first.
   return runStep(host.forCluster, "init", {
     parameters: {
       ADDRESS: host.address,
       CLUSTER_ID: pki.clusterId,
       ENDPOINT: kubeadm.endpoint,
-      // These are the settings that can never change, which go into the cluster's record.
       SETTINGS: fixedSettings(kubeadm, spec.etcd.topology),
       KUBEADM_CONFIG: initConfiguration(withPatches(kubeadm, patches), host),
       ...patchesParameter(patches),

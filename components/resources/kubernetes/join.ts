@@ -41,7 +41,6 @@ export function joinCluster(
   const joined = runStep(host, "join", {
     parameters: { ...joinParameters(cluster, { spec, host }), JOIN_KUBECONFIG: credential },
     parent,
-    // The script does not read these values. Pulumi runs the step again when one of them changes.
     runsAgainFor: {
       RESTORED: cluster.restoreId,
       AFTER_MAINTENANCE: afterMaintenance(cluster, host),
@@ -59,7 +58,6 @@ export function joinParameters(
   { spec, host }: Pick<JoinedNode, "spec" | "host">,
 ): StepInputs<"join"> {
   const role = host.role === "control-plane" ? "control-plane" : "worker";
-  // These are kubeadm's patches for the static pods and the kubelet.
   const patches = patchesAtJoin(cluster.spec, spec);
   const { kubernetes } = specWithOverrides(cluster.spec, spec);
   // A rollback of Kubernetes may restore a snapshot that lacks a worker's Node. That worker must join again with the older kubelet, for

@@ -1,6 +1,6 @@
 // Registers the steps that a change of the cluster's keys needs besides the updates of the nodes (docs/develop/design.md#replacing-keys).
 // A change is either one phase of a rotation (`keys.replacement`), the end of a rotation that is called off, or a new certificate for a CA.
-// Each change raises the counter `keys.stage`. A cluster that still has its first keys is at stage 0, and has none of these steps.
+// A cluster that still has its first keys has none of these steps.
 import type { remote } from "@pulumi/command";
 
 import { runStep } from "../../engine/command";
@@ -43,7 +43,7 @@ export function endKeyChangeIfAny(
   if (keys.stage === 0) return reconciled;
   let last = reconciled;
   for (const { host, uid } of controlPlanes) {
-    // The step may restart the kubelet, so it runs in a turn of the node. `uid` is the Node's UID, which changes if the node joins anew.
+    // The step may restart the kubelet, so it runs in a turn of the node.
     last = turns.take(host, "kubelet-keys", [last], (dependsOn) =>
       runStep(host, "kubelet-keys", {
         parameters: { ...tokenParameters(keys), ...keysParameters(keys) },

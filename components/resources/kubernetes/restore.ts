@@ -29,8 +29,7 @@ export function restoreClusterIfAsked(
   if (spec.restore === undefined) return undefined;
   // After a failure, Pulumi starts no further step, and a stopped etcd would stay stopped. So whatever else can fail must end first.
   const after = [initialized, ...cluster.hosts.prepared, ...cluster.endpointReady];
-  // `prepareRestore` compares the snapshot with the members' data, and stops all members but one. An external etcd needs nothing here,
-  // because `EtcdCluster` restores it on etcd's own hosts.
+  // An external etcd needs nothing here, because `EtcdCluster` restores it on etcd's own hosts.
   const stackedRestore =
     spec.etcd.topology === "stacked"
       ? prepareRestore(name, spec.restore, controlPlanes, { parent, after, state, config })
@@ -73,9 +72,7 @@ export function restoreClusterIfAsked(
   let last = restored;
   for (const node of controlPlanes) {
     last = runStep(node.host, "join", {
-      // This runs the script `join` in a resource of its own, whose name ends in "return". Each new restore makes it run again.
       resource: "return",
-      // With ONLY_RETURN, the script skips a host that has never been a member. That host joins later in the run.
       parameters: { ...joinParameters(cluster, node), ONLY_RETURN: "yes" },
       parent,
       runsAgainFor: { RESTORED: cluster.restoreId },

@@ -10,8 +10,8 @@ import type { Cluster, ControlPlaneWithSecrets } from "./cluster";
 import { updateInputsOf } from "./controlPlaneUpdates";
 
 /**
- * The end of a Command's name in each mode, as in `cp1-kubelet-rollback`. `in-turns` goes node by node while the API works. `in-place`
- * changes all nodes at once, as a part of a restore of etcd. Existing stacks have these suffixes in their states, so they cannot change.
+ * The end of a Command's name in each mode, as in `cp1-kubelet-rollback`. Existing stacks have these suffixes in their states, so they
+ * cannot change.
  */
 const resourceSuffixes = {
   "in-turns": "kubelet-rollback",

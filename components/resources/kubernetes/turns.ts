@@ -1,5 +1,5 @@
-// A turn is the time in which one node is out of service (docs/develop/design.md#turns). A step that disturbs a node runs between two
-// Commands: `begin-turn` checks the applications and drains the node if necessary, and `end-turn` waits until they are healthy again.
+// Registers the turns (docs/develop/design.md#turns). A step that disturbs a node runs between two Commands: `begin-turn` checks the
+// applications and drains the node if necessary, and `end-turn` waits until they are healthy again.
 //
 // Pulumi runs a Command again when its input changes, so each turn has a number as an input. For one step of one node, a run finds one
 // of three cases:
@@ -28,11 +28,7 @@ export class Turns {
   /** The component that groups all these Commands in Pulumi's display. The first turn creates it. */
   private part?: pulumi.Resource;
 
-  /**
-   * The `Rollout` is the part of the plan that says what the run does to the nodes.
-   *
-   * @param firstControlPlane the node that runs both Commands of each turn, once it has the administrator's credential.
-   */
+  /** @param firstControlPlane the node that runs both Commands of each turn, once it has the administrator's credential. */
   constructor(
     private readonly cluster: ClusterContext,
     { turns, repaired }: Rollout,
@@ -71,7 +67,6 @@ export class Turns {
     const turnNumber = String(isPlanned ? lastNumber + 1 : lastNumber);
     // The turn has ended if `end-turn` already has this number. That is never true of a planned turn, whose number is new.
     const hasEnded = state.registered(`end-${key}`)?.TURN_NUMBER === turnNumber;
-    // These are the user's commands of `rollout.beforeNode` and `rollout.afterNode`.
     const { BEFORE_NODE, AFTER_NODE } = userCommandsOf(spec.kubernetes.rollout);
     const shared = { NODE: node.name, CALLER: "pulumi up", ...rulesParameter(turnRulesOf(spec)) };
     // Without a planned turn, the two Commands normally do not run. If `pulumi up --replace` forces them to, `none` makes them do nothing.
@@ -84,7 +79,6 @@ export class Turns {
         ...shared,
         KIND: kind,
         DRAIN_SECONDS: String(spec.kubernetes.rollout.drainSeconds),
-        // These are the kubelet's new limits for pods, such as `maxPods`, if the turn changes them.
         KUBELET: turn?.kubelet && JSON.stringify(turn.kubelet),
         BEFORE_NODE,
         // `begin-turn` only checks that it can parse these commands. `end-turn` runs them.

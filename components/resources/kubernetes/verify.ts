@@ -24,7 +24,6 @@ import { warnOfMissingVolumes } from "./restoredVolumes";
 /**
  * Registers the smoke test, which fails the run if the cluster does not work. `parseHealth` turns its output into the stack's `health`.
  *
- * @param members the nodes that have joined, and the step `check-members`, which compares the stack file with the cluster.
  * @param etcdReconciled the step that reconciles the members of an external etcd, and prints their ids; `undefined` without such an etcd.
  */
 export function verifyCluster(
@@ -42,7 +41,6 @@ export function verifyCluster(
       KUBERNETES_VERSION: spec.kubernetes.version,
       ...smokeTestParameters(spec),
       NODES: pulumi.output(nodes).apply(joinedNodeLines),
-      // Lists the workers that a pool holds at an older kubelet, so that the test accepts their version.
       ...heldKubeletsParameter(spec),
       ETCD_MEMBERS: etcdReconciled ? outputOf(etcdReconciled) : "",
       EXISTING_ETCD: yesIf(spec.etcd.topology === "existing"),

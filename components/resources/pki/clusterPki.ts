@@ -103,8 +103,7 @@ export class ClusterPki extends RecordKeeper {
 
     this.keys = keys;
     this.droppedKeys = keys.dropped.length > 0 ? { DROPPED_KEYS: keys.dropped.join("\n") } : {};
-    // A `Trust` has the versions of one key, which only differ during a rotation. `signer` signs what the hosts get, `newest` signs what
-    // people get, and `bundle` has the certificates of all versions. Of an existing etcd's CA, the stack has only the certificates.
+    // Of an existing etcd's CA, the stack has only the certificates.
     this.ca = trustOf(certificates, keys, "ca");
     this.hasOwnCa = hasUsersCa(keys);
     this.frontProxyCa = trustOf(certificates, keys, "front-proxy-ca");
@@ -141,7 +140,7 @@ export class ClusterPki extends RecordKeeper {
     this.caCertificate = this.ca.bundle;
     this.frontProxyCertificate = this.frontProxyCa.bundle;
     const { signer, newest } = this.ca;
-    // This is the setting `keys.credentials`. A higher number gives a new certificate with a new group, and the old group loses its rights.
+    // A higher number gives a new certificate with a new group, and the old group loses its rights.
     const { credentials } = keys;
     const kubeconfigOf = (
       resource: string,
@@ -224,7 +223,6 @@ export class ClusterPki extends RecordKeeper {
     StepInputs<"restore-etcd">,
     "CURRENT_CAS" | "CURRENT_PROXY_CAS" | "HAS_REVOKED"
   > {
-    // `stage` counts the changes of keys.
     const hasChanged = this.keys.stage > 0;
     return {
       CURRENT_CAS: hasChanged ? this.caCertificate : undefined,

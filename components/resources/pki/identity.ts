@@ -1,8 +1,6 @@
 // Refuses a run that would change the cluster's identity: its first keys, the id of a cluster that was taken over, or whether its etcd is
 // an existing one. The first run records these facts in Pulumi's state. `state.identity` reads them back, and is `undefined` before that.
 // It is a flat map, such as { "ca.key": DIGEST, "ca.crt": DIGEST, clusterId: ID, etcd: "existing" }.
-// A key is "given" if the user supplies it in the secret `pki`. The stack generates all other keys.
-// `ownKeyNames` are the keys that can be given: the three CAs, and `sa`. `generatedNames` has the resource that generates each of them.
 import * as pulumi from "@pulumi/pulumi";
 
 import type { GivenEncryptionKey, GivenKey, GivenKeys } from "../../../config/clusterConfig";
@@ -62,7 +60,6 @@ function givenKeyProblem(
     return wasGiven ? keyFileProblem(name, "key", keyMistakes.removed) : undefined;
   // A new stack accepts any given key, unless a failed first run has generated that key already.
   if (recorded === undefined && !state.has(generatedNames[name])) return undefined;
-  // `publicPart` is a CA's certificate, or the public key of `sa`. It is an Output, and no string, while a preview does not know it.
   if (typeof key.publicPart !== "string") return keyFileProblem(name, "key", keyMistakes.unknown);
 
   const previousDigests = wasGiven ? recorded : generatedDigests(state, name);

@@ -1,8 +1,6 @@
-// The key record says which version of each key the cluster uses, and how far a rotation has come (`KeyState`). It is an output of
-// `ClusterPki` in Pulumi's state. This file writes the record, reads it in the next run, and refuses runs that would corrupt it.
+// Writes the key record, a `KeyState` among the outputs of `ClusterPki`, reads it in the next run, and refuses runs that would corrupt it.
 //
-// The record's `stage` is a counter. It is 0 while the cluster has its first keys, and grows with each change that the hosts must follow.
-// The steps that carry a change to the hosts have the stage as their parameter KEYS_STAGE.
+// The steps that carry a change to the hosts have the record's `stage` as their parameter KEYS_STAGE.
 import * as pulumi from "@pulumi/pulumi";
 import * as random from "@pulumi/random";
 
@@ -39,7 +37,6 @@ export function keyChangeIn(
   config: Pick<ClusterConfig, "spec" | "pki">,
   encryptsSecrets: boolean,
 ): KeyChange {
-  // `given` has the keys that the user supplies, by name: CAs, and the key of the service accounts.
   const { spec, pki: given = new Map<OwnKeyName, never>() } = config;
   // `identity` is in the state once the first run has created the cluster id and the first keys.
   const hasFirstKeys = stack.identity !== undefined;
@@ -48,7 +45,6 @@ export function keyChangeIn(
   const keyState = recorded ?? initialKeyState(stack, config, hasFirstKeys);
   // `keys-changed` is the last step of a change of keys, so its stage is the one that all hosts have reached.
   const endedStage = Number(stack.registered("keys-changed")?.KEYS_STAGE ?? 0);
-  // Looks up the certificate or public key of a version of a key that we have generated, by the name of its resource in the state.
   const generatedPublicPart: FormerKeys["generated"] = (name, version) =>
     stack.publicPart(generatedNames[name] + certificateSuffix(version));
   const former = {

@@ -11,7 +11,7 @@ import type { StackState } from "../../state/state";
 export interface SecretKeysArgs {
   /** Whether the API servers need a key for Secrets. */
   readonly encryptsSecrets: boolean;
-  /** The state of the cluster's keys. Its `secretKeys` says how many keys rotations have `added`, and which key encrypts (`writer`). */
+  /** The state of the cluster's keys. */
   readonly keys: KeyState;
   /** The initial key, if the user supplies it in the secret `pki`. Its text may also have several keys, separated by spaces. */
   readonly encryptionKey?: GivenEncryptionKey | undefined;

@@ -1,5 +1,5 @@
-// Makes and prints the plan: the summary of what a run will restart, erase or refuse. components/plan/ computes the plan from plain values.
-// This file gets these values out of Pulumi's Outputs, and ends a run that the plan refuses.
+// Makes and prints the plan. components/plan/ computes it from plain values. This file gets these values out of Pulumi's Outputs, and ends
+// a run that the plan refuses.
 import { appendFileSync } from "node:fs";
 
 import * as pulumi from "@pulumi/pulumi";
@@ -54,7 +54,7 @@ export async function announcePlan(
   keys: KeyChange,
 ): Promise<AnnouncedPlan> {
   const etcdCasDigest = config.etcdAccess?.authorities.apply((text) => digestOf(text));
-  // `wanted` is all that the stack file asks for, as plain values. Where a preview does not know a setting, its text has a placeholder.
+  // Where a preview does not know a setting, its text has a placeholder.
   const wanted = wantedOf({
     ...config,
     secretFiles: await valueIfKnown(config.secretFiles),
@@ -67,12 +67,9 @@ export async function announcePlan(
     isUnknown: hasPlaceholder,
     now: new Date(),
   });
-  // Each run stores digests of its settings when it begins, and again when it ends (`runs`). Where they differ, a failed run has left work
-  // half done. `unfinishedOf` finds that work, and compares it with the digests of this run (`asked`) to decide which steps run again.
   const { runs } = state;
   const asked = askedOf(wanted);
   const unfinished = unfinishedOf(runs, asked);
-  // `downloaders` (the hosts that download something) and `questions` (what to ask the cluster) are only for `kubeadm-ha plan --live`.
   const {
     plan: planWithPlaceholders,
     rollout,
@@ -97,8 +94,7 @@ export async function announcePlan(
   if (planFile) appendFileSync(planFile, `${JSON.stringify(written)}\n`);
   if (plan.refusals.length > 0) throw new pulumi.RunError(refusalText(plan));
   for (const warning of plan.warnings) void pulumi.log.warn(objectionText(warning));
-  // `config.args` is set if a program passes the settings as arguments. Such a program may have several clusters, so the plan names its
-  // cluster.
+  // A program that passes the settings as arguments may have several clusters, so the plan names its cluster.
   if (!isMocked()) await showPlan(plan, config.args !== undefined);
   // Steps that must be repeated after a failed run are postponed if their host does not answer. This run's records keep them unfinished.
   const postponed = await partsToPostpone(config, unfinished);
@@ -156,7 +152,6 @@ async function partsToPostpone(config: ClusterConfig, { repeated }: Unfinished):
   const silentHosts = new Set<string>();
   const noteIfSilent = async (host: string): Promise<void> => {
     const login = config.logins.get(host);
-    // `pause` is the time between the attempts, and `answer` the time for the SSH server's greeting, both in milliseconds.
     const limits = { attempts: 2, pause: 1_000, answer: 5_000 };
     if (login) await untilItAnswers(login, limits).catch(() => silentHosts.add(host));
   };

@@ -86,8 +86,6 @@ export async function beginRun(
 
   const runConfig = {
     ...configWithHostKeys,
-    // A failed run may have left hosts half changed, but Pulumi only repeats a step whose input changes. So the steps of such a host get a
-    // counter as an input, such as `{ cp1: 2 }`, which the plan raises when they must run again.
     repeats: plan.begun.repeats,
     // Each step stores the SSH key in the state, so the key is rewritten in a compact format. If the state has it in OpenSSH's longer
     // format, it stays so, because a changed key would make all steps run again.
@@ -98,8 +96,6 @@ export async function beginRun(
   new StoredSettings(name, "settings", runConfig, { parent });
   const config = await trustNewHostKeys(state, runConfig, parent);
   const lock = await lockForRun(parent, state, config, plan.hasWork);
-  // Once the state has new keys, that cannot be undone. So a run that changes keys first creates a dummy resource, the "gate". If Pulumi
-  // skips it, as with `--target`, it would also skip the steps that bring the keys to the hosts, and the run fails here.
   await passKeyGate(state, keys, parent);
   return {
     name,
@@ -146,7 +142,6 @@ export async function prepareHosts(
     clusterId,
     caCertificate,
     isAdopted,
-    // During a restore, the workers are left alone until all control plane nodes are restored.
     workersWait: workersWaitForRestore(state, config.spec, isAdopted),
     parent,
   });
@@ -160,7 +155,6 @@ export function clusterContextOf(
   parts: Pick<ClusterContext, "pki" | "hosts" | "etcd" | "endpointReady">,
 ): ClusterContext {
   const settings = clusterSettings(config.spec, parts.pki.encryptsSecrets);
-  // The effective settings include the values that `profile` and `failover` add.
   const { effective: spec, kubeadm } = settings;
   return {
     ...parts,
@@ -172,7 +166,6 @@ export function clusterContextOf(
     settings,
     spec,
     kubeadm,
-    // The user may have removed the section `restore`. The id of the last restore then comes from the state of the step `check-members`.
     restoreId: lastRestoreId(state, "check-members", spec.restore),
     // These two components only group the steps in Pulumi's display.
     beforeJoins: new LastingPart("ClusterInitialization", name, {}, { parent }),

@@ -28,13 +28,10 @@ export function endRun(
   verifyCommand: remote.Command,
   lastSteps: Dependencies,
 ): ClusterOutputs {
-  // `close` waits for the steps, and resolves to false if Pulumi has skipped some, as with `--target`. It rejects if a step has failed, or
-  // if Pulumi would delete a resource although it has skipped steps. The rejection fails the program, which keeps Pulumi from deleting
-  // anything.
+  // A rejection fails the program, which keeps Pulumi from deleting anything.
   const allStepsDone = ledgerOf(parent).close().catch(throwPlainly);
   // The record and the lock only need to know whether all steps are done. The error itself reaches Pulumi through the output `health`.
   const hasEnded = allStepsDone.catch(() => false);
-  // `plan.ended` is the content of the record. Pulumi keeps the previous record if `hasEnded` is false.
   const end = markEnd(state, plan.ended, {
     parent,
     after: lastSteps,

@@ -1,6 +1,5 @@
 // The three resources with which a run leaves records in Pulumi's state: `run-begun`, `run-ended`, and the version of the state's format.
-// A `RunRecord` has digests of the settings that a run applies. If `run-begun` and `run-ended` have different records, the next run knows
-// that this run did not finish, and which steps it must repeat. The base class `RecordKeeper` keeps Pulumi from replacing these resources.
+// If `run-begun` and `run-ended` have different records, the next run knows that this run did not finish, and which steps it must repeat.
 import * as pulumi from "@pulumi/pulumi";
 
 import type { Dependencies } from "../../engine/command";
