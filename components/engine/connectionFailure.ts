@@ -1,4 +1,5 @@
 // Turns the error of a failed SSH connection into a message with the host's name and a fix. The hooks in connectionHook.ts use it.
+import { failureText } from "../../config/common/failure";
 import type { SshLogin } from "../../config/sources/logins";
 import { keyScan } from "../../config/sources/logins";
 import { ownAgentCommand } from "../../config/sources/sshAgent";
@@ -120,7 +121,11 @@ export function connectionFailure(host: SshHost, step: string, error: string): s
   if (/Process exited with status/.test(error)) return undefined;
   const failure = agentFailure(error) ?? serverFailure(host, error);
   if (failure === undefined) return undefined;
-  return `${host.name}: ${step}: ${failure.what}\n  fix: ${failure.remedy} run \`pulumi up\` again`;
+  return failureText(
+    `${step}: ${failure.what}`,
+    `${failure.remedy} run \`pulumi up\` again`,
+    host.name,
+  );
 }
 
 /** Tells the user how to continue without a host. Like a `remedy`, the text ends in mid-sentence. */

@@ -8,6 +8,7 @@
 import type { remote } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 
+import { failureText } from "../../config/common/failure";
 import { isInCluster, nameIn, typeIn } from "../state/urns";
 import { runError } from "./plainError";
 import { settle } from "./settle";
@@ -20,7 +21,7 @@ export interface RequestedInputs {
 
 /** The fix for a run that does not do all that the settings ask for. */
 export const runWithoutTargetFix =
-  "  fix: run `pulumi up` without --target and --exclude, or revert the settings; leave out --run-program in `refresh` and `destroy`";
+  "run `pulumi up` without --target and --exclude, or revert the settings; leave out --run-program in `refresh` and `destroy`";
 
 /** Knows which steps of one cluster a run has done. It fails the run before a later step or a deletion goes ahead without a needed step. */
 export class Ledger {
@@ -74,9 +75,8 @@ export class Ledger {
       if (step === undefined || this.notDone.size === 0) return;
       const missingStep = await this.findMissingDependency(step);
       if (missingStep) {
-        throw new Error(
-          `${name} cannot run before ${missingStep}, which was left out\n${runWithoutTargetFix}`,
-        );
+        const problem = `${name} cannot run before ${missingStep}, which was left out`;
+        throw new Error(failureText(problem, runWithoutTargetFix));
       }
     });
     return { beforeCreate: [this.hook], beforeUpdate: [this.hook] };
@@ -104,8 +104,9 @@ export class Ledger {
     }
     const toBeDeleted = [...this.existing].filter((urn) => this.willBeDeleted(urn)).map(nameIn);
     if (toBeDeleted.length > 0) {
-      throw new pulumi.RunError(
-        `this run has left out ${abridged(notDoneNames)}, so it must not delete ${abridged(toBeDeleted)}; no host was removed\n${runWithoutTargetFix}`,
+      throw runError(
+        `this run has left out ${abridged(notDoneNames)}, so it must not delete ${abridged(toBeDeleted)}; no host was removed`,
+        runWithoutTargetFix,
       );
     }
     await pulumi.log.warn(

@@ -19,9 +19,7 @@ function placeholders(): Placeholders {
   // The key is any object that exists once for each run, normally the stack resource. There is no such resource under Pulumi's test mocks,
   // or when kubeadm-ha runs as a Pulumi plugin. Then the key is the monitor, the SDK's connection for registering resources.
   const run = pulumi.runtime.getStackResource() ?? pulumi.runtime.getMonitor() ?? {};
-  const ofThisRun = byRun.get(run) ?? new Map<string, pulumi.Output<unknown>>();
-  byRun.set(run, ofThisRun);
-  return ofThisRun;
+  return byRun.getOrInsertComputed(run, () => new Map());
 }
 
 function mayHavePlaceholders(): boolean {

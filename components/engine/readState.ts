@@ -16,9 +16,10 @@ import { settle } from "./settle";
 /** The engine's answer: the outputs of each resource of the stack. */
 type ResourcesByUrn = Readonly<Record<string, { readonly outputs?: Outputs }>>;
 
-const firstFormatRefusal =
-  "The stack's state is that of kubeadm-ha 0.1.0; nothing was changed\n" +
-  '  fix: follow "From version 0.1.0" in kubeadm-ha/docs/operate/updating.md. Do not run `pulumi destroy`, which would erase the cluster';
+const firstFormatRefusal = failureText(
+  "The stack's state is that of kubeadm-ha 0.1.0; nothing was changed",
+  'follow "From version 0.1.0" in kubeadm-ha/docs/operate/updating.md. Do not run `pulumi destroy`, which would erase the cluster',
+);
 
 /**
  * Reads a cluster's resources from the state. It also gives the cluster's component its resource hooks (hooks.ts), which need the state.

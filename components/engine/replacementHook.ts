@@ -1,6 +1,7 @@
 // Refuses `pulumi up --replace` for resources whose replacement would harm the cluster.
 import * as pulumi from "@pulumi/pulumi";
 
+import { failureText } from "../../config/common/failure";
 import { nameIn } from "../state/urns";
 
 /**
@@ -39,16 +40,24 @@ export function replacementHook(
 /** Returns the error message that refuses the replacement of the resource with this URN. */
 export function replacementRefusal(urn: string, reason: KeepReason, cluster: string): string {
   const name = nameIn(urn);
-  const explained = {
-    identity:
-      "is part of the cluster's identity and cannot be replaced: no node would accept the new one; nothing was changed\n" +
-      "  fix: to run all steps again, only replace Commands: pulumi up --replace '**Command::*'; to rotate keys, follow kubeadm-ha/docs/operate/replacing-keys.md",
-    record:
-      "keeps what later runs must know about the cluster, and cannot be replaced; nothing was changed\n" +
-      "  fix: to run all steps again, only replace Commands: pulumi up --replace '**Command::*'",
-    maintenance:
-      "belongs to a host with `maintenance: true` or `gone: true`, whose steps cannot run again; nothing was changed\n" +
-      `  fix: if the host is back, remove \`maintenance: true\`; or replace Commands of other hosts only, each by its whole name: pulumi up --replace '**Command::${cluster}-HOST-STEP'`,
-  };
-  return `${name} ${explained[reason]}\n  (if it was marked by \`pulumi state taint\`: pulumi state untaint '${urn}')`;
+  const replaceCommands =
+    "to run all steps again, only replace Commands: pulumi up --replace '**Command::*'";
+  const { problem, fix } = {
+    identity: {
+      problem:
+        "is part of the cluster's identity and cannot be replaced: no node would accept the new one",
+      fix: `${replaceCommands}; to rotate keys, follow kubeadm-ha/docs/operate/replacing-keys.md`,
+    },
+    record: {
+      problem: "keeps what later runs must know about the cluster, and cannot be replaced",
+      fix: replaceCommands,
+    },
+    maintenance: {
+      problem:
+        "belongs to a host with `maintenance: true` or `gone: true`, whose steps cannot run again",
+      fix: `if the host is back, remove \`maintenance: true\`; or replace Commands of other hosts only, each by its whole name: pulumi up --replace '**Command::${cluster}-HOST-STEP'`,
+    },
+  }[reason];
+  const refusal = failureText(`${name} ${problem}; nothing was changed`, fix);
+  return `${refusal}\n  (if it was marked by \`pulumi state taint\`: pulumi state untaint '${urn}')`;
 }

@@ -14,3 +14,8 @@ export async function settle<T>(output: pulumi.Output<T>): Promise<Settled<T>> {
   const isSecret = await pulumi.isSecret(output.apply((value) => void (known = { value })));
   return { known, isSecret };
 }
+
+/** Awaits an Output. The result is `undefined` without an Output, or if its value is unknown, as in a preview. */
+export async function valueIfKnown<T>(output?: pulumi.Output<T>): Promise<T | undefined> {
+  return output && (await settle(output)).known?.value;
+}

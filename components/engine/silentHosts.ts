@@ -7,7 +7,7 @@ import type { ClusterConfig } from "../../config/clusterConfig";
 import { loginOf } from "../../config/sources/logins";
 import { StackAccess } from "../ssh/stackAccess";
 import { untilItAnswers } from "./firstContact";
-import { settle } from "./settle";
+import { valueIfKnown } from "./settle";
 
 /** A host gets about ten seconds. */
 const limits = { attempts: 2, pause: 1_000, answer: 5_000 };
@@ -42,8 +42,7 @@ function isSilentDirectly(name: string, config: ClusterConfig): Promise<boolean>
 
 /** Only the jump host can try the connection. A failed login is an answer, which the host's steps will explain. */
 async function isSilentBehindJumpHost(name: string, config: ClusterConfig): Promise<boolean> {
-  const key = config.sshPrivateKey && (await settle(config.sshPrivateKey)).known?.value;
-  const access = new StackAccess(config, key);
+  const access = new StackAccess(config, await valueIfKnown(config.sshPrivateKey));
   // These are the messages of `ssh` if the jump host cannot connect, and if the host sends no greeting within `ConnectTimeout`.
   const silence = /stdio forwarding failed|timed out during banner exchange/;
   return new Promise<boolean>((resolve) => {

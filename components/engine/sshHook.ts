@@ -8,7 +8,7 @@ import { loginOf } from "../../config/sources/logins";
 import type { SshHosts } from "../ssh/runOverSsh";
 import { StackAccess } from "../ssh/stackAccess";
 import { hooksOption } from "./hooks";
-import { settle } from "./settle";
+import { valueIfKnown } from "./settle";
 
 /**
  * Returns the options of a step before which `work` runs. If `work` fails, so does the step, and the next run tries both again.
@@ -21,8 +21,7 @@ export function withSshBefore(
   work: (hosts: SshHosts) => Promise<void>,
 ): pulumi.CustomResourceOptions {
   const run = async (): Promise<void> => {
-    const key = config.sshPrivateKey && (await settle(config.sshPrivateKey)).known?.value;
-    const access = new StackAccess(config, key);
+    const access = new StackAccess(config, await valueIfKnown(config.sshPrivateKey));
     await work({
       arguments: (host) => access.arguments(host),
       userOf: (host) => loginOf(config, host).user,

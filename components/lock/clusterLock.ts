@@ -114,9 +114,9 @@ export class ClusterLock {
     // Timers do not run while a laptop sleeps, so the Lease may have expired. If a renewal was missed, the Lease is requested now.
     if (Date.now() - this.askedAt > 2 * this.times.renewal) await this.renew();
     if (this.successor === undefined) return;
-    throw this.options.refusal(
-      `stopped, because the cluster's lock now belongs to ${this.successor}\n` +
-        `  fix: when that has ended, run \`${this.options.operation}\` again, which goes on here`,
+    throw this.refusal(
+      `stopped, because the cluster's lock now belongs to ${this.successor}`,
+      `when that has ended, run \`${this.options.operation}\` again, which goes on here`,
     );
   }
 
@@ -159,26 +159,29 @@ export class ClusterLock {
       // While the API does not answer, the other holder may still be at work. So only the deadline lets the caller go on without the lock.
       if (answer.state === "unavailable" && Date.now() >= deadline) return answer;
     }
-    throw this.options.refusal(
-      `another operation is under way on this cluster: ${holderText(latest)}; nothing was changed\n` +
-        `  fix: wait until it has ended, or stop it; then run \`${this.options.operation}\` again (kubeadm-ha/docs/operate/teams.md)`,
+    throw this.refusal(
+      `another operation is under way on this cluster: ${holderText(latest)}; nothing was changed`,
+      `wait until it has ended, or stop it; then run \`${this.options.operation}\` again (kubeadm-ha/docs/operate/teams.md)`,
     );
   }
 
   /** Waits for the steps of the previous holder, which did not finish. */
   private async awaitPreviousHolder(held: HeldLock): Promise<void> {
-    const { hosts, refusal } = this.options;
     const former = holderText(held);
     const patience = { limit: this.times.work, pause: this.times.pause };
     // The action `look` makes a host say whether a step or a reboot is still under way there.
     const ask = (host: LockHost): ReturnType<LockHost["ask"]> => host.ask(this.request("look"));
     // If this process dies during the wait, the next holder must wait too.
     this.mayHaveUnfinishedSteps = true;
-    const busy = await awaitLeftWork(hosts(), ask, { ...this.options, former, patience });
+    const busy = await awaitLeftWork(this.options.hosts(), ask, {
+      ...this.options,
+      former,
+      patience,
+    });
     if (busy.length > 0) {
-      throw refusal(
-        `still at work for ${former}: ${busy.join(", ")}; nothing was changed\n` +
-          `  fix: see \`kubeadm-ha logs ${busy[0]}\`, and try again when that step or reboot has ended`,
+      throw this.refusal(
+        `still at work for ${former}: ${busy.join(", ")}; nothing was changed`,
+        `see \`kubeadm-ha logs ${busy[0]}\`, and try again when that step or reboot has ended`,
       );
     }
     this.mayHaveUnfinishedSteps = false;
@@ -215,6 +218,10 @@ export class ClusterLock {
       reasons.push(`${host.name} (${printableLine(holderOrReason) || "no answer"})`);
     }
     return { state: "unavailable", reasons, hasAskedApi };
+  }
+
+  private refusal(problem: string, fix: string): Error {
+    return this.options.refusal(failureText(problem, fix));
   }
 
   /** The control plane nodes, beginning with the node that answered last. */

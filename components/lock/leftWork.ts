@@ -2,6 +2,7 @@
 // or reboot. The next holder of the lock therefore asks all hosts whether they are still "busy" with such left-over work.
 import { setTimeout as pause } from "node:timers/promises";
 
+import { failureText } from "../../config/common/failure";
 import { withSafeCharacters } from "./holder";
 import type { LockHost } from "./lockHosts";
 
@@ -60,9 +61,8 @@ export async function awaitLeftWork(
     await Promise.all(hosts.filter(({ name }) => busy.has(name)).map(poll));
   }
   for (const [name, command] of outOfService) {
-    warn(
-      `${name} is still out of service, because \`${command}\` has not finished there\n  fix: run \`${command}\` again afterwards`,
-    );
+    const problem = `${name} is still out of service, because \`${command}\` has not finished there`;
+    warn(failureText(problem, `run \`${command}\` again afterwards`));
   }
   return [...busy];
 }

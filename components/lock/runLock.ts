@@ -9,7 +9,7 @@ import { missingSshAgent } from "../../config/sources/sshAgent";
 import type { StepOnHost } from "../engine/connectionHook";
 import { whenEngineEnds } from "../engine/engineEnd";
 import { beforeEachStep } from "../engine/hooks";
-import { settle } from "../engine/settle";
+import { valueIfKnown } from "../engine/settle";
 import { hasRestoreEnded } from "../state/restoreProgress";
 import type { StackState } from "../state/state";
 import { ClusterLock } from "./clusterLock";
@@ -51,8 +51,7 @@ export async function lockForRun(
   if (engine === undefined || pulumi.runtime.isDryRun() || !clusterExists) return undefined;
   const noAgent = hasWork && config.spec.ssh.agent ? missingSshAgent() : undefined;
   if (noAgent !== undefined) throw new pulumi.RunError(noAgent);
-  const key = config.sshPrivateKey && (await settle(config.sshPrivateKey)).known?.value;
-  const hosts = lockHostsOf(config, key);
+  const hosts = lockHostsOf(config, await valueIfKnown(config.sshPrivateKey));
   const lock = new ClusterLock({
     operation: "pulumi up",
     hosts: () => hosts,

@@ -2,7 +2,7 @@
 // these fields, and need no special case for a plugin.
 import { ciliumKernel, ciliumPorts } from "../../config/constants/cilium";
 import { endpointOf } from "../../config/facts/topology";
-import type { CniSpec, Spec } from "../../config/schema/spec";
+import type { Spec } from "../../config/schema/spec";
 import { ciliumDaemonSet, ciliumManifest } from "./cilium";
 import { flannelDaemonSet, flannelManifest } from "./flannel";
 
@@ -42,15 +42,6 @@ export interface PodNetwork {
   readonly help: string;
 }
 
-type Plugin = CniSpec["plugin"];
-/** Maps each plugin's name to the type of its settings: `SettingsByPlugin["flannel"]` is `network.cni` with `plugin: flannel`. */
-type SettingsByPlugin = { readonly [Cni in CniSpec as Cni["plugin"]]: Cni };
-
-/** Builds the description of one plugin's network from `network.cni` and the other settings. */
-interface NetworkBuilder<P extends Plugin> {
-  readonly network: (cni: SettingsByPlugin[P], spec: Spec) => PodNetwork;
-}
-
 const vxlanPort = 8472;
 const wireguardPort = 51871;
 
@@ -83,72 +74,60 @@ const userProvided = {
   help: `check that the hosts reach each other as your pod network needs it (flannel: ${flannelNeeds})`,
 } as const;
 
-const plugins: { readonly [P in Plugin]: NetworkBuilder<P> } = {
-  flannel: {
-    network: (cni, spec) => ({
-      manifest: () =>
-        flannelManifest(cni, {
-          podSubnet: spec.network.podSubnet,
-          ipv6PodSubnet: spec.network.ipv6?.podSubnet,
-          endpoint: endpointOf(spec),
-        }),
-      testsPodTraffic: true,
-      enforcesPolicies: false,
-      images: [cni.image, cni.cniPluginImage],
-      ports: [],
-      kernelNeeds: [],
-      innerPorts: [],
-      overlayPorts: cni.backend === "vxlan" ? [vxlanPort] : [],
-      podInterfaces: flannelInterfaces,
-      podsArriveBy: cni.backend === "vxlan" ? "tunnel" : "card",
-      needsNetworkCard: true,
-      needsKubeProxy: true,
-      daemonSets: [flannelDaemonSet.name],
-      help: `check that the hosts reach each other as flannel needs it: ${flannelNeeds}`,
-    }),
-  },
-  cilium: {
-    network: (cni, spec) => ({
-      manifest: () => ciliumManifest(cni, spec),
-      testsPodTraffic: true,
-      enforcesPolicies: true,
-      images: [cni.image, cni.operatorImage],
-      ports: Object.values(ciliumPorts),
-      kernelNeeds: [ciliumKernel, "btf", ...(cni.encryption === "wireguard" ? ["wireguard"] : [])],
-      innerPorts: [ciliumPorts.nodeHealth],
-      overlayPorts: [
-        ...(cni.routing === "tunnel" ? [vxlanPort] : []),
-        ...(cni.encryption === "wireguard" ? [wireguardPort] : []),
-      ],
-      podInterfaces: ciliumInterfaces,
-      podsArriveBy: cni.routing === "tunnel" ? "tunnel" : "card",
-      needsNetworkCard: false,
-      needsKubeProxy: !cni.replaceKubeProxy,
-      daemonSets: [ciliumDaemonSet.name],
-      help: `check that the hosts reach each other as Cilium needs it: ${ciliumNeeds}`,
-    }),
-  },
-  manifest: {
-    network: () => ({
-      ...userProvided,
-      manifest: (userManifest) => userManifest,
-      testsPodTraffic: true,
-    }),
-  },
-  chart: {
-    network: () => ({
-      ...userProvided,
-      manifest: (userManifest) => userManifest,
-      testsPodTraffic: true,
-    }),
-  },
-  none: { network: () => ({ ...userProvided, manifest: () => undefined, testsPodTraffic: false }) },
-};
-
 /** Returns the pod network of a stack file. */
 export function podNetworkOf(spec: Spec): PodNetwork {
-  // The generic function lets TypeScript see that the plugin's builder and its settings belong together.
-  const networkOf = <P extends Plugin>(plugin: P, cni: SettingsByPlugin[P]): PodNetwork =>
-    plugins[plugin].network(cni, spec);
-  return networkOf(spec.network.cni.plugin, spec.network.cni);
+  const { cni } = spec.network;
+  switch (cni.plugin) {
+    case "flannel":
+      return {
+        manifest: () =>
+          flannelManifest(cni, {
+            podSubnet: spec.network.podSubnet,
+            ipv6PodSubnet: spec.network.ipv6?.podSubnet,
+            endpoint: endpointOf(spec),
+          }),
+        testsPodTraffic: true,
+        enforcesPolicies: false,
+        images: [cni.image, cni.cniPluginImage],
+        ports: [],
+        kernelNeeds: [],
+        innerPorts: [],
+        overlayPorts: cni.backend === "vxlan" ? [vxlanPort] : [],
+        podInterfaces: flannelInterfaces,
+        podsArriveBy: cni.backend === "vxlan" ? "tunnel" : "card",
+        needsNetworkCard: true,
+        needsKubeProxy: true,
+        daemonSets: [flannelDaemonSet.name],
+        help: `check that the hosts reach each other as flannel needs it: ${flannelNeeds}`,
+      };
+    case "cilium":
+      return {
+        manifest: () => ciliumManifest(cni, spec),
+        testsPodTraffic: true,
+        enforcesPolicies: true,
+        images: [cni.image, cni.operatorImage],
+        ports: Object.values(ciliumPorts),
+        kernelNeeds: [
+          ciliumKernel,
+          "btf",
+          ...(cni.encryption === "wireguard" ? ["wireguard"] : []),
+        ],
+        innerPorts: [ciliumPorts.nodeHealth],
+        overlayPorts: [
+          ...(cni.routing === "tunnel" ? [vxlanPort] : []),
+          ...(cni.encryption === "wireguard" ? [wireguardPort] : []),
+        ],
+        podInterfaces: ciliumInterfaces,
+        podsArriveBy: cni.routing === "tunnel" ? "tunnel" : "card",
+        needsNetworkCard: false,
+        needsKubeProxy: !cni.replaceKubeProxy,
+        daemonSets: [ciliumDaemonSet.name],
+        help: `check that the hosts reach each other as Cilium needs it: ${ciliumNeeds}`,
+      };
+    case "manifest":
+    case "chart":
+      return { ...userProvided, manifest: (userManifest) => userManifest, testsPodTraffic: true };
+    case "none":
+      return { ...userProvided, manifest: () => undefined, testsPodTraffic: false };
+  }
 }

@@ -42,7 +42,8 @@ export function appliedPorts(
   return ports;
 }
 
-function ingressDigestIn(addons: readonly AddonSummary[]): string | undefined {
+/** Returns the digest of Traefik's add-on; `undefined` if it is not among these. */
+export function ingressDigestIn(addons: readonly AddonSummary[]): string | undefined {
   return addons.find(({ name }) => name === ingressAddon)?.digest;
 }
 

@@ -1,5 +1,5 @@
 // Says which data a replacement or a restore loses, as far as the state knows. `kubeadm-ha plan --live` asks the cluster for the rest.
-import { volumesDirectoryOf } from "../../config/facts/topology";
+import { isKubernetesNode, volumesDirectoryOf } from "../../config/facts/topology";
 import { restoredMember } from "./actions/restore";
 import { namesOf } from "./members";
 import type { Situation } from "./situation";
@@ -20,7 +20,7 @@ function lostWrites({ replacesEtcdData, wanted: { spec } }: Situation): string[]
 function lostVolumes({ lost, replacedHosts, wanted: { spec } }: Situation): string[] {
   if (volumesDirectoryOf(spec) === undefined) return [];
   const dead = lost
-    .filter(({ role, isMember }) => isMember && (role === "control-plane" || role === "worker"))
+    .filter(({ role, isMember }) => isMember && isKubernetesNode(role))
     .map(({ name }) => name);
   const replaced = namesOf(replacedHosts, "control-plane", "worker");
   const lossOn = (nodes: readonly string[], condition = ""): string[] =>

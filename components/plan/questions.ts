@@ -1,13 +1,13 @@
 // Prepares what `kubeadm-ha plan --live` asks the running cluster about a rollback, a restore and Ingresses. Only the Pulumi program knows
 // the cluster's settings, so it writes these questions into the plan, and the CLI asks them.
 import { ingressRulesOf, type AnnotationRule } from "../../config/addons/ingressRules";
-import { ingressAddon } from "../../config/constants/builtInAddons";
 import { etcdMembersOf, firstControlPlaneOf } from "../../config/facts/topology";
 import { rollbackCheckParameters } from "../render/kubernetes/rollbackCheck";
-import { appliedAddons, summariesOf, type AddonSummary } from "../state/addonSummaries";
+import { appliedAddons, summariesOf } from "../state/addonSummaries";
 import type { Step, Values } from "../steps/steps";
 import { hostLines } from "../text/records";
 import { restoredMember } from "./actions/restore";
+import { ingressDigestIn } from "./ingressMove";
 import type { Situation } from "./situation";
 
 /** A step that only reads: the host that runs the step, and the step's parameters. */
@@ -63,9 +63,8 @@ function aboutIngresses({
   );
   // There is nothing to ask before a restore either, because the restore replaces the present Ingresses.
   if (nginx === undefined || runningNode === undefined || replacesEtcdData) return undefined;
-  const digestIn = (addons: readonly AddonSummary[]): string | undefined =>
-    addons.find(({ name }) => name === ingressAddon)?.digest;
-  const changesTraefik = digestIn(appliedAddons(state).summaries) !== digestIn(summariesOf(wanted));
+  const changesTraefik =
+    ingressDigestIn(appliedAddons(state).summaries) !== ingressDigestIn(summariesOf(wanted));
   const runsBesideIngressNginx = nginx.needsClass;
   if (!changesTraefik && !runsBesideIngressNginx) return undefined;
   const isBehindProxies = (ingress?.trustedProxies ?? []).length > 0;

@@ -4,7 +4,7 @@
 import { minor } from "semver";
 
 import { specWithOverrides } from "../../config/facts/ownSettings";
-import { nodesOf } from "../../config/facts/topology";
+import { isKubernetesNode, nodesOf } from "../../config/facts/topology";
 import type { NodeSpec } from "../../config/schema/spec";
 import type { SettingsRecord } from "../../config/settings/settingsRecord";
 import { nodeLabels } from "../render/kubernetes/nodeMetadata";
@@ -82,23 +82,22 @@ export function rolloutOf(
   const isReverted = (node: NodeSpec): boolean =>
     unfinished.setBack.has(node.name) && !changesMinor(situation, node);
   const repaired = nodes.filter((node) => isRestoring || isReverted(node)).map(({ name }) => name);
-  const isNode = ({ role }: { role: string }): boolean =>
-    role === "worker" || role === "control-plane";
   const addedNames = new Set(namesOf(addedHosts, "worker", "control-plane"));
   const repairedNames = new Set(repaired);
   return {
     turns: turnsOf(situation, actions, unfinished).filter(({ node }) => !repairedNames.has(node)),
     repaired,
-    leaving: erasedHosts.filter((host) => isNode(host) && host.isMember).map(({ name }) => name),
+    leaving: erasedHosts
+      .filter(({ role, isMember }) => isKubernetesNode(role) && isMember)
+      .map(({ name }) => name),
     lost: [
-      ...lost.filter(isNode).map(({ name }) => name),
+      ...lost.filter(({ role }) => isKubernetesNode(role)).map(({ name }) => name),
       ...namesOf(replacedHosts, "worker", "control-plane"),
     ],
     joining: nodes
       .filter(({ name }) => situation.clusterExists && addedNames.has(name))
       .map(joiningNodeOf),
-    // `true` selects the rules for a removal.
-    rules: { turns: turnRulesOf(spec), removal: turnRulesOf(spec, true) },
+    rules: { turns: turnRulesOf(spec), removal: turnRulesOf(spec, { isRemoval: true }) },
   };
 }
 

@@ -21,6 +21,12 @@ export function inTurn(hosts: readonly string[], atOnce = 1): string {
   return `${formatList(hosts)}, ${atOnce >= hosts.length ? "all at once" : `${atOnce} at a time`}`;
 }
 
+/** Returns the words of a list that `others` lacks. Both lists are separated by white space. */
+export function wordsNotIn(list = "", others = ""): string[] {
+  const known = new Set(others.match(/\S+/g));
+  return (list.match(/\S+/g) ?? []).filter((word) => !known.has(word));
+}
+
 /** Settings by their paths, such as `evictionHard.memory.available`. */
 export type FlatSettings = Readonly<Record<string, string>>;
 

@@ -66,9 +66,7 @@ const cache = new WeakMap<StackState, AppliedAddons>();
 
 /** Reads the add-ons from the parameter `ADDONS` with which `apply-manifests` last succeeded, in its old or its present format. */
 export function appliedAddons(state: StackState): AppliedAddons {
-  const addons = cache.get(state) ?? addonsIn(state.applied("apply-manifests")?.ADDONS);
-  cache.set(state, addons);
-  return addons;
+  return cache.getOrInsertComputed(state, () => addonsIn(state.applied("apply-manifests")?.ADDONS));
 }
 
 function addonsIn(parameter = "[]"): AppliedAddons {

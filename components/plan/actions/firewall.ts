@@ -7,7 +7,7 @@ import { bringsFirewall, firewallParameters, hasFirewall } from "../../render/ho
 import { groupByNonEmptyKey } from "../groupByNonEmptyKey";
 import { action, type Action } from "../plan";
 import type { Situation } from "../situation";
-import { formatList } from "../words";
+import { formatList, wordsNotIn } from "../words";
 
 const closePortsText =
   "close the inner ports to all but the cluster's hosts and pods, and drop what strangers route to pods and Services";
@@ -36,8 +36,8 @@ function firewallChangeOf(entry: HostEntry, { state, wanted }: Situation): strin
   const after = firewallParameters(entry, configOfHost(wanted, entry));
   if (before.RULES !== after.RULES) return loadRulesText;
   const changes: string[] = [];
-  const admitted = addressesNotIn(after.HOSTS, before.HOSTS);
-  const dismissed = addressesNotIn(before.HOSTS, after.HOSTS);
+  const admitted = wordsNotIn(after.HOSTS, before.HOSTS);
+  const dismissed = wordsNotIn(before.HOSTS, after.HOSTS);
   if (admitted.length > 0) changes.push(`admit ${formatList(admitted)}`);
   if (dismissed.length > 0) changes.push(`stop admitting ${formatList(dismissed)}`);
   return changes.join(", and ");
@@ -68,7 +68,7 @@ function missedAdmissions({ state, wanted, addedHosts, replacedHosts }: Situatio
   const { HOSTS } = firewallParameters(newcomer, wanted);
   const outdatedHosts = hostsOf(wanted.spec).filter(({ name, maintenance }) => {
     const before = maintenance ? state.applied(`${name}-firewall`) : undefined;
-    return before !== undefined && addressesNotIn(HOSTS, before.HOSTS).length > 0;
+    return before !== undefined && wordsNotIn(HOSTS, before.HOSTS).length > 0;
   });
   if (outdatedHosts.length === 0) return [];
   return [
@@ -77,11 +77,4 @@ function missedAdmissions({ state, wanted, addedHosts, replacedHosts }: Situatio
       fix: "end the maintenance as soon as the machines run again; with the hosts' network in firewall.trustedNetworks, no host has to learn of a new one",
     },
   ];
-}
-
-/** Returns the addresses that `others` lacks. Both lists are separated by spaces. */
-function addressesNotIn(addresses = "", others = ""): string[] {
-  // An empty list splits into one empty text, which must not count as an address.
-  const known = new Set(["", ...others.split(" ")]);
-  return addresses.split(" ").filter((address) => !known.has(address));
 }

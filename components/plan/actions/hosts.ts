@@ -2,6 +2,7 @@
 import {
   etcdMembersOf,
   hostEntriesOf,
+  isKubernetesNode,
   loadBalancerOfRole,
   nodesForPods,
   type HostEntry,
@@ -51,7 +52,7 @@ export function hostActions(situation: Situation): Action[] {
 function removals({ erasedHosts, lost, wanted: { spec } }: Situation): Action[] {
   // A host that has never joined needs no drain.
   const isJoinedNode = ({ role, isMember }: StackHost): boolean =>
-    isMember && (role === "worker" || role === "control-plane");
+    isMember && isKubernetesNode(role);
   const nodes = erasedHosts.filter(isJoinedNode).map(({ name }) => name);
   const others = erasedHosts.filter((host) => !isJoinedNode(host)).map(({ name }) => name);
   const gone = lost.map(({ name }) => name);
@@ -72,7 +73,7 @@ function removals({ erasedHosts, lost, wanted: { spec } }: Situation): Action[] 
 
 /** Builds a text such as "remove the dead node cp3: its Node and its etcd member". */
 function lostHostsText(lost: Situation["lost"], spec: Spec): string {
-  const nodes = lost.filter(({ role }) => role === "worker" || role === "control-plane");
+  const nodes = lost.filter(({ role }) => isKubernetesNode(role));
   const etcdRole = spec.etcd.topology === "stacked" ? "control-plane" : "etcd";
   const members = lost.filter(({ role }) => role === etcdRole);
   const names = (hosts: readonly StackHost[]): string => formatList(hosts.map(({ name }) => name));

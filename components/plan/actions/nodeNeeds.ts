@@ -6,7 +6,7 @@ import type { PrepareStep } from "../../steps/steps";
 import { groupByNonEmptyKey } from "../groupByNonEmptyKey";
 import { action, type Action } from "../plan";
 import type { Situation } from "../situation";
-import { differences, formatList, type FlatSettings } from "../words";
+import { differences, formatList, wordsNotIn, type FlatSettings } from "../words";
 
 /** The parameters of a node's step `prepare`. NODE_PACKAGES and NODE_MODULES list names, separated by white space. */
 type Preparation = Applied<PrepareStep>;
@@ -36,22 +36,16 @@ function changesOf(before: Preparation, after: Preparation): string[] {
   const sysctls = sysctlsOf(after);
   const droppedSysctls = Object.keys(previousSysctls).filter((name) => !(name in sysctls));
   const untilBoot = " (kept until the next boot)";
-  add("install", "package", namesOnlyIn(after.NODE_PACKAGES, before.NODE_PACKAGES));
-  add("load", "kernel module", namesOnlyIn(after.NODE_MODULES, before.NODE_MODULES));
+  add("install", "package", wordsNotIn(after.NODE_PACKAGES, before.NODE_PACKAGES));
+  add("load", "kernel module", wordsNotIn(after.NODE_MODULES, before.NODE_MODULES));
   // The dropped sysctls are reported below, so here they keep their old values.
   add("set", "sysctl", differences(previousSysctls, { ...previousSysctls, ...sysctls }));
-  const droppedPackages = namesOnlyIn(before.NODE_PACKAGES, after.NODE_PACKAGES);
-  const droppedModules = namesOnlyIn(before.NODE_MODULES, after.NODE_MODULES);
+  const droppedPackages = wordsNotIn(before.NODE_PACKAGES, after.NODE_PACKAGES);
+  const droppedModules = wordsNotIn(before.NODE_MODULES, after.NODE_MODULES);
   add("stop managing", "package", droppedPackages, " (not uninstalled)");
   add("stop managing", "kernel module", droppedModules, untilBoot);
   add("stop managing", "sysctl", droppedSysctls, untilBoot);
   return changes;
-}
-
-/** Returns the names that the first list has, and that the second list lacks. */
-function namesOnlyIn(first = "", second = ""): string[] {
-  const namesIn = (list: string): string[] => list.match(/\S+/g) ?? [];
-  return namesIn(first).filter((name) => !namesIn(second).includes(name));
 }
 
 /** Parses lines such as `vm.max_map_count=262144`. */

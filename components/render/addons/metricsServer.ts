@@ -1,5 +1,6 @@
 // Builds the manifest of metrics-server, for the setting `metricsServer`. It serves a certificate that the API servers verify.
 import { sha256Of } from "../../../config/common/sha256";
+import { base64 } from "../../text/base64";
 import { yamlDocuments } from "../../text/yaml";
 
 /** The image of metrics-server. */
@@ -175,8 +176,4 @@ function container(): object {
     },
     volumeMounts: [{ name: "tls", mountPath: "/tls", readOnly: true }],
   };
-}
-
-function base64(text: string): string {
-  return Buffer.from(text).toString("base64");
 }

@@ -18,6 +18,7 @@ import {
 } from "../../../config/facts/registries";
 import type { RegistrySpec } from "../../../config/schema/registries";
 import type { RegistryPasswords } from "../../../config/sources/registryPasswords";
+import { base64 } from "../../text/base64";
 import { registryConfigPath } from "../kubernetes/containerd";
 
 /** The settings for registries, with the certificates and passwords that they name. */
@@ -186,8 +187,4 @@ function directoryOf(host: string): string {
 
 function caPath(host: string): string {
   return `${directoryOf(host)}/kubeadm-ha-ca.crt`;
-}
-
-function base64(text: string): string {
-  return Buffer.from(text).toString("base64");
 }

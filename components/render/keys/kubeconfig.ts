@@ -1,4 +1,5 @@
 import type { ClientAccess } from "../../state/outputs";
+import { base64 } from "../../text/base64";
 import { yamlDocument } from "../../text/yaml";
 
 /** The contents of a kubeconfig. */
@@ -37,8 +38,4 @@ export function kubeconfig(parts: KubeconfigParts): string {
     contexts: [{ name: context, context: { cluster: clusterName, user: userName } }],
     "current-context": context,
   });
-}
-
-function base64(text: string): string {
-  return Buffer.from(text, "utf8").toString("base64");
 }

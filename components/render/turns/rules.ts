@@ -20,7 +20,7 @@ export interface TurnRules extends Pick<
 }
 
 /** Returns the rules for a node's turn. `isRemoval` says that the node has left the stack file, and is being removed. */
-export function turnRulesOf(spec: Spec, isRemoval = false): TurnRules {
+export function turnRulesOf(spec: Spec, { isRemoval = false } = {}): TurnRules {
   const { readySeconds, mayInterrupt, mayLoseVolumes, emergency } = spec.kubernetes.rollout;
   // A node that is being removed is no longer among the stack file's nodes.
   const otherNodes = nodesForPods(spec).length - (isRemoval ? 0 : 1);

@@ -9,7 +9,7 @@ import { failureText } from "../../../config/common/failure";
 import { loginOf } from "../../../config/sources/logins";
 import { isMocked } from "../../engine/isMocked";
 import { runError } from "../../engine/plainError";
-import { settle } from "../../engine/settle";
+import { valueIfKnown } from "../../engine/settle";
 import { asRoot } from "../../programs/stepCommand";
 import { mustApplyManifests } from "../../render/addons/due";
 import { sshClientFault } from "../../ssh/clientFault";
@@ -65,9 +65,8 @@ export function sendingHooks(
 }
 
 async function send(config: ClusterConfig, host: string, delivery: string): Promise<void> {
-  const key = config.sshPrivateKey && (await settle(config.sshPrivateKey)).known?.value;
   const command = `${asRoot("apply-manifests", loginOf(config, host).user)} bash -s`;
-  const access = new StackAccess(config, key);
+  const access = new StackAccess(config, await valueIfKnown(config.sshPrivateKey));
   await new Promise<void>((resolve, reject) => {
     const child = execFile("ssh", [...access.arguments(host), command], (error, _, stderr) => {
       if (error === null) return resolve();

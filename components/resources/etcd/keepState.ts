@@ -7,7 +7,7 @@ import type { ClusterConfig } from "../../../config/clusterConfig";
 import { asFailure, Failure, failureText } from "../../../config/common/failure";
 import type { Spec } from "../../../config/schema/spec";
 import { exportState } from "../../engine/exportState";
-import { settle } from "../../engine/settle";
+import { valueIfKnown } from "../../engine/settle";
 import { withSshBefore } from "../../engine/sshHook";
 import { stepCall } from "../../programs/stepCommand";
 import { warningsIn } from "../../programs/warnings";
@@ -55,7 +55,7 @@ export function keepState(
   const keptKeys = isRestoring ? formerKeys : presentKeys;
 
   const send = async (hosts: SshHosts): Promise<void> => {
-    const exported = await exportState((await settle(smokeTest.stdout)).known?.value ?? "");
+    const exported = await exportState((await valueIfKnown(smokeTest.stdout)) ?? "");
     const values = { STACK: pulumi.getStack(), STATE_EXPORT: exported };
     const call = stepCall({ name: host, user: hosts.userOf(host) }, "keep-stack", values);
     const printed = await textOverSsh(hosts, host, call);

@@ -11,7 +11,7 @@ import { apiServerPort } from "../../../config/facts/ports";
 import { firstControlPlaneOf, hostsOf } from "../../../config/facts/topology";
 import { onlyIfDue, runStep } from "../../engine/command";
 import { runError } from "../../engine/plainError";
-import { settle } from "../../engine/settle";
+import { valueIfKnown } from "../../engine/settle";
 import { membersOf, namesOf } from "../../plan/members";
 import { formatList } from "../../plan/words";
 import { addressesOf, bringsFirewall, hasFirewall, isTrusted } from "../../render/hosts/firewall";
@@ -46,7 +46,7 @@ export async function checkFirewall(machines: readonly Machine[]): Promise<remot
   if (machine === undefined) return [];
   const step = listNodes(machine, { isDue: true });
   if (pulumi.runtime.isDryRun()) return [step];
-  const printed = (await settle(step.stdout)).known?.value ?? "";
+  const printed = (await valueIfKnown(step.stdout)) ?? "";
   const shutOut = shutOutNodes(printed, state, config);
   if (shutOut.length === 0) return [step];
   throw runError(

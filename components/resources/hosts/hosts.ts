@@ -7,6 +7,7 @@ import * as pulumi from "@pulumi/pulumi";
 import * as random from "@pulumi/random";
 
 import type { ClusterConfig } from "../../../config/clusterConfig";
+import { failureText } from "../../../config/common/failure";
 import { configOfHost } from "../../../config/facts/formerLoadBalancer";
 import {
   firstControlPlaneOf,
@@ -330,8 +331,8 @@ function warnOfUsersFirewall({ name, role, args, wasPrepared }: Machine, printed
 function warnOfMaintenance(entries: readonly HostEntry[]): void {
   const names = entries.filter(({ host }) => host.maintenance).map(({ host }) => host.name);
   if (names.length === 0) return;
-  void pulumi.log.warn(
-    `in maintenance: ${names.join(", ")}. Nothing contacts them, and no change reaches them.\n` +
-      "  fix: when they are back, take `maintenance: true` out of their entries and run `pulumi up`",
-  );
+  const problem = `in maintenance: ${names.join(", ")}. Nothing contacts them, and no change reaches them.`;
+  const fix =
+    "when they are back, take `maintenance: true` out of their entries and run `pulumi up`";
+  void pulumi.log.warn(failureText(problem, fix));
 }

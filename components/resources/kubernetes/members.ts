@@ -155,7 +155,7 @@ export function reconcileMembers(cluster: Cluster, members: ClusterMembers): rem
       POOLS: poolLines(pools),
       NODES_IN_MAINTENANCE: inMaintenance.join(" "),
       LOST_HOSTS: lostNodes(cluster).join(" "),
-      ...rulesParameter(turnRulesOf(spec, /* isRemoval */ true)),
+      ...rulesParameter(turnRulesOf(spec, { isRemoval: true })),
       ...userCommandsOf(rollout),
       NODES: pulumi
         .all(nodes.map(({ uid }) => uid))

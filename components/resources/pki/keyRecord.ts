@@ -146,7 +146,8 @@ export async function passKeyGate(
   if (pulumi.runtime.isDryRun()) return;
   const wasCreated = (await settle(gate.hex)).known !== undefined;
   if (wasCreated) return;
-  throw new pulumi.RunError(
-    `the settings change the cluster's keys, and this run leaves the cluster out; nothing was changed\n${runWithoutTargetFix}`,
+  throw runError(
+    "the settings change the cluster's keys, and this run leaves the cluster out; nothing was changed",
+    runWithoutTargetFix,
   );
 }

@@ -12,7 +12,7 @@ import { recordOf } from "../../../config/settings/settingsRecord";
 import { untilItAnswers } from "../../engine/firstContact";
 import { isMocked } from "../../engine/isMocked";
 import { digestOf, hasPlaceholder, withPlaceholdersNamed } from "../../engine/placeholders";
-import { settle } from "../../engine/settle";
+import { valueIfKnown } from "../../engine/settle";
 import type { Downloaders } from "../../plan/downloads";
 import type { IngressMove } from "../../plan/ingressMove";
 import type { KeyChange } from "../../plan/keys/keyChange";
@@ -58,7 +58,7 @@ export async function announcePlan(
   const wanted = wantedOf({
     ...config,
     secretFiles: await valueIfKnown(config.secretFiles),
-    etcdCas: etcdCasDigest && (await valueIfKnown(etcdCasDigest)),
+    etcdCas: await valueIfKnown(etcdCasDigest),
     registryFiles: await valueIfKnown(registryFilesOf(config)),
     encryptsSecrets,
     keys,
@@ -115,11 +115,6 @@ async function showPlan(plan: Plan, isNamed: boolean): Promise<void> {
     await pulumi.log.info(line, undefined, undefined, isEphemeral);
 }
 
-/** Awaits an Output. The result is `undefined` if a preview does not know the value. */
-async function valueIfKnown<T>(output: pulumi.Output<T>): Promise<T | undefined> {
-  return (await settle(output)).known?.value;
-}
-
 /**
  * Adds what `kubeadm-ha plan --live` needs to reach the hosts that download. `unknown` lists the hosts that it must skip, because their
  * login or a download's address is still a placeholder. `settings` stands in for the stack file if a program passes arguments instead.
@@ -162,10 +157,9 @@ async function partsToPostpone(config: ClusterConfig, { repeated }: Unfinished):
   const hostsToAsk = [...hosts].filter((host) => !inMaintenance.includes(host));
   await Promise.all(hostsToAsk.map(noteIfSilent));
   for (const host of silentHosts) {
-    void pulumi.log.warn(
-      `${host} does not answer, and may have a part of the changes of the last run, which did not finish\n` +
-        `  fix: when ${host} is back, run \`pulumi up\` again; if it stays down for a while, set \`maintenance: true\` in its entry`,
-    );
+    const problem = `${host} does not answer, and may have a part of the changes of the last run, which did not finish`;
+    const fix = `when ${host} is back, run \`pulumi up\` again; if it stays down for a while, set \`maintenance: true\` in its entry`;
+    void pulumi.log.warn(objectionText({ problem, fix }));
   }
   return [...repeated].filter((part) => silentHosts.has(hostOf(part)));
 }
