@@ -1,14 +1,13 @@
 // Prepares what `kubeadm-ha plan --live` asks the running cluster about a rollback, a restore and Ingresses. Only the Pulumi program knows
 // the cluster's settings, so it writes these questions into the plan, and the CLI asks them.
-// A `Situation` has Pulumi's `state`, and the settings that the run is to apply (`wanted`). `replacesEtcdData` means that a restore is due.
 import { ingressRulesOf, type AnnotationRule } from "../../config/addons/ingressRules";
-import { ingressAddon } from "../../config/constants/builtInAddons";
 import { etcdMembersOf, firstControlPlaneOf } from "../../config/facts/topology";
 import { rollbackCheckParameters } from "../render/kubernetes/rollbackCheck";
-import { appliedAddons, summariesOf, type AddonSummary } from "../state/addonSummaries";
+import { appliedAddons, summariesOf } from "../state/addonSummaries";
 import type { Step, Values } from "../steps/steps";
 import { hostLines } from "../text/records";
 import { restoredMember } from "./actions/restore";
+import { ingressDigestIn } from "./ingressMove";
 import type { Situation } from "./situation";
 
 /** A step that only reads: the host that runs the step, and the step's parameters. */
@@ -64,10 +63,8 @@ function aboutIngresses({
   );
   // There is nothing to ask before a restore either, because the restore replaces the present Ingresses.
   if (nginx === undefined || runningNode === undefined || replacesEtcdData) return undefined;
-  const digestIn = (addons: readonly AddonSummary[]): string | undefined =>
-    addons.find(({ name }) => name === ingressAddon)?.digest;
-  const changesTraefik = digestIn(appliedAddons(state).summaries) !== digestIn(summariesOf(wanted));
-  // `needsClass` means that ingress-nginx is installed, and owns the IngressClass `nginx`.
+  const changesTraefik =
+    ingressDigestIn(appliedAddons(state).summaries) !== ingressDigestIn(summariesOf(wanted));
   const runsBesideIngressNginx = nginx.needsClass;
   if (!changesTraefik && !runsBesideIngressNginx) return undefined;
   const isBehindProxies = (ingress?.trustedProxies ?? []).length > 0;
@@ -80,10 +77,9 @@ function aboutRollback({
   wanted: { spec },
   rollback,
 }: Situation): LiveQuestions["rollback"] {
-  // `in-turns` rolls a working cluster back node by node, and only that is checked. The other kind of rollback is a part of a restore.
+  // Only a rollback node by node is checked. The other kind is a part of a restore.
   if (rollback !== "in-turns") return undefined;
   const values = rollbackCheckParameters(state, spec);
-  // With ONLY_LIST, the step prints its findings and does not fail.
   return { host: firstControlPlaneOf(spec).name, values: { ...values, ONLY_LIST: "yes" } };
 }
 

@@ -7,6 +7,7 @@ import * as pulumi from "@pulumi/pulumi";
 import * as random from "@pulumi/random";
 
 import type { ClusterConfig } from "../../../config/clusterConfig";
+import { failureText } from "../../../config/common/failure";
 import { configOfHost } from "../../../config/facts/formerLoadBalancer";
 import {
   firstControlPlaneOf,
@@ -207,7 +208,7 @@ async function checkMachines(
  */
 function checkTogether(machines: readonly Machine[], earlier?: CheckedMachines): PreflightOutputs {
   // Of two hosts with the same machine-id or hostname, the later one in the list is rechecked. So the hosts are sorted:
-  // - Hosts in maintenance (`isOutOfReach`) come first, because they cannot be rechecked.
+  // - Hosts in maintenance come first, because they cannot be rechecked.
   // - Members come before new hosts, so that the new host is the one that must change.
   // - Hosts that an earlier run has rechecked come last, because their first output may show a conflict that has since been fixed.
   const comparisonRank = ({ target, wasRechecked, wasPrepared }: Machine): number => {
@@ -252,9 +253,8 @@ async function prepareMachines(
   { machines, results, ready }: CheckedMachines,
   postponed: ReadonlySet<string>,
 ): Promise<Host[]> {
-  // In a takeover, `protectAdopted` registers the resource through which the setting `protect` keeps the hosts from being erased. That
-  // resource depends on all claims, and must exist before any preparation. So a takeover registers all claims first. In any other
-  // cluster, `prepare` below registers each claim together with its host.
+  // In a takeover, the resource of `protectAdopted` depends on all claims, and must exist before any preparation. So a takeover registers
+  // all claims first. In any other cluster, `prepare` below registers each claim together with its host.
   const earlyClaims = new Map(
     isAdopted ? machines.map((machine) => [machine, claimMachine(machine, ready)]) : [],
   );
@@ -331,8 +331,8 @@ function warnOfUsersFirewall({ name, role, args, wasPrepared }: Machine, printed
 function warnOfMaintenance(entries: readonly HostEntry[]): void {
   const names = entries.filter(({ host }) => host.maintenance).map(({ host }) => host.name);
   if (names.length === 0) return;
-  void pulumi.log.warn(
-    `in maintenance: ${names.join(", ")}. Nothing contacts them, and no change reaches them.\n` +
-      "  fix: when they are back, take `maintenance: true` out of their entries and run `pulumi up`",
-  );
+  const problem = `in maintenance: ${names.join(", ")}. Nothing contacts them, and no change reaches them.`;
+  const fix =
+    "when they are back, take `maintenance: true` out of their entries and run `pulumi up`";
+  void pulumi.log.warn(failureText(problem, fix));
 }
