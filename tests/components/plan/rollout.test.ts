@@ -150,6 +150,8 @@ it("the last release's state gets no turns, also if its last run has failed", as
   const former = edited(withKubelet({ systemReserved: {} }), (one) => {
     one.kubernetes.kubeletServingCertificates = false;
     one.firewall = { enabled: false };
+    const image = "ghcr.io/flannel-io/flannel:v0.28.10";
+    one.network = { ...one.network, cni: { plugin: "flannel", image } };
   });
   const before = await stateAfter(former);
   // What 1.2.0 has recorded for this stack file, which keeps that release's defaults.
